@@ -175,7 +175,7 @@ fmt: ## format the tree
 	$(LINT) fmt ./...
 
 .PHONY: generate scenes pictures dashboard-pictures page-pictures golden record-release docs
-generate: ## generate the rule files from rules/source, dashboards/*.json from tools/dashboards, and their copies in the chart
+generate: ## generate the rule files from their subjects, dashboards/*.json from tools/dashboards, and their copies in the chart
 	$(GO) run ./tools/rules
 	$(GO) run ./tools/dashboards
 	$(GO) test ./deploy -run '^TestChartHoldsWhatIsShipped$$' -update

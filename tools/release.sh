@@ -22,7 +22,7 @@ trap 'rm -rf "$work"' EXIT
 # copy_tracked DIR PATH... copies what git knows of these paths, without the sources and data of tests.
 copy_tracked() {
   mkdir -p "$1"
-  git ls-files -z -- "${@:2}" | grep -zvE '\.go$|/testdata/|^rules/tests/|/\.helmignore$' | tar --null -T - -cf - | tar -C "$1" -xf -
+  git ls-files -z -- "${@:2}" | grep -zvE '\.go$|/testdata/|^rules/(tests|exporter|native)/|/\.helmignore$' | tar --null -T - -cf - | tar -C "$1" -xf -
 }
 
 # normalize DIR gives its files the same modes and times on every machine.

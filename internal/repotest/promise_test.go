@@ -42,6 +42,9 @@ func TestPromiseOfMake(t *testing.T) {
 // published are directories with files that users download or link to.
 var published = regexp.MustCompile(`^(docs|deploy|dashboards|rules)/.*\.(md|png|ya?ml|json|service|timer|tmpl)$|^[\w.-]+\.(md|yaml|ps1)$`)
 
+// buildInput matches the files from which the rule files are generated. Only the results are promised.
+var buildInput = regexp.MustCompile(`^rules/(source|exporter|native)/`)
+
 var (
 	heading = regexp.MustCompile(`(?m)^#+ (.+)$`)
 	notSlug = regexp.MustCompile(`[^\p{L}\p{N}_ -]`)
@@ -60,7 +63,7 @@ func TestPromiseOfFiles(t *testing.T) {
 		if d.IsDir() || strings.Contains(path, "/test") || strings.Contains(path, "/helm/") {
 			return
 		}
-		if published.MatchString(path) {
+		if published.MatchString(path) && !buildInput.MatchString(path) {
 			recorded.Add(path, "")
 		}
 		if filepath.Ext(path) == ".md" {
@@ -81,7 +84,7 @@ func TestPromiseOfFiles(t *testing.T) {
 	addDashboards(t, recorded)
 	promise.CheckFunc(t, "files", recorded, func(p promise.Promise) string {
 		_, here := recorded[p.Name]
-		if _, section := all[p.Name]; here || section {
+		if _, section := all[p.Name]; here || section || buildInput.MatchString(p.Name) {
 			return ""
 		}
 		return "is gone"

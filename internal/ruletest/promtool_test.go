@@ -68,7 +68,7 @@ func unitTests(t *testing.T, pattern string) []string {
 	return files
 }
 
-// TestRules runs each file as users do: unchanged, and with all rules.
+// TestRules runs each file unchanged, as users do.
 func TestRules(t *testing.T) {
 	suite.Rules(t)
 	t.Parallel()
@@ -78,34 +78,6 @@ func TestRules(t *testing.T) {
 			promtool(t, "test", "rules", file)
 		})
 	}
-}
-
-// promtool evaluates the groups that a file omits in a random order, so its tests could pass by chance.
-func TestGroupOrder(t *testing.T) {
-	for _, file := range unitTests(t, "*.yml") {
-		golden(t, file, withGroupOrder(t, read(t, file)))
-	}
-}
-
-var loadedRules = regexp.MustCompile(`(?m)^(rule_files: \[(.*)\]\n)(?:group_eval_order: .*\n)?`)
-
-// withGroupOrder makes a file of tests/ list all groups that it loads, in the order of the rule files.
-func withGroupOrder(t *testing.T, tests string) string {
-	t.Helper()
-	found := loadedRules.FindStringSubmatch(tests)
-	if found == nil {
-		t.Fatalf("there is no line rule_files: [...] in the file that begins with %.80q", tests)
-	}
-
-	var groups []string
-	for file := range strings.SplitSeq(found[2], ", ") {
-		for _, r := range rulesOf(t, filepath.Join("tests", file)) {
-			groups = append(groups, r.group)
-		}
-	}
-
-	order := "group_eval_order: [" + strings.Join(slices.Compact(groups), ", ") + "]\n"
-	return strings.Replace(tests, found[0], found[1]+order, 1)
 }
 
 // bundled returns the rules of all files.
@@ -127,7 +99,7 @@ const nextTest = "\n  - name:"
 func withRules(t *testing.T, rules map[string][]rule, name, tests string) []string {
 	t.Helper()
 	dir := t.TempDir()
-	head, rest, ok := strings.Cut(tests, nextTest)
+	head, rest, ok := strings.Cut(withWholeFiles(tests), nextTest)
 	if !ok {
 		t.Fatalf("%s: there is no test", name)
 	}

@@ -1,5 +1,5 @@
 # Certificates, the exporter, and the dead man's switch.
-rule_files: [../etcd-monitor.rules.yml]
+rule_files: [../exporter/thresholds.yml, ../exporter/quorum.yml, ../exporter/partition.yml, ../exporter/members.yml, ../exporter/alarms.yml, ../exporter/revision.yml, ../exporter/keys.yml, ../exporter/space.yml, ../exporter/certificates.yml, ../exporter/backups.yml, ../exporter/latency.yml, ../exporter/disk.yml, ../exporter/raft.yml, ../exporter/requests.yml, ../exporter/resources.yml, ../exporter/benchmark.yml, ../exporter/monitoring.yml, ../exporter/duties.yml, ../exporter/input.yml, ../exporter/causes.yml]
 group_eval_order: [etcd-monitor-thresholds, etcd-monitor-quorum, etcd-monitor-partition, etcd-monitor-members, etcd-monitor-alarms, etcd-monitor-revision, etcd-monitor-keys, etcd-monitor-database, etcd-monitor-certificates, etcd-monitor-backups, etcd-monitor-latency-bounds, etcd-monitor-probes, etcd-monitor-disk, etcd-monitor-raft, etcd-monitor-requests, etcd-monitor-resources, etcd-monitor-benchmark, etcd-monitor-itself, etcd-monitor-duties, etcd-monitor-input, etcd-monitor-causes]
 evaluation_interval: 1m
 

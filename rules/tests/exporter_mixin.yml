@@ -1,7 +1,7 @@
 # Mistakes of other rule bundles, with one test each. docs/migrating.md has the
 # list. '1x3' is 1 1 1 1.
-rule_files: [../etcd-monitor.rules.yml]
-group_eval_order: [etcd-monitor-thresholds, etcd-monitor-quorum, etcd-monitor-partition, etcd-monitor-members, etcd-monitor-alarms, etcd-monitor-revision, etcd-monitor-keys, etcd-monitor-database, etcd-monitor-certificates, etcd-monitor-backups, etcd-monitor-latency-bounds, etcd-monitor-probes, etcd-monitor-disk, etcd-monitor-raft, etcd-monitor-requests, etcd-monitor-resources, etcd-monitor-benchmark, etcd-monitor-itself, etcd-monitor-duties, etcd-monitor-input, etcd-monitor-causes]
+rule_files: [../exporter/thresholds.yml, ../exporter/partition.yml, ../exporter/space.yml, ../exporter/raft.yml]
+group_eval_order: [etcd-monitor-thresholds, etcd-monitor-partition, etcd-monitor-database, etcd-monitor-raft]
 evaluation_interval: 5m
 
 tests:

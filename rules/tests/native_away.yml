@@ -1,6 +1,6 @@
 # A cluster that is gone for longer than the rules look back.
-rule_files: [../etcd-native.rules.yml]
-group_eval_order: [etcd-native-members, etcd-native-latency, etcd-native-requests, etcd-native-raft, etcd-native-database, etcd-native-resources, etcd-native-revision, etcd-native-input, etcd-native-causes]
+rule_files: [../native/members.yml]
+group_eval_order: [etcd-native-members]
 evaluation_interval: 4m
 
 tests:

@@ -1,6 +1,6 @@
 # Growth over minutes. filling_test.go generates more shapes and speeds.
-rule_files: [../etcd-native.rules.yml]
-group_eval_order: [etcd-native-members, etcd-native-latency, etcd-native-requests, etcd-native-raft, etcd-native-database, etcd-native-resources, etcd-native-revision, etcd-native-input, etcd-native-causes]
+rule_files: [../native/space.yml]
+group_eval_order: [etcd-native-database]
 evaluation_interval: 1m
 
 tests:

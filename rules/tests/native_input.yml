@@ -1,6 +1,6 @@
 # Input that is missing. families_test.go drops each family of metrics.
-rule_files: [../etcd-native.rules.yml]
-group_eval_order: [etcd-native-members, etcd-native-latency, etcd-native-requests, etcd-native-raft, etcd-native-database, etcd-native-resources, etcd-native-revision, etcd-native-input, etcd-native-causes]
+rule_files: [../native/members.yml, ../native/input.yml]
+group_eval_order: [etcd-native-members, etcd-native-input]
 evaluation_interval: 1m
 
 tests:

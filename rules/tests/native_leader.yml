@@ -1,6 +1,6 @@
 # How often the leader may change.
-rule_files: [../etcd-native.rules.yml]
-group_eval_order: [etcd-native-members, etcd-native-latency, etcd-native-requests, etcd-native-raft, etcd-native-database, etcd-native-resources, etcd-native-revision, etcd-native-input, etcd-native-causes]
+rule_files: [../native/members.yml]
+group_eval_order: [etcd-native-members]
 evaluation_interval: 1m
 
 tests:

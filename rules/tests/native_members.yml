@@ -1,6 +1,6 @@
 # Members that are down, missing, restarting or learners. '1x3' is 1 1 1 1.
-rule_files: [../etcd-native.rules.yml]
-group_eval_order: [etcd-native-members, etcd-native-latency, etcd-native-requests, etcd-native-raft, etcd-native-database, etcd-native-resources, etcd-native-revision, etcd-native-input, etcd-native-causes]
+rule_files: [../native/members.yml]
+group_eval_order: [etcd-native-members]
 evaluation_interval: 30s
 
 tests:

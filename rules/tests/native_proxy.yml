@@ -1,6 +1,6 @@
 # Members that are scraped through the exporter, with both rule files.
-rule_files: [../etcd-monitor.rules.yml, ../etcd-native.rules.yml]
-group_eval_order: [etcd-monitor-thresholds, etcd-monitor-quorum, etcd-monitor-partition, etcd-monitor-members, etcd-monitor-alarms, etcd-monitor-revision, etcd-monitor-keys, etcd-monitor-database, etcd-monitor-certificates, etcd-monitor-backups, etcd-monitor-latency-bounds, etcd-monitor-probes, etcd-monitor-disk, etcd-monitor-raft, etcd-monitor-requests, etcd-monitor-resources, etcd-monitor-benchmark, etcd-monitor-itself, etcd-monitor-duties, etcd-monitor-input, etcd-monitor-causes, etcd-native-members, etcd-native-latency, etcd-native-requests, etcd-native-raft, etcd-native-database, etcd-native-resources, etcd-native-revision, etcd-native-input, etcd-native-causes]
+rule_files: [../exporter/thresholds.yml, ../exporter/quorum.yml, ../exporter/partition.yml, ../exporter/alarms.yml, ../exporter/revision.yml, ../exporter/space.yml, ../exporter/certificates.yml, ../exporter/latency.yml, ../exporter/disk.yml, ../exporter/requests.yml, ../exporter/monitoring.yml, ../native/members.yml, ../native/latency.yml, ../native/requests.yml, ../native/space.yml, ../native/revision.yml]
+group_eval_order: [etcd-monitor-thresholds, etcd-monitor-quorum, etcd-monitor-partition, etcd-monitor-alarms, etcd-monitor-revision, etcd-monitor-database, etcd-monitor-certificates, etcd-monitor-latency-bounds, etcd-monitor-probes, etcd-monitor-disk, etcd-monitor-requests, etcd-monitor-itself, etcd-native-members, etcd-native-latency, etcd-native-requests, etcd-native-database, etcd-native-revision]
 evaluation_interval: 1m
 
 tests:

@@ -1,6 +1,6 @@
 # A revision that goes back in etcd's own metrics, at the shortest and the longest scrape interval.
-rule_files: [../etcd-native.rules.yml]
-group_eval_order: [etcd-native-members, etcd-native-latency, etcd-native-requests, etcd-native-raft, etcd-native-database, etcd-native-resources, etcd-native-revision, etcd-native-input, etcd-native-causes]
+rule_files: [../native/members.yml, ../native/revision.yml]
+group_eval_order: [etcd-native-members, etcd-native-revision]
 evaluation_interval: 1m
 
 tests:

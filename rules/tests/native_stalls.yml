@@ -1,6 +1,6 @@
 # Stalls of seconds.
-rule_files: [../etcd-native.rules.yml]
-group_eval_order: [etcd-native-members, etcd-native-latency, etcd-native-requests, etcd-native-raft, etcd-native-database, etcd-native-resources, etcd-native-revision, etcd-native-input, etcd-native-causes]
+rule_files: [../native/latency.yml]
+group_eval_order: [etcd-native-latency]
 evaluation_interval: 30s
 
 tests:

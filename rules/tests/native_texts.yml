@@ -1,6 +1,6 @@
 # Figures and consequences that the texts look up, for targets without a label cluster.
-rule_files: [../etcd-native.rules.yml]
-group_eval_order: [etcd-native-members, etcd-native-latency, etcd-native-requests, etcd-native-raft, etcd-native-database, etcd-native-resources, etcd-native-revision, etcd-native-input, etcd-native-causes]
+rule_files: [../native/members.yml, ../native/space.yml]
+group_eval_order: [etcd-native-members, etcd-native-database]
 evaluation_interval: 1m
 
 tests:

@@ -1,9 +1,11 @@
 package main
 
 import (
+	"bytes"
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"testing/fstest"
 
@@ -52,12 +54,25 @@ func newBench(o options, s *source) (*bench, error) {
 	return b, nil
 }
 
+// subjects matches the subjects of one rule file in a test's rule_files.
+var subjects = regexp.MustCompile(`(\.\./exporter/\w+\.yml, )*\.\./exporter/\w+\.yml|(\.\./native/\w+\.yml, )*\.\./native/\w+\.yml`)
+
+// wholeFile returns the file that contains those subjects. It is the one that gets mutated.
+func wholeFile(list []byte) []byte {
+	if bytes.HasPrefix(list, []byte("../native/")) {
+		return []byte("../etcd-native.rules.yml")
+	}
+	return []byte("../etcd-monitor.rules.yml")
+}
+
 // load reads a test file if it loads the rules.
 func (b *bench) load(file string) error {
 	raw, err := os.ReadFile(file)
 	if err != nil {
 		return err
 	}
+	raw = subjects.ReplaceAllFunc(raw, wholeFile)
+
 	var content struct {
 		RuleFiles []string    `yaml:"rule_files"`
 		Tests     []yaml.Node `yaml:"tests"`

@@ -1,53 +1,87 @@
-// Command rules generates rules/*.rules.yml from the files of the same names in rules/source, where an
-// expression may use the named parts of rules/source/parts.txt. It runs in the root of the repository.
+// Command rules puts the bundled rule files together from the files of their subjects. It runs in the
+// root of the repository.
 package main
 
 import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 )
 
-func main() {
-	files, err := generate("rules")
-	for path, text := range files {
-		if err == nil {
-			err = os.WriteFile(path, []byte(text), 0o644) //nolint:gosec // The rules are public.
-		}
-	}
+// subjectsOf maps each generated file in rules/ to the directory of its subjects.
+var subjectsOf = map[string]string{
+	"etcd-monitor.rules.yml": "exporter",
+	"etcd-native.rules.yml":  "native",
+}
 
-	if err != nil {
+const groupsKey = "groups:\n"
+
+func main() {
+	if err := generate("rules"); err != nil {
 		fmt.Fprintln(os.Stderr, "rules:", err)
 		os.Exit(1)
 	}
 }
 
-// generate returns the rule files of a directory, by path.
-func generate(dir string) (map[string]string, error) {
-	partsFile := filepath.Join(dir, "source", "parts.txt")
-	text, err := os.ReadFile(partsFile)
-	if err != nil {
-		return nil, err
+func generate(root string) error {
+	for file, dir := range subjectsOf {
+		text, err := assemble(filepath.Join(root, dir))
+		if err != nil {
+			return err
+		}
+
+		err = os.WriteFile(filepath.Join(root, file), []byte(text), 0o644) //nolint:gosec // The rules are public.
+		if err != nil {
+			return err
+		}
 	}
-	all, err := parseParts(string(text))
+	return nil
+}
+
+// assemble returns one rule file with the groups of all subjects in a directory.
+func assemble(dir string) (string, error) {
+	comment, subjects, err := readIndex(dir)
 	if err != nil {
-		return nil, fmt.Errorf("%s:%w", partsFile, err)
+		return "", err
 	}
 
-	sources, err := filepath.Glob(filepath.Join(dir, "source", "*.rules.yml"))
+	var all []string
+	for _, name := range subjects {
+		path := filepath.Join(dir, name)
+		text, err := os.ReadFile(path)
+		if err != nil {
+			return "", err
+		}
+
+		groups, ok := strings.CutPrefix(string(text), groupsKey)
+		if !ok {
+			return "", fmt.Errorf("%s:1: the first line must be %q", path, groupsKey)
+		}
+		all = append(all, groups)
+	}
+	return comment + "\n" + groupsKey + strings.Join(all, "\n"), nil
+}
+
+// readIndex reads index.txt: the opening comment of the whole file, a blank line, and the subjects in order.
+func readIndex(dir string) (comment string, subjects []string, err error) {
+	index := filepath.Join(dir, "index.txt")
+	text, err := os.ReadFile(index)
 	if err != nil {
-		return nil, err
+		return "", nil, err
 	}
-	files := map[string]string{}
-	for _, source := range sources {
-		text, err := os.ReadFile(source)
-		if err != nil {
-			return nil, err
-		}
-		files[filepath.Join(dir, filepath.Base(source))], err = all.expand(string(text))
-		if err != nil {
-			return nil, fmt.Errorf("%s:%w", source, err)
+	comment, list, _ := strings.Cut(string(text), "\n\n")
+	subjects = strings.Fields(list)
+
+	present, err := filepath.Glob(filepath.Join(dir, "*.y*ml"))
+	if err != nil {
+		return "", nil, err
+	}
+	for _, path := range present {
+		if !slices.Contains(subjects, filepath.Base(path)) {
+			return "", nil, fmt.Errorf("%s does not list %s", index, filepath.Base(path))
 		}
 	}
-	return files, nil
+	return comment, subjects, nil
 }

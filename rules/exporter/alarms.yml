@@ -1,0 +1,61 @@
+groups:
+  # etcd's own alarms, and members whose data differ.
+  - name: etcd-monitor-alarms
+    rules:
+      # Every member reports all alarms in its status, so this works without a
+      # quorum and after restarts. It also covers alarms that future versions of
+      # etcd may add.
+      - alert: EtcdAlarmActive
+        expr: >-
+          max by (cluster, member, alarm) (etcd_monitor_member_alarm_active) == 1
+          or
+          min by (cluster, member, alarm) (last_over_time(etcd_monitor_member_alarm_active[1h])) == 1
+          and on (cluster) max by (cluster) (etcd_monitor_cluster_up) == 0
+          or
+          group by (cluster, member, alarm) (ALERTS{alertname="EtcdAlarmActive",alertstate="firing"})
+          and on (cluster) etcd_monitor:cluster_unseen
+          unless on (cluster) etcd_monitor_member_alarm_active
+        keep_firing_for: 5m
+        labels: {severity: critical, origin: exporter, kind: alarm_active, type: system_alarm}
+        annotations:
+          summary: '{{ if eq $labels.alarm "NOSPACE" }}The database of etcd cluster {{ $labels.cluster }} is full{{ else }}The alarm {{ $labels.alarm }} is active in etcd cluster {{ $labels.cluster }}{{ end }}.'
+          description: >-
+            The alarm {{ $labels.alarm }} is raised for {{ with $labels.member }}member {{ . }}{{ else }}all members{{ end }}
+            of {{ $labels.cluster }}.
+            {{- if eq $labels.alarm "NOSPACE" }} The database is full
+            {{- range printf "max(etcd_monitor_member_db_size_bytes{cluster=%q,member=%q}) or max(last_over_time(etcd_monitor_member_db_size_bytes{cluster=%q}[1h]))" $labels.cluster $labels.member $labels.cluster | query }}:
+            its size is {{ .Value | humanize1024 }}B
+            {{- range printf "min(etcd_monitor_member_db_quota_bytes{cluster=%q,member=%q}) or min(last_over_time(etcd_monitor_member_db_quota_bytes{cluster=%q}[1h]))" $labels.cluster $labels.member $labels.cluster | query }},
+            and its quota {{ .Value | humanize1024 }}B{{ end }}{{ end }}.
+            {{- else if eq $labels.alarm "CORRUPT" }} The members hold different data.{{ end }}
+            The whole cluster rejects writes until the cause is fixed and the alarm is disarmed.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='alarm_active',member=%q,subject=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='alarm_active',member=%q,subject=%q}[2m]))"
+            $labels.cluster $labels.member $labels.alarm $labels.cluster $labels.member $labels.alarm | query }} {{ .Labels.cause }}{{ end }}
+          resolved: '{{ if eq $labels.alarm "NOSPACE" }}The database of etcd cluster {{ $labels.cluster }} was full{{ else }}The alarm {{ $labels.alarm }} was active in etcd cluster {{ $labels.cluster }}{{ end }}.'
+          command: etcd-monitor {{ if eq $labels.alarm "NOSPACE" }}ctl repair nospace{{ else }}diagnose{{ end }} --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAlarmActive.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # Requires --collector.hash. Hashes are compared at the same revision on all
+      # members, and only rarely, so the alert is kept for a while.
+      - alert: EtcdDataInconsistent
+        expr: >-
+          max by (cluster) (etcd_monitor_cluster_hash_mismatch) == 1
+          or
+          group by (cluster) (ALERTS{alertname="EtcdDataInconsistent",alertstate="firing"})
+          and on (cluster) (etcd_monitor:cluster_unseen or max by (cluster, member) (etcd_monitor_member_up) == 0)
+        keep_firing_for: 30m
+        labels: {severity: critical, origin: exporter, kind: data_inconsistent, type: data_consistency}
+        annotations:
+          summary: 'The members of etcd cluster {{ $labels.cluster }} hold different data.'
+          description: >-
+            At the same revision, members of {{ $labels.cluster }} have different hashes of their keys and values. What
+            a client reads depends on the member it is connected to.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='data_inconsistent'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='data_inconsistent'}[2m]))"
+            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'The members of etcd cluster {{ $labels.cluster }} held different data.'
+          command: etcd-monitor ctl repair corrupt --dry-run --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDataInconsistent.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}

@@ -1,0 +1,71 @@
+groups:
+  # Only if the configuration says where the backups are. If two exporters disagree,
+  # the one that sees a newer backup is right: the other may look into a different
+  # directory.
+  - name: etcd-monitor-backups
+    rules:
+      - alert: EtcdSnapshotTooOld
+        expr: >-
+          time() - max by (cluster) (last_over_time(etcd_monitor_snapshot_last_success_timestamp_seconds[15m]))
+          > on (cluster) group_left () etcd_monitor:threshold{name="snapshot_max_age_seconds"}
+        for: 10m
+        labels: {severity: warning, origin: exporter, kind: snapshot_too_old, type: backup}
+        annotations:
+          summary: 'The last backup of etcd cluster {{ $labels.cluster }} is {{ $value | humanizeDuration }} old.'
+          description: >-
+            The newest backup of {{ $labels.cluster }} was taken {{ $value | humanizeDuration }} ago, longer than the
+            configuration allows. Whatever takes them has stopped, or fails.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='snapshot_too_old'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='snapshot_too_old'}[2m]))"
+            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'The last backup of etcd cluster {{ $labels.cluster }} was too old.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSnapshotTooOld.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # An hour leaves time for the first backup of a new cluster. A location that
+      # cannot be read counts as empty.
+      - alert: EtcdSnapshotNeverTaken
+        expr: >-
+          max by (cluster) (last_over_time(etcd_monitor_snapshots[15m])
+          or last_over_time(etcd_monitor_snapshots_readable[15m]) == 0) == 0
+        for: 1h
+        labels: {severity: warning, origin: exporter, kind: snapshot_never_taken, type: backup}
+        annotations:
+          summary: 'No backup was found for etcd cluster {{ $labels.cluster }}.'
+          description: >-
+            The configured location for backups of {{ $labels.cluster }} is empty or cannot be read.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='snapshot_never_taken'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='snapshot_never_taken'}[2m]))"
+            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'etcd cluster {{ $labels.cluster }} had no known backup.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSnapshotNeverTaken.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # Not every backup has to be tested, but one in seven. Without any backup
+      # since the last test, the two alerts above fire instead.
+      - alert: EtcdSnapshotUnproven
+        expr: >-
+          max by (cluster) (last_over_time(etcd_monitor_snapshots_proven[15m])) == 0
+          and on (cluster) max by (cluster) (last_over_time(etcd_monitor_snapshots[15m])) > 0
+          or
+          max by (cluster) (last_over_time(etcd_monitor_snapshots_unread{reason="record"}[15m]))
+          unless on (cluster) last_over_time(etcd_monitor_snapshots_proven[15m])
+          or
+          time() - max by (cluster) (last_over_time(etcd_monitor_snapshot_last_proven_timestamp_seconds[15m]))
+          > on (cluster) group_left () 7 * etcd_monitor:threshold{name="snapshot_max_age_seconds"}
+          and on (cluster)
+          max by (cluster) (last_over_time(etcd_monitor_snapshot_last_success_timestamp_seconds[15m]))
+          > on (cluster) max by (cluster) (last_over_time(etcd_monitor_snapshot_last_proven_timestamp_seconds[15m]))
+        for: 1h
+        labels: {severity: warning, origin: exporter, kind: snapshot_unproven, type: backup}
+        annotations:
+          summary: 'No recent backup of etcd cluster {{ $labels.cluster }} has been tested by restoring it.'
+          description: >-
+            There are backups of {{ $labels.cluster }}, but none of the recent ones is known to have passed a test restore.
+          resolved: 'etcd cluster {{ $labels.cluster }} had no recent backup with a test restore.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSnapshotUnproven.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}

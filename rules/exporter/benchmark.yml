@@ -1,0 +1,108 @@
+groups:
+  # Results of `etcd-monitor benchmark`, from a Pushgateway that is scraped with
+  # honor_labels. Their label `type` names the benchmark. It is renamed to
+  # `benchmark` here, because `type` is the category of an alert.
+  - name: etcd-monitor-benchmark
+    rules:
+      # A result expires after twice the expected interval between runs, or after a
+      # day if no interval is known.
+      - record: etcd_monitor:benchmark_age_limit_seconds
+        expr: >-
+          2 * (max by (cluster, benchmark) (
+            label_replace(etcd_monitor_benchmark_expected_interval_seconds, "benchmark", "$1", "type", "(.*)")
+          ) > 0)
+      - record: etcd_monitor:benchmark_age_seconds
+        expr: >-
+          time() - max by (cluster, benchmark) (
+            label_replace(etcd_monitor_benchmark_last_run_timestamp_seconds, "benchmark", "$1", "type", "(.*)")
+          )
+
+      # A failed run leaves a missed objective in the Pushgateway and renews its age, so
+      # it does not resolve this alert.
+      - alert: EtcdBenchmarkSLOViolated
+        expr: >-
+          max by (cluster, benchmark, slo) (
+            label_replace(etcd_monitor_benchmark_slo_met, "benchmark", "$1", "type", "(.*)")
+          ) == 0
+          and on (cluster, benchmark) (
+            etcd_monitor:benchmark_age_seconds
+            < on (cluster, benchmark) (etcd_monitor:benchmark_age_limit_seconds or etcd_monitor:benchmark_age_seconds * 0 + 86400)
+          )
+        labels: {severity: warning, origin: exporter, kind: benchmark_slo_violated, type: benchmark}
+        annotations:
+          summary: 'The benchmark {{ $labels.benchmark }} of etcd cluster {{ $labels.cluster }} missed its objective {{ $labels.slo }}.'
+          description: >-
+            When last measured, the benchmark {{ $labels.benchmark }} against {{ $labels.cluster }} missed the objective
+            {{ $labels.slo }}{{ range printf "max by (slo) (etcd_monitor_benchmark_slo_target{cluster=%q,type=%q,slo=%q})" $labels.cluster $labels.benchmark $labels.slo | query }};
+            the target is {{ .Value | humanize }}{{ end }}.
+          resolved: 'The benchmark {{ $labels.benchmark }} of etcd cluster {{ $labels.cluster }} missed its objective {{ $labels.slo }}.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBenchmarkSLOViolated.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # Only for benchmarks that run at a known interval. One failure ends an interval after
+      # the last success, and is tolerated. Without a known success, the first one counts.
+      - alert: EtcdBenchmarkFailing
+        expr: >-
+          max by (cluster, benchmark) (label_replace(
+            (max by (cluster, type) (etcd_monitor_benchmark_last_run_success) == 0)
+            unless on (cluster, type) (
+              max by (cluster, type) (etcd_monitor_benchmark_last_run_timestamp_seconds)
+              - on (cluster, type) max by (cluster, type) (etcd_monitor_benchmark_last_success_timestamp_seconds)
+              < on (cluster, type) 1.5 * max by (cluster, type) (etcd_monitor_benchmark_expected_interval_seconds)
+            ), "benchmark", "$1", "type", "(.*)"
+          ))
+          and on (cluster, benchmark) etcd_monitor:benchmark_age_limit_seconds
+        for: 5m
+        keep_firing_for: 5m
+        labels: {severity: warning, origin: exporter, kind: benchmark_failing, type: benchmark}
+        annotations:
+          summary: 'The benchmark {{ $labels.benchmark }} of etcd cluster {{ $labels.cluster }} is failing.'
+          description: >-
+            The last run of the benchmark {{ $labels.benchmark }} of {{ $labels.cluster }} failed, and no recent
+            success is known. Its log has the reason.
+          resolved: 'The benchmark {{ $labels.benchmark }} of etcd cluster {{ $labels.cluster }} was failing.'
+          command: curl -sS http://localhost:9091/metrics | grep benchmark_last_
+          run_on: the host of the Pushgateway
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBenchmarkFailing.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # Only for benchmarks that run at a known interval. This compares two clocks, which
+      # matters only for runs minutes apart.
+      - alert: EtcdBenchmarkStale
+        expr: etcd_monitor:benchmark_age_seconds > on (cluster, benchmark) etcd_monitor:benchmark_age_limit_seconds
+        for: 5m
+        labels: {severity: warning, origin: exporter, kind: benchmark_stale, type: benchmark}
+        annotations:
+          summary: 'The benchmark {{ $labels.benchmark }} of etcd cluster {{ $labels.cluster }} has stopped running.'
+          description: >-
+            The benchmark {{ $labels.benchmark }} of {{ $labels.cluster }} last ran {{ $value | humanizeDuration }} ago,
+            more than twice its interval. A drop in performance would go unnoticed.
+          resolved: 'The benchmark {{ $labels.benchmark }} of etcd cluster {{ $labels.cluster }} was overdue.'
+          command: kubectl get cronjobs,jobs -A | grep benchmark
+          run_on: a machine whose kubectl reaches the benchmark of {{ $labels.cluster }}
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBenchmarkStale.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # From the Pushgateway's own metrics: it records when it last rejected a push.
+      - alert: EtcdBenchmarkPushFailing
+        expr: >-
+          max by (cluster, benchmark) (
+            label_replace(
+              push_failure_time_seconds{job=~"etcd-monitor-benchmark.*"} > push_time_seconds,
+              "benchmark", "$1", "type", "(.*)"
+            )
+          )
+        for: 5m
+        labels: {severity: warning, origin: exporter, kind: benchmark_push_failing, type: benchmark}
+        annotations:
+          summary: 'The Pushgateway rejects results of the benchmark {{ $labels.benchmark }} of etcd cluster {{ $labels.cluster }}.'
+          description: >-
+            The Pushgateway rejected the latest results of the benchmark {{ $labels.benchmark }} of
+            {{ $labels.cluster }} at {{ $value | humanizeTimestamp }}. The figures it exposes are older.
+          resolved: 'The Pushgateway rejected results of the benchmark {{ $labels.benchmark }} of etcd cluster {{ $labels.cluster }}.'
+          command: curl -sS http://localhost:9091/metrics | grep -E '^push_(failure_)?time_seconds'
+          run_on: the host of the Pushgateway
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBenchmarkPushFailing.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}

@@ -1,0 +1,57 @@
+groups:
+  # Causes without an alert, and what keeps the consequences of a fault from being reported too.
+  - name: etcd-monitor-causes
+    rules:
+      # The findings that have no alert of their own. One about connections does not begin beside
+      # the alerts that it can cause, which name it. It does not end because of them.
+      - alert: EtcdFindingPersists
+        expr: >-
+          group by (cluster, code, member) (last_over_time(etcd_monitor_cluster_finding{
+            severity="warning",
+            code=~"backups_endangered|certificate_other_ca|certificate_wrong_name|certificate_wrong_usage|hash_denied|login_rejected|login_unanswered|member_unconfirmed|peer_port_closed|release_loses_data|status_denied|too_old_for_kubernetes"
+          }[3m]))
+          unless on (cluster, code, member) (
+            (
+              last_over_time(etcd_monitor_cluster_finding{code=~"certificate_.+|login_rejected|peer_port_closed|status_denied"}[3m])
+              and on (cluster) (
+                ALERTS{origin="exporter",kind=~"quorum_lost|cluster_unreachable|quorum_unknown|network_partition|member_unstarted|connections_failing",severity!="none"}
+                or ALERTS{alertname="EtcdMemberDown"} and on (cluster, member) etcd_monitor_member_unreachable{reason=~"tls.*"}
+              )
+              or last_over_time(etcd_monitor_cluster_finding{code="member_unconfirmed"}[3m])
+              and on (cluster) ALERTS{alertname="EtcdNoFaultTolerance"}
+            )
+            unless on (cluster, code, member) ALERTS{alertname="EtcdFindingPersists",alertstate="firing"}
+          )
+        for: 10m
+        keep_firing_for: 3m
+        labels: {severity: warning, origin: exporter, kind: finding_persists, type: cluster_health}
+        annotations:
+          summary: 'etcd cluster {{ $labels.cluster }} has the finding {{ $labels.code }}.'
+          description: >-
+            etcd-monitor has found {{ $labels.code }}{{ with $labels.member }} on member {{ . }}{{ end }} in {{ $labels.cluster }}
+            for more than ten minutes.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='finding_persists',member=%q,subject=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='finding_persists',member=%q,subject=%q}[2m]))"
+            $labels.cluster $labels.member $labels.code $labels.cluster $labels.member $labels.code | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'etcd cluster {{ $labels.cluster }} had the finding {{ $labels.code }}.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdFindingPersists.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # Never sent. Alertmanager mutes warnings by the kind of their cause, and this
+      # alert has the kind of each other one, for longer: a consequence stays in a range of
+      # five minutes, and may fire before a cause with a long `for`. Only the first twelve
+      # minutes of waiting count, or a cause that never fires could mute for ever.
+      - alert: EtcdFaultKnown
+        expr: >-
+          group by (cluster, member, kind, alarm, fault_severity) (label_replace(
+            last_over_time(ALERTS{alertname=~"Etcd.+",origin="exporter",severity!="none",type!="monitoring",alertstate="firing"}[7m])
+            or ALERTS{origin="exporter",kind=~"wal_fsync_slow|peer_round_trip_slow|member_unstarted",severity="warning",alertstate="pending"}
+            unless last_over_time(ALERTS{origin="exporter",kind=~"wal_fsync_slow|peer_round_trip_slow|member_unstarted",alertstate="pending"}[1h] offset 12m)
+          , "fault_severity", "$1", "severity", "(.*)"))
+        labels: {severity: none, origin: exporter, type: monitoring}
+        annotations:
+          summary: 'A fault of etcd cluster {{ $labels.cluster }} has its own alert ({{ $labels.kind }}).'
+          description: That alert fires, is about to, or has just ended. Alerts on its consequences are muted.
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdFaultKnown.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}

@@ -1,0 +1,59 @@
+groups:
+  # Certificates that endpoints present, and the exporter's own. The limits leave
+  # time first for automatic renewal, then for a person to step in.
+  - name: etcd-monitor-certificates
+    rules:
+      - alert: EtcdCertificateExpiring
+        expr: >-
+          min by (cluster, endpoint, file, subject) (label_replace(
+            last_over_time(etcd_monitor_certificate_not_after_timestamp_seconds[15m])
+          , "endpoint", "$1", "exported_endpoint", "(.+)")) - time()
+          < on (cluster) group_left () etcd_monitor:threshold{name="certificate_warning_seconds"}
+        for: 1h
+        labels: {severity: warning, origin: exporter, kind: certificate_expiring, type: certificate}
+        annotations:
+          summary: 'A certificate of etcd cluster {{ $labels.cluster }} {{ if lt $value 0.0 }}has expired{{ else }}expires in {{ $value | humanizeDuration }}{{ end }}.'
+          description: >-
+            The certificate {{ $labels.subject }} ({{ or $labels.file $labels.endpoint }}) of {{ $labels.cluster }}
+            {{ if lt $value 0.0 }}has expired{{ else }}expires in {{ $value | humanizeDuration }}{{ end }}.
+            It should have been renewed by now.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='certificate_expiring',subject=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='certificate_expiring',subject=%q}[2m]))"
+            $labels.cluster (print $labels.subject " of " (or $labels.file $labels.endpoint)) $labels.cluster (print $labels.subject " of " (or $labels.file $labels.endpoint)) | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'A certificate of etcd cluster {{ $labels.cluster }} was about to expire, or had expired.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdCertificateExpiring.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      - alert: EtcdCertificateExpiring
+        expr: >-
+          min by (cluster, endpoint, file, subject) (label_replace(
+            last_over_time(etcd_monitor_certificate_not_after_timestamp_seconds[15m])
+          , "endpoint", "$1", "exported_endpoint", "(.+)")) - time()
+          < on (cluster) group_left () etcd_monitor:threshold{name="certificate_critical_seconds"}
+          or 0 * group by (cluster, endpoint, file, subject) (
+            ALERTS{alertname="EtcdCertificateExpiring",alertstate="firing",severity="critical"}
+            and on (cluster) last_over_time(etcd_monitor:cluster_unseen[3m])
+            or ALERTS{alertname="EtcdCertificateExpiring",alertstate="firing",severity="critical"}
+            and on (cluster, endpoint)
+            label_replace(last_over_time(etcd_monitor_member_unreachable[3m]), "endpoint", "$1", "exported_endpoint", "(.+)")
+          )
+          unless on (cluster, endpoint, file) (
+            label_replace(etcd_monitor_certificate_not_after_timestamp_seconds, "endpoint", "$1", "exported_endpoint", "(.+)")
+            and on (cluster) etcd_monitor:threshold{name="certificate_critical_seconds"}
+          )
+        for: 10m
+        labels: {severity: critical, origin: exporter, kind: certificate_expiring, type: certificate}
+        annotations:
+          summary: 'A certificate of etcd cluster {{ $labels.cluster }} {{ if lt $value 0.0 }}has expired{{ else if $value }}expires in {{ $value | humanizeDuration }}{{ else }}was about to expire when it was last seen{{ end }}.'
+          description: >-
+            The certificate {{ $labels.subject }} ({{ or $labels.file $labels.endpoint }}) of {{ $labels.cluster }}
+            {{ if lt $value 0.0 }}has expired{{ else if $value }}expires in {{ $value | humanizeDuration }}{{ else }}was about to expire when it was last seen{{ end }}.
+            TLS connections fail with an expired certificate.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='certificate_expiring',subject=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='certificate_expiring',subject=%q}[2m]))"
+            $labels.cluster (print $labels.subject " of " (or $labels.file $labels.endpoint)) $labels.cluster (print $labels.subject " of " (or $labels.file $labels.endpoint)) | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'A certificate of etcd cluster {{ $labels.cluster }} was about to expire, or had expired.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdCertificateExpiring.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}

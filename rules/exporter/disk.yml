@@ -1,0 +1,203 @@
+groups:
+  # The following groups use the digest: the members' own metrics, as passed on by
+  # the exporter. With --no-collector.digest these rules stay silent;
+  # etcd-native.rules.yml has the same alerts for members that Prometheus scrapes
+  # directly.
+  - name: etcd-monitor-disk
+    rules:
+      # According to etcd's documentation, 10 ms is healthy. 0.1 s is the heartbeat
+      # interval, 0.5 s half the election timeout. An idle member has too few
+      # samples for a percentile. Only histogram_count() could count those of a native
+      # histogram, and vmalert does not start with that function. Proposals stand in
+      # for them, as they are what causes syncs and commits.
+      - record: etcd_monitor:wal_fsync_seconds:p99
+        expr: >-
+          (
+            histogram_quantile(0.99, sum by (cluster, member, le) (rate(etcd_monitor_member_wal_fsync_duration_seconds_bucket[5m])))
+            or histogram_quantile(0.99, sum by (cluster, member) (rate(etcd_monitor_member_wal_fsync_duration_seconds[5m])))
+          )
+          unless on (cluster, member) (
+            max by (cluster, member) (rate(etcd_monitor_member_wal_fsync_duration_seconds_count[5m]))
+            or max by (cluster, member) (rate(etcd_monitor_member_proposals_committed[5m]))
+          ) < 0.1
+      - record: etcd_monitor:backend_commit_seconds:p99
+        expr: >-
+          (
+            histogram_quantile(0.99, sum by (cluster, member, le) (rate(etcd_monitor_member_backend_commit_duration_seconds_bucket[5m])))
+            or histogram_quantile(0.99, sum by (cluster, member) (rate(etcd_monitor_member_backend_commit_duration_seconds[5m])))
+          )
+          unless on (cluster, member) (
+            max by (cluster, member) (rate(etcd_monitor_member_backend_commit_duration_seconds_count[5m]))
+            or max by (cluster, member) (rate(etcd_monitor_member_proposals_committed[5m]))
+          ) < 0.1
+
+      # The lower bound of the bucket that holds the percentile, or the mean if it lies in that bucket.
+      # etcd's buckets double from 1 ms, and interpolation would turn syncs of 65 ms into 127 ms.
+      - record: etcd_monitor:wal_fsync_seconds:p99_floor
+        expr: >-
+          sum by (cluster, member) (rate(etcd_monitor_member_wal_fsync_duration_seconds_sum[5m]))
+          / sum by (cluster, member) (rate(etcd_monitor_member_wal_fsync_duration_seconds_count[5m]))
+          <= etcd_monitor:wal_fsync_seconds:p99
+          > 0.001 * 2 ^ (ceil(log2(etcd_monitor:wal_fsync_seconds:p99 / 0.001)) - 1)
+          or 0.001 * 2 ^ (ceil(log2(etcd_monitor:wal_fsync_seconds:p99 / 0.001)) - 1)
+      - record: etcd_monitor:backend_commit_seconds:p99_floor
+        expr: >-
+          sum by (cluster, member) (rate(etcd_monitor_member_backend_commit_duration_seconds_sum[5m]))
+          / sum by (cluster, member) (rate(etcd_monitor_member_backend_commit_duration_seconds_count[5m]))
+          <= etcd_monitor:backend_commit_seconds:p99
+          > 0.001 * 2 ^ (ceil(log2(etcd_monitor:backend_commit_seconds:p99 / 0.001)) - 1)
+          or 0.001 * 2 ^ (ceil(log2(etcd_monitor:backend_commit_seconds:p99 / 0.001)) - 1)
+
+      # A process that gets no CPU time measures slow syncs too, so the texts do not blame the disk.
+      - alert: EtcdWALFsyncSlow
+        expr: >-
+          etcd_monitor:wal_fsync_seconds:p99_floor
+          >= on (cluster) group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_warning"}
+        for: 10m
+        labels: {severity: warning, origin: exporter, kind: wal_fsync_slow, type: high_latency}
+        annotations:
+          summary: 'Syncs to the disk of {{ $labels.member }} of etcd cluster {{ $labels.cluster }} are slow.'
+          description: >-
+            The 99th percentile latency of WAL syncs on {{ $labels.member }} of {{ $labels.cluster }} is
+            above {{ $value | humanizeDuration }}. Below 10ms is healthy; the heartbeat interval is 100ms.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='wal_fsync_slow',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='wal_fsync_slow',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'Syncs to the disk of member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} were slow.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # This waits for five minutes, unless the whole cluster suffers: then it names the cause
+      # before EtcdLatencySLOBurn pages. It does not begin for the syncs of a defragmentation.
+      # It stays if the disk gets so slow that too few syncs end for a percentile.
+      - alert: EtcdWALFsyncSlow
+        expr: >-
+          etcd_monitor:wal_fsync_seconds:p99_floor
+          >= on (cluster) group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_critical"}
+          and on (cluster, member) (
+            (
+              min_over_time(etcd_monitor:wal_fsync_seconds:p99_floor[4m])
+              >= on (cluster) group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_critical"}
+              and etcd_monitor:wal_fsync_seconds:p99_floor offset 4m
+              >= on (cluster) group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_critical"}
+              or etcd_monitor:wal_fsync_seconds:p99_floor and on (cluster) ALERTS{alertname="EtcdLatencySLOBurn",severity="critical"}
+            )
+            unless on (cluster, member) max_over_time(etcd_monitor_member_defrag_inflight[6m]) == 1
+            or ALERTS{alertname="EtcdWALFsyncSlow",alertstate="firing",severity="critical"}
+          )
+          or 0 * group by (cluster, member) (ALERTS{alertname="EtcdWALFsyncSlow",alertstate="firing",severity="critical"})
+          and on (cluster, member) (
+            last_over_time(etcd_monitor:member_unseen[5m])
+            or max_over_time(etcd_monitor_member_proposals_pending[5m]) > 0
+            or histogram_quantile(0.99, rate(etcd_monitor_member_wal_fsync_duration_seconds_bucket[5m])) > 1
+            or histogram_quantile(0.99, rate(etcd_monitor_member_wal_fsync_duration_seconds[5m])) > 1
+          )
+          unless on (cluster, member) etcd_monitor:wal_fsync_seconds:p99_floor
+          < on (cluster) group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_critical"}
+        for: 1m
+        labels: {severity: critical, origin: exporter, kind: wal_fsync_slow, type: high_latency}
+        annotations:
+          summary: 'Syncs to the disk of {{ $labels.member }} of etcd cluster {{ $labels.cluster }} are so slow that the cluster may lose its leader.'
+          description: >-
+            {{ if $value -}}
+            The 99th percentile latency of WAL syncs on {{ $labels.member }} of {{ $labels.cluster }} is
+            above {{ $value | humanizeDuration }}. The election timeout is 1s: expect leader elections and failed writes
+            {{- else }}{{ $labels.member }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='wal_fsync_slow',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='wal_fsync_slow',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'Syncs to the disk of member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} were slow enough to cause elections.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # Three stalls in an hour, counted like the changes in EtcdLeaderFlapping. VictoriaMetrics
+      # takes the first sample for a change, so causes that never occurred must be left out.
+      - alert: EtcdMemberStalling
+        expr: >-
+          max by (cluster, member) (sum without (cause) (
+            last_over_time(etcd_monitor_member_stalls_total[1h]) - min_over_time(etcd_monitor_member_stalls_total[1h])
+            or label_replace(
+              changes(etcd_monitor_member_stalls_total[1h]) - resets(etcd_monitor_member_stalls_total[1h])
+              and max_over_time(etcd_monitor_member_stalls_total[1h]) > 0
+            , "across", "restarts", "", "")
+          )) >= 3
+        for: 5m
+        labels: {severity: warning, origin: exporter, kind: member_stalling, type: high_latency}
+        annotations:
+          summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} stalls repeatedly.'
+          description: >-
+            {{ $labels.member }} of {{ $labels.cluster }} stood still for seconds, {{ $value | printf "%.0f" }} times in
+            the last hour. Each stall can expire leases and cause an election.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='member_stalling',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='member_stalling',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} stalled repeatedly.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberStalling.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # A defragmentation counts as one long commit.
+      - alert: EtcdBackendCommitSlow
+        expr: >-
+          etcd_monitor:backend_commit_seconds:p99_floor
+          >= on (cluster) group_left () etcd_monitor:threshold{name="backend_commit_p99_seconds"}
+          unless on (cluster, member)
+          max by (cluster, member) (max_over_time(etcd_monitor_member_defrag_inflight[10m])) == 1
+        for: 10m
+        labels: {severity: warning, origin: exporter, kind: backend_commit_slow, type: high_latency}
+        annotations:
+          summary: 'Database commits on {{ $labels.member }} of etcd cluster {{ $labels.cluster }} are slow.'
+          description: >-
+            The 99th percentile latency of database commits on {{ $labels.member }} of {{ $labels.cluster }} is
+            above {{ $value | humanizeDuration }}. Below 25ms is healthy.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='backend_commit_slow',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='backend_commit_slow',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'Database commits on member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} were slow.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBackendCommitSlow.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # Members probe their peers even without traffic. Half of the samples include setting up a
+      # connection, with DNS and TLS, so the lower quartile is the median of those that measure the
+      # network. Only the lower bound of its bucket is certain; buckets double from 0.1 ms. For a
+      # removed peer the quantile is NaN, which never reaches the limit. One probe that hung for an
+      # hour disappears from the member's moving average (each probe weighs an eighth, one every
+      # 4 s) within five minutes, which `for` outlasts. It stays until the ranges of the
+      # alerts that it mutes have passed.
+      - alert: EtcdPeerRoundTripSlow
+        expr: >-
+          0.0001 * 2 ^ (ceil(log2((
+            histogram_quantile(0.25, sum by (cluster, member, peer, le) (rate(etcd_monitor_member_peer_round_trip_duration_seconds_bucket[5m])))
+            or histogram_quantile(0.25, sum by (cluster, member, peer) (rate(etcd_monitor_member_peer_round_trip_duration_seconds[5m])))
+          ) / 0.0001)) - 1) >= 0.15
+        for: 6m
+        keep_firing_for: 6m
+        labels: {severity: warning, origin: exporter, kind: peer_round_trip_slow, type: high_latency}
+        annotations:
+          summary: 'The network from {{ $labels.member }} to {{ $labels.peer }} in etcd cluster {{ $labels.cluster }} is slow.'
+          description: >-
+            Most round trips from {{ $labels.member }} to {{ $labels.peer }} in {{ $labels.cluster }} take more than
+            {{ $value | humanizeDuration }}, with the time in which the peer responds. The heartbeat interval is 100ms by
+            default and must not be shorter than a round trip.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='peer_round_trip_slow',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='peer_round_trip_slow',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'The network from member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} to its peer {{ $labels.peer }} was slow.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdPeerRoundTripSlow.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # Expected, and never sent to anyone: Alertmanager uses it to mute other
+      # alerts for the same member.
+      - alert: EtcdDefragRunning
+        expr: max by (cluster, member) (etcd_monitor_member_defrag_inflight) == 1
+        labels: {severity: none, origin: exporter, kind: defrag_running, type: disk_usage}
+        annotations:
+          summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is being defragmented.'
+          description: >-
+            {{ $labels.member }} of {{ $labels.cluster }} does not respond until its defragmentation is finished.
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDefragRunning.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}

@@ -1,0 +1,109 @@
+groups:
+  # What the exporter does besides monitoring.
+  - name: etcd-monitor-duties
+    rules:
+      # History that outlives the exporter. The series are there only where it is
+      # written to a database.
+      - alert: EtcdMonitorStorageFailing
+        expr: >-
+          etcd_monitor:exporter_audience and on (job, instance) last_over_time(etcd_monitor_storage_up[3m]) == 0
+          or on (job, instance) group by (job, instance) (last_over_time(etcd_monitor_storage_up[3m]) == 0)
+        for: 10m
+        keep_firing_for: 3m
+        labels: {severity: warning, origin: exporter, kind: storage_failing, type: monitoring}
+        annotations:
+          summary: 'etcd-monitor {{ $labels.instance }} cannot write history to its database.'
+          description: >-
+            For ten minutes, every attempt of etcd-monitor {{ $labels.instance }} (job {{ $labels.job }}) to write to its
+            database has failed. History waits in memory; when that is full, the oldest is lost.
+          resolved: 'etcd-monitor {{ $labels.instance }} was unable to write history to its database.'
+          command: journalctl -u etcd-monitor | grep 'history cannot be written' | tail -3
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorStorageFailing.md
+          dashboard_url: /d/etcd-monitor-cluster
+
+      - alert: EtcdMonitorStorageDropping
+        expr: >-
+          0 * etcd_monitor:exporter_audience and on (job, instance) increase(etcd_monitor_storage_dropped_rows_total[15m]) > 0
+          or on (job, instance) sum by (job, instance) (max by (job, instance, kind) (increase(etcd_monitor_storage_dropped_rows_total[15m]))) > 0
+        labels: {severity: warning, origin: exporter, kind: storage_dropping, type: monitoring}
+        annotations:
+          summary: 'etcd-monitor {{ $labels.instance }} is losing history.'
+          description: >-
+            etcd-monitor {{ $labels.instance }} (job {{ $labels.job }}) dropped {{ if $value }}{{ $value | humanize }} {{ end }}rows of history in
+            the last 15 minutes: its database takes them too slowly, or not at all.
+          resolved: 'etcd-monitor {{ $labels.instance }} was losing history.'
+          command: journalctl -u etcd-monitor | grep history | tail -3
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorStorageDropping.md
+          dashboard_url: /d/etcd-monitor-cluster
+
+      # 512 MiB last for a day or more, even with a hundred clusters.
+      - alert: EtcdMonitorStorageNearlyFull
+        expr: >-
+          0 * etcd_monitor:exporter_audience and on (job, instance) last_over_time(etcd_monitor_storage_free_bytes[3m]) < 536870912
+          or on (job, instance) min by (job, instance) (last_over_time(etcd_monitor_storage_free_bytes[3m])) < 536870912
+        for: 10m
+        keep_firing_for: 3m
+        labels: {severity: warning, origin: exporter, kind: storage_nearly_full, type: monitoring}
+        annotations:
+          summary: 'The disk with the history of etcd-monitor {{ $labels.instance }} is nearly full.'
+          description: >-
+            {{ if $value }}Only {{ $value | humanize1024 }}B{{ else }}Less than 512MiB{{ end }} are free
+            where etcd-monitor {{ $labels.instance }} (job {{ $labels.job }}) keeps
+            its history. Once the disk is full, no more history is stored.
+          resolved: 'The disk with the history of etcd-monitor {{ $labels.instance }} was nearly full.'
+          command: df -h /var/lib/etcd-monitor
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorStorageNearlyFull.md
+          dashboard_url: /d/etcd-monitor-cluster
+
+      # A remediation policy whose conditions hold, and against which nothing speaks.
+      # The series are there only if remediation is on.
+      - alert: EtcdRemedyProposed
+        expr: max by (cluster, policy) (etcd_monitor_remedy_proposed or last_over_time(etcd_monitor_remedy_proposed[1m])) == 1
+        for: 5m
+        keep_firing_for: 3m
+        labels: {severity: info, origin: exporter, kind: remedy_proposed, type: monitoring}
+        annotations:
+          summary: 'The remediation policy {{ $labels.policy }} proposes a remedy for etcd cluster {{ $labels.cluster }}.'
+          description: >-
+            The conditions of the policy {{ $labels.policy }} hold for {{ $labels.cluster }}. The page of the cluster shows
+            the steps, and the command that carries them out.
+          resolved: 'The remediation policy {{ $labels.policy }} proposed a remedy for etcd cluster {{ $labels.cluster }}.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdRemedyProposed.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # The policy tries again after a pause, but not for ever.
+      - alert: EtcdRemedyFailed
+        expr: max by (cluster, policy) (etcd_monitor_remedy_failed) == 1
+        keep_firing_for: 5m
+        labels: {severity: warning, origin: exporter, kind: remedy_failed, type: monitoring}
+        annotations:
+          summary: 'The remediation policy {{ $labels.policy }} could not repair etcd cluster {{ $labels.cluster }}.'
+          description: >-
+            The last remedy of the policy {{ $labels.policy }} for {{ $labels.cluster }} has failed. The page of the cluster
+            shows why.
+          resolved: 'The remediation policy {{ $labels.policy }} failed to repair etcd cluster {{ $labels.cluster }}.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdRemedyFailed.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # The exporter has waited for 15 minutes already.
+      - alert: EtcdLockLeftBehind
+        expr: max by (cluster) (etcd_monitor_operation_lock_left_behind) == 1
+        keep_firing_for: 3m
+        labels: {severity: warning, origin: exporter, kind: lock_left_behind, type: monitoring}
+        annotations:
+          summary: 'An operation has held the lock of etcd cluster {{ $labels.cluster }} for more than 15 minutes.'
+          description: >-
+            No other operation or remedy can start on {{ $labels.cluster }}. The page of the cluster shows who holds the
+            lock, and the command that releases it if that process has crashed.
+          resolved: 'An operation held the lock of etcd cluster {{ $labels.cluster }} for too long.'
+          command: etcd-monitor ctl unlock --dry-run --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLockLeftBehind.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}

@@ -1,0 +1,102 @@
+groups:
+  # Without its input, an alert is silent as if all were well.
+  - name: etcd-monitor-input
+    rules:
+      # Filters drop whole families, so one metric stands for each collector that always has
+      # some. A collector that is off does not report its success. Clusters that the
+      # exporter has only just begun to monitor, or cannot read, are left out.
+      - record: etcd_monitor:metrics_missing
+        expr: >-
+          group by (cluster, job, instance, missing) (
+            label_replace(
+              etcd_monitor_cluster_up
+              unless on (cluster, job, instance) etcd_monitor_scrape_collector_success
+            , "missing", "etcd_monitor_scrape_collector_success", "", "")
+            or label_replace(
+              etcd_monitor_scrape_collector_success{collector="quorum"} == 1
+              unless on (cluster, job, instance) etcd_monitor_cluster_up
+            , "missing", "etcd_monitor_cluster_up", "", "")
+            or label_replace(
+              etcd_monitor_scrape_collector_success{collector="leader"} == 1
+              unless on (cluster, job, instance) etcd_monitor_cluster_leader_changes_total
+            , "missing", "etcd_monitor_cluster_leader_changes_total", "", "")
+            or label_replace(
+              etcd_monitor_scrape_collector_success{collector="members"} == 1
+              unless on (cluster, job, instance) etcd_monitor_member_up
+            , "missing", "etcd_monitor_member_up", "", "")
+            or label_replace(
+              etcd_monitor_scrape_collector_success{collector="alarms"} == 1
+              unless on (cluster, job, instance) etcd_monitor_member_alarm_active
+            , "missing", "etcd_monitor_member_alarm_active", "", "")
+            or label_replace(
+              etcd_monitor_scrape_collector_success{collector="database"} == 1
+              unless on (cluster, job, instance) etcd_monitor_member_db_size_bytes
+            , "missing", "etcd_monitor_member_db_size_bytes", "", "")
+            or label_replace(
+              etcd_monitor_scrape_collector_success{collector="raft"} == 1
+              unless on (cluster, job, instance) etcd_monitor_member_revision
+            , "missing", "etcd_monitor_member_revision", "", "")
+            or label_replace(
+              etcd_monitor_scrape_collector_success{collector="thresholds"} == 1
+              unless on (cluster, job, instance) etcd_monitor_threshold{name="max_latency_seconds"}
+            , "missing", "etcd_monitor_threshold", "", "")
+            or label_replace(
+              etcd_monitor_scrape_collector_success{collector="probes"} == 1
+              unless on (cluster, job, instance) (
+                etcd_monitor_probe_duration_seconds_bucket{le="+Inf"}
+                or etcd_monitor_probe_duration_seconds
+                or etcd_monitor_probe_errors_total > 0 unless on (cluster, job, instance) etcd_monitor_probes_answered_total
+              )
+            , "missing", "etcd_monitor_probe_duration_seconds_bucket", "", "")
+            or label_replace(
+              etcd_monitor_scrape_collector_success{collector="digest"} == 1
+              unless on (cluster, job, instance) (
+                etcd_monitor_member_wal_fsync_duration_seconds_bucket{le="+Inf"}
+                or etcd_monitor_member_wal_fsync_duration_seconds
+                or etcd_monitor_cluster_blind_spot{subject="member_metrics"}
+              )
+            , "missing", "etcd_monitor_member_wal_fsync_duration_seconds_bucket", "", "")
+          )
+          and on (cluster, job, instance) (etcd_monitor_cluster_up offset 5m or etcd_monitor_scrape_duration_seconds offset 5m)
+          unless on (cluster, job, instance) (
+            etcd_monitor_cluster_up == 0 or etcd_monitor_cluster_has_quorum == 0 or etcd_monitor_cluster_quorum_unknown == 1
+            or max by (cluster, job, instance) (etcd_monitor_member_up) == 0
+            or etcd_monitor_cluster_blind_spot{subject=~"members|status|read"}
+          )
+
+      # The range bridges failed scrapes.
+      - alert: EtcdMetricsMissing
+        expr: >-
+          group by (cluster, missing) (last_over_time(etcd_monitor:metrics_missing[5m]))
+        for: 15m
+        labels: {severity: warning, origin: exporter, kind: metrics_missing, type: monitoring}
+        annotations:
+          summary: 'Some alerts for etcd cluster {{ $labels.cluster }} cannot fire, because metrics are missing.'
+          description: >-
+            Prometheus has no {{ $labels.missing }} for {{ $labels.cluster }}, although its collector is on. A filter
+            probably drops it, with the rest of its family.
+          resolved: 'The alerts for etcd cluster {{ $labels.cluster }} lacked the metric {{ $labels.missing }}.'
+          command: etcd-monitor check prometheus http://localhost:9090
+          run_on: the host of Prometheus
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMetricsMissing.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # Only the name of its job suggests that such a target is an exporter. EtcdMonitorDown
+      # reports those that were up before, and that there is none at all.
+      - alert: EtcdMonitorNeverUp
+        expr: >-
+          max by (job, instance) (up{job=~".*etcd-monitor([^a-z].*)?", job!~".*etcd-monitor-(operator|benchmark).*", via!="proxy"}) == 0
+          and on () etcd_monitor_build_info
+          unless on (job, instance) ALERTS{alertname="EtcdMonitorDown"}
+        for: 15m
+        labels: {severity: warning, origin: exporter, kind: monitor_never_up, type: monitoring}
+        annotations:
+          summary: 'Prometheus has never reached etcd-monitor {{ $labels.instance }}.'
+          description: >-
+            Every scrape of {{ $labels.instance }} (job {{ $labels.job }}) has failed for 15 minutes, and no earlier one is
+            known. Clusters that only this exporter monitors could fail without an alert.
+          resolved: 'Prometheus had never reached etcd-monitor {{ $labels.instance }}.'
+          command: etcd-monitor check prometheus http://localhost:9090
+          run_on: the host of Prometheus
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerTargetNeverUp.md
+          dashboard_url: /d/etcd-monitor-cluster

@@ -1,0 +1,19 @@
+groups:
+  # The exporter compares the number of keys with keys_fall_ratio and keys_fall_min, and
+  # reports a fall for 15 minutes. The range makes that an hour, also if it restarts.
+  # There is no `for`, because Kubernetes compacts the deleted keys after five minutes.
+  - name: etcd-monitor-keys
+    rules:
+      - alert: EtcdKeysFell
+        expr: max by (cluster) (max_over_time(etcd_monitor_cluster_keys_fell[45m])) > 0
+        labels: {severity: warning, origin: exporter, kind: keys_fell, type: data_consistency}
+        annotations:
+          summary: 'The number of keys in etcd cluster {{ $labels.cluster }} fell sharply.'
+          description: >-
+            {{ $labels.cluster }} lost {{ $value | humanize }} keys within minutes. If that may be a mistake, save a
+            snapshot now: deleted keys stay in the history only until the next compaction.
+          resolved: 'The number of keys in etcd cluster {{ $labels.cluster }} fell sharply, and the alert has expired whether or not they are back.'
+          command: etcd-monitor ctl snapshot save now.db --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdKeysFell.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}

@@ -1,0 +1,224 @@
+groups:
+  # Latency and availability as measured by the exporter's probes: about one read of
+  # each kind per second and member, plus writes if they are enabled. Probes run
+  # even when clients are idle, so there is always data.
+  - name: etcd-monitor-latency-bounds # Mimir and Grafana Cloud accept at most 20 rules in a group
+    rules:
+      # The histogram bucket that represents max_latency_seconds: the smallest bound
+      # that is not below it. Prometheus 2 writes whole numbers as 1, Prometheus 3
+      # as 1.0.
+      - record: etcd_monitor:latency_bound
+        expr: max by (cluster) (etcd_monitor:threshold{name="max_latency_seconds"} <= 0.025)
+        labels: {le: "0.025"}
+      - record: etcd_monitor:latency_bound
+        expr: max by (cluster) (0.025 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.05)
+        labels: {le: "0.05"}
+      - record: etcd_monitor:latency_bound
+        expr: max by (cluster) (0.05 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.1)
+        labels: {le: "0.1"}
+      - record: etcd_monitor:latency_bound
+        expr: max by (cluster) (0.1 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.25)
+        labels: {le: "0.25"}
+      - record: etcd_monitor:latency_bound
+        expr: max by (cluster) (0.25 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.5)
+        labels: {le: "0.5"}
+      - record: etcd_monitor:latency_bound
+        expr: max by (cluster) (0.5 < etcd_monitor:threshold{name="max_latency_seconds"} <= 1)
+        labels: {le: "1"}
+      - record: etcd_monitor:latency_bound
+        expr: max by (cluster) (0.5 < etcd_monitor:threshold{name="max_latency_seconds"} <= 1)
+        labels: {le: "1.0"}
+      - record: etcd_monitor:latency_bound
+        expr: max by (cluster) (1 < etcd_monitor:threshold{name="max_latency_seconds"})
+        labels: {le: "2.5"}
+
+  - name: etcd-monitor-probes
+    rules:
+      # Timeouts are added to the last classic bucket. If Prometheus stores only native
+      # histograms, that gives NaN, and there is one that includes them (not before 1.3.0).
+      - record: etcd_monitor:probe_latency_seconds:p99
+        expr: >-
+          histogram_quantile(0.99, sum by (cluster, member, op, le) (
+            rate(etcd_monitor_probe_duration_seconds_bucket[5m])
+            or label_replace(rate(etcd_monitor_probe_errors_total{reason="timeout"}[5m]), "le", "+Inf", "", "")
+          )) >= 0
+          or histogram_quantile(0.99, sum by (cluster, member, op) (
+            rate(etcd_monitor_probe_wait_seconds[5m]) or rate(etcd_monitor_probe_duration_seconds[5m])
+          ))
+      - record: etcd_monitor:probes_answered:rate5m
+        expr: >-
+          sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds_count[5m]))
+          or sum by (cluster, member, op) (rate(etcd_monitor_probes_answered_total[5m]))
+      # The share of a native histogram below a bound needs a literal number, so each
+      # bound is spelled out. Without any answer the share is NaN, which `>= 0` removes:
+      # it would spoil the sums of the next six hours.
+      - record: etcd_monitor:probes_slow:rate5m
+        expr: >-
+          etcd_monitor:probes_answered:rate5m - on (cluster, member, op) (
+            sum by (cluster, member, op) (
+              rate(etcd_monitor_probe_duration_seconds_bucket{le=~"0[.](025|05|1|25|5)|1|1[.]0|2[.]5"}[5m])
+              and on (cluster, le) etcd_monitor:latency_bound
+            )
+            or ((
+              histogram_fraction(0, 0.025, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
+              and on (cluster) etcd_monitor:latency_bound{le="0.025"}
+              or histogram_fraction(0, 0.05, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
+              and on (cluster) etcd_monitor:latency_bound{le="0.05"}
+              or histogram_fraction(0, 0.1, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
+              and on (cluster) etcd_monitor:latency_bound{le="0.1"}
+              or histogram_fraction(0, 0.25, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
+              and on (cluster) etcd_monitor:latency_bound{le="0.25"}
+              or histogram_fraction(0, 0.5, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
+              and on (cluster) etcd_monitor:latency_bound{le="0.5"}
+              or histogram_fraction(0, 1, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
+              and on (cluster) etcd_monitor:latency_bound{le="1"}
+              or histogram_fraction(0, 2.5, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
+              and on (cluster) etcd_monitor:latency_bound{le="2.5"}
+            ) >= 0) * on (cluster, member, op) etcd_monitor:probes_answered:rate5m
+            or etcd_monitor:probes_answered:rate5m == 0
+          )
+      # Missing permissions or a wrong CA are problems of our configuration, not
+      # failures of etcd.
+      - record: etcd_monitor:probes_failed:rate5m
+        expr: >-
+          sum by (cluster, member, op) (rate(etcd_monitor_probe_errors_total{
+            reason!~"auth|denied|dns|tls|tls_unknown_ca|tls_name_mismatch|tls_client_cert_rejected|unimplemented|wrong_member"
+          }[5m]))
+          or etcd_monitor:probes_answered:rate5m * 0
+      - record: etcd_monitor:probes:rate5m
+        expr: >-
+          (etcd_monitor:probes_answered:rate5m or etcd_monitor:probes_failed:rate5m * 0)
+          + on (cluster, member, op) etcd_monitor:probes_failed:rate5m
+      # The failures of a member that was down do not count while a majority was up. In a
+      # rolling restart every member has some, although clients could always use the others.
+      # The ranges cover that of the rate, and the scrape before it.
+      - record: etcd_monitor:probes_bad:rate5m
+        expr: >-
+          (etcd_monitor:probes_slow:rate5m or etcd_monitor:probes_failed:rate5m * 0)
+          + on (cluster, member, op) (
+            etcd_monitor:probes_failed:rate5m
+            unless on (cluster, member) (
+              min_over_time(etcd_monitor_member_up[8m]) == 0
+              and on (cluster) min_over_time(etcd_monitor_cluster_voters_up[8m]) >= min_over_time(etcd_monitor_cluster_quorum_size[8m])
+            )
+            or etcd_monitor:probes_failed:rate5m * 0
+          )
+
+      # The share of probes that were slow or failed, for the median member: clients
+      # can switch to another member. One slow or dead member has its own alerts;
+      # once half of them are affected, the service is.
+      - record: etcd_monitor:probes_bad:ratio5m
+        expr: >-
+          quantile by (cluster, op) (0.5,
+          etcd_monitor:probes_bad:rate5m / etcd_monitor:probes:rate5m)
+      - record: etcd_monitor:probes_bad:ratio30m
+        expr: >-
+          quantile by (cluster, op) (0.5,
+          sum_over_time(etcd_monitor:probes_bad:rate5m[30m]) / sum_over_time(etcd_monitor:probes:rate5m[30m]))
+      - record: etcd_monitor:probes_bad:ratio1h
+        expr: >-
+          quantile by (cluster, op) (0.5,
+          sum_over_time(etcd_monitor:probes_bad:rate5m[1h]) / sum_over_time(etcd_monitor:probes:rate5m[1h]))
+      - record: etcd_monitor:probes_bad:ratio6h
+        expr: >-
+          quantile by (cluster, op) (0.5,
+          sum_over_time(etcd_monitor:probes_bad:rate5m[6h]) / sum_over_time(etcd_monitor:probes:rate5m[6h]))
+
+      # Per member, to tell one slow member from a slow cluster. A 99th percentile
+      # of ten samples means nothing, so this needs 30 samples in five minutes.
+      # Interpolation can lift the percentile above a limit that lies inside a bucket, so some probes
+      # must be beyond that bucket. They are counted from the bucket that begins at 10 ms.
+      # The timeouts of a member that was down raise its percentile, but are no reason for this alert.
+      - alert: EtcdProbeLatencyHigh
+        expr: >-
+          etcd_monitor:probe_latency_seconds:p99
+          > on (cluster) group_left () etcd_monitor:threshold{name="max_latency_seconds"}
+          and on (cluster, member, op) etcd_monitor:probes_answered:rate5m >= 0.1
+          unless on (cluster, member, op) (
+            etcd_monitor:probes_slow:rate5m < 0.001 * etcd_monitor:probes_answered:rate5m
+            and on (cluster) etcd_monitor:threshold{name="max_latency_seconds"} > 0.01
+            or etcd_monitor:probes_bad:rate5m < 0.01 * etcd_monitor:probes:rate5m
+            and etcd_monitor:probes_failed:rate5m > 0
+          )
+          unless on (cluster, member)
+          max by (cluster, member) (max_over_time(etcd_monitor_member_defrag_inflight[10m])) == 1
+        for: 5m
+        keep_firing_for: 3m
+        labels: {severity: warning, origin: exporter, kind: latency_high, type: high_latency}
+        annotations:
+          summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is slow ({{ $labels.op }}).'
+          description: >-
+            The 99th percentile latency of {{ $labels.op }} probes through {{ $labels.member }} of {{ $labels.cluster }}
+            is
+            {{ $value | humanizeDuration }}{{ range printf "etcd_monitor:threshold{cluster=%q,name=\"max_latency_seconds\"}" $labels.cluster | query }};
+            the limit is {{ .Value | humanizeDuration }}{{ end }}.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='latency_high',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='latency_high',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was slow ({{ $labels.op }}).'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProbeLatencyHigh.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # Objective: 99.9 % of probes within the limit, over 30 days. At 14.4 times
+      # the allowed failure rate, the error budget is gone in two days; at 6 times,
+      # in five. The short window ends the alert soon after the problem does.
+      #
+      # The page begins only with enough probes and history, and not during an outage whose
+      # page already says that requests fail. None of that ends it.
+      - alert: EtcdLatencySLOBurn
+        expr: >-
+          etcd_monitor:probes_bad:ratio1h > 14.4 * 0.001
+          and on (cluster, op) etcd_monitor:probes_bad:ratio5m > 14.4 * 0.001
+          and on (cluster, op) (
+            sum by (cluster, op) (etcd_monitor:probes:rate5m) >= 0.1
+            and on (cluster, op) last_over_time(etcd_monitor:probes_bad:ratio5m[10m] offset 30m)
+            unless on (cluster) ALERTS{alertname=~"EtcdQuorumLost|EtcdClusterUnreachable|EtcdAlarmActive",alertstate="firing"}
+            or ALERTS{alertname="EtcdLatencySLOBurn",alertstate="firing",severity="critical"}
+          )
+          or 0 * group by (cluster, op) (ALERTS{alertname="EtcdLatencySLOBurn",alertstate="firing",severity="critical"})
+          and on (cluster) last_over_time(etcd_monitor:cluster_unseen[5m])
+          unless on (cluster, op) etcd_monitor:probes_bad:ratio5m <= 14.4 * 0.001
+        for: 2m
+        labels: {severity: critical, origin: exporter, kind: latency_slo_burn, type: high_latency}
+        annotations:
+          summary: 'etcd cluster {{ $labels.cluster }} is slow or fails for many requests ({{ $labels.op }}).'
+          description: >-
+            {{ if $value -}}
+            Within the last hour, {{ $value | humanizePercentage }} of the {{ $labels.op }} probes of
+            {{ $labels.cluster }} failed or were too slow, on at least half of the members. The objective allows 0.1 %
+            {{- else }}{{ $labels.cluster }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='latency_slo_burn'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='latency_slo_burn'}[2m]))"
+            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'Too many {{ $labels.op }} probes of etcd cluster {{ $labels.cluster }} were slow or failed.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLatencySLOBurn.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # An outage that had its own alert stays in the long windows after its repair. It
+      # counts only if the failures go on.
+      - alert: EtcdLatencySLOBurn
+        expr: >-
+          etcd_monitor:probes_bad:ratio6h > 6 * 0.001
+          and on (cluster, op) etcd_monitor:probes_bad:ratio30m > 6 * 0.001
+          and on (cluster, op) sum by (cluster, op) (etcd_monitor:probes:rate5m) >= 0.1
+          and on (cluster, op) last_over_time(etcd_monitor:probes_bad:ratio5m[10m] offset 3h)
+          unless on (cluster, op) (
+            etcd_monitor:probes_bad:ratio5m <= 6 * 0.001
+            and on (cluster) last_over_time(ALERTS{origin="exporter",kind=~"quorum_lost|cluster_unreachable|alarm_active|network_partition|latency_high|wal_fsync_slow|peer_round_trip_slow",severity!="none",alertstate="firing"}[35m])
+          )
+        for: 15m
+        labels: {severity: warning, origin: exporter, kind: latency_slo_burn, type: high_latency}
+        annotations:
+          summary: 'Over hours, etcd cluster {{ $labels.cluster }} has been slow or failed too often ({{ $labels.op }}).'
+          description: >-
+            Within the last six hours, {{ $value | humanizePercentage }} of the {{ $labels.op }} probes of
+            {{ $labels.cluster }} failed or were too slow, on at least half of the members. The objective allows 0.1 %.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='latency_slo_burn'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='latency_slo_burn'}[2m]))"
+            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'Too many {{ $labels.op }} probes of etcd cluster {{ $labels.cluster }} were slow or failed.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLatencySLOBurn.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}

@@ -1,0 +1,215 @@
+groups:
+  # Individual members.
+  - name: etcd-monitor-members
+    rules:
+      # A reboot takes about three minutes. A member does not respond while it is
+      # being defragmented; its own metrics say that it is.
+      #
+      # A member that was already down when the exporter started has no member_up if
+      # it is known only from the member list: behind a NAT, none of the advertised
+      # addresses can be reached. So it counts as down only if another member can be
+      # reached at its own.
+      - alert: EtcdMemberDown
+        expr: >-
+          max by (cluster, member) (etcd_monitor_member_up or last_over_time(etcd_monitor_member_up[1m])) == 0
+          unless on (cluster, member)
+          max by (cluster, member) (max_over_time(etcd_monitor_member_defrag_inflight[2m])) == 1
+          or
+          max by (cluster, member) (
+            label_replace(last_over_time(etcd_monitor_member_advertised_reachable[3m]) == 0, "endpoint", "$1", "exported_endpoint", "(.+)")
+            unless on (cluster, endpoint)
+            label_replace(last_over_time(etcd_monitor_member_advertised_reachable[3m]) == 1, "endpoint", "$1", "exported_endpoint", "(.+)")
+          )
+          and on (cluster) last_over_time(etcd_monitor_member_advertised_reachable[3m]) == 1
+          unless on (cluster, member) last_over_time(etcd_monitor_member_up[2m])
+        for: 3m
+        keep_firing_for: 3m
+        labels: {severity: warning, origin: exporter, kind: member_down, type: cluster_health}
+        annotations:
+          summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is down.'
+          description: >-
+            {{ $labels.member }} of {{ $labels.cluster }} has not responded for more than three
+            minutes.
+            {{ range printf "max by (cluster) (last_over_time(etcd_monitor_cluster_failure_tolerance{cluster=%q}[3m]))" $labels.cluster | query -}}
+            {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure
+            {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum
+            {{- else }}The cluster has lost its quorum{{ end }}
+            {{- else }}One more failure may cost the cluster its quorum{{ end }}.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='member_down',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='member_down',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was down.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDown.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # The same for a configured endpoint that has not responded since the exporter
+      # started. If members advertise other addresses, it is unknown which member it
+      # is. If all members are up, the endpoint is out of date, or its member never
+      # joined. That matters only if it leaves the cluster with fewer than three.
+      - alert: EtcdMemberDown
+        expr: >-
+          max by (cluster, endpoint) (label_replace(
+            etcd_monitor_member_unreachable{member="",reason=~"dns|refused|unreachable|timeout"}
+            or last_over_time(etcd_monitor_member_unreachable{member="",reason=~"dns|refused|unreachable|timeout"}[1m])
+          , "endpoint", "$1", "exported_endpoint", "(.+)")) == 1
+          unless on (cluster, endpoint)
+          label_replace(last_over_time(etcd_monitor_member_unreachable{member!=""}[2m]), "endpoint", "$1", "exported_endpoint", "(.+)")
+          and on (cluster) (
+            last_over_time(etcd_monitor_member_configured[3m])
+            unless on (cluster, member) last_over_time(etcd_monitor_member_up[2m])
+            or on (cluster) last_over_time(etcd_monitor_cluster_voters[3m]) < 3
+          )
+        for: 3m
+        keep_firing_for: 3m
+        labels: {severity: warning, origin: exporter, kind: endpoint_down, type: cluster_health}
+        annotations:
+          summary: 'The endpoint {{ $labels.endpoint }} of etcd cluster {{ $labels.cluster }} does not respond.'
+          description: >-
+            {{ $labels.endpoint }} has not responded since etcd-monitor was
+            started{{ with printf "group by (reason) (last_over_time(etcd_monitor_member_unreachable{cluster=%q,endpoint=%q}[3m]) or last_over_time(etcd_monitor_member_unreachable{cluster=%q,exported_endpoint=%q}[3m]))" $labels.cluster $labels.endpoint $labels.cluster $labels.endpoint | query | sortByLabel "reason" }}
+            ({{ range $i, $e := . }}{{ if $i }}, {{ end }}{{ .Labels.reason }}{{ end }}){{ end }}, so it is not known
+            which member of {{ $labels.cluster }} it belongs to. Either that member is down or never joined, or the address in the
+            configuration is out of date.
+            {{ range printf "max by (cluster) (last_over_time(etcd_monitor_cluster_failure_tolerance{cluster=%q}[3m]))" $labels.cluster | query -}}
+            {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure
+            {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum
+            {{- else }}The cluster has lost its quorum{{ end }}
+            {{- else }}One more failure may cost the cluster its quorum{{ end }}.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='endpoint_down'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='endpoint_down'}[2m]))"
+            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'The endpoint {{ $labels.endpoint }} of etcd cluster {{ $labels.cluster }} did not respond.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDown.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # A member that keeps restarting is up again before EtcdMemberDown fires. A rolling
+      # restart restarts each member once. Only a restart resets a process's CPU time.
+      - alert: EtcdMemberRestarting
+        expr: max by (cluster, member) (resets(etcd_monitor_member_cpu_seconds_total[1h])) >= 3
+        labels: {severity: warning, origin: exporter, kind: member_restarting, type: cluster_health}
+        annotations:
+          summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} keeps restarting.'
+          description: >-
+            {{ $labels.member }} of {{ $labels.cluster }} restarted {{ $value | humanize }} times within an hour.
+          resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} restarted repeatedly.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberRestarting.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # A member counts towards the quorum size as soon as it is added. Starting it
+      # should take less than ten minutes.
+      - alert: EtcdMemberUnstarted
+        expr: max by (cluster) (last_over_time(etcd_monitor_cluster_unstarted[3m])) > 0
+        for: 10m
+        labels: {severity: warning, origin: exporter, kind: member_unstarted, type: cluster_health}
+        annotations:
+          summary: 'etcd cluster {{ $labels.cluster }} has a member that was added but never started.'
+          description: >-
+            The member list of {{ $labels.cluster }} has members that have never started: {{ $value | humanize }}.
+            If they are voting members, they raise the quorum size.
+            {{ range printf "max by (cluster) (last_over_time(etcd_monitor_cluster_failure_tolerance{cluster=%q}[3m]))" $labels.cluster | query -}}
+            {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure
+            {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum
+            {{- else }}The cluster has lost its quorum{{ end }}
+            {{- else }}One more failure may cost the cluster its quorum{{ end }}.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='member_unstarted'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='member_unstarted'}[2m]))"
+            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'etcd cluster {{ $labels.cluster }} had a member that was added but not started.'
+          command: etcd-monitor ctl --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}' member list -w table
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberUnstarted.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      - alert: EtcdLearnerStuck
+        expr: max by (cluster, member) (last_over_time(etcd_monitor_member_is_learner[15m])) == 1
+        for: 1h
+        labels: {severity: warning, origin: exporter, kind: learner_stuck, type: cluster_health}
+        annotations:
+          summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is still a learner.'
+          description: >-
+            {{ $labels.member }} of {{ $labels.cluster }} has been a learner for an hour. A learner does not vote: until
+            it is promoted, it adds no fault tolerance.
+          resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was a learner for too long.'
+          command: etcd-monitor ctl --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}' endpoint status --cluster -w table
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLearnerStuck.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # Silent for a day, to leave time for an upgrade.
+      - alert: EtcdVersionSkew
+        expr: >-
+          count by (cluster) (
+            group by (cluster, version) (last_over_time(etcd_monitor_member_info{version!=""}[15m]))
+          ) > 1
+        for: 24h
+        labels: {severity: info, origin: exporter, kind: version_skew, type: version}
+        annotations:
+          summary: 'etcd cluster {{ $labels.cluster }} has been running {{ $value | humanize }} different versions for a day.'
+          description: >-
+            {{ $labels.cluster }} runs these versions (number of
+            members):{{ range printf "count by (version) (group by (member, version) (last_over_time(etcd_monitor_member_info{cluster=%q,version!=\"\"}[3m])))" $labels.cluster | query | sortByLabel "version" }}
+            {{ .Labels.version }} ({{ .Value | humanize }}){{ end }}. An upgrade was probably left unfinished.
+          resolved: 'The members of etcd cluster {{ $labels.cluster }} were running different versions.'
+          command: etcd-monitor ctl --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}' endpoint status --cluster -w table
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdVersionSkew.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      - alert: EtcdDowngradeOpen
+        expr: max by (cluster) (last_over_time(etcd_monitor_member_downgrade_enabled[15m])) == 1
+        for: 24h
+        labels: {severity: info, origin: exporter, kind: downgrade_open, type: version}
+        annotations:
+          summary: 'A downgrade of etcd cluster {{ $labels.cluster }} has been pending for a day.'
+          description: >-
+            A downgrade of {{ $labels.cluster }} was enabled, but neither completed nor cancelled. Until then, no
+            upgrade takes effect, and new members can join only with the older version.
+          resolved: 'A downgrade of etcd cluster {{ $labels.cluster }} was pending.'
+          command: etcd-monitor ctl --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}' endpoint status --cluster -w table
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDowngradeOpen.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # Informational: membership changes should never go unnoticed.
+      - alert: EtcdMembershipChanged
+        expr: max by (cluster) (increase(etcd_monitor_cluster_membership_changes_total[15m])) > 0
+        labels: {severity: info, origin: exporter, kind: membership_changed, type: cluster_health}
+        annotations:
+          summary: 'The membership of etcd cluster {{ $labels.cluster }} has changed.'
+          description: >-
+            Members of {{ $labels.cluster }} were added, removed or promoted within the last 15 minutes.
+          resolved: 'The membership of etcd cluster {{ $labels.cluster }} changed.'
+          command: etcd-monitor ctl --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}' member list -w table
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMembershipChanged.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # Revisions are compared within one scrape of one exporter, or the time
+      # between two scrapes would look like lag. A busy cluster writes thousands of
+      # revisions in a moment, so the lag must amount to half a minute of writes.
+      - alert: EtcdRevisionLag
+        expr: >-
+          max by (cluster, member) (
+            max without (member) (last_over_time(etcd_monitor_member_revision[3m]))
+            - ignoring (member) group_right () last_over_time(etcd_monitor_member_revision[3m])
+          )
+          > on (cluster) group_left ()
+          clamp_min(30 * max by (cluster) (deriv(etcd_monitor_member_revision[5m])), 1000)
+        for: 5m
+        keep_firing_for: 3m
+        labels: {severity: warning, origin: exporter, kind: revision_lag, type: cluster_health}
+        annotations:
+          summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is falling behind.'
+          description: >-
+            {{ $labels.member }} of {{ $labels.cluster }} is {{ $value | humanize }} revisions behind the other members.
+            Serializable reads from it return stale data, and it cannot take over if another member fails.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='revision_lag',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='revision_lag',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was behind the others.'
+          command: etcd-monitor ctl --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}' endpoint status --cluster -w table
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdRevisionLag.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}

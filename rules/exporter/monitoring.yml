@@ -1,0 +1,317 @@
+groups:
+  # Whether monitoring itself works.
+  - name: etcd-monitor-itself
+    rules:
+      # The clusters that each exporter monitors. While an exporter is down, its entries
+      # are carried over from the previous evaluation, however long that lasts.
+      - record: etcd_monitor:exporter_cluster
+        expr: >-
+          group by (cluster, job, instance) (etcd_monitor_cluster_up)
+          or etcd_monitor:exporter_cluster and on (job, instance) up == 0
+
+      # The same for exporters that do not respond. The second part is for exporters that
+      # are gone from service discovery, if none is left. Exporters in two sites may have
+      # the same job and instance, so a failed scrape alone does not say whose it was.
+      - record: etcd_monitor:exporter_lost
+        expr: >-
+          group by (cluster, job, instance) (
+            etcd_monitor:exporter_cluster and on (job, instance) up == 0
+            unless on (cluster, job, instance) etcd_monitor_cluster_up
+            or last_over_time(etcd_monitor_cluster_up[1d]) and on () absent(etcd_monitor_build_info)
+          )
+
+      # Clusters that are not monitored because their exporters are down or gone. If other
+      # exporters are left, the one that is gone may have been removed on purpose, so it
+      # counts only for the hour in which EtcdClusterNoLongerObserved asks about that.
+      - record: etcd_monitor:unobserved
+        expr: >-
+          group by (cluster) (
+            etcd_monitor:exporter_lost
+            or last_over_time(etcd_monitor_cluster_up[1h]) unless on (job, instance) etcd_monitor_build_info
+          )
+          unless on (cluster) (etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m]))
+
+      # The exporters that were the last to monitor a cluster, and when they were last a target.
+      # One that is gone from service discovery may have died with its cluster, so it counts for
+      # a day. That does not apply if a new exporter of its job has taken over one of its clusters,
+      # under any name. That is how a change of the configuration looks in Kubernetes. If
+      # exporters in several sites have the same job and instance, that name is back only once
+      # all of them are.
+      - record: etcd_monitor:exporter_missed
+        expr: >-
+          (
+            time() * etcd_monitor:exporter_lost and on (job, instance) up == 0
+            or (time() * last_over_time(etcd_monitor:exporter_cluster[5m]) or etcd_monitor:exporter_missed > time() - 86400)
+            unless on (job, instance) (
+              etcd_monitor_build_info unless on (job, instance) (
+                group by (job, instance) (last_over_time(etcd_monitor_build_info[1d]))
+                unless group by (job, instance) (etcd_monitor_build_info)
+              )
+              or last_over_time(etcd_monitor:exporter_cluster[10m])
+              and on (cluster, job) (etcd_monitor_cluster_up unless last_over_time(etcd_monitor_cluster_up[5m] offset 10m))
+              unless on (cluster, job, instance) etcd_monitor_cluster_up
+              or last_over_time(etcd_monitor_member_info[10m]) and on (job, cluster_id) (
+                etcd_monitor_member_info unless on (job, instance) last_over_time(etcd_monitor_build_info[5m] offset 10m)
+              )
+            )
+          )
+          unless on (cluster) etcd_monitor_cluster_up
+
+      # Clusters for which no exporter confirms a quorum. It is unknown what else is wrong with them.
+      # An exporter that never had a login does not count while members answer, or its pages would never end.
+      # Nor does one lost scrape, which would restart keep_firing_for.
+      - record: etcd_monitor:cluster_unseen
+        expr: >-
+          group by (cluster) (
+            etcd_monitor:unobserved
+            or etcd_monitor:exporter_missed unless on (cluster) (etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m]))
+            or etcd_monitor_cluster_up == 0 or etcd_monitor_cluster_has_quorum == 0
+            or etcd_monitor_cluster_quorum_unknown{reason=~"no_answer|tls"} == 1
+            or etcd_monitor_cluster_quorum_unknown == 1 and on (cluster) (
+              max_over_time(etcd_monitor_cluster_has_quorum[1d]) == 1
+              or ALERTS{alertname="EtcdMonitorScrapeErrors",alertstate="firing",severity="critical"}
+            )
+          )
+          unless on (cluster) etcd_monitor_cluster_has_quorum == 1
+
+      # Members that are down, cut off or unreadable, and those of such clusters that a page names.
+      - record: etcd_monitor:member_unseen
+        expr: >-
+          group by (cluster, member) (
+            (etcd_monitor_member_up or etcd_monitor_member_configured) unless on (cluster, member) etcd_monitor_member_up == 1
+            or etcd_monitor_member_partition_suspected == 1
+            or etcd_monitor_member_digest_error{reason!="wrong_member"} == 1
+            or ALERTS{alertname=~"EtcdMemberDataDiffers|EtcdDatabaseNearQuota|EtcdWALFsyncSlow",severity="critical"}
+            and on (cluster) etcd_monitor:cluster_unseen
+          )
+
+      # Exporters whose clusters have kept labels that the target lacks, once for each set of
+      # them. Alerts about an exporter take their labels from here, to reach the same people.
+      - record: etcd_monitor:exporter_audience
+        expr: >-
+          group by (job, instance) (last_over_time(etcd_monitor_cluster_up[3m]))
+          and on (job, instance) (
+            group by (job, instance) (last_over_time(etcd_monitor_cluster_up[3m]))
+            unless group by (job, instance) (last_over_time(etcd_monitor_build_info[3m]))
+          )
+
+      # One alert for each cluster of each exporter that does not respond. It fires with
+      # the first failed scrape, stays for a while after the last, and is never sent to
+      # anyone. It only mutes warnings about members that are scraped through the exporter,
+      # since those look down too.
+      - alert: EtcdMonitorDown
+        expr: >-
+          etcd_monitor:exporter_lost
+        keep_firing_for: 5m
+        labels: {severity: none, origin: exporter, kind: monitor_down, type: monitoring}
+        annotations:
+          summary: 'An etcd-monitor of etcd cluster {{ $labels.cluster }} does not respond.'
+          description: >-
+            Prometheus cannot scrape an etcd-monitor that monitors {{ $labels.cluster }}. Alerts about members that are
+            scraped through it are muted.
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorDown.md
+          dashboard_url: /d/etcd-monitor-cluster
+
+      # Exporters that are down while others still monitor each of their clusters,
+      # for example when one of three control-plane nodes is down. No fault can go
+      # unnoticed, so nobody needs to be paged.
+      - record: etcd_monitor:exporter_replaced
+        expr: >-
+          group by (job, instance) (etcd_monitor:exporter_lost and on (job, instance) up == 0)
+          unless on (job, instance) (etcd_monitor:exporter_cluster unless on (cluster) etcd_monitor_cluster_up)
+
+      # One alert for each exporter, however many clusters it has. The second part is for one
+      # whose clusters are unknown, whatever its job is called. keep_firing_for lasts until the
+      # exporter has paged for what it finds when it is back. The alert has no cluster: in its
+      # queries, that matcher marks where a site's kept labels are added. While no exporter is left
+      # at all, the page does not end.
+      - alert: EtcdMonitorDown
+        expr: >-
+          group by (job, instance) (etcd_monitor:exporter_missed)
+          or on (job, instance) group by (job, instance) (
+            up == 0 and on (job, instance) last_over_time(etcd_monitor_build_info[1d])
+            unless on (job, instance) etcd_monitor:exporter_cluster
+          )
+          or group by (job, instance) (ALERTS{alertname="EtcdMonitorDown",alertstate="firing",severity="critical"})
+          and on () absent(etcd_monitor_build_info)
+          or on () absent(etcd_monitor_build_info)
+        for: 5m
+        keep_firing_for: 3m
+        labels: {severity: critical, origin: exporter, kind: monitor_down, type: monitoring}
+        annotations:
+          summary: 'etcd-monitor{{ with $labels.instance }} {{ . }}{{ end }} is down{{ with printf "etcd_monitor:exporter_missed{job=%q,instance=%q,cluster!=%q}" $labels.job $labels.instance $labels.cluster | query | sortByLabel "cluster" }}, so nothing monitors etcd cluster {{ (first .).Labels.cluster }}{{ if gt (len .) 1 }} and others{{ end }}{{ end }}.'
+          description: >-
+            Prometheus cannot scrape etcd-monitor{{ with $labels.instance }} at {{ . }}{{ end }}. Clusters that only
+            this exporter monitors could fail without an
+            alert{{ with printf "etcd_monitor:exporter_missed{job=%q,instance=%q,cluster!=%q}" $labels.job $labels.instance $labels.cluster | query | sortByLabel "cluster" }}. Not monitored now:
+            {{ range $i, $c := . }}{{ if lt $i 20 }}{{ if $i }}, {{ end }}{{ .Labels.cluster }}{{ end }}{{ end }}{{ if gt (len .) 20 }}
+            and others, {{ len . }} in total{{ end }}{{ end }}.
+          resolved: 'etcd-monitor{{ with $labels.instance }} {{ . }}{{ end }} was down{{ with printf "etcd_monitor:exporter_missed{job=%q,instance=%q,cluster!=%q}" $labels.job $labels.instance $labels.cluster | query | sortByLabel "cluster" }}, so nothing monitored etcd cluster {{ (first .).Labels.cluster }}{{ if gt (len .) 1 }} and others{{ end }}{{ end }}.'
+          command: journalctl -u etcd-monitor | tail -20
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorDown.md
+          dashboard_url: /d/etcd-monitor-cluster
+
+      - alert: EtcdMonitorDown
+        expr: etcd_monitor:exporter_replaced
+        for: 15m
+        labels: {severity: warning, origin: exporter, kind: monitor_down, type: monitoring}
+        annotations:
+          summary: 'etcd-monitor {{ $labels.instance }} is down, but others still monitor its clusters.'
+          description: >-
+            Prometheus cannot scrape etcd-monitor at {{ $labels.instance }}. Every cluster that it monitors is still
+            monitored by another etcd-monitor.
+          resolved: 'etcd-monitor{{ with $labels.instance }} {{ . }}{{ end }} was down.'
+          command: journalctl -u etcd-monitor | tail -20
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorDown.md
+          dashboard_url: /d/etcd-monitor-cluster
+
+      # A target label `cluster` replaces ours unless Prometheus honours our labels. Then
+      # a healthy cluster hides that another has failed, and no rule can undo that.
+      - alert: EtcdMonitorLabelsReplaced
+        expr: group by (cluster, job, instance) (last_over_time(etcd_monitor_cluster_up{exported_cluster!=""}[3m]))
+        for: 10m
+        labels: {severity: warning, origin: exporter, kind: labels_replaced, type: monitoring}
+        annotations:
+          summary: 'All clusters of etcd-monitor {{ $labels.instance }} look like the one etcd cluster {{ $labels.cluster }}.'
+          description: >-
+            Prometheus replaces the label `cluster` of the metrics of etcd-monitor at {{ $labels.instance }} by a label of
+            the target. If it monitors several clusters, one that works hides the failure of another.
+          resolved: 'All clusters of etcd-monitor {{ $labels.instance }} looked like the one etcd cluster {{ $labels.cluster }}.'
+          command: etcd-monitor check prometheus http://localhost:9090
+          run_on: the host of Prometheus
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorLabelsReplaced.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # The old configuration stays in use until a restart, which then fails.
+      - alert: EtcdMonitorConfigRejected
+        expr: >-
+          etcd_monitor:exporter_audience and on (job, instance) last_over_time(etcd_monitor_config_last_reload_successful[3m]) == 0
+          or on (job, instance) group by (job, instance) (last_over_time(etcd_monitor_config_last_reload_successful[3m]) == 0)
+        for: 5m
+        labels: {severity: warning, origin: exporter, kind: config_rejected, type: monitoring}
+        annotations:
+          summary: 'etcd-monitor {{ $labels.instance }} has rejected its new configuration.'
+          description: >-
+            The configuration of etcd-monitor at {{ $labels.instance }} has a mistake. The previous one stays in use
+            until etcd-monitor is restarted, which then fails.
+          resolved: 'etcd-monitor {{ $labels.instance }} had rejected its new configuration.'
+          command: etcd-monitor check config /etc/etcd-monitor/etcd-monitor.yml
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorConfigRejected.md
+          dashboard_url: /d/etcd-monitor-cluster
+
+      - alert: EtcdMonitorScrapeErrors
+        expr: min by (cluster, collector) (last_over_time(etcd_monitor_scrape_collector_success[3m])) == 0
+        for: 5m
+        keep_firing_for: 3m
+        labels: {severity: warning, origin: exporter, kind: collector_failed, type: monitoring}
+        annotations:
+          summary: 'The collector {{ $labels.collector }} of etcd-monitor fails for etcd cluster {{ $labels.cluster }}.'
+          description: >-
+            The collector {{ $labels.collector }} fails for {{ $labels.cluster }}. Alerts that need its metrics cannot
+            fire.
+          resolved: 'The collector {{ $labels.collector }} of etcd-monitor failed for etcd cluster {{ $labels.cluster }}.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorScrapeErrors.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # Without this, an exporter that is not allowed to log in would say nothing
+      # about the quorum. A cluster that does not respond at all has its own alert.
+      - alert: EtcdMonitorScrapeErrors
+        expr: >-
+          max by (cluster, reason) (etcd_monitor_cluster_quorum_unknown{reason!="no_answer"} or last_over_time(etcd_monitor_cluster_quorum_unknown{reason!="no_answer"}[1m])) == 1
+          unless on (cluster) last_over_time(etcd_monitor_cluster_has_quorum[2m])
+        for: 5m
+        keep_firing_for: 3m
+        labels: {severity: warning, origin: exporter, kind: quorum_unknown, type: monitoring}
+        annotations:
+          summary: 'It is unknown whether etcd cluster {{ $labels.cluster }} has a quorum ({{ $labels.reason }}).'
+          description: >-
+            Members of {{ $labels.cluster }} respond, but etcd-monitor cannot confirm a quorum: {{ $labels.reason }}. If
+            the cluster loses its quorum, EtcdQuorumLost will not fire.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='quorum_unknown'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='quorum_unknown'}[2m]))"
+            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'It was unknown whether etcd cluster {{ $labels.cluster }} had a quorum.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorScrapeErrors.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # If the quorum could be confirmed before, this is no mistake of the installation. An
+      # outage may be the reason, and nothing else would page for one.
+      - alert: EtcdMonitorScrapeErrors
+        expr: >-
+          group by (cluster) (last_over_time(etcd_monitor_cluster_quorum_unknown{reason!~"no_answer|tls"}[5m]) == 1)
+          and on (cluster) max_over_time(etcd_monitor_cluster_has_quorum[1d]) == 1
+          unless on (cluster) last_over_time(etcd_monitor_cluster_has_quorum[4m])
+          or group by (cluster) (ALERTS{alertname="EtcdMonitorScrapeErrors",alertstate="firing",severity="critical"})
+          and on (cluster) etcd_monitor:cluster_unseen
+          unless on (cluster) etcd_monitor_cluster_has_quorum
+        for: 3m
+        keep_firing_for: 3m
+        labels: {severity: critical, origin: exporter, kind: quorum_unknown, type: monitoring}
+        annotations:
+          summary: 'It is no longer known whether etcd cluster {{ $labels.cluster }} has a quorum.'
+          description: >-
+            etcd-monitor could confirm the quorum of {{ $labels.cluster }} before, and has not been able to for
+            minutes. Clients may be unable to write, and EtcdQuorumLost would not fire.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='quorum_unknown'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='quorum_unknown'}[2m]))"
+            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'It was unknown whether etcd cluster {{ $labels.cluster }} had a quorum.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorScrapeErrors.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # Half of the alerts depend on the members' own metrics. Those of a member
+      # that is down do not matter. Behind a load balancer a different member may
+      # respond, which is not an error.
+      - alert: EtcdMonitorScrapeErrors
+        expr: >-
+          max by (cluster, member, reason) (etcd_monitor_member_digest_error{reason!="wrong_member"} or last_over_time(etcd_monitor_member_digest_error{reason!="wrong_member"}[1m])) == 1
+          unless on (cluster, member) max by (cluster, member) (last_over_time(etcd_monitor_member_up[2m])) == 0
+        for: 5m
+        keep_firing_for: 3m
+        labels: {severity: warning, origin: exporter, kind: digest_failed, type: monitoring}
+        annotations:
+          summary: 'etcd-monitor cannot read the metrics of {{ $labels.member }} of etcd cluster {{ $labels.cluster }} ({{ $labels.reason }}).'
+          description: >-
+            The member's own metrics cannot be read: {{ $labels.reason }}. Alerts on its disk, requests, watchers,
+            memory and file descriptors cannot fire.
+          resolved: 'etcd-monitor was unable to read the metrics of member {{ $labels.member }} of etcd cluster {{ $labels.cluster }}.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorScrapeErrors.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      - alert: EtcdMonitorScrapeSlow
+        expr: max by (cluster) (min_over_time(etcd_monitor_scrape_duration_seconds[5m])) > 1
+        for: 15m
+        labels: {severity: info, origin: exporter, kind: scrape_slow, type: monitoring}
+        annotations:
+          summary: 'Checking etcd cluster {{ $labels.cluster }} takes {{ $value | humanizeDuration }}.'
+          description: >-
+            For at least 15 minutes, every round of checks of {{ $labels.cluster }} has taken
+            {{ $value | humanizeDuration }} or longer. A member that hangs delays each round until the timeout, and
+            alerts are delayed by as much.
+          resolved: 'The checks of etcd cluster {{ $labels.cluster }} were slow.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorScrapeSlow.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # A dead man's switch: it always fires. If it stops arriving, Prometheus,
+      # Alertmanager or the connection between them is broken.
+      - alert: EtcdMonitorWatchdog
+        expr: vector(1)
+        labels: {severity: none, origin: exporter, kind: watchdog, type: monitoring}
+        annotations:
+          summary: 'The alerting pipeline of etcd-monitor works.'
+          description: >-
+            This alert always fires. If it stops arriving, either Prometheus no longer evaluates rules or Alertmanager
+            no longer delivers alerts.
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorWatchdog.md
+          dashboard_url: /d/etcd-monitor-cluster

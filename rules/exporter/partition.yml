@@ -1,0 +1,130 @@
+groups:
+  # Exporters that disagree, split brain, and two clusters configured as one.
+  - name: etcd-monitor-partition
+    rules:
+      # The strongest evidence of a partition: two exporters in different places
+      # disagree, because one of them is on the side without a quorum.
+      - alert: EtcdNetworkPartition
+        expr: >-
+          min by (cluster) (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m]))
+          != on (cluster) max by (cluster) (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m]))
+          unless on (cluster) (
+            time() - timestamp(etcd_monitor_cluster_has_quorum) >= 60 and etcd_monitor_cluster_has_quorum
+            unless etcd_monitor_cluster_has_quorum == last_over_time(etcd_monitor_cluster_has_quorum[5m] offset 2m)
+          )
+        for: 1m
+        keep_firing_for: 3m
+        labels: {severity: warning, origin: exporter, kind: exporters_disagree, type: network_partition}
+        annotations:
+          summary: 'Two etcd-monitors disagree on whether etcd cluster {{ $labels.cluster }} has a quorum.'
+          description: >-
+            One etcd-monitor sees a quorum in {{ $labels.cluster }} and another does not. The network between their
+            locations may be partitioned, and then clients on the wrong side cannot write.
+          resolved: 'Two etcd-monitors disagreed on whether etcd cluster {{ $labels.cluster }} had a quorum.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNetworkPartition.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # Two leaders, each confirmed by a read, twice in a row. That excludes a
+      # deposed leader, which still claims to lead for half a second. The metric's
+      # other reason, cluster_id, belongs to the next alert, so that one mistake
+      # pages once.
+      - alert: EtcdSplitBrain
+        expr: >-
+          max by (cluster) (etcd_monitor_cluster_split_brain{reason="leaders"} or last_over_time(etcd_monitor_cluster_split_brain{reason="leaders"}[30s])) == 1
+          or group by (cluster) (ALERTS{alertname="EtcdSplitBrain",alertstate="firing"})
+          and on (cluster) (etcd_monitor:cluster_unseen or max by (cluster, member) (etcd_monitor_member_up) == 0)
+        for: 30s
+        keep_firing_for: 3m
+        labels: {severity: critical, origin: exporter, kind: split_brain, type: leader_election}
+        annotations:
+          summary: 'Split brain: etcd cluster {{ $labels.cluster }} has two active leaders.'
+          description: >-
+            Two leaders of {{ $labels.cluster }} serve linearizable reads at the same time. Both accept writes, so their
+            data diverge with every write.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='split_brain'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='split_brain'}[2m]))"
+            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'etcd cluster {{ $labels.cluster }} had more than one leader.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSplitBrain.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      - alert: EtcdClusterIDMismatch
+        expr: >-
+          max by (cluster) (etcd_monitor_cluster_ids or last_over_time(etcd_monitor_cluster_ids[1m])) > 1
+          or 0 * group by (cluster) (ALERTS{alertname="EtcdClusterIDMismatch",alertstate="firing",severity="critical"})
+          and on (cluster) (etcd_monitor:cluster_unseen unless on (cluster) etcd_monitor_cluster_ids or etcd_monitor_member_unreachable)
+        for: 2m
+        keep_firing_for: 3m
+        labels: {severity: critical, origin: exporter, kind: cluster_id_mismatch, type: cluster_health}
+        annotations:
+          summary: 'The endpoints of etcd cluster {{ $labels.cluster }} belong to {{ if $value }}{{ $value | humanize }} {{ end }}different clusters.'
+          description: >-
+            {{ if $value -}}
+            The endpoints configured as {{ $labels.cluster }} report {{ $value | humanize }} different cluster IDs.
+            Either a member was bootstrapped as a new cluster, or the configuration mixes endpoints of several clusters
+            {{- else }}Not all endpoints of {{ $labels.cluster }} can be checked now. The alert stays until a repair is seen{{ end }}.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='cluster_id_mismatch'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='cluster_id_mismatch'}[2m]))"
+            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'The endpoints of etcd cluster {{ $labels.cluster }} belonged to different clusters.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdClusterIDMismatch.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # Two exporters that call different clusters by the same name, often "default".
+      # Alerts combine all exporters of a cluster name, so they would mix them up. One
+      # exporter alone can have two IDs, while an endpoint of a restored cluster is
+      # silent, so there must be more than any exporter has.
+      - alert: EtcdClusterIDMismatch
+        expr: >-
+          count by (cluster) (group by (cluster, cluster_id) (last_over_time(etcd_monitor_member_info[3m])))
+          > on (cluster) max by (cluster) (
+            count by (cluster, job, instance) (group by (cluster, job, instance, cluster_id) (last_over_time(etcd_monitor_member_info[3m])))
+          )
+        for: 15m
+        labels: {severity: warning, origin: exporter, kind: cluster_id_mismatch, type: cluster_health}
+        annotations:
+          summary: '{{ $value | humanize }} different clusters are monitored as etcd cluster {{ $labels.cluster }}.'
+          description: >-
+            Several etcd-monitors use the name {{ $labels.cluster }}, but for {{ $value | humanize }} clusters with different
+            IDs. Alerts and dashboards cannot tell them apart. Give each cluster a name of its own.
+          resolved: 'Different clusters were monitored as etcd cluster {{ $labels.cluster }}.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdClusterIDMismatch.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # Restarting the leader, or moving leadership away before a restart, is one change.
+      # The limit is for a rolling restart of three members; each further member of that
+      # hour adds one. increase() extrapolates, by much if a series is short, so this takes
+      # the larger of two counts that are never too high. The first is exact unless the
+      # exporter has restarted.
+      - alert: EtcdLeaderFlapping
+        expr: >-
+          max by (cluster) (
+            last_over_time(etcd_monitor_cluster_leader_changes_total[1h]) - min_over_time(etcd_monitor_cluster_leader_changes_total[1h])
+            or label_replace(
+              changes(etcd_monitor_cluster_leader_changes_total[1h]) - resets(etcd_monitor_cluster_leader_changes_total[1h])
+            , "across", "restarts", "", "")
+          )
+          > on (cluster) (
+            etcd_monitor:threshold{name="max_leader_changes_per_hour"}
+            + on (cluster) clamp_min(max by (cluster) (max_over_time(etcd_monitor_cluster_voters[1h])) - 3, 0)
+          )
+        keep_firing_for: 15m
+        labels: {severity: warning, origin: exporter, kind: leader_flapping, type: leader_election}
+        annotations:
+          summary: 'The leader of etcd cluster {{ $labels.cluster }} keeps changing.'
+          description: >-
+            The leader of {{ $labels.cluster }} changed {{ $value | printf "%.0f" }} times within an hour. Each change stops
+            writes for seconds.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='leader_flapping'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='leader_flapping'}[2m]))"
+            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'The leader of etcd cluster {{ $labels.cluster }} changed too often.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLeaderFlapping.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}

@@ -1,0 +1,230 @@
+groups:
+  # Whether the cluster works. The exporter confirms the quorum with a read; it does
+  # not count targets.
+  - name: etcd-monitor-quorum
+    rules:
+      # An election takes seconds, `for` is a minute. If two exporters disagree, the one that
+      # sees a quorum is right, because a read succeeded. The longer range is for an exporter
+      # or a last member that keeps crashing, and never answers for a whole minute.
+      # keep_firing_for is as long as the failures stay in the windows of the burn rates.
+      - alert: EtcdQuorumLost
+        expr: >-
+          (
+            max by (cluster) (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])) == 0
+            or max by (cluster) (max_over_time(etcd_monitor_cluster_has_quorum[5m])) == 0
+          )
+          unless on (cluster) (
+            time() - timestamp(etcd_monitor_cluster_has_quorum) >= 60 and etcd_monitor_cluster_has_quorum
+            unless etcd_monitor_cluster_has_quorum == last_over_time(etcd_monitor_cluster_has_quorum[5m] offset 2m)
+          )
+          or
+          group by (cluster) (ALERTS{alertname="EtcdQuorumLost",alertstate="firing"})
+          and on (cluster) etcd_monitor:cluster_unseen
+          unless on (cluster) etcd_monitor_cluster_has_quorum
+        for: 1m
+        keep_firing_for: 5m
+        labels: {severity: critical, origin: exporter, kind: quorum_lost, type: cluster_health}
+        annotations:
+          summary: 'etcd cluster {{ $labels.cluster }} has lost its quorum.'
+          description: >-
+            No voting member of {{ $labels.cluster }} can serve a linearizable read, so writes fail
+            too{{ range printf "max by (cluster) (last_over_time(etcd_monitor_cluster_voters_up{cluster=%q}[3m]))" $labels.cluster | query }}.
+            Voting members up:
+            {{ .Value | humanize }}{{ end }}{{ range printf "max by (cluster) (last_over_time(etcd_monitor_cluster_quorum_size{cluster=%q}[3m]))" $labels.cluster | query }},
+            needed for a quorum: {{ .Value | humanize }}{{ end }}.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='quorum_lost'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='quorum_lost'}[2m]))"
+            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'etcd cluster {{ $labels.cluster }} had lost its quorum.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdQuorumLost.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # The exporter has a cluster_up series for every configured cluster, so a
+      # cluster that is entirely gone shows as 0 rather than as missing data.
+      - alert: EtcdClusterUnreachable
+        expr: >-
+          max by (cluster) (etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m])) == 0
+          or max by (cluster) (max_over_time(etcd_monitor_cluster_up[5m])) == 0
+          or
+          group by (cluster) (ALERTS{alertname="EtcdClusterUnreachable",alertstate="firing"})
+          and on (cluster) etcd_monitor:cluster_unseen
+          unless on (cluster) etcd_monitor_cluster_has_quorum
+        for: 2m
+        keep_firing_for: 5m
+        labels: {severity: critical, origin: exporter, kind: cluster_unreachable, type: cluster_health}
+        annotations:
+          summary: 'No member of etcd cluster {{ $labels.cluster }} responds.'
+          description: >-
+            etcd-monitor cannot reach any endpoint of
+            {{ $labels.cluster }}. It is unknown whether clients can.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='cluster_unreachable'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='cluster_unreachable'}[2m]))"
+            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'etcd cluster {{ $labels.cluster }} was unreachable.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdClusterUnreachable.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # The counterpart for a cluster whose series is gone. After a cluster is
+      # deliberately removed from the configuration, this resolves by itself within
+      # an hour. If an exporter is down, this names it, so that its page can mute this.
+      - alert: EtcdClusterNoLongerObserved
+        expr: >-
+          (
+            group by (cluster, job, instance) (etcd_monitor:exporter_missed)
+            or on (cluster) group by (cluster) (last_over_time(etcd_monitor_cluster_up[1h]))
+          )
+          unless on (cluster) etcd_monitor_cluster_up
+        for: 10m
+        labels: {severity: warning, origin: exporter, kind: cluster_not_observed, type: monitoring}
+        annotations:
+          summary: 'etcd cluster {{ $labels.cluster }} is no longer monitored.'
+          description: >-
+            {{ $labels.cluster }} was monitored before and is not any more. It was removed from the
+            configuration, or its exporter is gone. No other alert can fire for this cluster.
+          resolved: 'etcd cluster {{ $labels.cluster }} was not monitored.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdClusterNoLongerObserved.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # Learners do not count, and clusters of one or two members never tolerate a
+      # failure. min_available_nodes may be higher than the quorum, and higher than the
+      # number of members: an exporter that cannot reach the cluster does not know that
+      # number, and exports the limit as configured. A member that is being defragmented
+      # is away on purpose, and briefly.
+      # Each member that comes back restarts `for`: in a rolling restart, the next one may
+      # be gone before a scrape has seen them all.
+      - alert: EtcdNoFaultTolerance
+        expr: >-
+          max by (cluster) (last_over_time(etcd_monitor_cluster_voters_confirmed[3m]))
+          and on (cluster) max by (cluster) (last_over_time(etcd_monitor_cluster_has_quorum[3m])) == 1
+          and on (cluster) (
+            max by (cluster) (last_over_time(etcd_monitor_cluster_failure_tolerance[3m])) == 0
+            and on (cluster) max by (cluster) (last_over_time(etcd_monitor_cluster_voters[3m])) >= 3
+            or max by (cluster) (last_over_time(etcd_monitor_cluster_voters_up[3m]))
+            < on (cluster) etcd_monitor:threshold{name="min_available_nodes"}
+            and on (cluster) max by (cluster) (last_over_time(etcd_monitor_cluster_voters_up[3m]))
+            < on (cluster) max by (cluster) (last_over_time(etcd_monitor_cluster_voters[3m]))
+          )
+          unless on (cluster) max by (cluster) (max_over_time(etcd_monitor_member_defrag_inflight[2m])) == 1
+          unless on (cluster) last_over_time(etcd_monitor_member_up[3m]) > min_over_time(etcd_monitor_member_up[3m])
+        for: 5m
+        keep_firing_for: 3m
+        labels: {severity: warning, origin: exporter, kind: no_fault_tolerance, type: cluster_health}
+        annotations:
+          summary: 'Too few voting members of etcd cluster {{ $labels.cluster }} are working.'
+          description: >-
+            Only
+            {{ $value | humanize }}{{ range printf "max by (cluster) (last_over_time(etcd_monitor_cluster_voters{cluster=%q}[3m]))" $labels.cluster | query }}
+            of {{ .Value | humanize }}{{ end }} voting members of {{ $labels.cluster }} serve linearizable reads.
+            {{ if printf "max by (cluster) (last_over_time(etcd_monitor_cluster_failure_tolerance{cluster=%q}[3m])) == 0" $labels.cluster | query }}One more failure would cost the cluster its quorum{{ else }}Fewer members are up than min_available_nodes requires{{ end }}.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='no_fault_tolerance'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='no_fault_tolerance'}[2m]))"
+            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'Too few voting members of etcd cluster {{ $labels.cluster }} were working.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNoFaultTolerance.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # Every election looks like this for one to three seconds. A member that the
+      # exporter cannot reach is down, not partitioned: it does not have this
+      # series.
+      - alert: EtcdNetworkPartition
+        expr: >-
+          max by (cluster, member) (etcd_monitor_member_partition_suspected or last_over_time(etcd_monitor_member_partition_suspected[1m])) == 1
+          unless on (cluster, member) (
+            time() - timestamp(etcd_monitor_member_partition_suspected) >= 60 and etcd_monitor_member_partition_suspected
+            unless etcd_monitor_member_partition_suspected == last_over_time(etcd_monitor_member_partition_suspected[5m] offset 2m)
+          )
+        for: 1m
+        keep_firing_for: 3m
+        labels: {severity: warning, origin: exporter, kind: network_partition, type: network_partition}
+        annotations:
+          summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is cut off from its peers.'
+          description: >-
+            {{ $labels.member }} of {{ $labels.cluster }} responds to etcd-monitor but cannot serve linearizable reads:
+            it sees no leader, or follows an outdated one. Clients connected to it cannot write.
+            {{ range printf "max by (cluster) (last_over_time(etcd_monitor_cluster_failure_tolerance{cluster=%q}[3m]))" $labels.cluster | query -}}
+            {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure
+            {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum
+            {{- else }}The cluster has lost its quorum{{ end }}
+            {{- else }}One more failure may cost the cluster its quorum{{ end }}.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='network_partition',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='network_partition',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was cut off from its peers.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNetworkPartition.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # This pages beside EtcdQuorumLost, and says that restarting members will not help.
+      - alert: EtcdNetworkPartition
+        expr: >-
+          max by (cluster, member) (etcd_monitor_member_partition_suspected or last_over_time(etcd_monitor_member_partition_suspected[1m])) == 1
+          and on (cluster) max by (cluster) (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])) == 0
+          unless on (cluster) (
+            time() - timestamp(etcd_monitor_cluster_has_quorum) >= 60 and etcd_monitor_cluster_has_quorum
+            unless etcd_monitor_cluster_has_quorum == last_over_time(etcd_monitor_cluster_has_quorum[5m] offset 2m)
+          )
+        for: 1m
+        keep_firing_for: 5m
+        labels: {severity: critical, origin: exporter, kind: network_partition, type: network_partition}
+        annotations:
+          summary: 'etcd cluster {{ $labels.cluster }} has no quorum, and {{ $labels.member }} appears to be cut off from its peers.'
+          description: >-
+            Enough members of {{ $labels.cluster }} are up, but {{ $labels.member }} and others form no quorum,
+            so all writes fail. Do not restart members before you know why.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='network_partition',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='network_partition',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'etcd cluster {{ $labels.cluster }} had no quorum, and members appeared to be cut off from their peers.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNetworkPartition.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # Open connections outlive a wrong certificate or a new firewall rule. If two
+      # exporters disagree, the one that can connect is right.
+      - alert: EtcdNewConnectionsFailing
+        expr: >-
+          max by (cluster) (last_over_time(etcd_monitor_cluster_accepts_connections[150s])) == 0
+          or (
+            group by (cluster) (ALERTS{alertname="EtcdNewConnectionsFailing",alertstate="firing",severity="critical"})
+            and on (cluster) (etcd_monitor:cluster_unseen or etcd_monitor_member_accepts_connections == 0)
+            unless on (cluster) etcd_monitor_cluster_accepts_connections
+          )
+        for: 3m
+        keep_firing_for: 3m
+        labels: {severity: critical, origin: exporter, kind: clients_locked_out, type: cluster_health}
+        annotations:
+          summary: 'New connections to etcd cluster {{ $labels.cluster }} fail.'
+          description: >-
+            etcd-monitor cannot open a new connection to any voting member of {{ $labels.cluster }}.
+            Other clients may fail too when they reconnect, so do not restart them.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='clients_locked_out'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='clients_locked_out'}[2m]))"
+            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'New connections to etcd cluster {{ $labels.cluster }} were failing.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNewConnectionsFailing.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # One exporter is enough: it will lose sight of the member when it reconnects.
+      - alert: EtcdNewConnectionsFailing
+        expr: min by (cluster, member) (last_over_time(etcd_monitor_member_accepts_connections[3m])) == 0
+        for: 5m
+        keep_firing_for: 3m
+        labels: {severity: warning, origin: exporter, kind: connections_failing, type: cluster_health}
+        annotations:
+          summary: 'New connections to member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} fail.'
+          description: >-
+            etcd-monitor cannot open a new connection to {{ $labels.member }} of {{ $labels.cluster }}.
+            Other clients may fail too when they reconnect.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='connections_failing',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='connections_failing',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'New connections to member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} were failing.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNewConnectionsFailing.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}

@@ -1,0 +1,88 @@
+groups:
+  - name: etcd-monitor-raft
+    rules:
+      # The minimum within the window: a spike does not count, and a missed scrape
+      # does not restart `for`.
+      - alert: EtcdProposalsPending
+        expr: >-
+          max by (cluster, member) (min_over_time(etcd_monitor_member_proposals_pending[3m]))
+          > on (cluster) group_left () etcd_monitor:threshold{name="max_pending_proposals"}
+        for: 2m
+        labels: {severity: warning, origin: exporter, kind: proposals_pending, type: proposal_queue}
+        annotations:
+          summary: 'Writes are queuing up on member {{ $labels.member }} of etcd cluster {{ $labels.cluster }}.'
+          description: >-
+            At least {{ $value | humanize }} writes have been pending on {{ $labels.member }} of {{ $labels.cluster }}
+            for minutes.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='proposals_pending',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='proposals_pending',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'Writes were queuing up on member {{ $labels.member }} of etcd cluster {{ $labels.cluster }}.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProposalsPending.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # Proposals that fail for lack of a quorum are covered by EtcdQuorumLost. This
+      # stays silent for as long as they are still within the window.
+      # Each election causes a burst, and those of a rolling restart would add up to `for`.
+      - alert: EtcdProposalsFailing
+        expr: >-
+          max by (cluster, member) (increase(etcd_monitor_member_proposals_failed_total[5m])) > 5.5
+          and on (cluster) max by (cluster) (min_over_time(etcd_monitor_cluster_has_quorum[10m])) == 1
+          unless on (cluster) changes(etcd_monitor_cluster_leader_changes_total[5m]) > 0
+        for: 5m
+        keep_firing_for: 3m
+        labels: {severity: warning, origin: exporter, kind: proposals_failing, type: proposal_queue}
+        annotations:
+          summary: 'Writes through {{ $labels.member }} of etcd cluster {{ $labels.cluster }} are failing.'
+          description: >-
+            {{ $value | humanize }} proposals through {{ $labels.member }} of {{ $labels.cluster }} failed within five
+            minutes, although the cluster has a quorum.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='proposals_failing',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='proposals_failing',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'Writes through member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} were failing.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProposalsFailing.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # Both values come from one response of one process, so they are consistent.
+      # At a backlog of 5000, etcd itself rejects proposals.
+      - alert: EtcdApplyLag
+        expr: >-
+          max by (cluster, member) (
+            last_over_time(etcd_monitor_member_proposals_committed[3m]) - last_over_time(etcd_monitor_member_proposals_applied[3m])
+          ) > 1000
+        for: 5m
+        keep_firing_for: 3m
+        labels: {severity: warning, origin: exporter, kind: apply_lag, type: proposal_queue}
+        annotations:
+          summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} cannot apply writes fast enough.'
+          description: >-
+            {{ $labels.member }} of {{ $labels.cluster }} has a backlog of {{ $value | humanize }} committed entries
+            that it has not applied. At 5000 etcd rejects further proposals.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='apply_lag',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='apply_lag',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} did not apply writes fast enough.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdApplyLag.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # etcd counts an apply as slow if it takes more than 100 ms.
+      - alert: EtcdSlowApplies
+        expr: max by (cluster, member) (rate(etcd_monitor_member_slow_applies_total[5m])) > 0.1
+        for: 10m
+        labels: {severity: warning, origin: exporter, kind: slow_applies, type: high_latency}
+        annotations:
+          summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is slow to apply requests.'
+          description: >-
+            On {{ $labels.member }} of {{ $labels.cluster }}, {{ $value | printf "%.2f" }} requests per second take more
+            than 100ms to apply. The member's log shows them.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='slow_applies',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='slow_applies',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was slow to apply requests.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSlowApplies.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}

@@ -1,0 +1,125 @@
+groups:
+  # Requests of real clients: unary calls of etcd's own services. Streams are left
+  # out, because a watch or lease stream that a client closes ends with an error
+  # code. Client errors (NotFound, FailedPrecondition, InvalidArgument) are not
+  # etcd's failures.
+  - name: etcd-monitor-requests
+    rules:
+      - record: etcd_monitor:grpc_requests:rate5m
+        expr: >-
+          sum by (cluster) (max by (cluster, member, service, method, code) (
+            rate(etcd_monitor_member_grpc_requests_total{
+              service=~"etcdserverpb[.].+", method!~"Watch|LeaseKeepAlive|Snapshot"
+            }[5m])
+            or label_replace(rate(etcd_monitor_member_grpc_requests_total{
+              exported_service=~"etcdserverpb[.].+", method!~"Watch|LeaseKeepAlive|Snapshot"
+            }[5m]), "service", "$1", "exported_service", "(.+)")
+          ))
+      - record: etcd_monitor:grpc_errors:rate5m
+        expr: >-
+          sum by (cluster) (max by (cluster, member, service, method, code) (
+            rate(etcd_monitor_member_grpc_requests_total{
+              service=~"etcdserverpb[.].+", method!~"Watch|LeaseKeepAlive|Snapshot",
+              code=~"Unknown|ResourceExhausted|Internal|Unavailable|DataLoss|DeadlineExceeded"
+            }[5m])
+            or label_replace(rate(etcd_monitor_member_grpc_requests_total{
+              exported_service=~"etcdserverpb[.].+", method!~"Watch|LeaseKeepAlive|Snapshot",
+              code=~"Unknown|ResourceExhausted|Internal|Unavailable|DataLoss|DeadlineExceeded"
+            }[5m]), "service", "$1", "exported_service", "(.+)")
+          ))
+          or etcd_monitor:grpc_requests:rate5m * 0
+      - record: etcd_monitor:grpc_errors:ratio5m
+        expr: etcd_monitor:grpc_errors:rate5m / etcd_monitor:grpc_requests:rate5m
+      - record: etcd_monitor:grpc_errors:ratio30m
+        expr: sum_over_time(etcd_monitor:grpc_errors:rate5m[30m]) / sum_over_time(etcd_monitor:grpc_requests:rate5m[30m])
+      - record: etcd_monitor:grpc_errors:ratio1h
+        expr: sum_over_time(etcd_monitor:grpc_errors:rate5m[1h]) / sum_over_time(etcd_monitor:grpc_requests:rate5m[1h])
+      - record: etcd_monitor:grpc_errors:ratio2h
+        expr: sum_over_time(etcd_monitor:grpc_errors:rate5m[2h]) / sum_over_time(etcd_monitor:grpc_requests:rate5m[2h])
+      - record: etcd_monitor:grpc_errors:ratio6h
+        expr: sum_over_time(etcd_monitor:grpc_errors:rate5m[6h]) / sum_over_time(etcd_monitor:grpc_requests:rate5m[6h])
+      - record: etcd_monitor:grpc_errors:ratio1d
+        expr: sum_over_time(etcd_monitor:grpc_errors:rate5m[1d]) / sum_over_time(etcd_monitor:grpc_requests:rate5m[1d])
+
+      # With hardly any traffic the ratio is noise, so this needs more than one
+      # request per second. It begins and ends like EtcdLatencySLOBurn.
+      - alert: EtcdGRPCErrorBudgetBurn
+        expr: >-
+          etcd_monitor:grpc_errors:ratio1h > 14.4 * 0.001
+          and on (cluster) etcd_monitor:grpc_errors:ratio5m > 14.4 * 0.001
+          and on (cluster) (
+            etcd_monitor:grpc_requests:rate5m > 1
+            and on (cluster) last_over_time(etcd_monitor:grpc_requests:rate5m[10m] offset 30m)
+            unless on (cluster) ALERTS{alertname=~"EtcdQuorumLost|EtcdClusterUnreachable|EtcdAlarmActive",alertstate="firing"}
+            or ALERTS{alertname="EtcdGRPCErrorBudgetBurn",alertstate="firing",severity="critical"}
+          )
+          or 0 * group by (cluster) (ALERTS{alertname="EtcdGRPCErrorBudgetBurn",alertstate="firing",severity="critical"})
+          and on (cluster) (last_over_time(etcd_monitor:cluster_unseen[5m]) or last_over_time(etcd_monitor_member_digest_error[5m]))
+          unless on (cluster) etcd_monitor:grpc_errors:ratio5m <= 14.4 * 0.001
+        for: 2m
+        labels: {severity: critical, origin: exporter, kind: grpc_error_budget_burn, type: errors}
+        annotations:
+          summary: 'Requests to etcd cluster {{ $labels.cluster }} are failing: the error budget is burning fast.'
+          description: >-
+            {{ if $value -}}
+            Within the last hour, {{ $value | humanizePercentage }} of the requests to {{ $labels.cluster }} failed. The
+            objective allows 0.1 %
+            {{- else }}{{ $labels.cluster }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='grpc_error_budget_burn'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='grpc_error_budget_burn'}[2m]))"
+            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'Too many requests to etcd cluster {{ $labels.cluster }} were failing.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorBudgetBurn.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # The configured limit, independent of the objective.
+      - alert: EtcdGRPCErrorBudgetBurn
+        expr: >-
+          etcd_monitor:grpc_errors:ratio5m > on (cluster) etcd_monitor:threshold{name="max_error_ratio"}
+          and on (cluster) etcd_monitor:grpc_requests:rate5m > 1
+        for: 5m
+        labels: {severity: warning, origin: exporter, kind: grpc_error_budget_burn, type: errors}
+        annotations:
+          summary: 'Too many requests to etcd cluster {{ $labels.cluster }} are failing.'
+          description: >-
+            Within the last five minutes, {{ $value | humanizePercentage }} of the requests to {{ $labels.cluster }}
+            failed{{ range printf "etcd_monitor:threshold{cluster=%q,name=\"max_error_ratio\"}" $labels.cluster | query }};
+            the limit is {{ .Value | humanizePercentage }}{{ end }}.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='grpc_error_budget_burn'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='grpc_error_budget_burn'}[2m]))"
+            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'Too many requests to etcd cluster {{ $labels.cluster }} were failing.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorBudgetBurn.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # An outage that had its own alert stays in the long windows after its repair. It
+      # counts only if the failures go on.
+      - alert: EtcdGRPCErrorsSlowBurn
+        expr: >-
+          (
+            etcd_monitor:grpc_errors:ratio6h > 6 * 0.001
+            and on (cluster) etcd_monitor:grpc_errors:ratio30m > 6 * 0.001
+            or
+            etcd_monitor:grpc_errors:ratio1d > 3 * 0.001
+            and on (cluster) etcd_monitor:grpc_errors:ratio2h > 3 * 0.001
+          )
+          and on (cluster) etcd_monitor:grpc_requests:rate5m > 1
+          and on (cluster) last_over_time(etcd_monitor:grpc_requests:rate5m[10m] offset 3h)
+          unless on (cluster) (
+            etcd_monitor:grpc_errors:ratio5m <= 3 * 0.001
+            and on (cluster) last_over_time(ALERTS{origin="exporter",kind=~"quorum_lost|cluster_unreachable|alarm_active|network_partition|grpc_error_budget_burn",severity!="none",alertstate="firing"}[125m])
+          )
+        for: 15m
+        labels: {severity: warning, origin: exporter, kind: grpc_errors_slow_burn, type: errors}
+        annotations:
+          summary: 'Too many requests to etcd cluster {{ $labels.cluster }} have failed: the error budget is burning.'
+          description: >-
+            Within the last hours, {{ $value | humanizePercentage }} of the requests to {{ $labels.cluster }} failed. The
+            objective allows 0.1 %.
+          resolved: 'Over hours, too many requests to etcd cluster {{ $labels.cluster }} failed.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorsSlowBurn.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}

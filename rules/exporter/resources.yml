@@ -1,0 +1,128 @@
+groups:
+  # Resources that a member uses, and clients that use up too many.
+  - name: etcd-monitor-resources
+    rules:
+      - record: etcd_monitor:watchers
+        expr: max by (cluster, member) (last_over_time(etcd_monitor_member_watchers[3m]))
+
+      - alert: EtcdFileDescriptorsNearLimit
+        expr: >-
+          max by (cluster, member) (
+            last_over_time(etcd_monitor_member_open_fds[3m]) / last_over_time(etcd_monitor_member_max_fds[3m])
+          ) > 0.8
+        for: 10m
+        labels: {severity: warning, origin: exporter, kind: file_descriptors_near_limit, type: resource}
+        annotations:
+          summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is running out of file descriptors.'
+          description: >-
+            {{ $labels.member }} of {{ $labels.cluster }} has used {{ $value | humanizePercentage }} of its file
+            descriptors. At 100 % it rejects connections and cannot open its write-ahead log.
+          resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was running out of file descriptors.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdFileDescriptorsNearLimit.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # Silent unless --threshold.memory-bytes is set.
+      - alert: EtcdMemoryHigh
+        expr: >-
+          max by (cluster, member) (last_over_time(etcd_monitor_member_resident_memory_bytes[3m]))
+          > on (cluster) group_left () etcd_monitor:threshold{name="memory_bytes"}
+        for: 10m
+        labels: {severity: warning, origin: exporter, kind: memory_high, type: resource}
+        annotations:
+          summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} uses too much memory.'
+          description: >-
+            {{ $labels.member }} of {{ $labels.cluster }} uses {{ $value | humanize1024 }}B of memory, above the
+            configured limit. This includes the database, which is memory-mapped.
+          resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} used too much memory.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemoryHigh.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # Silent for builds of etcd that do not report how many CPUs they may use.
+      - alert: EtcdCPUHigh
+        expr: >-
+          max by (cluster, member) (
+            rate(etcd_monitor_member_cpu_seconds_total[5m]) / last_over_time(etcd_monitor_member_gomaxprocs[3m])
+          ) > 0.9
+        for: 15m
+        labels: {severity: warning, origin: exporter, kind: cpu_high, type: resource}
+        annotations:
+          summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is short of CPU.'
+          description: >-
+            {{ $labels.member }} of {{ $labels.cluster }} uses {{ $value | humanizePercentage }} of the CPUs available
+            to it. Heartbeats will soon be late, and the cluster may lose its leader.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='cpu_high',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='cpu_high',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was short of CPU.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdCPUHigh.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      - alert: EtcdSlowWatchers
+        expr: max by (cluster, member) (min_over_time(etcd_monitor_member_slow_watchers[10m])) > 0
+        for: 5m
+        labels: {severity: warning, origin: exporter, kind: slow_watchers, type: resource}
+        annotations:
+          summary: 'Watchers on {{ $labels.member }} of etcd cluster {{ $labels.cluster }} cannot keep up.'
+          description: >-
+            At least {{ $value | humanize }} watchers on {{ $labels.member }} of {{ $labels.cluster }} have been behind
+            for more than ten minutes. Their clients act on stale data, and the member keeps the pending events in
+            memory.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='slow_watchers',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='slow_watchers',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'Watchers on member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} did not keep up.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSlowWatchers.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # Both many and twice as many as a day ago: a cluster that is simply large is
+      # not a leak.
+      # After a rolling restart, the same watchers are on fewer members, so their total must
+      # have grown too.
+      - alert: EtcdWatcherExplosion
+        expr: >-
+          etcd_monitor:watchers > on (cluster) group_left () etcd_monitor:threshold{name="watchers"}
+          and on (cluster, member)
+          etcd_monitor:watchers > on (cluster, member) 2 * last_over_time(etcd_monitor:watchers[10m] offset 1d)
+          unless on (cluster)
+          sum by (cluster) (etcd_monitor:watchers) < 1.1 * sum by (cluster) (last_over_time(etcd_monitor:watchers[10m] offset 1d))
+        for: 15m
+        labels: {severity: warning, origin: exporter, kind: watcher_explosion, type: resource}
+        annotations:
+          summary: 'The number of watchers on {{ $labels.member }} of etcd cluster {{ $labels.cluster }} has doubled within a day.'
+          description: >-
+            {{ $labels.member }} of {{ $labels.cluster }} has {{ $value | humanize }} watchers, more than twice as many
+            as a day ago. Either a client leaks watchers, or there are many new clients.
+          resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} had many more watchers than a day before.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWatcherExplosion.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # Leases granted minus leases revoked since the member started; an expired
+      # lease counts as revoked. Leases from before the start are missing, so the
+      # member that has been up longest is the most accurate.
+      - alert: EtcdLeaseExplosion
+        expr: >-
+          max by (cluster) (
+            last_over_time(etcd_monitor_member_leases_granted_total[3m])
+            - last_over_time(etcd_monitor_member_leases_revoked_total[3m])
+          )
+          > on (cluster) etcd_monitor:threshold{name="leases"}
+        for: 15m
+        labels: {severity: warning, origin: exporter, kind: lease_explosion, type: resource}
+        annotations:
+          summary: 'etcd cluster {{ $labels.cluster }} has too many leases.'
+          description: >-
+            {{ $labels.cluster }} has at least {{ $value | humanize }} leases. The leader has to renew and checkpoint
+            every one of them, and a new leader has to take them all over.
+          resolved: 'Leases were piling up in etcd cluster {{ $labels.cluster }}.'
+          command: etcd-monitor ctl --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}' lease list | head -1
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLeaseExplosion.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}

@@ -1,0 +1,57 @@
+groups:
+  # A revision never goes back. The exporter confirms that it did, and reports it for an hour.
+  - name: etcd-monitor-revision
+    rules:
+      - record: etcd_monitor:revision_mark
+        expr: max by (cluster, cluster_id) (etcd_monitor_cluster_revision_mark)
+
+      # An exporter without stored history that restarts together with etcd has lost its
+      # mark, but Prometheus has not. The offset is longer than a scrape interval, so
+      # that of two exporters the one that was scraped earlier does not look like a fall.
+      # The mark is also lowered if it came from a member with other data.
+      - record: etcd_monitor:revision_fell
+        expr: >-
+          group by (cluster) (etcd_monitor:revision_mark < last_over_time(etcd_monitor:revision_mark[12h] offset 3m))
+          unless on (cluster) max_over_time(etcd_monitor_member_data_differs[5m]) == 1
+
+      - alert: EtcdRevisionWentBack
+        expr: >-
+          max by (cluster) (etcd_monitor_cluster_revision_went_back) == 1
+          or max by (cluster) (last_over_time(etcd_monitor:revision_fell[1h]))
+          or group by (cluster) (ALERTS{alertname="EtcdRevisionWentBack",alertstate="firing"})
+          and on (cluster) etcd_monitor:cluster_unseen
+        keep_firing_for: 5m
+        labels: {severity: critical, origin: exporter, kind: revision_went_back, type: data_consistency}
+        annotations:
+          summary: 'The revision of etcd cluster {{ $labels.cluster }} went back.'
+          description: >-
+            Within the last hour, {{ $labels.cluster }} returned a lower revision than before: it was restored from a
+            backup, or has lost its data. Clients that were watching miss changes until they are restarted.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='revision_went_back'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='revision_went_back'}[2m]))"
+            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'The revision of etcd cluster {{ $labels.cluster }} went back, and the alert has expired without checking the clients.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdRevisionWentBack.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      - alert: EtcdMemberDataDiffers
+        expr: >-
+          max by (cluster, member) (etcd_monitor_member_data_differs) == 1
+          or group by (cluster, member) (ALERTS{alertname="EtcdMemberDataDiffers",alertstate="firing"})
+          and on (cluster, member) etcd_monitor:member_unseen
+          unless on (cluster, member) etcd_monitor_member_data_differs
+        keep_firing_for: 5m
+        labels: {severity: critical, origin: exporter, kind: member_data_differs, type: data_consistency}
+        annotations:
+          summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} has other data than the rest.'
+          description: >-
+            The revision of {{ $labels.member }} contradicts that of the other members of {{ $labels.cluster }}, although
+            it has caught up with them. What a client reads depends on the member it is connected to.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='member_data_differs',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='member_data_differs',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} had other data than its peers.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDataDiffers.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}

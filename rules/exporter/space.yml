@@ -1,0 +1,272 @@
+groups:
+  # Database sizes without scrape labels: forecasts need history that survives a new
+  # exporter instance.
+  - name: etcd-monitor-database
+    rules:
+      - record: etcd_monitor:db_size_bytes
+        expr: max by (cluster, member) (last_over_time(etcd_monitor_member_db_size_bytes[3m]))
+      - record: etcd_monitor:db_in_use_bytes
+        expr: max by (cluster, member) (last_over_time(etcd_monitor_member_db_in_use_bytes[3m]))
+      - record: etcd_monitor:db_quota_bytes
+        expr: max by (cluster, member) (last_over_time(etcd_monitor_member_db_quota_bytes[3m]))
+      - record: etcd_monitor:revision
+        expr: max by (cluster) (last_over_time(etcd_monitor_member_revision[3m]))
+      - record: etcd_monitor:compact_revision
+        expr: max by (cluster) (last_over_time(etcd_monitor_member_compact_revision[3m]))
+
+      # etcd raises NOSPACE by the size of the whole file, not by the part in use.
+      # Without a quota the exporter reports +Inf, and the ratio is 0.
+      #
+      # Alertmanager drops the resolution of a muted alert. So this one stays until
+      # EtcdAlarmActive has ended, if it was sent before it: a minute after `for`.
+      - alert: EtcdDatabaseNearQuota
+        expr: >-
+          etcd_monitor:db_size_bytes / on (cluster, member) etcd_monitor:db_quota_bytes
+          > on (cluster) group_left () etcd_monitor:threshold{name="db_quota_ratio_warning"}
+          or
+          etcd_monitor:db_size_bytes / on (cluster, member) etcd_monitor:db_quota_bytes
+          > on (cluster) group_left () (1 - etcd_monitor:threshold{name="min_free_quota_ratio"})
+          or
+          etcd_monitor:db_size_bytes / on (cluster, member) etcd_monitor:db_quota_bytes
+          and on (cluster, member)
+          ALERTS_FOR_STATE{origin="exporter",kind="database_near_quota",severity="warning"} + 11 * 60
+          < on (cluster) group_left () min by (cluster) (ALERTS_FOR_STATE{alertname="EtcdAlarmActive",alarm="NOSPACE"})
+        for: 10m
+        labels: {severity: warning, origin: exporter, kind: database_near_quota, type: disk_usage}
+        annotations:
+          summary: 'The database of {{ $labels.member }} in etcd cluster {{ $labels.cluster }} is close to its quota.'
+          description: >-
+            The database of {{ $labels.member }} in {{ $labels.cluster }} has used {{ $value | humanizePercentage }} of
+            its quota. At 100 % etcd raises the alarm NOSPACE and rejects writes.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='database_near_quota',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='database_near_quota',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'The database of member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was close to its quota.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # While no exporter monitors the cluster, the last value is carried over. That costs
+      # much less than a range of a day.
+      - record: etcd_monitor:db_quota_ratio
+        expr: >-
+          etcd_monitor:db_size_bytes / on (cluster, member) etcd_monitor:db_quota_bytes
+          or last_over_time(etcd_monitor:db_quota_ratio[15m]) and on (cluster) etcd_monitor:unobserved
+
+      # It is too late to begin with this once the database is full.
+      - alert: EtcdDatabaseNearQuota
+        expr: >-
+          etcd_monitor:db_quota_ratio > on (cluster) group_left () etcd_monitor:threshold{name="db_quota_ratio_critical"}
+          unless on (cluster) (
+            ALERTS{alertname="EtcdAlarmActive",alarm="NOSPACE"}
+            unless on (cluster) ALERTS{alertname="EtcdDatabaseNearQuota",alertstate="firing",severity="critical"}
+          )
+          or 0 * group by (cluster, member) (ALERTS{alertname="EtcdDatabaseNearQuota",alertstate="firing",severity="critical"})
+          and on (cluster, member) last_over_time(etcd_monitor:member_unseen[3m])
+          unless on (cluster, member)
+          etcd_monitor:db_quota_ratio <= on (cluster) group_left () etcd_monitor:threshold{name="db_quota_ratio_critical"}
+        for: 5m
+        labels: {severity: critical, origin: exporter, kind: database_near_quota, type: disk_usage}
+        annotations:
+          summary: 'The database of {{ $labels.member }} in etcd cluster {{ $labels.cluster }} has almost reached its quota.'
+          description: >-
+            {{ if $value -}}
+            The database of {{ $labels.member }} in {{ $labels.cluster }} has used {{ $value | humanizePercentage }} of
+            its quota. At 100 % etcd raises the alarm NOSPACE and rejects writes. Act now
+            {{- else }}{{ $labels.member }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='database_near_quota',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='database_near_quota',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'The database of member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} had almost reached its quota.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # A limit in bytes, independent of the quota.
+      - alert: EtcdDatabaseNearQuota
+        expr: >-
+          etcd_monitor:db_size_bytes
+          > on (cluster) group_left () etcd_monitor:threshold{name="max_db_size_bytes"}
+        for: 10m
+        labels: {severity: warning, origin: exporter, kind: database_too_large, type: disk_usage}
+        annotations:
+          summary: 'The database of {{ $labels.member }} in etcd cluster {{ $labels.cluster }} is larger than the configured limit.'
+          description: >-
+            The database of {{ $labels.member }} in {{ $labels.cluster }} is {{ $value | humanize1024 }}B, above the
+            configured limit. etcd recommends at most 8 GiB: the larger the database, the longer starts, snapshots and
+            defragmentations take.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='database_too_large',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='database_too_large',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'The database of member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was larger than the configured limit.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # From the last census that a backup job has pushed, while that is younger than two
+      # days: one resource alone takes half of the space that may be used before
+      # EtcdDatabaseNearQuota.
+      - alert: EtcdDatabaseResourceLarge
+        expr: >-
+          max by (cluster, resource) (etcd_monitor_census_resource_bytes{resource!="other"})
+          / on (cluster) group_left () min by (cluster) (etcd_monitor:db_quota_bytes)
+          > on (cluster) group_left () (etcd_monitor:threshold{name="db_quota_ratio_warning"} / 2)
+          and on (cluster)
+          time() - max by (cluster) (etcd_monitor_census_timestamp_seconds) < 172800
+        labels: {severity: warning, origin: exporter, kind: database_resource_large, type: disk_usage}
+        annotations:
+          summary: 'The database of etcd cluster {{ $labels.cluster }} is filled by {{ $labels.resource }}.'
+          description: >-
+            In the last backup of {{ $labels.cluster }}, {{ $labels.resource }} and its old revisions took
+            {{ $value | humanizePercentage }} of the database quota.
+          resolved: 'The database of etcd cluster {{ $labels.cluster }} was filled by {{ $labels.resource }}.'
+          command: etcd-monitor ctl census --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseResourceLarge.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # The file, and the part of it in use, as fractions of the quota.
+      - record: etcd_monitor:db_file_ratio
+        expr: >-
+          max by (cluster, member) (last_over_time(etcd_monitor_member_db_size_bytes[5m]))
+          / max by (cluster, member) (last_over_time(etcd_monitor_member_db_quota_bytes[5m]) > 0)
+      - record: etcd_monitor:db_data_ratio
+        expr: >-
+          max by (cluster, member) (last_over_time(etcd_monitor_member_db_in_use_bytes[5m]))
+          / max by (cluster, member) (last_over_time(etcd_monitor_member_db_quota_bytes[5m]) > 0)
+
+      # The growth within seven minutes (420 seconds; the range adds one evaluation). That
+      # covers an import of five minutes, even with two minutes between scrapes.
+      - record: etcd_monitor:db_file_burst_ratio
+        expr: etcd_monitor:db_file_ratio - min_over_time(etcd_monitor:db_file_ratio[8m])
+      - record: etcd_monitor:db_data_burst_ratio
+        expr: etcd_monitor:db_data_ratio - min_over_time(etcd_monitor:db_data_ratio[8m])
+
+      # Slow growth: the data in a day if it will not fit, otherwise 0. To ignore a cluster that
+      # was just filled, it needs three hours of history, 30 % of the quota in use, and the
+      # same trend over two and six hours.
+      # If the file is smaller than the data was, the trend is that from before a repair.
+      - record: etcd_monitor:db_overflow_ratio
+        expr: >-
+          predict_linear(etcd_monitor:db_in_use_bytes[2h], 86400) / last_over_time(etcd_monitor:db_quota_bytes[3m]) > 1
+          and predict_linear(etcd_monitor:db_in_use_bytes[6h], 86400) > last_over_time(etcd_monitor:db_quota_bytes[3m])
+          and last_over_time(etcd_monitor:db_in_use_bytes[10m] offset 3h)
+          and etcd_monitor:db_data_ratio > 0.3
+          unless etcd_monitor:db_size_bytes < 0.9 * max_over_time(etcd_monitor:db_in_use_bytes[2h])
+          or 0 * etcd_monitor:db_data_ratio
+
+      # Fast growth: the time that is left. Each case subtracts the largest burst from the growth
+      # in a longer range, which leaves nothing of an import or a snapshot. The rest must be
+      # significant compared with the free quota.
+      # 1. The file is full in 40 minutes. Compaction causes no saw-tooth in its size.
+      # 2. The file is full in two hours, and has grown for long, possibly in steps.
+      # 3. The data grows into free pages, beyond its last peak. This looks only 18 minutes
+      #    ahead, because the time between two hourly compactions looks the same.
+      - record: etcd_monitor:db_fast_fill_seconds
+        expr: >-
+          420 * (1 - etcd_monitor:db_file_ratio) / (etcd_monitor:db_file_burst_ratio > 0) < 40 * 60
+          and etcd_monitor:db_file_ratio - min_over_time(etcd_monitor:db_file_ratio[20m])
+          - max_over_time(etcd_monitor:db_file_burst_ratio[13m]) > (1 - etcd_monitor:db_file_ratio) / 10
+          or
+          420 * (1 - etcd_monitor:db_file_ratio) / (etcd_monitor:db_file_burst_ratio > 0) < 2 * 3600
+          and etcd_monitor:db_file_ratio - min_over_time(etcd_monitor:db_file_ratio[2h])
+          - max_over_time(etcd_monitor:db_file_burst_ratio[113m]) > 1 - etcd_monitor:db_file_ratio
+          or
+          420 * (1 - etcd_monitor:db_data_ratio)
+          / (etcd_monitor:db_data_ratio - max_over_time(etcd_monitor:db_data_ratio[10m] offset 7m) > 0) < 18 * 60
+          and etcd_monitor:db_data_ratio - min_over_time(etcd_monitor:db_data_ratio[20m])
+          - max_over_time(etcd_monitor:db_data_burst_ratio[13m]) > (1 - etcd_monitor:db_data_ratio) / 8
+
+      # Exists while the alert fires. It replaces `for`, which cannot differ by speed.
+      # * It begins with fast growth, or with half an hour of slow growth, unless the database is
+      #   full already. Slow growth does not count if one burst explains it, or after any large
+      #   burst below half the quota.
+      # * It continues while any of the estimates in the first part has a value, so through the
+      #   pause between two steps, and while the file is full. It ends if the file shrinks.
+      - record: etcd_monitor:db_filling_seconds
+        expr: >-
+          (
+            0 * (etcd_monitor:db_file_ratio >= 1)
+            or etcd_monitor:db_fast_fill_seconds
+            or 3900 * (1 - etcd_monitor:db_file_ratio)
+            / (etcd_monitor:db_file_ratio - min_over_time(etcd_monitor:db_file_ratio[65m]) > 0) < 2 * 86400
+            or 86400 * (1 - etcd_monitor:db_data_ratio) / ((etcd_monitor:db_overflow_ratio > 0) - etcd_monitor:db_data_ratio)
+            or (1 - etcd_monitor:db_data_ratio) / (deriv(etcd_monitor:db_data_ratio[30m]) > 0) < 6 * 3600
+          )
+          and (
+            (
+              etcd_monitor:db_fast_fill_seconds
+              or min_over_time(etcd_monitor:db_overflow_ratio[30m1s]) > 0
+              unless max_over_time(etcd_monitor:db_data_burst_ratio[2h])
+              > 0.9 * (max_over_time(etcd_monitor:db_data_ratio[2h]) - min_over_time(etcd_monitor:db_data_ratio[6h]))
+              unless (max_over_time(etcd_monitor:db_data_burst_ratio[2h]) > 0.03 and etcd_monitor:db_data_ratio < 0.5)
+            )
+            unless etcd_monitor:db_file_ratio > 0.98
+            or
+            etcd_monitor:db_filling_seconds unless etcd_monitor:db_file_ratio < 0.9 * max_over_time(etcd_monitor:db_file_ratio[8m])
+          )
+
+      # While the file is growing, the figure is the exporter's, as on the page and the dashboards.
+      - alert: EtcdDatabaseFillingUp
+        expr: >-
+          round(
+            min by (cluster, member) (etcd_monitor_member_db_seconds_to_quota) < 2 * 86400
+            and on (cluster, member) etcd_monitor:db_filling_seconds
+            or max by (cluster, member) (etcd_monitor:db_filling_seconds)
+          , 60)
+        labels: {severity: warning, origin: exporter, kind: database_filling_up, type: disk_usage}
+        annotations:
+          summary: 'The database of {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is filling up.'
+          description: >-
+            At its recent growth rate, the database of {{ $labels.member }} in {{ $labels.cluster }}
+            reaches its quota in about {{ $value | humanizeDuration }}. Then etcd rejects writes.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='database_filling_up',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='database_filling_up',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'The database of member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was filling up.'
+          command: etcd-monitor ctl census --live=30s --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # The minimum applies to the space that a defragmentation would free, not to
+      # the space in use: a large, nearly empty file is exactly the case that
+      # matters.
+      - alert: EtcdDatabaseFragmented
+        expr: >-
+          etcd_monitor:db_size_bytes - on (cluster, member) etcd_monitor:db_in_use_bytes > 209715200
+          and on (cluster, member)
+          etcd_monitor:db_in_use_bytes / on (cluster, member) etcd_monitor:db_size_bytes < 0.5
+        for: 30m
+        labels: {severity: info, origin: exporter, kind: database_fragmented, type: disk_usage}
+        annotations:
+          summary: 'More than half of the database of {{ $labels.member }} in etcd cluster {{ $labels.cluster }} is free space.'
+          description: >-
+            Defragmenting {{ $labels.member }} in {{ $labels.cluster }} would free {{ $value | humanize1024 }}B, which
+            counts towards the quota until then.
+          resolved: 'Much of the database of member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was free space.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFragmented.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # Only for clusters that have been compacted before. Some are never compacted
+      # on purpose; for those, the alerts on the size are enough.
+      - alert: EtcdCompactionStalled
+        expr: >-
+          etcd_monitor:revision - on (cluster) (etcd_monitor:revision offset 2h) > 10000
+          and on (cluster) changes(etcd_monitor:compact_revision[2h]) == 0
+          and on (cluster) etcd_monitor:compact_revision > 0
+        for: 30m
+        labels: {severity: warning, origin: exporter, kind: compaction_stalled, type: disk_usage}
+        annotations:
+          summary: 'etcd cluster {{ $labels.cluster }} is no longer being compacted.'
+          description: >-
+            {{ $labels.cluster }} added {{ $value | humanize }} revisions within two hours, and none were compacted.
+            Compaction worked before, so whatever ran it has stopped. Old revisions will fill the database.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='compaction_stalled'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='compaction_stalled'}[2m]))"
+            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'etcd cluster {{ $labels.cluster }} was not being compacted.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdCompactionStalled.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}

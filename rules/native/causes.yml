@@ -1,0 +1,18 @@
+groups:
+  # What keeps the consequences of a fault from being reported too.
+  - name: etcd-native-causes
+    rules:
+      # Never sent. It is for this file what EtcdFaultKnown is for etcd-monitor.rules.yml.
+      - alert: EtcdServerFaultKnown
+        expr: >-
+          group by (cluster, via, instance, pod, member, kind, alarm, fault_severity) (label_replace(
+            last_over_time(ALERTS{alertname=~"Etcd.+",origin="native",severity!="none",type!="monitoring",alertstate="firing"}[7m])
+            or ALERTS{origin="native",kind=~"wal_fsync_slow|peer_round_trip_slow",severity="warning",alertstate="pending"}
+            unless last_over_time(ALERTS{origin="native",kind=~"wal_fsync_slow|peer_round_trip_slow",alertstate="pending"}[1h] offset 12m)
+          , "fault_severity", "$1", "severity", "(.*)"))
+        labels: {severity: none, origin: native, type: monitoring}
+        annotations:
+          summary: 'A fault of etcd cluster {{ $labels.cluster }} has its own alert ({{ $labels.kind }}).'
+          description: That alert fires, is about to, or has just ended. Alerts on its consequences are muted.
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdFaultKnown.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}

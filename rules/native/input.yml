@@ -1,0 +1,103 @@
+groups:
+  # Without its input, an alert is silent as if all were well.
+  - name: etcd-native-input
+    rules:
+      # Filters drop whole families, so one metric stands for each family that the rules
+      # read. A member with a leader has finished starting, and exports them all, but only a
+      # follower is sure to have peers. If no target at all is known as a member or an
+      # exporter, the name of the job is all that is left.
+      - record: etcd_server:metrics_missing
+        expr: >-
+          group by (cluster, job, via, instance, missing) (
+            label_replace(
+              (
+                etcd_server_id or etcd_mvcc_db_total_size_in_bytes > 0
+                or up{job=~".*etcd.*", job!~".*etcd-(monitor|operator|backup|defrag|druid)([^a-z].*)?"} == 1
+                and up{job=~".*etcd.*"} offset 5m
+                unless on () (etcd_server:target or etcd_monitor_build_info)
+              )
+              unless on (cluster, job, instance) etcd_server_has_leader
+            , "missing", "etcd_server_has_leader", "", "")
+            or label_replace(
+              etcd_server_has_leader == 1
+              unless on (cluster, job, instance) etcd_server_id
+            , "missing", "etcd_server_id", "", "")
+            or label_replace(
+              etcd_server_has_leader == 1
+              unless on (cluster, job, instance) etcd_server_quota_backend_bytes
+            , "missing", "etcd_server_quota_backend_bytes", "", "")
+            or label_replace(
+              etcd_server_has_leader == 1
+              unless on (cluster, job, instance) etcd_mvcc_db_total_size_in_bytes
+            , "missing", "etcd_mvcc_db_total_size_in_bytes", "", "")
+            or label_replace(
+              etcd_server_has_leader == 1
+              unless on (cluster, job, instance) etcd_debugging_mvcc_keys_total
+            , "missing", "etcd_debugging_mvcc_keys_total", "", "")
+            or label_replace(
+              etcd_server_has_leader == 1
+              unless on (cluster, job, instance) process_cpu_seconds_total
+            , "missing", "process_cpu_seconds_total", "", "")
+            or label_replace(
+              etcd_server_has_leader == 1
+              unless on (cluster, job, instance) grpc_server_handled_total{grpc_service="etcdserverpb.KV", grpc_code="OK"}
+            , "missing", "grpc_server_handled_total", "", "")
+            or label_replace(
+              etcd_server_has_leader == 1
+              unless on (cluster, job, instance) (
+                etcd_disk_wal_fsync_duration_seconds_bucket{le="+Inf"}
+                or etcd_disk_wal_fsync_duration_seconds
+              )
+            , "missing", "etcd_disk_wal_fsync_duration_seconds_bucket", "", "")
+            or label_replace(
+              etcd_server_has_leader == 1 and etcd_server_is_leader == 0
+              unless on (cluster, job, instance) (
+                etcd_network_peer_round_trip_time_seconds_count or etcd_network_peer_round_trip_time_seconds or etcd_network_active_peers
+              )
+            , "missing", "etcd_network_peer_round_trip_time_seconds_count", "", "")
+          )
+
+      # The range bridges failed scrapes.
+      - alert: EtcdServerMetricsMissing
+        expr: >-
+          count by (cluster, via, missing) (label_replace(label_join(
+            last_over_time(etcd_server:metrics_missing[5m])
+          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+        for: 15m
+        labels: {severity: warning, origin: native, kind: server_metrics_missing, type: monitoring}
+        annotations:
+          summary: 'Some alerts for etcd cluster {{ $labels.cluster }} cannot fire, because metrics are missing.'
+          description: >-
+            Prometheus has no {{ $labels.missing }} from {{ $value | humanize }} of the targets of {{ $labels.cluster }},
+            although every healthy member exports it. A filter probably drops it, with the rest of its family.
+          resolved: 'The alerts for etcd cluster {{ $labels.cluster }} lacked the metric {{ $labels.missing }}.'
+          command: etcd-monitor check prometheus http://localhost:9090
+          run_on: the host of Prometheus
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMetricsMissing.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+      # Only the name of its job suggests that such a target is etcd. Jobs whose working
+      # targets are something else are left out, and so are faults that another alert
+      # reports.
+      - alert: EtcdServerTargetNeverUp
+        expr: >-
+          group by (cluster, via, instance, pod, member) (label_replace(label_join(
+            up{job=~".*etcd.*", job!~".*etcd-(monitor|operator|backup|defrag|druid)([^a-z].*)?"} == 0
+            and up{job=~".*etcd.*"} offset 5m == 0
+            unless on (cluster, job, instance) etcd_server:target
+            unless on (job) (up{job=~".*etcd.*"} == 1 unless on (job) etcd_server_id)
+            unless on (job, instance) ALERTS{alertname="EtcdMonitorDown"}
+          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+          unless on (cluster) ALERTS{alertname=~"EtcdServerMemberMissing|EtcdServerClusterUnreachable|EtcdClusterUnreachable"}
+        for: 10m
+        labels: {severity: warning, origin: native, kind: target_never_up, type: monitoring}
+        annotations:
+          summary: 'Prometheus has never reached the target {{ $labels.instance }} of etcd cluster {{ $labels.cluster }}.'
+          description: >-
+            Every scrape of {{ $labels.instance }} has failed for 15 minutes, and no earlier one is known. Its address,
+            scheme or certificate is probably wrong. If it is a member of {{ $labels.cluster }}, it could fail without an alert.
+          resolved: 'Prometheus had never reached the target {{ $labels.instance }} of etcd cluster {{ $labels.cluster }}.'
+          command: etcd-monitor check prometheus http://localhost:9090
+          run_on: the host of Prometheus
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerTargetNeverUp.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}

@@ -1,0 +1,257 @@
+groups:
+  - name: etcd-native-latency
+    rules:
+      # According to etcd's documentation, 10 ms is healthy. 0.1 s is the heartbeat
+      # interval, 0.5 s half the election timeout. With less than one sync in ten
+      # seconds, the percentile would be a single sample. A process that gets no CPU time
+      # measures slow syncs too, so the texts do not blame the disk.
+      #
+      # The value is the lower bound of the bucket that holds the percentile, or the mean if it lies in
+      # that bucket. etcd's buckets double from 1 ms, and interpolation would turn syncs of 65 ms into 127 ms.
+      - alert: EtcdServerWALFsyncSlow
+        expr: >-
+          max by (cluster, via, instance, pod, member) (label_replace(label_join(
+            (
+              0.001 * 2 ^ (ceil(log2((
+                histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket[5m]))
+                or histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds[5m]))
+              ) / 0.001)) - 1)
+              or label_replace(
+                rate(etcd_disk_wal_fsync_duration_seconds_sum[5m]) / rate(etcd_disk_wal_fsync_duration_seconds_count[5m])
+                <= histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket[5m]))
+              , "source", "mean", "", "")
+            ) >= 0.1
+            unless ignoring (source) (rate(etcd_disk_wal_fsync_duration_seconds_count[5m]) or rate(etcd_server_proposals_committed_total[5m])) < 0.1
+          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+        for: 10m
+        labels: {severity: warning, origin: native, kind: wal_fsync_slow, type: high_latency}
+        annotations:
+          summary: 'Syncs to the disk of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} are slow.'
+          description: >-
+            The 99th percentile latency of WAL syncs on {{ or $labels.member $labels.pod $labels.instance }} of
+            {{ $labels.cluster }} is above {{ $value | humanizeDuration }}. Below 10ms is healthy. Every write waits for a
+            sync.
+          resolved: 'Syncs to the disk of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} were slow.'
+          command: etcd-monitor diagnose
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+      # This does not begin for a few syncs, or for those of a defragmentation. A member that was
+      # away has to work for a while before it can be judged again. The last part is for a disk
+      # that gets so slow that too few syncs end for a percentile.
+      - alert: EtcdServerWALFsyncSlow
+        expr: >-
+          max by (cluster, via, instance, pod, member) (label_replace(label_join(
+            (
+              0.001 * 2 ^ (ceil(log2((
+                histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket[5m]))
+                or histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds[5m]))
+              ) / 0.001)) - 1)
+              or label_replace(
+                rate(etcd_disk_wal_fsync_duration_seconds_sum[5m]) / rate(etcd_disk_wal_fsync_duration_seconds_count[5m])
+                <= histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket[5m]))
+              , "source", "mean", "", "")
+            ) >= 0.5
+            unless ignoring (source) (rate(etcd_disk_wal_fsync_duration_seconds_count[5m]) or rate(etcd_server_proposals_committed_total[5m])) < 0.1
+          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+          unless on (cluster, via, instance, pod, member) (label_replace(label_join(
+            max_over_time(etcd_disk_defrag_inflight[6m]) == 1
+          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+          unless on (cluster, via, instance, pod, member) ALERTS{alertname="EtcdServerWALFsyncSlow",alertstate="firing",severity="critical"})
+          or 0 * group by (cluster, via, instance, pod, member) (ALERTS{alertname="EtcdServerWALFsyncSlow",alertstate="firing",severity="critical"})
+          and on (cluster, via) (
+            last_over_time(ALERTS{alertname=~"EtcdServer(MemberDown|MemberNoLeader|QuorumLost|ClusterUnreachable)"}[5m])
+            or last_over_time(ALERTS_FOR_STATE{alertname="EtcdServerMemberMissing"}[5m]) > time() - 86400
+          )
+          unless on (cluster, via, instance, pod, member) label_replace(label_join(
+            min_over_time(etcd_server:has_leader[3m]) == 1 and etcd_server:has_leader and etcd_server:has_leader offset 3m
+          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+          or 0 * group by (cluster, via, instance, pod, member) (ALERTS{alertname="EtcdServerWALFsyncSlow",alertstate="firing",severity="critical"})
+          and on (cluster, via, instance, pod, member) label_replace(label_join(
+            (rate(etcd_disk_wal_fsync_duration_seconds_count[5m]) or rate(etcd_server_proposals_committed_total[5m])) < 0.1
+            and (
+              max_over_time(etcd_server_proposals_pending[5m]) > 0
+              or histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket[5m])) > 1
+              or histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds[5m])) > 1
+            )
+          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+        for: 5m
+        labels: {severity: critical, origin: native, kind: wal_fsync_slow, type: high_latency}
+        annotations:
+          summary: 'Syncs to the disk of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} are so slow that the cluster may lose its leader.'
+          description: >-
+            {{ if $value -}}
+            The 99th percentile latency of WAL syncs on {{ or $labels.member $labels.pod $labels.instance }} of
+            {{ $labels.cluster }} is above {{ $value | humanizeDuration }}. A leader that is blocked for that long gets
+            replaced. Expect leader elections and failed writes
+            {{- else }}The member cannot be measured now. The alert stays until a repair is seen{{ end }}.
+          resolved: 'Syncs to the disk of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} were slow enough to cause elections.'
+          command: etcd-monitor diagnose
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+      # The latest of the last five minutes in which the longest sync was in a bucket above
+      # 1.024 s. Unlike increase(), the difference sees each sync once, at any scrape
+      # interval. Minutes with a restart are left out, and those in which a defragmentation
+      # or a snapshot had started and not ended before. Three buckets are enough for that,
+      # and the others would be most of what the query loads.
+      - record: etcd_server:stall_timestamp_seconds
+        expr: >-
+          max_over_time((time() * group by (cluster, job, via, instance, pod, member) (
+            (
+              histogram_quantile(1,
+                last_over_time(etcd_disk_wal_fsync_duration_seconds_bucket{le=~"1.024|8.192|.Inf"}[5m])
+                - last_over_time(etcd_disk_wal_fsync_duration_seconds_bucket{le=~"1.024|8.192|.Inf"}[5m] offset 1m)
+              ) > 1.5
+              or histogram_quantile(1,
+                last_over_time(etcd_disk_wal_fsync_duration_seconds[5m])
+                - last_over_time(etcd_disk_wal_fsync_duration_seconds[5m] offset 1m)
+              ) > 1.5
+            )
+            unless on (cluster, job, instance)
+              last_over_time(process_cpu_seconds_total[5m]) < last_over_time(process_cpu_seconds_total[5m] offset 1m)
+            unless on (cluster, job, instance)
+              sum by (cluster, job, instance) (last_over_time(grpc_server_started_total{grpc_service="etcdserverpb.Maintenance", grpc_method=~"Defragment|Snapshot"}[5m]))
+              > sum by (cluster, job, instance) (last_over_time(grpc_server_handled_total{grpc_service="etcdserverpb.Maintenance", grpc_method=~"Defragment|Snapshot"}[5m] offset 1m))
+          ))[5m:1m])
+
+      # Counts minutes, because one stall may hold up several syncs. Each is recorded for
+      # five minutes, which makes the range an hour.
+      - alert: EtcdServerMemberStalling
+        expr: >-
+          max by (cluster, via, instance, pod, member) (label_replace(label_join(
+            changes(etcd_server:stall_timestamp_seconds[55m]) + 1 >= 3
+          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+        labels: {severity: warning, origin: native, kind: member_stalling, type: high_latency}
+        annotations:
+          summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} stalls repeatedly.'
+          description: >-
+            A WAL sync of {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} took more
+            than a second, {{ $value | printf "%.0f" }} times in the last hour. Each stall can expire leases and cause an
+            election.
+          resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} stalled repeatedly.'
+          command: journalctl -u etcd --since=-1h | etcd-monitor explain
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberStalling.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+      # According to etcd's documentation, 25 ms is healthy.
+      - alert: EtcdServerBackendCommitSlow
+        expr: >-
+          max by (cluster, via, instance, pod, member) (label_replace(label_join(
+            (
+              0.001 * 2 ^ (ceil(log2((
+                histogram_quantile(0.99, rate(etcd_disk_backend_commit_duration_seconds_bucket[5m]))
+                or histogram_quantile(0.99, rate(etcd_disk_backend_commit_duration_seconds[5m]))
+              ) / 0.001)) - 1)
+              or label_replace(
+                rate(etcd_disk_backend_commit_duration_seconds_sum[5m]) / rate(etcd_disk_backend_commit_duration_seconds_count[5m])
+                <= histogram_quantile(0.99, rate(etcd_disk_backend_commit_duration_seconds_bucket[5m]))
+              , "source", "mean", "", "")
+            ) >= 0.25
+            unless ignoring (source) (rate(etcd_disk_backend_commit_duration_seconds_count[5m]) or rate(etcd_server_proposals_committed_total[5m])) < 0.1
+          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+        for: 10m
+        labels: {severity: warning, origin: native, kind: backend_commit_slow, type: high_latency}
+        annotations:
+          summary: 'Database commits on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} are slow.'
+          description: >-
+            The 99th percentile latency of database commits on {{ or $labels.member $labels.pod $labels.instance }} of
+            {{ $labels.cluster }} is above {{ $value | humanizeDuration }}. Below 25ms is healthy.
+          resolved: 'Database commits on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} were slow.'
+          command: journalctl -u etcd --since=-30min | etcd-monitor explain
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBackendCommitSlow.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+      # The heartbeat interval is 0.1 s. Each peer is probed even without traffic, so no minimum
+      # rate is needed. Half of the samples include setting up a connection, with DNS and TLS, so
+      # the lower quartile is the median of those that measure the network. Only the lower bound of
+      # its bucket is certain; buckets double from 0.1 ms. For a removed peer the quantile is NaN.
+      # One probe that hung for an hour disappears from the member's moving average (each probe
+      # weighs an eighth, one every 4 s) within five minutes, which `for` outlasts. It stays until the ranges of the
+      # alerts that it mutes have passed.
+      - alert: EtcdServerPeerRoundTripSlow
+        expr: >-
+          max by (cluster, via, instance, pod, member, peer) (label_replace(label_replace(label_join(
+            0.0001 * 2 ^ (ceil(log2((
+              histogram_quantile(0.25, rate(etcd_network_peer_round_trip_time_seconds_bucket[5m]))
+              or histogram_quantile(0.25, rate(etcd_network_peer_round_trip_time_seconds[5m]))
+            ) / 0.0001)) - 1) >= 0.15
+          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"), "peer", "$1", "To", "(.*)"))
+        for: 6m
+        keep_firing_for: 6m
+        labels: {severity: warning, origin: native, kind: peer_round_trip_slow, type: high_latency}
+        annotations:
+          summary: 'The network from member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} to its peer {{ $labels.peer }} is slow.'
+          description: >-
+            Most round trips from {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} to the
+            member with the ID {{ $labels.peer }} take more than {{ $value | humanizeDuration }}, with the time in which
+            the peer responds. The heartbeat interval is 100ms by default and must not be shorter than a round trip.
+          resolved: 'The network from member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} to its peer {{ $labels.peer }} was slow.'
+          command: etcd-monitor diagnose
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdPeerRoundTripSlow.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+      # Only the leader sends heartbeats. If they are late, it is overloaded. Here and
+      # for slow reads, `for` has an extra minute: the burst of one election may span
+      # several scrapes.
+      - alert: EtcdServerHeartbeatSendFailures
+        expr: >-
+          max by (cluster, via, instance, pod, member) (label_replace(label_join(
+            increase(etcd_server_heartbeat_send_failures_total[5m]) > 5
+          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+        for: 6m
+        labels: {severity: warning, origin: native, kind: heartbeat_send_failures, type: high_latency}
+        annotations:
+          summary: 'Leader {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} sends heartbeats too late.'
+          description: >-
+            {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} sent {{ $value | humanize }}
+            heartbeats too late within five minutes: its disk or CPU cannot keep up. Followers may elect a new leader.
+          resolved: 'Leader {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was sending heartbeats too late.'
+          command: journalctl -u etcd --since=-30min | etcd-monitor explain
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerHeartbeatSendFailures.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+      # etcd counts an apply as slow if it takes more than 100 ms.
+      - alert: EtcdServerSlowApplies
+        expr: >-
+          max by (cluster, via, instance, pod, member) (label_replace(label_join(
+            rate(etcd_server_slow_apply_total[5m]) > 0.1
+          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+        for: 10m
+        labels: {severity: warning, origin: native, kind: slow_applies, type: high_latency}
+        annotations:
+          summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is slow to apply requests.'
+          description: >-
+            On {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }},
+            {{ $value | printf "%.2f" }} requests per second take more than 100ms to apply.
+          resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was slow to apply requests.'
+          command: journalctl -u etcd --since=-15min | etcd-monitor explain
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSlowApplies.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+      # Each election causes a burst, and those of a rolling restart would add up to `for`.
+      - alert: EtcdServerSlowReadIndex
+        expr: >-
+          max by (cluster, via, instance, pod, member) (label_replace(label_join(
+            increase(etcd_server_slow_read_indexes_total[5m]) > 5
+            unless on (cluster, job, instance) changes(etcd_server_leader_changes_seen_total[5m]) > 0
+          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+        for: 6m
+        labels: {severity: warning, origin: native, kind: slow_read_index, type: high_latency}
+        annotations:
+          summary: 'Linearizable reads through member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} are slow.'
+          description: >-
+            Within five minutes, {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} waited
+            too long {{ $value | printf "%.0f" }} times for the leader to confirm a linearizable read.
+          resolved: 'Linearizable reads through member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} were slow.'
+          command: journalctl -u etcd --since=-30min | etcd-monitor explain
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerSlowReadIndex.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}

@@ -1,0 +1,414 @@
+groups:
+  - name: etcd-native-members
+    rules:
+      # All targets that are etcd members. While a target is down, its entry is
+      # carried over from the previous evaluation, however long that lasts.
+      - record: etcd_server:target
+        expr: >-
+          group by (cluster, job, via, instance, pod, member, server_id) (etcd_server_id)
+          or on (cluster, job, instance) (
+            last_over_time(etcd_server:target[15m])
+            and on (cluster, job, instance) max by (cluster, job, instance) (up) == 0
+          )
+
+      # The members behind the targets, each listed once.
+      - record: etcd_server:member
+        expr: >-
+          group by (cluster, job, via, server_id) (label_replace(label_join(
+            etcd_server:target
+          , "was", "", "job"), "job", "", "cluster", ".+"))
+
+      # Whether each voting member sees a leader. Learners are left out: they may
+      # still report a leader for seconds after all voters are gone. Programs that
+      # only contain etcd's packages, such as Loki, never see one, and have no ID.
+      - record: etcd_server:has_leader
+        expr: >-
+          max by (cluster, job, via, instance, pod, member) (label_replace(label_join(
+            etcd_server_has_leader and on (cluster, job, instance) etcd_server_id
+            unless on (cluster, job, instance) etcd_server_is_learner == 1
+          , "was", "", "job"), "job", "", "cluster", ".+"))
+
+      # The members that claim to be the leader.
+      - record: etcd_server:leader
+        expr: >-
+          group by (cluster, job, via, server_id) (label_replace(label_join(
+            etcd_server_id and on (cluster, job, instance) etcd_server_is_leader == 1
+          , "was", "", "job"), "job", "", "cluster", ".+"))
+
+      # Members measure the round-trip time to every peer every 30 seconds, whether the peer
+      # is up or not, until it is removed from the cluster. In every version of etcd, this
+      # is as good as the member list. The quantile of a native histogram is a number if
+      # there are new samples, and NaN if not.
+      - record: etcd_server:peer
+        expr: >-
+          group by (cluster, job, via, server_id) (label_replace(label_replace(label_join(
+            increase(etcd_network_peer_round_trip_time_seconds_count[5m]) > 0
+            or histogram_quantile(0.99, rate(etcd_network_peer_round_trip_time_seconds[5m])) >= 0
+          , "was", "", "job"), "job", "", "cluster", ".+"), "server_id", "$1", "To", "(.*)"))
+
+      # How many more voting members may fail, at least: one that is not scraped counts as a
+      # failed voter. That is good enough for the texts of alerts, but not for their
+      # conditions.
+      - record: etcd_server:failure_tolerance
+        expr: >-
+          count by (cluster, job, via) (group by (cluster, job, via, server_id) (label_replace(label_join(
+            etcd_server_id and on (cluster, job, instance) etcd_server_has_leader == 1
+            unless on (cluster, job, instance) etcd_server_is_learner == 1
+          , "was", "", "job"), "job", "", "cluster", ".+")))
+          - floor(1 + count by (cluster, job, via) (
+            (etcd_server:peer or etcd_server:member)
+            unless on (cluster, job, via, server_id) label_replace(label_join(
+              etcd_server_id and on (cluster, job, instance) etcd_server_is_learner == 1
+            , "was", "", "job"), "job", "", "cluster", ".+")
+          ) / 2)
+
+      # Clusters of which no voting member can be scraped. One lost scrape does not count: it would
+      # restart the keep_firing_for of a page whose fault is over.
+      - record: etcd_server:cluster_unseen
+        expr: >-
+          group by (cluster, job, via) (last_over_time(etcd_server:member[1h]))
+          unless on (cluster, job, via) (etcd_server:has_leader or last_over_time(etcd_server:has_leader[2m]))
+
+      # An election takes seconds, `for` is a minute. One member without a leader,
+      # or two of five, is not a lost quorum as long as another member has one. A lost
+      # scrape must not restart `for`, nor may a dead member's last leader count. The
+      # longer range is for a last member that keeps crashing.
+      - alert: EtcdServerQuorumLost
+        expr: >-
+          max by (cluster, via) (label_replace(label_join(
+            max by (cluster, job, via) (etcd_server:has_leader or last_over_time(etcd_server:has_leader[1m]) == 0) == 0
+            or max by (cluster, job, via) (max_over_time(etcd_server:has_leader[5m])) == 0
+          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+          unless on (cluster, via) label_replace(label_join(
+            time() - timestamp(etcd_server_has_leader) >= 60 and etcd_server_has_leader
+            unless etcd_server_has_leader == last_over_time(etcd_server_has_leader[5m] offset 2m)
+          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+          or group by (cluster, via) (ALERTS{alertname="EtcdServerQuorumLost",alertstate="firing"})
+          and on (cluster, via) label_replace(label_join(
+            etcd_server:cluster_unseen
+          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+        for: 1m
+        keep_firing_for: 3m
+        labels: {severity: critical, origin: native, kind: quorum_lost, type: cluster_health}
+        annotations:
+          summary: 'etcd cluster {{ $labels.cluster }} has no leader.'
+          description: >-
+            None of the voting members of {{ $labels.cluster }} that can be scraped sees a leader, so there is no
+            quorum. Writes and linearizable reads fail.
+          resolved: 'etcd cluster {{ $labels.cluster }} had lost its quorum.'
+          command: etcd-monitor diagnose
+          run_on: the host of a member of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdQuorumLost.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+      # A member that cannot be scraped cannot report that it has no leader. This fires as long
+      # as the targets exist but are down. If discovery drops them, the cluster may have been
+      # removed on purpose, so it ends after a day.
+      #
+      # It is silent if the same member on the same host responds under another name: without a
+      # label `cluster`, that is what a job looks like that was renamed, or is one of two. Nor does
+      # it begin for members behind an exporter that is down: that says nothing about them, and
+      # EtcdMonitorDown pages once for all its clusters.
+      - alert: EtcdServerClusterUnreachable
+        expr: >-
+          group by (cluster, via) (label_replace(label_join(
+            last_over_time(etcd_server:member[1h])
+            or ALERTS_FOR_STATE{alertname="EtcdServerClusterUnreachable"} > time() - 86400
+          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+          unless on (cluster, via) label_replace(label_join(
+            etcd_server:has_leader
+          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+          unless on (cluster, via) (
+            label_replace(label_join(
+              label_replace(last_over_time(etcd_server:target[1h]), "host", "$1", "instance", "(.*?)(:[0-9]+)?")
+              and on (via, host, server_id) label_replace(etcd_server_id, "host", "$1", "instance", "(.*?)(:[0-9]+)?")
+            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+            unless on (cluster, via) label_replace(label_join(
+              etcd_server:member
+            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+          )
+          unless on (cluster, via) (
+            label_replace(etcd_monitor:exporter_missed, "via", "proxy", "", "")
+            unless on (cluster, via) ALERTS{alertname="EtcdServerClusterUnreachable",alertstate="firing"}
+          )
+        for: 2m
+        keep_firing_for: 3m
+        labels: {severity: critical, origin: native, kind: cluster_unreachable, type: cluster_health}
+        annotations:
+          summary: 'No voting member of etcd cluster {{ $labels.cluster }} can be scraped.'
+          description: >-
+            Prometheus scraped voting members of {{ $labels.cluster }} within the last day, or still has them as
+            targets, but none of them responds now. It is unknown whether clients reach them.
+          resolved: 'etcd cluster {{ $labels.cluster }} was unreachable.'
+          command: etcd-monitor diagnose
+          run_on: the host of a member of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdClusterUnreachable.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+      # The cluster works, but one member is cut off from it. If no member has a
+      # leader, EtcdServerQuorumLost fires instead.
+      - alert: EtcdServerMemberNoLeader
+        expr: >-
+          max by (cluster, via, instance, pod, member) (label_replace(label_join(
+            (etcd_server:has_leader or last_over_time(etcd_server:has_leader[1m])) == 0
+            and on (cluster, job, via) max by (cluster, job, via) (etcd_server:has_leader or last_over_time(etcd_server:has_leader[1m])) == 1
+          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+        for: 2m
+        keep_firing_for: 3m
+        labels: {severity: warning, origin: native, kind: network_partition, type: network_partition}
+        annotations:
+          summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} sees no leader.'
+          description: >-
+            Other members of {{ $labels.cluster }} have a leader, but
+            {{ or $labels.member $labels.pod $labels.instance }} does not: it is cut off from its peers. Clients
+            connected to it cannot write.
+            {{ if printf "label_replace(etcd_server:failure_tolerance > 0, \"cluster\", \"$1\", \"job\", \"(.+)\") and on (cluster, via) ALERTS{cluster=%q,alertname=\"EtcdServerMemberNoLeader\"}" $labels.cluster | query -}}
+            The cluster would keep its quorum after one more failure
+            {{- else }}One more failure may cost the cluster its quorum{{ end }}.
+          resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was cut off from its peers.'
+          command: etcd-monitor diagnose
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNetworkPartition.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+      # A reboot takes about three minutes. A member that is back at a new address is not
+      # down, even if discovery still lists the old one.
+      - alert: EtcdServerMemberDown
+        expr: >-
+          group by (cluster, via, instance, pod, member) (label_replace(label_join(
+            etcd_server:target and on (cluster, job, instance) max by (cluster, job, instance) (up) == 0
+            unless on (cluster, job, via, server_id) etcd_server_id
+          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+        for: 3m
+        labels: {severity: warning, origin: native, kind: member_down, type: cluster_health}
+        annotations:
+          summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is down.'
+          description: >-
+            Prometheus cannot scrape {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }}.
+            {{ if printf "label_replace(etcd_server:failure_tolerance > 0, \"cluster\", \"$1\", \"job\", \"(.+)\") and on (cluster, via) ALERTS{cluster=%q,alertname=\"EtcdServerMemberDown\"}" $labels.cluster | query -}}
+            The cluster would keep its quorum after one more failure
+            {{- else }}One more failure may cost the cluster its quorum{{ end }}.
+          resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was down.'
+          command: etcd-monitor diagnose
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDown.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+      # A peer without a target was dropped by discovery, or was added and never started.
+      - alert: EtcdServerMemberMissing
+        expr: >-
+          group by (cluster, via, server_id) (label_replace(label_join(
+            etcd_server:peer unless on (cluster, job, via, server_id) etcd_server:member
+          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+        for: 10m
+        labels: {severity: warning, origin: native, kind: member_down, type: cluster_health}
+        annotations:
+          summary: 'Member {{ $labels.server_id }} of etcd cluster {{ $labels.cluster }} is not being scraped.'
+          description: >-
+            Members of {{ $labels.cluster }} have a peer with the ID {{ $labels.server_id }} that is not a target of
+            Prometheus. It was never started, or it runs unmonitored and could fail without an alert.
+            {{ if printf "label_replace(etcd_server:failure_tolerance > 0, \"cluster\", \"$1\", \"job\", \"(.+)\") and on (cluster, via) ALERTS{cluster=%q,alertname=\"EtcdServerMemberMissing\"}" $labels.cluster | query -}}
+            The cluster would keep its quorum after one more failure
+            {{- else }}One more failure may cost the cluster its quorum{{ end }}.
+          resolved: 'Member {{ $labels.server_id }} of etcd cluster {{ $labels.cluster }} was not being scraped.'
+          command: etcd-monitor ctl --local member list -w table
+          run_on: the host of a member of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDown.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+      # A deposed leader still claims to lead for up to three seconds, and its last
+      # scrape for as long as the scrape interval. Two leaders belong to the same
+      # cluster if some member has both as peers, or is one of them and has the
+      # other as a peer.
+      - alert: EtcdServerMultipleLeaders
+        expr: >-
+          max by (cluster, via) (label_replace(label_join(
+            count by (cluster, job, via) (etcd_server:leader)
+            and on (cluster, job, via) (
+              count by (cluster, job, via, instance) (
+                group by (cluster, job, via, instance, server_id) (label_replace(label_join(
+                  label_replace(
+                    etcd_network_peer_round_trip_time_seconds_count or etcd_network_peer_round_trip_time_seconds
+                  , "server_id", "$1", "To", "(.*)")
+                  or etcd_server_id
+                , "was", "", "job"), "job", "", "cluster", ".+"))
+                and on (cluster, job, via, server_id) etcd_server:leader
+              ) > 1
+            )
+          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+          unless on (cluster, via) label_replace(label_join(
+            time() - timestamp(etcd_server_is_leader) >= 60 and etcd_server_is_leader
+            unless etcd_server_is_leader == last_over_time(etcd_server_is_leader[5m] offset 2m)
+          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+          or 0 * group by (cluster, via) (ALERTS{alertname="EtcdServerMultipleLeaders",alertstate="firing",severity="critical"})
+          and on (cluster, via) label_replace(label_join(
+            etcd_server:cluster_unseen or ALERTS_FOR_STATE{alertname="EtcdServerMemberDown"} < time() - 60
+          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+        for: 1m
+        keep_firing_for: 3m
+        labels: {severity: critical, origin: native, kind: split_brain, type: leader_election}
+        annotations:
+          summary: 'etcd cluster {{ $labels.cluster }} has {{ if $value }}{{ $value | humanize }}{{ else }}several{{ end }} leaders.'
+          description: >-
+            {{ if $value -}}
+            {{ $value | humanize }} members of {{ $labels.cluster }} have been leaders at the same time for more than a
+            minute. If both accept writes, their data diverge
+            {{- else }}{{ $labels.cluster }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
+          resolved: 'etcd cluster {{ $labels.cluster }} had more than one leader.'
+          command: etcd-monitor diagnose
+          run_on: the host of a member of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSplitBrain.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+      # Leaders that are not peers of each other: most likely two clusters that are
+      # scraped under one name. That is no reason to page anyone, but each cluster
+      # would hide the other's loss of quorum. Last values count only if all scrapes are
+      # lost: a leader that was replaced is none.
+      - alert: EtcdServerMultipleLeaders
+        expr: >-
+          max by (cluster, via) (label_replace(label_join(
+            count by (cluster, job, via) (
+              etcd_server:leader
+              or last_over_time(etcd_server:leader[1m]) unless on (cluster, job, via) etcd_server:leader
+            ) > 1
+          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+        for: 10m
+        labels: {severity: warning, origin: native, kind: split_brain, type: leader_election}
+        annotations:
+          summary: '{{ $value | humanize }} leaders are scraped under the name of etcd cluster {{ $labels.cluster }}.'
+          description: >-
+            {{ $value | humanize }} members that are scraped as {{ $labels.cluster }} are leaders. If they belong to
+            different clusters, give each cluster its own `cluster` label. Until then, one cluster hides that the other
+            has lost its leader.
+          resolved: 'Several leaders were scraped under the name of etcd cluster {{ $labels.cluster }}.'
+          command: etcd-monitor diagnose
+          run_on: the host of a member of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSplitBrain.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+      # The leaders that each member has found. increase() extrapolates, by much if a series is
+      # short, so this takes the larger of two counts that are never too high. The first is exact
+      # unless the member has restarted. The second leaves out each reset, and the first leader
+      # that the member sees after it.
+      - record: etcd_server:leaders_seen:count1h
+        expr: >-
+          max by (cluster, job, via, server_id) (label_replace(label_join(
+            topk by (cluster, job, instance) (1, last_over_time(etcd_server_id[1h]))
+            * on (cluster, job, instance) group_left () max by (cluster, job, instance) (
+              
+            last_over_time(etcd_server_leader_changes_seen_total[1h]) - min_over_time(etcd_server_leader_changes_seen_total[1h])
+            or label_replace(
+              changes(etcd_server_leader_changes_seen_total[1h]) - 2 * resets(etcd_server_leader_changes_seen_total[1h])
+            , "across", "restarts", "", "")
+          
+            )
+          , "was", "", "job"), "job", "", "cluster", ".+"))
+
+      # A member also counts when it finds the same leader again. So a count must be reached by
+      # two members, and by one that has led. Leaders that crash lose their counts, so the result
+      # is at least the number of times that a member was seen to stop leading.
+      - record: etcd_server:leader_changes:count1h
+        expr: >-
+          max by (cluster, job, via) (
+            min by (cluster, job, via) (
+              topk by (cluster, job, via) (2, etcd_server:leaders_seen:count1h)
+              or max by (cluster, job, via) (etcd_server:leaders_seen:count1h and last_over_time(etcd_server:leader[1h]))
+            )
+            or label_replace(
+              sum by (cluster, job, via) (max by (cluster, job, via, server_id) (label_replace(label_join(
+                topk by (cluster, job, instance) (1, last_over_time(etcd_server_id[1h]))
+                * on (cluster, job, instance) group_left () max by (cluster, job, instance) (
+                  resets(etcd_server_is_leader[1h])
+                )
+              , "was", "", "job"), "job", "", "cluster", ".+")))
+            , "across", "restarts", "", "")
+          )
+
+      # Restarting the leader, or moving leadership away before a restart, is one change.
+      # The limit is for a rolling restart of three members; each further member of that
+      # hour adds one, even if its target is gone now.
+      - alert: EtcdServerLeaderFlapping
+        expr: >-
+          max by (cluster, via) (label_replace(label_join(
+            etcd_server:leader_changes:count1h
+          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+          and on (cluster, via)
+          max by (cluster, via) (label_replace(label_join(
+            etcd_server:leader_changes:count1h
+          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+          - clamp_min(count by (cluster, via) (group by (cluster, via, server_id) (label_replace(label_join(
+            last_over_time(etcd_server:member[1h])
+          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))) - 3, 0)
+          > 3
+        keep_firing_for: 15m
+        labels: {severity: warning, origin: native, kind: leader_flapping, type: leader_election}
+        annotations:
+          summary: 'The leader of etcd cluster {{ $labels.cluster }} keeps changing.'
+          description: >-
+            The leader of {{ $labels.cluster }} changed {{ $value | humanize }} times within an hour. Each change
+            stops writes for seconds.
+          resolved: 'The leader of etcd cluster {{ $labels.cluster }} changed too often.'
+          command: journalctl -u etcd --since=-1h | etcd-monitor explain
+          run_on: the host of a member of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLeaderFlapping.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+      # Catching up takes minutes. A learner that is still one after an hour was
+      # forgotten. The range bridges failed scrapes.
+      - alert: EtcdServerLearnerStuck
+        expr: >-
+          max by (cluster, via, instance, pod, member) (label_replace(label_join(
+            last_over_time(etcd_server_is_learner[5m])
+          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")) == 1
+        for: 1h
+        labels: {severity: warning, origin: native, kind: learner_stuck, type: cluster_health}
+        annotations:
+          summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is still a learner.'
+          description: >-
+            {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} has been a learner for more
+            than an hour. A learner does not vote: until it is promoted, it adds no fault tolerance.
+          resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was a learner for too long.'
+          command: etcd-monitor ctl --local endpoint status --cluster -w table
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLearnerStuck.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+      # An upgrade should be finished within a day.
+      - alert: EtcdServerVersionSkew
+        expr: >-
+          count by (cluster, via) (group by (cluster, via, server_version) (label_replace(label_join(
+            last_over_time(etcd_server_version[5m])
+          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))) > 1
+        for: 24h
+        labels: {severity: info, origin: native, kind: version_skew, type: version}
+        annotations:
+          summary: 'etcd cluster {{ $labels.cluster }} has been running {{ $value | humanize }} different versions for a day.'
+          description: >-
+            Members of {{ $labels.cluster }} have been running {{ $value | humanize }} different versions of etcd for
+            more than 24 hours. An upgrade was probably left unfinished.
+          resolved: 'The members of etcd cluster {{ $labels.cluster }} were running different versions.'
+          command: etcd-monitor ctl --local endpoint status --cluster -w table
+          run_on: the host of a member of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdVersionSkew.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+      # A rolling restart restarts each member once. Only a restart resets a
+      # process's CPU time. The start time is no use: it moves whenever the host's
+      # clock is adjusted.
+      - alert: EtcdServerRestarting
+        expr: >-
+          max by (cluster, via, instance, pod, member) (label_replace(label_join(
+            resets(process_cpu_seconds_total[1h]) >= 3
+            and on (cluster, job, instance) last_over_time(etcd_server_id[15m])
+          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+        labels: {severity: warning, origin: native, kind: member_restarting, type: cluster_health}
+        annotations:
+          summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} keeps restarting.'
+          description: >-
+            {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} restarted
+            {{ $value | humanize }} times within an hour.
+          resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} restarted repeatedly.'
+          command: journalctl -u etcd --since=-2h | etcd-monitor explain
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberRestarting.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}

@@ -1,0 +1,182 @@
+groups:
+  - name: etcd-native-requests
+    rules:
+      # Unary requests of clients. Streams are left out, because a watch that its client
+      # closes counts as an error. etcd exports every code for every method, some 700 series
+      # that are nearly all 0, so only this rule reads them, and it keeps the failures that
+      # occur.
+      - record: etcd_server:grpc_responses:rate5m
+        expr: >-
+          sum by (cluster, job, via, method, grpc_code) (label_replace(label_replace(label_join(
+            max by (cluster, job, via, instance, grpc_service, grpc_method, grpc_code) (
+              rate(grpc_server_handled_total{grpc_service=~"etcdserverpb[.].*", grpc_type="unary", grpc_code="OK"}[5m])
+              or rate(grpc_server_handled_total{grpc_service=~"etcdserverpb[.].*", grpc_type="unary", grpc_code!="OK"}[5m]) > 0
+            )
+          , "was", "", "job"), "job", "", "cluster", ".+"), "method", "$1", "grpc_method", "(.*)"))
+
+      # Request latency per method. etcd has these metrics only with
+      # --metrics=extensive. Since 3.7 it always has a metric of its own, which
+      # covers most methods. Maintenance calls such as Defragment are left out: they
+      # may take long.
+      - record: etcd_server:request_duration_seconds_bucket:rate5m
+        expr: >-
+          sum by (cluster, job, via, method, le) (label_replace(label_replace(label_join(
+            max by (cluster, job, via, instance, grpc_service, grpc_method, le) (
+              rate(grpc_server_handling_seconds_bucket{grpc_service=~"etcdserverpb[.].*", grpc_type="unary", grpc_method!~"Defragment|Compact|Hash.*"}[5m])
+            )
+          , "was", "", "job"), "job", "", "cluster", ".+"), "method", "$1", "grpc_method", "(.*)"))
+          or on (cluster, job, via)
+          sum by (cluster, job, via, method, le) (label_replace(label_replace(label_join(
+            max by (cluster, job, via, instance, type, success, le) (
+              rate(etcd_server_request_duration_seconds_bucket{type!~"Compact.*"}[5m])
+            )
+          , "was", "", "job"), "job", "", "cluster", ".+"), "method", "$1", "type", "(.*)"))
+
+      # The same choice of metrics for native histograms. max() ignores those, so avg()
+      # merges what two replicas of Prometheus have stored.
+      - record: etcd_server:request_duration_seconds:p99
+        expr: >-
+          histogram_quantile(0.99, etcd_server:request_duration_seconds_bucket:rate5m)
+          or on (cluster, job, via)
+          histogram_quantile(0.99, sum by (cluster, job, via, method) (label_replace(label_replace(label_join(
+            avg by (cluster, job, via, instance, grpc_service, grpc_method) (
+              rate(grpc_server_handling_seconds{grpc_service=~"etcdserverpb[.].*", grpc_type="unary", grpc_method!~"Defragment|Compact|Hash.*"}[5m])
+            )
+          , "was", "", "job"), "job", "", "cluster", ".+"), "method", "$1", "grpc_method", "(.*)")))
+          or on (cluster, job, via)
+          histogram_quantile(0.99, sum by (cluster, job, via, method) (label_replace(label_replace(label_join(
+            avg by (cluster, job, via, instance, type, success) (
+              rate(etcd_server_request_duration_seconds{type!~"Compact.*"}[5m])
+            )
+          , "was", "", "job"), "job", "", "cluster", ".+"), "method", "$1", "type", "(.*)")))
+
+      # Whether request latency is measured, 1 or 0. Where this is 0, the next alert
+      # cannot fire.
+      - record: etcd_server:request_duration_measured
+        expr: >-
+          group by (cluster, job, via) (etcd_server:request_duration_seconds:p99)
+          or on (cluster, job, via) 0 * group by (cluster, job, via) (etcd_server:member)
+
+      # Requests per second by method, which native histograms do not tell.
+      - record: etcd_server:grpc_method_requests:rate5m
+        expr: >-
+          sum by (cluster, job, via, method) (etcd_server:grpc_responses:rate5m)
+
+      # Less than one request per second is too little for a percentile. What etcd 3.7
+      # calls ReadonlyTxn is a Txn to gRPC. Its buckets are those of syncs, so the limit is held
+      # against the lower bound of such a bucket.
+      - alert: EtcdServerGRPCRequestsSlow
+        expr: >-
+          max by (cluster, via, method) (label_replace(label_join(
+            etcd_server:request_duration_seconds:p99
+            and 0.001 * 2 ^ (ceil(log2(etcd_server:request_duration_seconds:p99 / 0.001)) - 1) >= 1
+            and on (cluster, job, via, method) 1 <= (
+              etcd_server:request_duration_seconds_bucket:rate5m{le="+Inf"}
+              or on (cluster, job, via, method) etcd_server:grpc_method_requests:rate5m
+              or on (cluster, job, via, method) label_replace(etcd_server:grpc_method_requests:rate5m, "method", "ReadonlyTxn", "method", "Txn")
+            )
+          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+        for: 10m
+        labels: {severity: warning, origin: native, kind: latency_high, type: high_latency}
+        annotations:
+          summary: '{{ $labels.method }} requests to etcd cluster {{ $labels.cluster }} are slow.'
+          description: >-
+            The 99th percentile latency of {{ $labels.method }} requests to {{ $labels.cluster }} is
+            {{ $value | humanizeDuration }}.
+          resolved: '{{ $labels.method }} requests to etcd cluster {{ $labels.cluster }} were slow.'
+          command: etcd-monitor diagnose
+          run_on: the host of a member of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProbeLatencyHigh.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+      - record: etcd_server:grpc_requests:rate5m
+        expr: >-
+          sum by (cluster, job, via) (etcd_server:grpc_responses:rate5m)
+
+      # Requests that failed because of etcd. Errors that clients cause themselves,
+      # such as FailedPrecondition and Canceled, do not count.
+      - record: etcd_server:grpc_errors:rate5m
+        expr: >-
+          sum by (cluster, job, via) (
+            etcd_server:grpc_responses:rate5m{grpc_code=~"Unknown|DeadlineExceeded|ResourceExhausted|Internal|Unavailable|DataLoss"}
+          )
+          or 0 * group by (cluster, job, via) (etcd_server:grpc_responses:rate5m)
+
+      # Objective: 99.9 % over 30 days. At 14.4 times the allowed failure rate, one
+      # hour uses up 2 % of the error budget. The short window ends the alert soon
+      # after the problem does.
+      #
+      # The page begins only with enough requests and history, and not while the short window has
+      # the failures of an outage that has paged. None of that ends it.
+      - alert: EtcdServerGRPCErrorBudgetBurn
+        expr: >-
+          max by (cluster, via) (label_replace(label_join(
+            etcd_server:grpc_errors:rate5m / on (cluster, job, via) etcd_server:grpc_requests:rate5m > 0.0144
+            and on (cluster, job, via)
+            sum_over_time(etcd_server:grpc_errors:rate5m[1h]) / on (cluster, job, via) sum_over_time(etcd_server:grpc_requests:rate5m[1h]) > 0.0144
+          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+          and on (cluster, via) (
+            label_replace(label_join(
+              etcd_server:grpc_requests:rate5m > 1 and last_over_time(etcd_server:grpc_requests:rate5m[10m] offset 1h)
+            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+            unless on (cluster, via) last_over_time(ALERTS{origin="native",kind=~"quorum_lost|cluster_unreachable|alarm_active",severity!="none",alertstate="firing"}[5m])
+            or ALERTS{alertname="EtcdServerGRPCErrorBudgetBurn",alertstate="firing"}
+          )
+          or 0 * group by (cluster, via) (ALERTS{alertname="EtcdServerGRPCErrorBudgetBurn",alertstate="firing"})
+          and on (cluster, via) label_replace(label_join(
+            last_over_time(etcd_server:cluster_unseen[5m])
+            unless etcd_server:grpc_errors:rate5m / on (cluster, job, via) etcd_server:grpc_requests:rate5m <= 0.0144
+          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+        for: 2m
+        labels: {severity: critical, origin: native, kind: grpc_error_budget_burn, type: errors}
+        annotations:
+          summary: 'etcd cluster {{ $labels.cluster }} is failing {{ if $value }}{{ $value | humanizePercentage }}{{ else }}many{{ end }} of its requests.'
+          description: >-
+            {{ if $value -}}
+            {{ $value | humanizePercentage }} of the requests to {{ $labels.cluster }} are failing, and have been for
+            long enough to use up 2 % of the month's error budget (0.1 % of requests) within an hour
+            {{- else }}{{ $labels.cluster }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
+          resolved: 'Too many requests to etcd cluster {{ $labels.cluster }} were failing.'
+          command: etcd-monitor diagnose
+          run_on: the host of a member of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorBudgetBurn.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+      # 5 % of the error budget in six hours, or 10 % in a day.
+      # An outage that had its own alert stays in the long windows after its repair. It
+      # counts only if the failures go on.
+      - alert: EtcdServerGRPCErrorsSlowBurn
+        expr: >-
+          max by (cluster, via) (label_replace(label_join(
+            (
+              sum_over_time(etcd_server:grpc_errors:rate5m[30m]) / on (cluster, job, via) sum_over_time(etcd_server:grpc_requests:rate5m[30m]) > 0.006
+              and on (cluster, job, via)
+              sum_over_time(etcd_server:grpc_errors:rate5m[6h]) / on (cluster, job, via) sum_over_time(etcd_server:grpc_requests:rate5m[6h]) > 0.006
+              and on (cluster, job, via) last_over_time(etcd_server:grpc_requests:rate5m[10m] offset 6h)
+              or on (cluster, job, via)
+              sum_over_time(etcd_server:grpc_errors:rate5m[2h]) / on (cluster, job, via) sum_over_time(etcd_server:grpc_requests:rate5m[2h]) > 0.003
+              and on (cluster, job, via)
+              sum_over_time(etcd_server:grpc_errors:rate5m[1d]) / on (cluster, job, via) sum_over_time(etcd_server:grpc_requests:rate5m[1d]) > 0.003
+              and on (cluster, job, via) last_over_time(etcd_server:grpc_requests:rate5m[10m] offset 1d)
+            )
+            and on (cluster, job, via) etcd_server:grpc_requests:rate5m > 1
+          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+          unless on (cluster, via) last_over_time(ALERTS{origin="native",kind=~"quorum_lost|cluster_unreachable|alarm_active",severity!="none",alertstate="firing"}[5m])
+          unless on (cluster, via) (
+            label_replace(label_join(
+              etcd_server:grpc_errors:rate5m <= 0.003 * etcd_server:grpc_requests:rate5m
+            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+            and on (cluster) last_over_time(ALERTS{origin=~"native|exporter",kind=~"quorum_lost|cluster_unreachable|alarm_active|network_partition|grpc_error_budget_burn",severity!="none",alertstate="firing"}[125m])
+          )
+        for: 15m
+        labels: {severity: warning, origin: native, kind: grpc_errors_slow_burn, type: errors}
+        annotations:
+          summary: 'Too many requests to etcd cluster {{ $labels.cluster }} have failed: the error budget is burning.'
+          description: >-
+            Within the last hours, {{ $value | humanizePercentage }} of the requests to {{ $labels.cluster }} failed. At this
+            rate, the month's error budget (0.1 % of requests) is used up within days.
+          resolved: 'Over hours, too many requests to etcd cluster {{ $labels.cluster }} failed.'
+          command: etcd-monitor diagnose
+          run_on: the host of a member of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorsSlowBurn.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}

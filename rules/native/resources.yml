@@ -1,0 +1,87 @@
+groups:
+  - name: etcd-native-resources
+    rules:
+      - alert: EtcdServerFileDescriptorsNearLimit
+        expr: >-
+          max by (cluster, via, instance, pod, member) (label_replace(label_join(
+            last_over_time(process_open_fds[3m]) / last_over_time(process_max_fds[3m]) > 0.8
+            and on (cluster, job, instance) last_over_time(etcd_server_id[3m])
+          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+        for: 10m
+        labels: {severity: warning, origin: native, kind: file_descriptors_near_limit, type: resource}
+        annotations:
+          summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is running out of file descriptors.'
+          description: >-
+            {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} has used
+            {{ $value | humanizePercentage }} of its file descriptors. At 100 % it rejects connections.
+          resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was running out of file descriptors.'
+          command: etcd-monitor diagnose
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdFileDescriptorsNearLimit.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+      # Silent for members that do not report how many CPUs they may use (builds
+      # before 3.6).
+      - alert: EtcdServerCPUHigh
+        expr: >-
+          max by (cluster, via, instance, pod, member) (label_replace(label_join(
+            rate(process_cpu_seconds_total[5m]) / last_over_time(go_sched_gomaxprocs_threads[3m]) > 0.9
+            and on (cluster, job, instance) last_over_time(etcd_server_id[3m])
+          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+        for: 15m
+        labels: {severity: warning, origin: native, kind: cpu_high, type: resource}
+        annotations:
+          summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is short of CPU.'
+          description: >-
+            {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} uses
+            {{ $value | humanizePercentage }} of the CPUs available to it. Heartbeats will soon be late, and the cluster
+            may lose its leader.
+          resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was short of CPU.'
+          command: etcd-monitor diagnose
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdCPUHigh.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+      # Watchers that fall behind for a moment catch up. If some are always behind,
+      # their clients do not read.
+      - alert: EtcdServerSlowWatchers
+        expr: >-
+          max by (cluster, via, instance, pod, member) (label_replace(label_join(
+            min_over_time(etcd_debugging_mvcc_slow_watcher_total[10m]) > 0
+          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+        for: 5m
+        labels: {severity: warning, origin: native, kind: slow_watchers, type: resource}
+        annotations:
+          summary: 'Watchers on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} cannot keep up.'
+          description: >-
+            At least {{ $value | humanize }} watchers on {{ or $labels.member $labels.pod $labels.instance }} of
+            {{ $labels.cluster }} have been behind for minutes. The member keeps their pending events in memory.
+          resolved: 'Watchers on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} did not keep up.'
+          command: etcd-monitor diagnose
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSlowWatchers.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+      # After a rolling restart, the same watchers are on fewer members, so their total must
+      # have grown too.
+      - alert: EtcdServerWatcherExplosion
+        expr: >-
+          max by (cluster, via, instance, pod, member) (label_replace(label_join(
+            last_over_time(etcd_debugging_mvcc_watcher_total[3m]) > 10000
+            and last_over_time(etcd_debugging_mvcc_watcher_total[3m]) > 2 * last_over_time(etcd_debugging_mvcc_watcher_total[3m] offset 1d)
+            unless on (cluster, job, via)
+            sum by (cluster, job, via) (max by (cluster, job, via, instance) (last_over_time(etcd_debugging_mvcc_watcher_total[3m])))
+            < 1.1 * sum by (cluster, job, via) (max by (cluster, job, via, instance) (last_over_time(etcd_debugging_mvcc_watcher_total[3m] offset 1d)))
+          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+        for: 15m
+        labels: {severity: warning, origin: native, kind: watcher_explosion, type: resource}
+        annotations:
+          summary: 'The number of watchers on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} has doubled within a day.'
+          description: >-
+            {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} has {{ $value | humanize }}
+            watchers, more than twice as many as a day ago.
+          resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} had many more watchers than a day before.'
+          command: etcd-monitor diagnose
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWatcherExplosion.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}

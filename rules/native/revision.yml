@@ -1,0 +1,145 @@
+groups:
+  # A revision never goes back. Members are scraped at different times, so these rules compare
+  # with values that are older than a scrape interval, and miss a loss of less than three
+  # minutes of writes.
+  - name: etcd-native-revision
+    rules:
+      # The position of each member that has a leader. A pod keeps its name through a
+      # restore, but not its address. A new cluster ID comes with new member IDs.
+      - record: etcd_server:revision
+        expr: >-
+          max by (cluster, job, via, instance, pod, member, server_id) (label_replace(label_replace(label_join(
+            etcd_server_id * on (cluster, job, instance) group_left () max by (cluster, job, instance) (etcd_debugging_mvcc_current_revision)
+            and on (cluster, job, instance) etcd_server_has_leader == 1
+          , "was", "", "job"), "job", "", "cluster", ".+"), "instance", "", "pod", ".+"))
+      - record: etcd_server:applied
+        expr: >-
+          max by (cluster, job, via, instance, pod, member, server_id) (label_replace(label_replace(label_join(
+            etcd_server_id * on (cluster, job, instance) group_left () max by (cluster, job, instance) (etcd_server_proposals_applied_total)
+            and on (cluster, job, instance) etcd_server_has_leader == 1
+          , "was", "", "job"), "job", "", "cluster", ".+"), "instance", "", "pod", ".+"))
+
+      # The highest position among the peers of each member. One job may have several clusters.
+      - record: etcd_server:peer_revision
+        expr: >-
+          max by (cluster, job, via, server_id) (label_replace(label_replace(label_join(
+            (etcd_network_active_peers == 1) * on (cluster, job, instance) group_left () max by (cluster, job, instance) (etcd_debugging_mvcc_current_revision)
+          , "was", "", "job"), "job", "", "cluster", ".+"), "server_id", "$1", "Remote", "(.*)"))
+      - record: etcd_server:peer_applied
+        expr: >-
+          max by (cluster, job, via, server_id) (label_replace(label_replace(label_join(
+            (etcd_network_active_peers == 1) * on (cluster, job, instance) group_left () max by (cluster, job, instance) (etcd_server_proposals_applied_total)
+          , "was", "", "job"), "job", "", "cluster", ".+"), "server_id", "$1", "Remote", "(.*)"))
+
+      # Only the leader's keys count: it neither lags nor loads a snapshot.
+      - record: etcd_server:keys
+        expr: >-
+          max by (cluster, job, via) (label_replace(label_join(
+            etcd_debugging_mvcc_keys_total
+            and on (cluster, job, instance) etcd_server_is_leader == 1
+            and on (cluster, job, instance) etcd_server_id
+          , "was", "", "job"), "job", "", "cluster", ".+"))
+
+      # Keys were deleted, or the cluster has come back without them under a new ID.
+      - record: etcd_server:keys_fell
+        expr: >-
+          max by (cluster, job, via) (label_replace(label_join(
+            (
+              (
+                min_over_time(etcd_debugging_mvcc_keys_total[65m] offset 5m) - etcd_debugging_mvcc_keys_total
+                and on (cluster, job, instance) etcd_server_is_leader == 1
+                and on (cluster, job, instance) process_start_time_seconds == last_over_time(process_start_time_seconds[5m] offset 5m)
+                and on (cluster, job, instance) etcd_server_id
+              )
+              or (
+                last_over_time(etcd_server:keys[12h] offset 5m) - etcd_server:keys
+                and on (cluster, job, via) (
+                  etcd_server:leader
+                  unless on (cluster, job, via, server_id) last_over_time(etcd_server:leader[12h] offset 5m)
+                  unless on (cluster, job, via, server_id) last_over_time(etcd_server:revision[12h] offset 5m)
+                )
+              )
+            ) >= 100
+            and (
+              (min_over_time(etcd_debugging_mvcc_keys_total[65m] offset 5m) - etcd_debugging_mvcc_keys_total) / min_over_time(etcd_debugging_mvcc_keys_total[65m] offset 5m)
+              or (last_over_time(etcd_server:keys[12h] offset 5m) - etcd_server:keys) / last_over_time(etcd_server:keys[12h] offset 5m)
+            ) >= 0.1
+          , "was", "", "job"), "job", "", "cluster", ".+"))
+
+      # There is no `for`, because Kubernetes compacts the deleted keys after five minutes.
+      - alert: EtcdServerKeysFell
+        expr: >-
+          max by (cluster, via) (label_replace(label_join(
+            max_over_time(etcd_server:keys_fell[55m])
+          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+        labels: {severity: warning, origin: native, kind: keys_fell, type: data_consistency}
+        annotations:
+          summary: 'The number of keys in etcd cluster {{ $labels.cluster }} fell sharply.'
+          description: >-
+            {{ $labels.cluster }} lost at least {{ $value | humanize }} keys within minutes. If that may be a mistake,
+            save a snapshot now: deleted keys stay in the history only until the next compaction.
+          resolved: 'The number of keys in etcd cluster {{ $labels.cluster }} fell sharply, and the alert has expired whether or not they are back.'
+          command: etcd-monitor ctl --local snapshot save now.db
+          run_on: the host of a member of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdKeysFell.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+      # A follower may be behind its old revision after a restart, but a leader has all entries.
+      - record: etcd_server:revision_fell
+        expr: >-
+          group by (cluster, job, via) (
+            etcd_server:revision < last_over_time(etcd_server:revision[12h] offset 3m)
+            and on (cluster, job, via, server_id) etcd_server:leader
+          )
+
+      - alert: EtcdServerRevisionWentBack
+        expr: >-
+          max by (cluster, via) (label_replace(label_join(
+            last_over_time(etcd_server:revision_fell[1h])
+          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+        labels: {severity: critical, origin: native, kind: revision_went_back, type: data_consistency}
+        annotations:
+          summary: 'The revision of etcd cluster {{ $labels.cluster }} went back.'
+          description: >-
+            Within the last hour, the leader of {{ $labels.cluster }} had a lower revision than before: the cluster was
+            restored from a backup, or has lost its data. Clients that were watching miss changes until they are
+            restarted.
+          resolved: 'The revision of etcd cluster {{ $labels.cluster }} went back, and the alert has expired without checking the clients.'
+          command: etcd-monitor diagnose
+          run_on: the host of a member of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdRevisionWentBack.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+      # The member has applied all that its peers had, and has not reached their revision.
+      # A member that is only behind has not applied as much. `for` is longer than the
+      # offset, during which a restored cluster is compared with its past.
+      - alert: EtcdServerMemberDataDiffers
+        expr: >-
+          group by (cluster, via, instance, pod, member) (label_replace(label_join(
+            last_over_time(etcd_server:revision[3m]) < on (cluster, job, via, server_id) group_left ()
+            last_over_time(etcd_server:peer_revision[3m] offset 3m)
+            and
+            last_over_time(etcd_server:applied[3m]) >= on (cluster, job, via, server_id) group_left ()
+            last_over_time(etcd_server:peer_applied[3m] offset 3m)
+          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+          or group by (cluster, via, instance, pod, member) (ALERTS{alertname="EtcdServerMemberDataDiffers",alertstate="firing"})
+          and on (cluster, via) (
+            last_over_time(ALERTS{alertname=~"EtcdServer(MemberDown|MemberNoLeader|QuorumLost|ClusterUnreachable)"}[5m])
+            or last_over_time(ALERTS_FOR_STATE{alertname="EtcdServerMemberMissing"}[5m]) > time() - 86400
+          )
+          unless on (cluster, via, instance, pod, member) label_replace(label_join(
+            etcd_server:revision
+          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+        for: 10m
+        keep_firing_for: 5m
+        labels: {severity: critical, origin: native, kind: member_data_differs, type: data_consistency}
+        annotations:
+          summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} has other data than its peers.'
+          description: >-
+            {{ or $labels.member $labels.pod $labels.instance }} has applied as many entries as its peers in
+            {{ $labels.cluster }}, but has a lower revision. What a client reads depends on the member it is connected to.
+          resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} had other data than its peers.'
+          command: etcd-monitor diagnose
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDataDiffers.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}

@@ -1,0 +1,286 @@
+groups:
+  - name: etcd-native-database
+    rules:
+      # A quota of -1 means none. etcd compares the quota with the size of the file,
+      # free pages included.
+      - alert: EtcdServerDatabaseNearQuota
+        expr: >-
+          max by (cluster, via, instance, pod, member) (label_replace(label_join(
+            last_over_time(etcd_mvcc_db_total_size_in_bytes[3m]) / (last_over_time(etcd_server_quota_backend_bytes[3m]) > 0) > 0.8
+          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+        for: 10m
+        labels: {severity: warning, origin: native, kind: database_near_quota, type: disk_usage}
+        annotations:
+          summary: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is close to its quota ({{ $value | humanizePercentage }}).'
+          description: >-
+            The database of {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} has used
+            {{ $value | humanizePercentage }} of its quota. At 100 % the whole cluster rejects writes.
+          resolved: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was close to its quota.'
+          command: etcd-monitor diagnose
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+      # This also fires beside EtcdServerAlarmActive, whose metric is lost when the members restart.
+      # If a member gets a new address, it stays until the alert for that one fires.
+      - alert: EtcdServerDatabaseNearQuota
+        expr: >-
+          max by (cluster, via, instance, pod, member) (label_replace(label_join(
+            last_over_time(etcd_mvcc_db_total_size_in_bytes[3m]) / (last_over_time(etcd_server_quota_backend_bytes[3m]) > 0) > 0.95
+          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+          or 0 * group by (cluster, via, instance, pod, member) (ALERTS{alertname="EtcdServerDatabaseNearQuota",alertstate="firing",severity="critical"})
+          and on (cluster, via) (
+            last_over_time(ALERTS{alertname=~"EtcdServer(MemberDown|MemberNoLeader|QuorumLost|ClusterUnreachable)"}[5m])
+            or last_over_time(ALERTS_FOR_STATE{alertname="EtcdServerMemberMissing"}[5m]) > time() - 86400
+            or ALERTS{alertname="EtcdServerDatabaseNearQuota",alertstate="pending",severity="critical"}
+          )
+          unless on (cluster, via, instance, pod, member) label_replace(label_join(
+            etcd_mvcc_db_total_size_in_bytes
+          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+        for: 5m
+        labels: {severity: critical, origin: native, kind: database_near_quota, type: disk_usage}
+        annotations:
+          summary: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} has almost reached its quota{{ if $value }} ({{ $value | humanizePercentage }}){{ end }}.'
+          description: >-
+            {{ if $value -}}
+            The database of {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} has used
+            {{ $value | humanizePercentage }} of its quota. At 100 % the whole cluster rejects writes. Act now
+            {{- else }}The member cannot be measured now. The alert stays until a repair is seen{{ end }}.
+          resolved: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} had almost reached its quota.'
+          command: etcd-monitor diagnose
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+      # The file, and the part of it in use, as fractions of the quota.
+      # etcd-monitor.rules.yml has the same records, up to the next alert, and explains them.
+      - record: etcd_server:db_file_ratio
+        expr: >-
+          max by (cluster, job, via, instance, pod, member) (label_replace(label_join(
+            last_over_time(etcd_mvcc_db_total_size_in_bytes[5m]) / (last_over_time(etcd_server_quota_backend_bytes[5m]) > 0)
+          , "was", "", "job"), "job", "", "cluster", ".+"))
+      - record: etcd_server:db_data_ratio
+        expr: >-
+          max by (cluster, job, via, instance, pod, member) (label_replace(label_join(
+            last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes[5m]) / (last_over_time(etcd_server_quota_backend_bytes[5m]) > 0)
+          , "was", "", "job"), "job", "", "cluster", ".+"))
+
+      - record: etcd_server:db_file_burst_ratio
+        expr: etcd_server:db_file_ratio - min_over_time(etcd_server:db_file_ratio[8m])
+      - record: etcd_server:db_data_burst_ratio
+        expr: etcd_server:db_data_ratio - min_over_time(etcd_server:db_data_ratio[8m])
+
+      - record: etcd_server:db_overflow_ratio
+        expr: >-
+          max by (cluster, job, via, instance, pod, member) (label_replace(label_join(
+            predict_linear(etcd_mvcc_db_total_size_in_use_in_bytes[2h], 86400) / (last_over_time(etcd_server_quota_backend_bytes[5m]) > 0) > 1
+            and predict_linear(etcd_mvcc_db_total_size_in_use_in_bytes[6h], 86400) > last_over_time(etcd_server_quota_backend_bytes[5m])
+            and last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes[10m] offset 3h)
+            unless last_over_time(etcd_mvcc_db_total_size_in_bytes[5m]) < 0.9 * max_over_time(etcd_mvcc_db_total_size_in_use_in_bytes[2h])
+          , "was", "", "job"), "job", "", "cluster", ".+"))
+          and etcd_server:db_data_ratio > 0.3
+          or 0 * etcd_server:db_data_ratio
+
+      - record: etcd_server:db_fast_fill_seconds
+        expr: >-
+          420 * (1 - etcd_server:db_file_ratio) / (etcd_server:db_file_burst_ratio > 0) < 40 * 60
+          and etcd_server:db_file_ratio - min_over_time(etcd_server:db_file_ratio[20m])
+          - max_over_time(etcd_server:db_file_burst_ratio[13m]) > (1 - etcd_server:db_file_ratio) / 10
+          or
+          420 * (1 - etcd_server:db_file_ratio) / (etcd_server:db_file_burst_ratio > 0) < 2 * 3600
+          and etcd_server:db_file_ratio - min_over_time(etcd_server:db_file_ratio[2h])
+          - max_over_time(etcd_server:db_file_burst_ratio[113m]) > 1 - etcd_server:db_file_ratio
+          or
+          420 * (1 - etcd_server:db_data_ratio)
+          / (etcd_server:db_data_ratio - max_over_time(etcd_server:db_data_ratio[10m] offset 7m) > 0) < 18 * 60
+          and etcd_server:db_data_ratio - min_over_time(etcd_server:db_data_ratio[20m])
+          - max_over_time(etcd_server:db_data_burst_ratio[13m]) > (1 - etcd_server:db_data_ratio) / 8
+
+      - record: etcd_server:db_filling_seconds
+        expr: >-
+          (
+            0 * (etcd_server:db_file_ratio >= 1)
+            or etcd_server:db_fast_fill_seconds
+            or 3900 * (1 - etcd_server:db_file_ratio)
+            / (etcd_server:db_file_ratio - min_over_time(etcd_server:db_file_ratio[65m]) > 0) < 2 * 86400
+            or 86400 * (1 - etcd_server:db_data_ratio) / ((etcd_server:db_overflow_ratio > 0) - etcd_server:db_data_ratio)
+            or (1 - etcd_server:db_data_ratio) / (deriv(etcd_server:db_data_ratio[30m]) > 0) < 6 * 3600
+          )
+          and (
+            (
+              etcd_server:db_fast_fill_seconds
+              or min_over_time(etcd_server:db_overflow_ratio[30m1s]) > 0
+              unless max_over_time(etcd_server:db_data_burst_ratio[2h])
+              > 0.9 * (max_over_time(etcd_server:db_data_ratio[2h]) - min_over_time(etcd_server:db_data_ratio[6h]))
+              unless (max_over_time(etcd_server:db_data_burst_ratio[2h]) > 0.03 and etcd_server:db_data_ratio < 0.5)
+            )
+            unless etcd_server:db_file_ratio > 0.98
+            or
+            etcd_server:db_filling_seconds unless etcd_server:db_file_ratio < 0.9 * max_over_time(etcd_server:db_file_ratio[8m])
+          )
+
+      - alert: EtcdServerDatabaseFillingUp
+        expr: >-
+          min by (cluster, via, instance, pod, member) (label_replace(label_join(
+            round(etcd_server:db_filling_seconds, 60)
+          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+        labels: {severity: warning, origin: native, kind: database_filling_up, type: disk_usage}
+        annotations:
+          summary: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is filling up.'
+          description: >-
+            At its recent growth rate, the database of {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }}
+            reaches its quota in about {{ $value | humanizeDuration }}. Then etcd rejects writes.
+          resolved: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was filling up.'
+          command: etcd-monitor ctl --local census --live=30s
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+      # The minimum applies to the space that a defragmentation would free: small
+      # databases do not matter, and a large file may be nearly empty.
+      - alert: EtcdServerDatabaseFragmented
+        expr: >-
+          max by (cluster, via, instance, pod, member) (label_replace(label_join(
+            (last_over_time(etcd_mvcc_db_total_size_in_bytes[5m]) - last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes[5m]) > 200 * 1024 * 1024)
+            and 1 - last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes[5m]) / last_over_time(etcd_mvcc_db_total_size_in_bytes[5m]) > 0.5
+          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+        for: 30m
+        labels: {severity: info, origin: native, kind: database_fragmented, type: disk_usage}
+        annotations:
+          summary: 'More than half of the database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is free space.'
+          description: >-
+            Defragmenting {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} would free
+            {{ $value | humanize1024 }}B.
+          resolved: 'Much of the database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was free space.'
+          command: etcd-monitor diagnose
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFragmented.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+      # Since etcd 3.6, etcd_debugging_server_alarms goes up each time an alarm is
+      # raised, once for every write in flight, but down by only one when it is
+      # disarmed. So it stays above 0 until the member restarts, and then it is gone
+      # even if the alarm is still active. To tell whether an alarm is over, this
+      # records the number of puts at the time the count last rose, or at the last
+      # restart, which resets it. The first rise goes unseen if Prometheus stores its
+      # scrape between this rule and the next. Without the last operand, there would
+      # then be no record, and the alert would never end.
+      - record: etcd_server:puts_at_alarm
+        expr: >-
+          (
+            max by (cluster, job, instance) (etcd_mvcc_put_total)
+            and on (cluster, job, instance) (
+              sum by (cluster, job, instance) (etcd_debugging_server_alarms)
+              unless on (cluster, job, instance)
+              sum by (cluster, job, instance) (etcd_debugging_server_alarms)
+              <= max by (cluster, job, instance) (last_over_time(etcd_server:alarms[1h]))
+            )
+            or max by (cluster, job, instance) (etcd_mvcc_put_total) < last_over_time(etcd_server:puts_at_alarm[1h])
+            or last_over_time(etcd_server:puts_at_alarm[1h])
+            or max by (cluster, job, instance) (etcd_mvcc_put_total)
+          )
+          and on (cluster, job, instance) sum by (cluster, job, instance) (etcd_debugging_server_alarms) > 0
+      - record: etcd_server:alarms
+        expr: sum by (cluster, job, instance) (etcd_debugging_server_alarms)
+
+      # Within one process, the count falls only when the alarm is disarmed, and raising it
+      # again makes up for that. This records what is left, for as long as the count stays
+      # there.
+      - record: etcd_server:alarm_disarmed
+        expr: >-
+          (
+            max by (cluster, job, instance, server_id, alarm_type) (etcd_debugging_server_alarms < max_over_time(etcd_debugging_server_alarms[20m]))
+            or max by (cluster, job, instance, server_id, alarm_type) (etcd_debugging_server_alarms) == last_over_time(etcd_server:alarm_disarmed[15m])
+          )
+          unless on (cluster, job, instance) (resets(process_cpu_seconds_total[20m]) > 0 or resets(etcd_mvcc_put_total[20m]) > 0)
+
+      # Under either alarm etcd rejects every put. A put that has succeeded since
+      # the alarm was last raised proves that it was disarmed.
+      # That covers a fall which a rise between the same two scrapes has hidden. So does an
+      # exporter, if there is one, because it reads the alarms themselves.
+      - alert: EtcdServerAlarmActive
+        expr: >-
+          group by (cluster, via, server_id, alarm) (label_replace(label_replace(label_join(
+            etcd_debugging_server_alarms > 0
+            unless on (cluster, job, instance)
+            max by (cluster, job, instance) (etcd_mvcc_put_total) > etcd_server:puts_at_alarm
+            unless on (cluster, job, instance, server_id, alarm_type) etcd_server:alarm_disarmed
+          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"), "alarm", "$1", "alarm_type", "(.*)"))
+          unless on (cluster, alarm) max by (cluster, alarm) (last_over_time(etcd_monitor_member_alarm_active[3m])) == 0
+          or group by (cluster, via, server_id, alarm) (ALERTS{alertname="EtcdServerAlarmActive",alertstate="firing"})
+          and on (cluster, via) label_replace(label_join(
+            etcd_server:cluster_unseen
+          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+        keep_firing_for: 3m
+        labels: {severity: critical, origin: native, kind: alarm_active, type: system_alarm}
+        annotations:
+          summary: '{{ if eq $labels.alarm "NOSPACE" }}The database of etcd cluster {{ $labels.cluster }} is full{{ else }}The alarm {{ $labels.alarm }} is active in etcd cluster {{ $labels.cluster }}{{ end }}.'
+          description: >-
+            Member {{ $labels.server_id }} of {{ $labels.cluster }} has raised the alarm {{ $labels.alarm }}.
+            {{- if eq $labels.alarm "NOSPACE" }} The database is full
+            {{- range printf "max(etcd_mvcc_db_total_size_in_bytes and on (cluster, job, instance) (etcd_debugging_server_alarms{cluster=%q} or etcd_debugging_server_alarms{job=%q,server_id=%q}))" $labels.cluster $labels.cluster $labels.server_id | query }}:
+            its size is {{ .Value | humanize1024 }}B
+            {{- range printf "min(etcd_server_quota_backend_bytes > 0 and on (cluster, job, instance) (etcd_debugging_server_alarms{cluster=%q} or etcd_debugging_server_alarms{job=%q,server_id=%q}))" $labels.cluster $labels.cluster $labels.server_id | query }},
+            and its quota {{ .Value | humanize1024 }}B{{ end }}{{ end }}.
+            {{- else if eq $labels.alarm "CORRUPT" }} The members hold different data.{{ end }}
+            The whole cluster rejects writes until the cause is fixed and the alarm is disarmed.
+          resolved: '{{ if eq $labels.alarm "NOSPACE" }}The database of etcd cluster {{ $labels.cluster }} was full{{ else }}The alarm {{ $labels.alarm }} was active in etcd cluster {{ $labels.cluster }}{{ end }}.'
+          command: etcd-monitor diagnose
+          run_on: the host of a member of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAlarmActive.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+      # Every member applies every put, so all of them have the same keys.
+      - alert: EtcdServerKeysGrowth
+        expr: >-
+          max by (cluster, via) (label_replace(label_join(
+            last_over_time(etcd_debugging_mvcc_keys_total[5m]) > 100000
+            and last_over_time(etcd_debugging_mvcc_keys_total[5m]) > 2 * last_over_time(etcd_debugging_mvcc_keys_total[3m] offset 1d)
+          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+        for: 30m
+        labels: {severity: info, origin: native, kind: keys_growth, type: disk_usage}
+        annotations:
+          summary: 'The number of keys in etcd cluster {{ $labels.cluster }} has doubled within a day.'
+          description: >-
+            {{ $labels.cluster }} has {{ $value | humanize }} keys, more than twice as many as a day ago.
+          resolved: 'etcd cluster {{ $labels.cluster }} had many more keys than a day before.'
+          command: etcd-monitor diagnose
+          run_on: the host of a member of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerKeysGrowth.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+      # An expired lease is revoked on every member, so the revocations already
+      # include the expired leases.
+      - alert: EtcdServerLeaseExplosion
+        expr: >-
+          max by (cluster, via) (label_replace(label_join(
+            increase(etcd_debugging_lease_granted_total[1h]) - increase(etcd_debugging_lease_revoked_total[1h]) > 100000
+          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+        for: 15m
+        labels: {severity: warning, origin: native, kind: lease_explosion, type: resource}
+        annotations:
+          summary: 'Leases are piling up in etcd cluster {{ $labels.cluster }}.'
+          description: >-
+            {{ $labels.cluster }} has {{ $value | humanize }} more leases than an hour ago. Clients create leases and
+            neither reuse nor revoke them.
+          resolved: 'Leases were piling up in etcd cluster {{ $labels.cluster }}.'
+          command: etcd-monitor ctl --local lease list | head -1
+          run_on: the host of a member of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLeaseExplosion.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+      # Never sent to anyone. Alertmanager uses it to mute other alerts for the
+      # member, which does not respond until it is finished.
+      - alert: EtcdServerDefragRunning
+        expr: >-
+          max by (cluster, via, instance, pod, member) (label_replace(label_join(
+            etcd_disk_defrag_inflight
+          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")) == 1
+        labels: {severity: none, origin: native, kind: defrag_running, type: disk_usage}
+        annotations:
+          summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is being defragmented.'
+          description: >-
+            {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} does not respond until its
+            defragmentation is finished.
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDefragRunning.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
