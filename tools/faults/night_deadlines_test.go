@@ -185,3 +185,10 @@ func (j judge) checkDeadline(d deadline, cluster string, member int) {
 		}
 	}
 }
+
+func (j judge) checkFillingPages(f fault) {
+	if f.trouble == filling {
+		paged := j.rings(f.to-scrapeEvery, pageFor(f.owner, f.reportedAs()))
+		j.require(fillingPages, paged, "%v", f)
+	}
+}

@@ -11,7 +11,7 @@ var plots = []func(*author){
 	(*author).exporterVanishes,
 	(*author).exporterMoves,
 	(*author).removal,
-	(*author).removal,
+	(*author).successorLacksCluster,
 	(*author).silenceThenOutage,
 	(*author).replacement,
 	(*author).threeOutages,
@@ -169,6 +169,11 @@ func (a *author) removal() {
 	a.changes = append(a.changes, change{work: clusterRemoved, owner: "north", at: at})
 }
 
+func (a *author) successorLacksCluster() {
+	a.removal()
+	a.moveExporters(a.changes[0].at)
+}
+
 func (a *author) silenceThenOutage() {
 	at := a.minutes(17, 19)
 	a.lastingFault(a.loseQuorum(at+time.Minute, a.minutes(10, 12)))
@@ -177,7 +182,7 @@ func (a *author) silenceThenOutage() {
 
 // replacement replaces the member that has caused a page.
 func (a *author) replacement() {
-	troubles := []trouble{slowSyncs, nearlyFull, twoLeaders, otherData, full}
+	troubles := []trouble{ownCluster, slowSyncs, expiringSoon, nearlyFull, twoLeaders, otherData, full}
 	what := troubles[a.turn%len(troubles)]
 	a.exporterRules = true
 	if what == ownCluster {

@@ -54,8 +54,14 @@ func TestHardNights(t *testing.T) {
 			setup:  exporter,
 			faults: []fault{inNorth(1, 25, exporterDead, 0).flapping(150*time.Second, 90*time.Second), inNorth(1, 25, killed, 0, 1, 2)},
 		},
+		"an idle cluster keeps losing its quorum": {
+			setup: native, faults: []fault{inNorth(1, 32, killed, 1, 2).flapping(time.Minute, time.Minute)},
+		},
 		"a second outage begins between two looks of Alertmanager": {
 			setup: exporter, faults: []fault{inNorth(1, 8, killed, 1, 2), inNorth(14, 20, killed, 1, 2)},
+		},
+		"a recovery lasts nearly four minutes": {
+			setup: both, faults: []fault{inNorth(1, 18, killed, 1, 2).flapping(8*time.Minute, shortRecovery-scrapeEvery)},
 		},
 		"a successor lacks a healthy cluster": {
 			setup: setup{exporters: 1, exporterRules: true, sharedExporters: true},

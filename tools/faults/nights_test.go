@@ -37,12 +37,13 @@ const (
 	endsWithSuccessor  requirement = "a page ends when the successor lacks the cluster"
 	secondOutageWakes  requirement = "a second outage opens a new incident"
 	relapseWakesNobody requirement = "a short recovery keeps the incident"
+	fillingPages       requirement = "a filling database pages before writes stop"
 )
 
 var requirements = []requirement{
 	pageHasReason, seenOutagePages, blindOutagePages, downtimePages, lockoutPages, splitBrainPages, otherDataPages, slowDiskPages,
 	openUntilRepair, outlastsSilence, outlastsVanishing, outlastsMove, incidentsClose, independent, endsWithMember, endsWithCluster,
-	secondOutageWakes, relapseWakesNobody,
+	endsWithSuccessor, secondOutageWakes, relapseWakesNobody, fillingPages,
 }
 
 // fewestNights is the number of nights to which each requirement must apply.
@@ -129,6 +130,7 @@ func (n night) test(t *testing.T) map[requirement]bool {
 	for _, f := range n.faults {
 		j.checkResolvedMeansRepaired(f)
 		j.checkPageOutlastsExporter(f)
+		j.checkFillingPages(f)
 	}
 	j.checkIncidentsClose()
 	j.checkClustersAreIndependent(posts)
