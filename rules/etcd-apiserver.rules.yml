@@ -164,17 +164,22 @@ groups:
           dashboard_url: /d/etcd-monitor-apiserver?var-cluster={{ $labels.cluster | urlquery }}
 
       - alert: EtcdAPIServerDatabaseNearQuota
-        expr: >-
+        expr: |-
+          # starts
           max by (cluster, storage) (label_replace(label_join(
             etcd_apiserver:db_size_bytes / on (cluster, job) group_left etcd_apiserver:quota_bytes > 0.95
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
-          or 0 * group by (cluster, storage) (ALERTS{alertname="EtcdAPIServerDatabaseNearQuota",alertstate="firing",severity="critical"})
-          and on (cluster, storage) label_replace(label_join(
-            last_over_time(etcd_apiserver:db_size_bytes[1d])
-          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
-          unless on (cluster, storage) label_replace(label_join(
-            etcd_apiserver:db_size_bytes
-          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+          or (
+            # holds
+            0 * group by (cluster, storage) (ALERTS{alertname="EtcdAPIServerDatabaseNearQuota",alertstate="firing",severity="critical"})
+            and on (cluster, storage) label_replace(label_join(
+              last_over_time(etcd_apiserver:db_size_bytes[1d])
+            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+            # clears
+            unless on (cluster, storage) label_replace(label_join(
+              etcd_apiserver:db_size_bytes
+            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+          )
         for: 5m
         labels: {severity: critical, origin: apiserver, kind: apiserver_database_near_quota, type: disk_usage}
         annotations:
@@ -299,17 +304,22 @@ groups:
 
       # This also reports a full database if the real quota is smaller than the one that is set.
       - alert: EtcdAPIServerWritesFailing
-        expr: >-
+        expr: |-
+          # starts
           max by (cluster) (label_replace(label_join(
             etcd_apiserver:write_errors:ratio_rate5m > 0.5
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
-          or 0 * group by (cluster) (ALERTS{alertname="EtcdAPIServerWritesFailing",alertstate="firing",severity="critical"})
-          and on (cluster) label_replace(label_join(
-            last_over_time(etcd_apiserver:write_errors:ratio_rate5m[1d])
-          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
-          unless on (cluster) label_replace(label_join(
-            etcd_apiserver:write_errors:ratio_rate5m
-          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+          or (
+            # holds
+            0 * group by (cluster) (ALERTS{alertname="EtcdAPIServerWritesFailing",alertstate="firing",severity="critical"})
+            and on (cluster) label_replace(label_join(
+              last_over_time(etcd_apiserver:write_errors:ratio_rate5m[1d])
+            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+            # clears
+            unless on (cluster) label_replace(label_join(
+              etcd_apiserver:write_errors:ratio_rate5m
+            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+          )
         for: 5m
         labels: {severity: critical, origin: apiserver, kind: apiserver_writes_failing, type: errors}
         annotations:

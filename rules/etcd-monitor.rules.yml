@@ -37,9 +37,11 @@
 # * What cannot be measured has no series, so rules that need it stay silent. Other
 #   alerts say why: EtcdClusterUnreachable, EtcdMonitorScrapeErrors and
 #   EtcdMonitorDown.
-# * A page ends when its repair is seen, not when its input disappears. So its expression
-#   ends with `or ALERTS{...}` on itself, for as long as its subject is unseen. If the text
-#   has a figure, that part has the value 0, and the text says that there is no measurement.
+# * A page ends when its repair is seen, not when its input disappears. Its expression has
+#   three parts: it *starts* with the fault, *holds* itself through ALERTS while its subject is
+#   unseen, and *clears* when a measurement is back. If the text has a figure, the held alert
+#   has the value 0, and the text says that there is no measurement.
+# * A ruler may add its own labels to recorded series, so a join with any other series says `on`.
 # * Limits come from etcd_monitor_threshold, which the exporter's flags and
 #   configuration set for each cluster. The numbers here are fallbacks; do not edit
 #   them.
@@ -156,24 +158,34 @@ groups:
   # not count targets.
   - name: etcd-monitor-quorum
     rules:
+      # Clusters whose last sample of the quorum is a minute old and differs from the one before.
+      # With long scrape intervals, it may have caught an election.
+      - record: etcd_monitor:quorum_unsettled
+        expr: >-
+          group by (cluster) (
+            time() - timestamp(etcd_monitor_cluster_has_quorum) >= 60 and etcd_monitor_cluster_has_quorum
+            unless etcd_monitor_cluster_has_quorum == last_over_time(etcd_monitor_cluster_has_quorum[5m] offset 2m)
+          )
+
       # An election takes seconds, `for` is a minute. If two exporters disagree, the one that
       # sees a quorum is right, because a read succeeded. The longer range is for an exporter
       # or a last member that keeps crashing, and never answers for a whole minute.
       # keep_firing_for is as long as the failures stay in the windows of the burn rates.
       - alert: EtcdQuorumLost
-        expr: >-
-          (
-            max by (cluster) (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])) == 0
-            or max by (cluster) (max_over_time(etcd_monitor_cluster_has_quorum[5m])) == 0
+        expr: |-
+          # starts
+          max by (cluster) (
+            etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])
+            or on (cluster) max_over_time(etcd_monitor_cluster_has_quorum[5m])
+          ) == 0
+          unless on (cluster) etcd_monitor:quorum_unsettled
+          or (
+            # holds
+            group by (cluster) (ALERTS{alertname="EtcdQuorumLost",alertstate="firing"})
+            and on (cluster) etcd_monitor:cluster_unseen
+            # clears
+            unless on (cluster) etcd_monitor_cluster_has_quorum
           )
-          unless on (cluster) (
-            time() - timestamp(etcd_monitor_cluster_has_quorum) >= 60 and etcd_monitor_cluster_has_quorum
-            unless etcd_monitor_cluster_has_quorum == last_over_time(etcd_monitor_cluster_has_quorum[5m] offset 2m)
-          )
-          or
-          group by (cluster) (ALERTS{alertname="EtcdQuorumLost",alertstate="firing"})
-          and on (cluster) etcd_monitor:cluster_unseen
-          unless on (cluster) etcd_monitor_cluster_has_quorum
         for: 1m
         keep_firing_for: 5m
         labels: {severity: critical, origin: exporter, kind: quorum_lost, type: cluster_health}
@@ -196,13 +208,19 @@ groups:
       # The exporter has a cluster_up series for every configured cluster, so a
       # cluster that is entirely gone shows as 0 rather than as missing data.
       - alert: EtcdClusterUnreachable
-        expr: >-
-          max by (cluster) (etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m])) == 0
-          or max by (cluster) (max_over_time(etcd_monitor_cluster_up[5m])) == 0
-          or
-          group by (cluster) (ALERTS{alertname="EtcdClusterUnreachable",alertstate="firing"})
-          and on (cluster) etcd_monitor:cluster_unseen
-          unless on (cluster) etcd_monitor_cluster_has_quorum
+        expr: |-
+          # starts
+          max by (cluster) (
+            etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m])
+            or on (cluster) max_over_time(etcd_monitor_cluster_up[5m])
+          ) == 0
+          or (
+            # holds
+            group by (cluster) (ALERTS{alertname="EtcdClusterUnreachable",alertstate="firing"})
+            and on (cluster) etcd_monitor:cluster_unseen
+            # clears
+            unless on (cluster) etcd_monitor_cluster_has_quorum
+          )
         for: 2m
         keep_firing_for: 5m
         labels: {severity: critical, origin: exporter, kind: cluster_unreachable, type: cluster_health}
@@ -242,26 +260,30 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdClusterNoLongerObserved.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
-      # Learners do not count, and clusters of one or two members never tolerate a
-      # failure. min_available_nodes may be higher than the quorum, and higher than the
-      # number of members: an exporter that cannot reach the cluster does not know that
-      # number, and exports the limit as configured. A member that is being defragmented
-      # is away on purpose, and briefly.
-      # Each member that comes back restarts `for`: in a rolling restart, the next one may
-      # be gone before a scrape has seen them all.
+      # Clusters that cannot lose another member, or have fewer than min_available_nodes. Learners
+      # do not count, and clusters of one or two members never tolerate a failure. The limit may
+      # exceed the number of members: an exporter that cannot reach the cluster does not know that
+      # number, and exports the limit as configured.
+      - record: etcd_monitor:voters_scarce
+        expr: >-
+          (
+            max by (cluster) (last_over_time(etcd_monitor_cluster_failure_tolerance[3m])) == 0
+            and on (cluster) last_over_time(etcd_monitor_cluster_voters[3m]) >= 3
+          ) or (
+            max by (cluster) (last_over_time(etcd_monitor_cluster_voters_up[3m]))
+            < on (cluster) etcd_monitor:threshold{name="min_available_nodes"}
+            < on (cluster) max by (cluster) (last_over_time(etcd_monitor_cluster_voters[3m]))
+          )
+
+      # A member that is being defragmented is away on purpose, and briefly. Each member that comes
+      # back restarts `for`: in a rolling restart, the next one may be gone before a scrape has seen
+      # them all.
       - alert: EtcdNoFaultTolerance
         expr: >-
           max by (cluster) (last_over_time(etcd_monitor_cluster_voters_confirmed[3m]))
-          and on (cluster) max by (cluster) (last_over_time(etcd_monitor_cluster_has_quorum[3m])) == 1
-          and on (cluster) (
-            max by (cluster) (last_over_time(etcd_monitor_cluster_failure_tolerance[3m])) == 0
-            and on (cluster) max by (cluster) (last_over_time(etcd_monitor_cluster_voters[3m])) >= 3
-            or max by (cluster) (last_over_time(etcd_monitor_cluster_voters_up[3m]))
-            < on (cluster) etcd_monitor:threshold{name="min_available_nodes"}
-            and on (cluster) max by (cluster) (last_over_time(etcd_monitor_cluster_voters_up[3m]))
-            < on (cluster) max by (cluster) (last_over_time(etcd_monitor_cluster_voters[3m]))
-          )
-          unless on (cluster) max by (cluster) (max_over_time(etcd_monitor_member_defrag_inflight[2m])) == 1
+          and on (cluster) etcd_monitor:voters_scarce
+          and on (cluster) last_over_time(etcd_monitor_cluster_has_quorum[3m]) == 1
+          unless on (cluster) max_over_time(etcd_monitor_member_defrag_inflight[2m]) == 1
           unless on (cluster) last_over_time(etcd_monitor_member_up[3m]) > min_over_time(etcd_monitor_member_up[3m])
         for: 5m
         keep_firing_for: 3m
@@ -317,10 +339,7 @@ groups:
         expr: >-
           max by (cluster, member) (etcd_monitor_member_partition_suspected or last_over_time(etcd_monitor_member_partition_suspected[1m])) == 1
           and on (cluster) max by (cluster) (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])) == 0
-          unless on (cluster) (
-            time() - timestamp(etcd_monitor_cluster_has_quorum) >= 60 and etcd_monitor_cluster_has_quorum
-            unless etcd_monitor_cluster_has_quorum == last_over_time(etcd_monitor_cluster_has_quorum[5m] offset 2m)
-          )
+          unless on (cluster) etcd_monitor:quorum_unsettled
         for: 1m
         keep_firing_for: 5m
         labels: {severity: critical, origin: exporter, kind: network_partition, type: network_partition}
@@ -340,11 +359,14 @@ groups:
       # Open connections outlive a wrong certificate or a new firewall rule. If two
       # exporters disagree, the one that can connect is right.
       - alert: EtcdNewConnectionsFailing
-        expr: >-
+        expr: |-
+          # starts
           max by (cluster) (last_over_time(etcd_monitor_cluster_accepts_connections[150s])) == 0
           or (
+            # holds
             group by (cluster) (ALERTS{alertname="EtcdNewConnectionsFailing",alertstate="firing",severity="critical"})
             and on (cluster) (etcd_monitor:cluster_unseen or etcd_monitor_member_accepts_connections == 0)
+            # clears
             unless on (cluster) etcd_monitor_cluster_accepts_connections
           )
         for: 3m
@@ -414,10 +436,16 @@ groups:
       # other reason, cluster_id, belongs to the next alert, so that one mistake
       # pages once.
       - alert: EtcdSplitBrain
-        expr: >-
-          max by (cluster) (etcd_monitor_cluster_split_brain{reason="leaders"} or last_over_time(etcd_monitor_cluster_split_brain{reason="leaders"}[30s])) == 1
-          or group by (cluster) (ALERTS{alertname="EtcdSplitBrain",alertstate="firing"})
-          and on (cluster) (etcd_monitor:cluster_unseen or max by (cluster, member) (etcd_monitor_member_up) == 0)
+        expr: |-
+          # starts
+          max by (cluster) (
+            etcd_monitor_cluster_split_brain{reason="leaders"} or last_over_time(etcd_monitor_cluster_split_brain{reason="leaders"}[30s])
+          ) == 1
+          or (
+            # holds
+            group by (cluster) (ALERTS{alertname="EtcdSplitBrain",alertstate="firing"})
+            and on (cluster) (etcd_monitor:cluster_unseen or max by (cluster, member) (etcd_monitor_member_up) == 0)
+          )
         for: 30s
         keep_firing_for: 3m
         labels: {severity: critical, origin: exporter, kind: split_brain, type: leader_election}
@@ -435,10 +463,16 @@ groups:
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
       - alert: EtcdClusterIDMismatch
-        expr: >-
+        expr: |-
+          # starts
           max by (cluster) (etcd_monitor_cluster_ids or last_over_time(etcd_monitor_cluster_ids[1m])) > 1
-          or 0 * group by (cluster) (ALERTS{alertname="EtcdClusterIDMismatch",alertstate="firing",severity="critical"})
-          and on (cluster) (etcd_monitor:cluster_unseen unless on (cluster) etcd_monitor_cluster_ids or etcd_monitor_member_unreachable)
+          or (
+            # holds
+            0 * group by (cluster) (ALERTS{alertname="EtcdClusterIDMismatch",alertstate="firing",severity="critical"})
+            and on (cluster) (etcd_monitor:cluster_unseen or etcd_monitor:endpoint_unseen)
+            # clears
+            unless on (cluster) (etcd_monitor_cluster_ids unless on (cluster) etcd_monitor:endpoint_unseen)
+          )
         for: 2m
         keep_firing_for: 3m
         labels: {severity: critical, origin: exporter, kind: cluster_id_mismatch, type: cluster_health}
@@ -480,12 +514,9 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdClusterIDMismatch.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
-      # Restarting the leader, or moving leadership away before a restart, is one change.
-      # The limit is for a rolling restart of three members; each further member of that
-      # hour adds one. increase() extrapolates, by much if a series is short, so this takes
-      # the larger of two counts that are never too high. The first is exact unless the
-      # exporter has restarted.
-      - alert: EtcdLeaderFlapping
+      # increase() extrapolates, by much if a series is short, so this takes the larger of two
+      # counts that are never too high. The first is exact unless the exporter has restarted.
+      - record: etcd_monitor:leader_changes:count1h
         expr: >-
           max by (cluster) (
             last_over_time(etcd_monitor_cluster_leader_changes_total[1h]) - min_over_time(etcd_monitor_cluster_leader_changes_total[1h])
@@ -493,7 +524,12 @@ groups:
               changes(etcd_monitor_cluster_leader_changes_total[1h]) - resets(etcd_monitor_cluster_leader_changes_total[1h])
             , "across", "restarts", "", "")
           )
-          > on (cluster) (
+
+      # Restarting the leader, or moving leadership away before a restart, is one change. The limit
+      # is for a rolling restart of three members; each further member of that hour adds one.
+      - alert: EtcdLeaderFlapping
+        expr: >-
+          etcd_monitor:leader_changes:count1h > on (cluster) (
             etcd_monitor:threshold{name="max_leader_changes_per_hour"}
             + on (cluster) clamp_min(max by (cluster) (max_over_time(etcd_monitor_cluster_voters[1h])) - 3, 0)
           )
@@ -515,19 +551,11 @@ groups:
   # Individual members.
   - name: etcd-monitor-members
     rules:
-      # A reboot takes about three minutes. A member does not respond while it is
-      # being defragmented; its own metrics say that it is.
-      #
-      # A member that was already down when the exporter started has no member_up if
-      # it is known only from the member list: behind a NAT, none of the advertised
-      # addresses can be reached. So it counts as down only if another member can be
-      # reached at its own.
-      - alert: EtcdMemberDown
+      # A member that was already down when the exporter started has no member_up if it is known
+      # only from the member list. Behind a NAT, none of the advertised addresses can be reached, so
+      # such a member counts only if another one can be reached at its own.
+      - record: etcd_monitor:member_never_reached
         expr: >-
-          max by (cluster, member) (etcd_monitor_member_up or last_over_time(etcd_monitor_member_up[1m])) == 0
-          unless on (cluster, member)
-          max by (cluster, member) (max_over_time(etcd_monitor_member_defrag_inflight[2m])) == 1
-          or
           max by (cluster, member) (
             label_replace(last_over_time(etcd_monitor_member_advertised_reachable[3m]) == 0, "endpoint", "$1", "exported_endpoint", "(.+)")
             unless on (cluster, endpoint)
@@ -535,6 +563,16 @@ groups:
           )
           and on (cluster) last_over_time(etcd_monitor_member_advertised_reachable[3m]) == 1
           unless on (cluster, member) last_over_time(etcd_monitor_member_up[2m])
+
+      # A reboot takes about three minutes. A member does not respond while it is being
+      # defragmented; its own metrics say that it is.
+      - alert: EtcdMemberDown
+        expr: >-
+          (
+            max by (cluster, member) (etcd_monitor_member_up or last_over_time(etcd_monitor_member_up[1m])) == 0
+            unless on (cluster, member) max_over_time(etcd_monitor_member_defrag_inflight[2m]) == 1
+          )
+          or max by (cluster, member) (etcd_monitor:member_never_reached)
         for: 3m
         keep_firing_for: 3m
         labels: {severity: warning, origin: exporter, kind: member_down, type: cluster_health}
@@ -556,11 +594,9 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDown.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
-      # The same for a configured endpoint that has not responded since the exporter
-      # started. If members advertise other addresses, it is unknown which member it
-      # is. If all members are up, the endpoint is out of date, or its member never
-      # joined. That matters only if it leaves the cluster with fewer than three.
-      - alert: EtcdMemberDown
+      # Configured endpoints that have not responded since the exporter started. If members
+      # advertise other addresses, it is unknown which member such an endpoint is.
+      - record: etcd_monitor:endpoint_never_reached
         expr: >-
           max by (cluster, endpoint) (label_replace(
             etcd_monitor_member_unreachable{member="",reason=~"dns|refused|unreachable|timeout"}
@@ -568,10 +604,14 @@ groups:
           , "endpoint", "$1", "exported_endpoint", "(.+)")) == 1
           unless on (cluster, endpoint)
           label_replace(last_over_time(etcd_monitor_member_unreachable{member!=""}[2m]), "endpoint", "$1", "exported_endpoint", "(.+)")
-          and on (cluster) (
-            last_over_time(etcd_monitor_member_configured[3m])
-            unless on (cluster, member) last_over_time(etcd_monitor_member_up[2m])
-            or on (cluster) last_over_time(etcd_monitor_cluster_voters[3m]) < 3
+
+      # If all members are up, the endpoint is out of date, or its member never joined. That matters
+      # only if it leaves the cluster with fewer than three.
+      - alert: EtcdMemberDown
+        expr: >-
+          etcd_monitor:endpoint_never_reached and on (cluster) (
+            (last_over_time(etcd_monitor_member_configured[3m]) unless on (cluster, member) last_over_time(etcd_monitor_member_up[2m]))
+            or last_over_time(etcd_monitor_cluster_voters[3m]) < 3
           )
         for: 3m
         keep_firing_for: 3m
@@ -734,15 +774,20 @@ groups:
       # quorum and after restarts. It also covers alarms that future versions of
       # etcd may add.
       - alert: EtcdAlarmActive
-        expr: >-
+        expr: |-
+          # starts
           max by (cluster, member, alarm) (etcd_monitor_member_alarm_active) == 1
-          or
-          min by (cluster, member, alarm) (last_over_time(etcd_monitor_member_alarm_active[1h])) == 1
-          and on (cluster) max by (cluster) (etcd_monitor_cluster_up) == 0
-          or
-          group by (cluster, member, alarm) (ALERTS{alertname="EtcdAlarmActive",alertstate="firing"})
-          and on (cluster) etcd_monitor:cluster_unseen
-          unless on (cluster) etcd_monitor_member_alarm_active
+          or (
+            min by (cluster, member, alarm) (last_over_time(etcd_monitor_member_alarm_active[1h])) == 1
+            and on (cluster) max by (cluster) (etcd_monitor_cluster_up) == 0
+          )
+          or (
+            # holds
+            group by (cluster, member, alarm) (ALERTS{alertname="EtcdAlarmActive",alertstate="firing"})
+            and on (cluster) etcd_monitor:cluster_unseen
+            # clears
+            unless on (cluster) etcd_monitor_member_alarm_active
+          )
         keep_firing_for: 5m
         labels: {severity: critical, origin: exporter, kind: alarm_active, type: system_alarm}
         annotations:
@@ -768,11 +813,14 @@ groups:
       # Requires --collector.hash. Hashes are compared at the same revision on all
       # members, and only rarely, so the alert is kept for a while.
       - alert: EtcdDataInconsistent
-        expr: >-
+        expr: |-
+          # starts
           max by (cluster) (etcd_monitor_cluster_hash_mismatch) == 1
-          or
-          group by (cluster) (ALERTS{alertname="EtcdDataInconsistent",alertstate="firing"})
-          and on (cluster) (etcd_monitor:cluster_unseen or max by (cluster, member) (etcd_monitor_member_up) == 0)
+          or (
+            # holds
+            group by (cluster) (ALERTS{alertname="EtcdDataInconsistent",alertstate="firing"})
+            and on (cluster) (etcd_monitor:cluster_unseen or max by (cluster, member) (etcd_monitor_member_up) == 0)
+          )
         keep_firing_for: 30m
         labels: {severity: critical, origin: exporter, kind: data_inconsistent, type: data_consistency}
         annotations:
@@ -804,11 +852,14 @@ groups:
           unless on (cluster) max_over_time(etcd_monitor_member_data_differs[5m]) == 1
 
       - alert: EtcdRevisionWentBack
-        expr: >-
-          max by (cluster) (etcd_monitor_cluster_revision_went_back) == 1
-          or max by (cluster) (last_over_time(etcd_monitor:revision_fell[1h]))
-          or group by (cluster) (ALERTS{alertname="EtcdRevisionWentBack",alertstate="firing"})
-          and on (cluster) etcd_monitor:cluster_unseen
+        expr: |-
+          # starts
+          max by (cluster) (etcd_monitor_cluster_revision_went_back == 1 or last_over_time(etcd_monitor:revision_fell[1h]))
+          or (
+            # holds
+            group by (cluster) (ALERTS{alertname="EtcdRevisionWentBack",alertstate="firing"})
+            and on (cluster) etcd_monitor:cluster_unseen
+          )
         keep_firing_for: 5m
         labels: {severity: critical, origin: exporter, kind: revision_went_back, type: data_consistency}
         annotations:
@@ -825,11 +876,16 @@ groups:
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
       - alert: EtcdMemberDataDiffers
-        expr: >-
+        expr: |-
+          # starts
           max by (cluster, member) (etcd_monitor_member_data_differs) == 1
-          or group by (cluster, member) (ALERTS{alertname="EtcdMemberDataDiffers",alertstate="firing"})
-          and on (cluster, member) etcd_monitor:member_unseen
-          unless on (cluster, member) etcd_monitor_member_data_differs
+          or (
+            # holds
+            group by (cluster, member) (ALERTS{alertname="EtcdMemberDataDiffers",alertstate="firing"})
+            and on (cluster, member) etcd_monitor:member_unseen
+            # clears
+            unless on (cluster, member) etcd_monitor_member_data_differs
+          )
         keep_firing_for: 5m
         labels: {severity: critical, origin: exporter, kind: member_data_differs, type: data_consistency}
         annotations:
@@ -879,6 +935,13 @@ groups:
       - record: etcd_monitor:compact_revision
         expr: max by (cluster) (last_over_time(etcd_monitor_member_compact_revision[3m]))
 
+      # While no exporter monitors the cluster, the last value is carried over. That costs
+      # much less than a range of a day.
+      - record: etcd_monitor:db_quota_ratio
+        expr: >-
+          etcd_monitor:db_size_bytes / on (cluster, member) etcd_monitor:db_quota_bytes
+          or on (cluster, member) (last_over_time(etcd_monitor:db_quota_ratio[15m]) and on (cluster) etcd_monitor:unobserved)
+
       # etcd raises NOSPACE by the size of the whole file, not by the part in use.
       # Without a quota the exporter reports +Inf, and the ratio is 0.
       #
@@ -886,16 +949,14 @@ groups:
       # EtcdAlarmActive has ended, if it was sent before it: a minute after `for`.
       - alert: EtcdDatabaseNearQuota
         expr: >-
-          etcd_monitor:db_size_bytes / on (cluster, member) etcd_monitor:db_quota_bytes
-          > on (cluster) group_left () etcd_monitor:threshold{name="db_quota_ratio_warning"}
-          or
-          etcd_monitor:db_size_bytes / on (cluster, member) etcd_monitor:db_quota_bytes
-          > on (cluster) group_left () (1 - etcd_monitor:threshold{name="min_free_quota_ratio"})
-          or
-          etcd_monitor:db_size_bytes / on (cluster, member) etcd_monitor:db_quota_bytes
-          and on (cluster, member)
-          ALERTS_FOR_STATE{origin="exporter",kind="database_near_quota",severity="warning"} + 11 * 60
-          < on (cluster) group_left () min by (cluster) (ALERTS_FOR_STATE{alertname="EtcdAlarmActive",alarm="NOSPACE"})
+          etcd_monitor:db_quota_ratio and on (cluster, member) (
+            etcd_monitor:db_quota_ratio > on (cluster) group_left () min by (cluster) (
+              etcd_monitor:threshold{name="db_quota_ratio_warning"} or 1 - etcd_monitor:threshold{name="min_free_quota_ratio"}
+            )
+            or ALERTS_FOR_STATE{alertname="EtcdDatabaseNearQuota",kind="database_near_quota",severity="warning"} + 11 * 60
+            < on (cluster) group_left () min by (cluster) (ALERTS_FOR_STATE{alertname="EtcdAlarmActive",alarm="NOSPACE"})
+          )
+          and on (cluster, member) etcd_monitor:db_size_bytes
         for: 10m
         labels: {severity: warning, origin: exporter, kind: database_near_quota, type: disk_usage}
         annotations:
@@ -911,25 +972,29 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
-      # While no exporter monitors the cluster, the last value is carried over. That costs
-      # much less than a range of a day.
-      - record: etcd_monitor:db_quota_ratio
+      # The ratio if it is above the critical limit, 0 if it is not, and absent if that is unknown.
+      - record: etcd_monitor:db_quota_ratio:critical
         expr: >-
-          etcd_monitor:db_size_bytes / on (cluster, member) etcd_monitor:db_quota_bytes
-          or last_over_time(etcd_monitor:db_quota_ratio[15m]) and on (cluster) etcd_monitor:unobserved
+          etcd_monitor:db_quota_ratio * on (cluster, member) (
+            etcd_monitor:db_quota_ratio > bool on (cluster) group_left () etcd_monitor:threshold{name="db_quota_ratio_critical"}
+          )
 
       # It is too late to begin with this once the database is full.
       - alert: EtcdDatabaseNearQuota
-        expr: >-
-          etcd_monitor:db_quota_ratio > on (cluster) group_left () etcd_monitor:threshold{name="db_quota_ratio_critical"}
+        expr: |-
+          # starts
+          max by (cluster, member) (etcd_monitor:db_quota_ratio:critical) > 0
           unless on (cluster) (
             ALERTS{alertname="EtcdAlarmActive",alarm="NOSPACE"}
             unless on (cluster) ALERTS{alertname="EtcdDatabaseNearQuota",alertstate="firing",severity="critical"}
           )
-          or 0 * group by (cluster, member) (ALERTS{alertname="EtcdDatabaseNearQuota",alertstate="firing",severity="critical"})
-          and on (cluster, member) last_over_time(etcd_monitor:member_unseen[3m])
-          unless on (cluster, member)
-          etcd_monitor:db_quota_ratio <= on (cluster) group_left () etcd_monitor:threshold{name="db_quota_ratio_critical"}
+          or (
+            # holds
+            0 * group by (cluster, member) (ALERTS{alertname="EtcdDatabaseNearQuota",alertstate="firing",severity="critical"})
+            and on (cluster, member) last_over_time(etcd_monitor:member_unseen[3m])
+            # clears
+            unless on (cluster, member) etcd_monitor:db_quota_ratio:critical == 0
+          )
         for: 5m
         labels: {severity: critical, origin: exporter, kind: database_near_quota, type: disk_usage}
         annotations:
@@ -990,11 +1055,58 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseResourceLarge.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
+      # The minimum applies to the space that a defragmentation would free, not to
+      # the space in use: a large, nearly empty file is exactly the case that
+      # matters.
+      - alert: EtcdDatabaseFragmented
+        expr: >-
+          etcd_monitor:db_size_bytes - on (cluster, member) etcd_monitor:db_in_use_bytes > 209715200
+          and on (cluster, member)
+          etcd_monitor:db_in_use_bytes / on (cluster, member) etcd_monitor:db_size_bytes < 0.5
+        for: 30m
+        labels: {severity: info, origin: exporter, kind: database_fragmented, type: disk_usage}
+        annotations:
+          summary: 'More than half of the database of {{ $labels.member }} in etcd cluster {{ $labels.cluster }} is free space.'
+          description: >-
+            Defragmenting {{ $labels.member }} in {{ $labels.cluster }} would free {{ $value | humanize1024 }}B, which
+            counts towards the quota until then.
+          resolved: 'Much of the database of member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was free space.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFragmented.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # Only for clusters that have been compacted before. Some are never compacted
+      # on purpose; for those, the alerts on the size are enough.
+      - alert: EtcdCompactionStalled
+        expr: >-
+          etcd_monitor:revision - on (cluster) (etcd_monitor:revision offset 2h) > 10000
+          and on (cluster) changes(etcd_monitor:compact_revision[2h]) == 0
+          and on (cluster) etcd_monitor:compact_revision > 0
+        for: 30m
+        labels: {severity: warning, origin: exporter, kind: compaction_stalled, type: disk_usage}
+        annotations:
+          summary: 'etcd cluster {{ $labels.cluster }} is no longer being compacted.'
+          description: >-
+            {{ $labels.cluster }} added {{ $value | humanize }} revisions within two hours, and none were compacted.
+            Compaction worked before, so whatever ran it has stopped. Old revisions will fill the database.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='compaction_stalled'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='compaction_stalled'}[2m]))"
+            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'etcd cluster {{ $labels.cluster }} was not being compacted.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdCompactionStalled.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+  # When the database will reach its quota.
+  - name: etcd-monitor-growth
+    rules:
       # The file, and the part of it in use, as fractions of the quota.
       - record: etcd_monitor:db_file_ratio
         expr: >-
           max by (cluster, member) (last_over_time(etcd_monitor_member_db_size_bytes[5m]))
           / max by (cluster, member) (last_over_time(etcd_monitor_member_db_quota_bytes[5m]) > 0)
+
       - record: etcd_monitor:db_data_ratio
         expr: >-
           max by (cluster, member) (last_over_time(etcd_monitor_member_db_in_use_bytes[5m]))
@@ -1004,6 +1116,7 @@ groups:
       # covers an import of five minutes, even with two minutes between scrapes.
       - record: etcd_monitor:db_file_burst_ratio
         expr: etcd_monitor:db_file_ratio - min_over_time(etcd_monitor:db_file_ratio[8m])
+
       - record: etcd_monitor:db_data_burst_ratio
         expr: etcd_monitor:db_data_ratio - min_over_time(etcd_monitor:db_data_ratio[8m])
 
@@ -1093,49 +1206,6 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
-      # The minimum applies to the space that a defragmentation would free, not to
-      # the space in use: a large, nearly empty file is exactly the case that
-      # matters.
-      - alert: EtcdDatabaseFragmented
-        expr: >-
-          etcd_monitor:db_size_bytes - on (cluster, member) etcd_monitor:db_in_use_bytes > 209715200
-          and on (cluster, member)
-          etcd_monitor:db_in_use_bytes / on (cluster, member) etcd_monitor:db_size_bytes < 0.5
-        for: 30m
-        labels: {severity: info, origin: exporter, kind: database_fragmented, type: disk_usage}
-        annotations:
-          summary: 'More than half of the database of {{ $labels.member }} in etcd cluster {{ $labels.cluster }} is free space.'
-          description: >-
-            Defragmenting {{ $labels.member }} in {{ $labels.cluster }} would free {{ $value | humanize1024 }}B, which
-            counts towards the quota until then.
-          resolved: 'Much of the database of member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was free space.'
-          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
-          run_on: the exporter's host, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFragmented.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
-      # Only for clusters that have been compacted before. Some are never compacted
-      # on purpose; for those, the alerts on the size are enough.
-      - alert: EtcdCompactionStalled
-        expr: >-
-          etcd_monitor:revision - on (cluster) (etcd_monitor:revision offset 2h) > 10000
-          and on (cluster) changes(etcd_monitor:compact_revision[2h]) == 0
-          and on (cluster) etcd_monitor:compact_revision > 0
-        for: 30m
-        labels: {severity: warning, origin: exporter, kind: compaction_stalled, type: disk_usage}
-        annotations:
-          summary: 'etcd cluster {{ $labels.cluster }} is no longer being compacted.'
-          description: >-
-            {{ $labels.cluster }} added {{ $value | humanize }} revisions within two hours, and none were compacted.
-            Compaction worked before, so whatever ran it has stopped. Old revisions will fill the database.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='compaction_stalled'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='compaction_stalled'}[2m]))"
-            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
-          resolved: 'etcd cluster {{ $labels.cluster }} was not being compacted.'
-          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
-          run_on: the exporter's host, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdCompactionStalled.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
   # Certificates that endpoints present, and the exporter's own. The limits leave
   # time first for automatic renewal, then for a person to step in.
   - name: etcd-monitor-certificates
@@ -1163,21 +1233,21 @@ groups:
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
       - alert: EtcdCertificateExpiring
-        expr: >-
+        expr: |-
+          # starts
           min by (cluster, endpoint, file, subject) (label_replace(
             last_over_time(etcd_monitor_certificate_not_after_timestamp_seconds[15m])
           , "endpoint", "$1", "exported_endpoint", "(.+)")) - time()
           < on (cluster) group_left () etcd_monitor:threshold{name="certificate_critical_seconds"}
-          or 0 * group by (cluster, endpoint, file, subject) (
-            ALERTS{alertname="EtcdCertificateExpiring",alertstate="firing",severity="critical"}
-            and on (cluster) last_over_time(etcd_monitor:cluster_unseen[3m])
-            or ALERTS{alertname="EtcdCertificateExpiring",alertstate="firing",severity="critical"}
-            and on (cluster, endpoint)
-            label_replace(last_over_time(etcd_monitor_member_unreachable[3m]), "endpoint", "$1", "exported_endpoint", "(.+)")
-          )
-          unless on (cluster, endpoint, file) (
-            label_replace(etcd_monitor_certificate_not_after_timestamp_seconds, "endpoint", "$1", "exported_endpoint", "(.+)")
-            and on (cluster) etcd_monitor:threshold{name="certificate_critical_seconds"}
+          or (
+            # holds
+            0 * group by (cluster, endpoint, file, subject) (ALERTS{alertname="EtcdCertificateExpiring",alertstate="firing",severity="critical"})
+            and on (cluster, endpoint) last_over_time(etcd_monitor:endpoint_unseen[3m])
+            # clears
+            unless on (cluster, endpoint, file) (
+              label_replace(etcd_monitor_certificate_not_after_timestamp_seconds, "endpoint", "$1", "exported_endpoint", "(.+)")
+              and on (cluster) etcd_monitor:threshold{name="certificate_critical_seconds"}
+            )
           )
         for: 10m
         labels: {severity: critical, origin: exporter, kind: certificate_expiring, type: certificate}
@@ -1243,17 +1313,18 @@ groups:
       # since the last test, the two alerts above fire instead.
       - alert: EtcdSnapshotUnproven
         expr: >-
-          max by (cluster) (last_over_time(etcd_monitor_snapshots_proven[15m])) == 0
-          and on (cluster) max by (cluster) (last_over_time(etcd_monitor_snapshots[15m])) > 0
-          or
-          max by (cluster) (last_over_time(etcd_monitor_snapshots_unread{reason="record"}[15m]))
-          unless on (cluster) last_over_time(etcd_monitor_snapshots_proven[15m])
-          or
-          time() - max by (cluster) (last_over_time(etcd_monitor_snapshot_last_proven_timestamp_seconds[15m]))
-          > on (cluster) group_left () 7 * etcd_monitor:threshold{name="snapshot_max_age_seconds"}
-          and on (cluster)
-          max by (cluster) (last_over_time(etcd_monitor_snapshot_last_success_timestamp_seconds[15m]))
-          > on (cluster) max by (cluster) (last_over_time(etcd_monitor_snapshot_last_proven_timestamp_seconds[15m]))
+          (
+            max by (cluster) (last_over_time(etcd_monitor_snapshots_proven[15m])) == 0
+            and on (cluster) last_over_time(etcd_monitor_snapshots[15m]) > 0
+          ) or (
+            max by (cluster) (last_over_time(etcd_monitor_snapshots_unread{reason="record"}[15m]))
+            unless on (cluster) last_over_time(etcd_monitor_snapshots_proven[15m])
+          ) or (
+            time() - (
+              max by (cluster) (last_over_time(etcd_monitor_snapshot_last_proven_timestamp_seconds[15m]))
+              < max by (cluster) (last_over_time(etcd_monitor_snapshot_last_success_timestamp_seconds[15m]))
+            ) > on (cluster) 7 * etcd_monitor:threshold{name="snapshot_max_age_seconds"}
+          )
         for: 1h
         labels: {severity: warning, origin: exporter, kind: snapshot_unproven, type: backup}
         annotations:
@@ -1342,7 +1413,7 @@ groups:
               or histogram_fraction(0, 2.5, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
               and on (cluster) etcd_monitor:latency_bound{le="2.5"}
             ) >= 0) * on (cluster, member, op) etcd_monitor:probes_answered:rate5m
-            or etcd_monitor:probes_answered:rate5m == 0
+            or on (cluster, member, op) etcd_monitor:probes_answered:rate5m == 0
           )
       # Missing permissions or a wrong CA are problems of our configuration, not
       # failures of etcd.
@@ -1351,7 +1422,7 @@ groups:
           sum by (cluster, member, op) (rate(etcd_monitor_probe_errors_total{
             reason!~"auth|denied|dns|tls|tls_unknown_ca|tls_name_mismatch|tls_client_cert_rejected|unimplemented|wrong_member"
           }[5m]))
-          or etcd_monitor:probes_answered:rate5m * 0
+          or on (cluster, member, op) etcd_monitor:probes_answered:rate5m * 0
       - record: etcd_monitor:probes:rate5m
         expr: >-
           (etcd_monitor:probes_answered:rate5m or etcd_monitor:probes_failed:rate5m * 0)
@@ -1398,17 +1469,14 @@ groups:
       # The timeouts of a member that was down raise its percentile, but are no reason for this alert.
       - alert: EtcdProbeLatencyHigh
         expr: >-
-          etcd_monitor:probe_latency_seconds:p99
-          > on (cluster) group_left () etcd_monitor:threshold{name="max_latency_seconds"}
+          etcd_monitor:probe_latency_seconds:p99 > on (cluster) group_left () etcd_monitor:threshold{name="max_latency_seconds"}
           and on (cluster, member, op) etcd_monitor:probes_answered:rate5m >= 0.1
           unless on (cluster, member, op) (
             etcd_monitor:probes_slow:rate5m < 0.001 * etcd_monitor:probes_answered:rate5m
             and on (cluster) etcd_monitor:threshold{name="max_latency_seconds"} > 0.01
-            or etcd_monitor:probes_bad:rate5m < 0.01 * etcd_monitor:probes:rate5m
-            and etcd_monitor:probes_failed:rate5m > 0
           )
-          unless on (cluster, member)
-          max by (cluster, member) (max_over_time(etcd_monitor_member_defrag_inflight[10m])) == 1
+          unless on (cluster, member, op) (etcd_monitor:probes_bad:rate5m < 0.01 * etcd_monitor:probes:rate5m and etcd_monitor:probes_failed:rate5m > 0)
+          unless on (cluster, member) max_over_time(etcd_monitor_member_defrag_inflight[10m]) == 1
         for: 5m
         keep_firing_for: 3m
         labels: {severity: warning, origin: exporter, kind: latency_high, type: high_latency}
@@ -1427,25 +1495,35 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProbeLatencyHigh.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
-      # Objective: 99.9 % of probes within the limit, over 30 days. At 14.4 times
-      # the allowed failure rate, the error budget is gone in two days; at 6 times,
-      # in five. The short window ends the alert soon after the problem does.
-      #
-      # The page begins only with enough probes and history, and not during an outage whose
-      # page already says that requests fail. None of that ends it.
-      - alert: EtcdLatencySLOBurn
+      # Objective: 99.9 % of probes within the limit, over 30 days. At 14.4 times the allowed
+      # failure rate, the error budget is gone in two days; at 6 times, in five. The short window
+      # ends the alert soon after the problem does.
+      - record: etcd_monitor:probes_bad:fast_burn
         expr: >-
           etcd_monitor:probes_bad:ratio1h > 14.4 * 0.001
           and on (cluster, op) etcd_monitor:probes_bad:ratio5m > 14.4 * 0.001
-          and on (cluster, op) (
-            sum by (cluster, op) (etcd_monitor:probes:rate5m) >= 0.1
-            and on (cluster, op) last_over_time(etcd_monitor:probes_bad:ratio5m[10m] offset 30m)
-            unless on (cluster) ALERTS{alertname=~"EtcdQuorumLost|EtcdClusterUnreachable|EtcdAlarmActive",alertstate="firing"}
-            or ALERTS{alertname="EtcdLatencySLOBurn",alertstate="firing",severity="critical"}
+
+      # There are enough probes and history, and no page of an outage already says that requests
+      # fail.
+      - record: etcd_monitor:probes_conclusive
+        expr: >-
+          sum by (cluster, op) (etcd_monitor:probes:rate5m) >= 0.1
+          and on (cluster, op) last_over_time(etcd_monitor:probes_bad:ratio5m[10m] offset 30m)
+          unless on (cluster) ALERTS{alertname=~"EtcdQuorumLost|EtcdClusterUnreachable|EtcdAlarmActive",alertstate="firing"}
+
+      # The page needs conclusive probes to begin, but not to stay.
+      - alert: EtcdLatencySLOBurn
+        expr: |-
+          # starts
+          max by (cluster, op) (etcd_monitor:probes_bad:fast_burn)
+          and on (cluster, op) (etcd_monitor:probes_conclusive or ALERTS{alertname="EtcdLatencySLOBurn",alertstate="firing",severity="critical"})
+          or (
+            # holds
+            0 * group by (cluster, op) (ALERTS{alertname="EtcdLatencySLOBurn",alertstate="firing",severity="critical"})
+            and on (cluster) last_over_time(etcd_monitor:cluster_unseen[5m])
+            # clears
+            unless on (cluster, op) etcd_monitor:probes_bad:ratio5m <= 14.4 * 0.001
           )
-          or 0 * group by (cluster, op) (ALERTS{alertname="EtcdLatencySLOBurn",alertstate="firing",severity="critical"})
-          and on (cluster) last_over_time(etcd_monitor:cluster_unseen[5m])
-          unless on (cluster, op) etcd_monitor:probes_bad:ratio5m <= 14.4 * 0.001
         for: 2m
         labels: {severity: critical, origin: exporter, kind: latency_slo_burn, type: high_latency}
         annotations:
@@ -1526,18 +1604,24 @@ groups:
       # etcd's buckets double from 1 ms, and interpolation would turn syncs of 65 ms into 127 ms.
       - record: etcd_monitor:wal_fsync_seconds:p99_floor
         expr: >-
-          sum by (cluster, member) (rate(etcd_monitor_member_wal_fsync_duration_seconds_sum[5m]))
-          / sum by (cluster, member) (rate(etcd_monitor_member_wal_fsync_duration_seconds_count[5m]))
-          <= etcd_monitor:wal_fsync_seconds:p99
-          > 0.001 * 2 ^ (ceil(log2(etcd_monitor:wal_fsync_seconds:p99 / 0.001)) - 1)
-          or 0.001 * 2 ^ (ceil(log2(etcd_monitor:wal_fsync_seconds:p99 / 0.001)) - 1)
+          max by (cluster, member) (
+            0.001 * 2 ^ (ceil(log2(etcd_monitor:wal_fsync_seconds:p99 / 0.001)) - 1)
+            or label_replace(
+              sum by (cluster, member) (rate(etcd_monitor_member_wal_fsync_duration_seconds_sum[5m]))
+              / sum by (cluster, member) (rate(etcd_monitor_member_wal_fsync_duration_seconds_count[5m]))
+              <= on (cluster, member) etcd_monitor:wal_fsync_seconds:p99
+            , "source", "mean", "", "")
+          )
       - record: etcd_monitor:backend_commit_seconds:p99_floor
         expr: >-
-          sum by (cluster, member) (rate(etcd_monitor_member_backend_commit_duration_seconds_sum[5m]))
-          / sum by (cluster, member) (rate(etcd_monitor_member_backend_commit_duration_seconds_count[5m]))
-          <= etcd_monitor:backend_commit_seconds:p99
-          > 0.001 * 2 ^ (ceil(log2(etcd_monitor:backend_commit_seconds:p99 / 0.001)) - 1)
-          or 0.001 * 2 ^ (ceil(log2(etcd_monitor:backend_commit_seconds:p99 / 0.001)) - 1)
+          max by (cluster, member) (
+            0.001 * 2 ^ (ceil(log2(etcd_monitor:backend_commit_seconds:p99 / 0.001)) - 1)
+            or label_replace(
+              sum by (cluster, member) (rate(etcd_monitor_member_backend_commit_duration_seconds_sum[5m]))
+              / sum by (cluster, member) (rate(etcd_monitor_member_backend_commit_duration_seconds_count[5m]))
+              <= on (cluster, member) etcd_monitor:backend_commit_seconds:p99
+            , "source", "mean", "", "")
+          )
 
       # A process that gets no CPU time measures slow syncs too, so the texts do not blame the disk.
       - alert: EtcdWALFsyncSlow
@@ -1559,33 +1643,48 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
-      # This waits for five minutes, unless the whole cluster suffers: then it names the cause
-      # before EtcdLatencySLOBurn pages. It does not begin for the syncs of a defragmentation.
-      # It stays if the disk gets so slow that too few syncs end for a percentile.
-      - alert: EtcdWALFsyncSlow
+      # The percentile if it reaches the critical limit, 0 if it does not, and absent if that is
+      # unknown.
+      - record: etcd_monitor:wal_fsync_seconds:critical
         expr: >-
-          etcd_monitor:wal_fsync_seconds:p99_floor
-          >= on (cluster) group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_critical"}
-          and on (cluster, member) (
-            (
-              min_over_time(etcd_monitor:wal_fsync_seconds:p99_floor[4m])
-              >= on (cluster) group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_critical"}
-              and etcd_monitor:wal_fsync_seconds:p99_floor offset 4m
-              >= on (cluster) group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_critical"}
-              or etcd_monitor:wal_fsync_seconds:p99_floor and on (cluster) ALERTS{alertname="EtcdLatencySLOBurn",severity="critical"}
-            )
-            unless on (cluster, member) max_over_time(etcd_monitor_member_defrag_inflight[6m]) == 1
-            or ALERTS{alertname="EtcdWALFsyncSlow",alertstate="firing",severity="critical"}
+          etcd_monitor:wal_fsync_seconds:p99_floor * on (cluster, member) (
+            etcd_monitor:wal_fsync_seconds:p99_floor >= bool on (cluster) group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_critical"}
           )
-          or 0 * group by (cluster, member) (ALERTS{alertname="EtcdWALFsyncSlow",alertstate="firing",severity="critical"})
-          and on (cluster, member) (
+
+      # Syncs have been that slow for four minutes, or the whole cluster suffers: then the page
+      # names the cause before EtcdLatencySLOBurn fires. The syncs of a defragmentation do not
+      # count.
+      - record: etcd_monitor:wal_fsync_harmful
+        expr: >-
+          (
+            (min_over_time(etcd_monitor:wal_fsync_seconds:critical[4m]) > 0 and etcd_monitor:wal_fsync_seconds:critical offset 4m > 0)
+            or (etcd_monitor:wal_fsync_seconds:critical > 0 and on (cluster) (etcd_monitor:probes_bad:fast_burn and etcd_monitor:probes_conclusive))
+          )
+          unless on (cluster, member) max_over_time(etcd_monitor_member_defrag_inflight[6m]) == 1
+
+      # Members whose percentile may be missing although they are not idle: they were unseen, or
+      # their disk is so slow that too few syncs end.
+      - record: etcd_monitor:wal_fsync_unseen
+        expr: >-
+          group by (cluster, member) (
             last_over_time(etcd_monitor:member_unseen[5m])
             or max_over_time(etcd_monitor_member_proposals_pending[5m]) > 0
             or histogram_quantile(0.99, rate(etcd_monitor_member_wal_fsync_duration_seconds_bucket[5m])) > 1
             or histogram_quantile(0.99, rate(etcd_monitor_member_wal_fsync_duration_seconds[5m])) > 1
           )
-          unless on (cluster, member) etcd_monitor:wal_fsync_seconds:p99_floor
-          < on (cluster) group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_critical"}
+
+      - alert: EtcdWALFsyncSlow
+        expr: |-
+          # starts
+          max by (cluster, member) (etcd_monitor:wal_fsync_seconds:critical) > 0
+          and on (cluster, member) (etcd_monitor:wal_fsync_harmful or ALERTS{alertname="EtcdWALFsyncSlow",alertstate="firing",severity="critical"})
+          or (
+            # holds
+            0 * group by (cluster, member) (ALERTS{alertname="EtcdWALFsyncSlow",alertstate="firing",severity="critical"})
+            and on (cluster, member) etcd_monitor:wal_fsync_unseen
+            # clears
+            unless on (cluster, member) etcd_monitor:wal_fsync_seconds:critical == 0
+          )
         for: 1m
         labels: {severity: critical, origin: exporter, kind: wal_fsync_slow, type: high_latency}
         annotations:
@@ -1809,7 +1908,7 @@ groups:
               code=~"Unknown|ResourceExhausted|Internal|Unavailable|DataLoss|DeadlineExceeded"
             }[5m]), "service", "$1", "exported_service", "(.+)")
           ))
-          or etcd_monitor:grpc_requests:rate5m * 0
+          or on (cluster) etcd_monitor:grpc_requests:rate5m * 0
       - record: etcd_monitor:grpc_errors:ratio5m
         expr: etcd_monitor:grpc_errors:rate5m / etcd_monitor:grpc_requests:rate5m
       - record: etcd_monitor:grpc_errors:ratio30m
@@ -1823,21 +1922,33 @@ groups:
       - record: etcd_monitor:grpc_errors:ratio1d
         expr: sum_over_time(etcd_monitor:grpc_errors:rate5m[1d]) / sum_over_time(etcd_monitor:grpc_requests:rate5m[1d])
 
-      # With hardly any traffic the ratio is noise, so this needs more than one
-      # request per second. It begins and ends like EtcdLatencySLOBurn.
-      - alert: EtcdGRPCErrorBudgetBurn
+      # The objective and the windows are those of EtcdLatencySLOBurn.
+      - record: etcd_monitor:grpc_errors:fast_burn
         expr: >-
           etcd_monitor:grpc_errors:ratio1h > 14.4 * 0.001
           and on (cluster) etcd_monitor:grpc_errors:ratio5m > 14.4 * 0.001
-          and on (cluster) (
-            etcd_monitor:grpc_requests:rate5m > 1
-            and on (cluster) last_over_time(etcd_monitor:grpc_requests:rate5m[10m] offset 30m)
-            unless on (cluster) ALERTS{alertname=~"EtcdQuorumLost|EtcdClusterUnreachable|EtcdAlarmActive",alertstate="firing"}
-            or ALERTS{alertname="EtcdGRPCErrorBudgetBurn",alertstate="firing",severity="critical"}
+
+      # There are enough requests and history, and no page of an outage already says that they fail.
+      # With hardly any traffic, the ratio is noise.
+      - record: etcd_monitor:requests_conclusive
+        expr: >-
+          etcd_monitor:grpc_requests:rate5m > 1
+          and on (cluster) last_over_time(etcd_monitor:grpc_requests:rate5m[10m] offset 30m)
+          unless on (cluster) ALERTS{alertname=~"EtcdQuorumLost|EtcdClusterUnreachable|EtcdAlarmActive",alertstate="firing"}
+
+      # The page needs conclusive requests to begin, but not to stay.
+      - alert: EtcdGRPCErrorBudgetBurn
+        expr: |-
+          # starts
+          max by (cluster) (etcd_monitor:grpc_errors:fast_burn)
+          and on (cluster) (etcd_monitor:requests_conclusive or ALERTS{alertname="EtcdGRPCErrorBudgetBurn",alertstate="firing",severity="critical"})
+          or (
+            # holds
+            0 * group by (cluster) (ALERTS{alertname="EtcdGRPCErrorBudgetBurn",alertstate="firing",severity="critical"})
+            and on (cluster) (last_over_time(etcd_monitor:cluster_unseen[5m]) or last_over_time(etcd_monitor_member_digest_error[5m]))
+            # clears
+            unless on (cluster) etcd_monitor:grpc_errors:ratio5m <= 14.4 * 0.001
           )
-          or 0 * group by (cluster) (ALERTS{alertname="EtcdGRPCErrorBudgetBurn",alertstate="firing",severity="critical"})
-          and on (cluster) (last_over_time(etcd_monitor:cluster_unseen[5m]) or last_over_time(etcd_monitor_member_digest_error[5m]))
-          unless on (cluster) etcd_monitor:grpc_errors:ratio5m <= 14.4 * 0.001
         for: 2m
         labels: {severity: critical, origin: exporter, kind: grpc_error_budget_burn, type: errors}
         annotations:
@@ -1876,17 +1987,17 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorBudgetBurn.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
+      # 5 % of the error budget in six hours, or 10 % in a day.
+      - record: etcd_monitor:grpc_errors:slow_burn
+        expr: >-
+          (etcd_monitor:grpc_errors:ratio6h > 6 * 0.001 and on (cluster) etcd_monitor:grpc_errors:ratio30m > 6 * 0.001)
+          or (etcd_monitor:grpc_errors:ratio1d > 3 * 0.001 and on (cluster) etcd_monitor:grpc_errors:ratio2h > 3 * 0.001)
+
       # An outage that had its own alert stays in the long windows after its repair. It
       # counts only if the failures go on.
       - alert: EtcdGRPCErrorsSlowBurn
         expr: >-
-          (
-            etcd_monitor:grpc_errors:ratio6h > 6 * 0.001
-            and on (cluster) etcd_monitor:grpc_errors:ratio30m > 6 * 0.001
-            or
-            etcd_monitor:grpc_errors:ratio1d > 3 * 0.001
-            and on (cluster) etcd_monitor:grpc_errors:ratio2h > 3 * 0.001
-          )
+          etcd_monitor:grpc_errors:slow_burn
           and on (cluster) etcd_monitor:grpc_requests:rate5m > 1
           and on (cluster) last_over_time(etcd_monitor:grpc_requests:rate5m[10m] offset 3h)
           unless on (cluster) (
@@ -2149,8 +2260,10 @@ groups:
       # are carried over from the previous evaluation, however long that lasts.
       - record: etcd_monitor:exporter_cluster
         expr: >-
-          group by (cluster, job, instance) (etcd_monitor_cluster_up)
-          or etcd_monitor:exporter_cluster and on (job, instance) up == 0
+          group by (cluster, job, instance) (
+            etcd_monitor_cluster_up
+            or (etcd_monitor:exporter_cluster and on (job, instance) up == 0)
+          )
 
       # The same for exporters that do not respond. The second part is for exporters that
       # are gone from service discovery, if none is left. Exporters in two sites may have
@@ -2174,31 +2287,46 @@ groups:
           )
           unless on (cluster) (etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m]))
 
-      # The exporters that were the last to monitor a cluster, and when they were last a target.
-      # One that is gone from service discovery may have died with its cluster, so it counts for
-      # a day. That does not apply if a new exporter of its job has taken over one of its clusters,
-      # under any name. That is how a change of the configuration looks in Kubernetes. If
-      # exporters in several sites have the same job and instance, that name is back only once
-      # all of them are.
+      # Exporters that have a successor: a new exporter of the same job has taken over one of their
+      # clusters, under any name. That is how a change of the configuration looks in Kubernetes.
+      - record: etcd_monitor:exporter_superseded
+        expr: >-
+          group by (cluster, job, instance) (
+            (
+              last_over_time(etcd_monitor:exporter_cluster[10m])
+              and on (cluster, job) (etcd_monitor_cluster_up unless last_over_time(etcd_monitor_cluster_up[5m] offset 10m))
+              unless on (cluster, job, instance) etcd_monitor_cluster_up
+            ) or (
+              last_over_time(etcd_monitor_member_info[10m])
+              and on (job, cluster_id) (etcd_monitor_member_info unless on (job, instance) last_over_time(etcd_monitor_build_info[5m] offset 10m))
+            )
+          )
+
+      # The exporters that were the last to monitor a cluster, and when they were last a target. One
+      # that is gone from service discovery may have died with its cluster, so it counts for a day,
+      # unless it has a successor or is back. If exporters in several sites have the same job and
+      # instance, that name is back only once all of them are.
       - record: etcd_monitor:exporter_missed
         expr: >-
           (
-            time() * etcd_monitor:exporter_lost and on (job, instance) up == 0
-            or (time() * last_over_time(etcd_monitor:exporter_cluster[5m]) or etcd_monitor:exporter_missed > time() - 86400)
-            unless on (job, instance) (
-              etcd_monitor_build_info unless on (job, instance) (
-                group by (job, instance) (last_over_time(etcd_monitor_build_info[1d]))
-                unless group by (job, instance) (etcd_monitor_build_info)
-              )
-              or last_over_time(etcd_monitor:exporter_cluster[10m])
-              and on (cluster, job) (etcd_monitor_cluster_up unless last_over_time(etcd_monitor_cluster_up[5m] offset 10m))
-              unless on (cluster, job, instance) etcd_monitor_cluster_up
-              or last_over_time(etcd_monitor_member_info[10m]) and on (job, cluster_id) (
-                etcd_monitor_member_info unless on (job, instance) last_over_time(etcd_monitor_build_info[5m] offset 10m)
+            (time() * etcd_monitor:exporter_lost and on (job, instance) up == 0)
+            or (
+              (time() * last_over_time(etcd_monitor:exporter_cluster[5m]) or etcd_monitor:exporter_missed > time() - 86400)
+              unless on (job, instance) etcd_monitor:exporter_superseded
+              unless on (job, instance) (
+                etcd_monitor_build_info unless on (job, instance) (
+                  group by (job, instance) (last_over_time(etcd_monitor_build_info[1d]))
+                  unless group by (job, instance) (etcd_monitor_build_info)
+                )
               )
             )
           )
           unless on (cluster) etcd_monitor_cluster_up
+
+      # Clusters whose quorum was confirmed in the last day, which proves that the login once
+      # worked.
+      - record: etcd_monitor:quorum_seen
+        expr: group by (cluster) (max_over_time(etcd_monitor_cluster_has_quorum[1d]) == 1)
 
       # Clusters for which no exporter confirms a quorum. It is unknown what else is wrong with them.
       # An exporter that never had a login does not count while members answer, or its pages would never end.
@@ -2211,7 +2339,7 @@ groups:
             or etcd_monitor_cluster_up == 0 or etcd_monitor_cluster_has_quorum == 0
             or etcd_monitor_cluster_quorum_unknown{reason=~"no_answer|tls"} == 1
             or etcd_monitor_cluster_quorum_unknown == 1 and on (cluster) (
-              max_over_time(etcd_monitor_cluster_has_quorum[1d]) == 1
+              etcd_monitor:quorum_seen
               or ALERTS{alertname="EtcdMonitorScrapeErrors",alertstate="firing",severity="critical"}
             )
           )
@@ -2269,14 +2397,19 @@ groups:
       # queries, that matcher marks where a site's kept labels are added. While no exporter is left
       # at all, the page does not end.
       - alert: EtcdMonitorDown
-        expr: >-
+        expr: |-
+          # starts
           group by (job, instance) (etcd_monitor:exporter_missed)
           or on (job, instance) group by (job, instance) (
             up == 0 and on (job, instance) last_over_time(etcd_monitor_build_info[1d])
             unless on (job, instance) etcd_monitor:exporter_cluster
           )
-          or group by (job, instance) (ALERTS{alertname="EtcdMonitorDown",alertstate="firing",severity="critical"})
-          and on () absent(etcd_monitor_build_info)
+          or (
+            # holds
+            group by (job, instance) (ALERTS{alertname="EtcdMonitorDown",alertstate="firing",severity="critical"})
+            and on () absent(etcd_monitor_build_info)
+          )
+          # starts
           or on () absent(etcd_monitor_build_info)
         for: 5m
         keep_firing_for: 3m
@@ -2386,13 +2519,18 @@ groups:
       # If the quorum could be confirmed before, this is no mistake of the installation. An
       # outage may be the reason, and nothing else would page for one.
       - alert: EtcdMonitorScrapeErrors
-        expr: >-
+        expr: |-
+          # starts
           group by (cluster) (last_over_time(etcd_monitor_cluster_quorum_unknown{reason!~"no_answer|tls"}[5m]) == 1)
-          and on (cluster) max_over_time(etcd_monitor_cluster_has_quorum[1d]) == 1
+          and on (cluster) etcd_monitor:quorum_seen
           unless on (cluster) last_over_time(etcd_monitor_cluster_has_quorum[4m])
-          or group by (cluster) (ALERTS{alertname="EtcdMonitorScrapeErrors",alertstate="firing",severity="critical"})
-          and on (cluster) etcd_monitor:cluster_unseen
-          unless on (cluster) etcd_monitor_cluster_has_quorum
+          or (
+            # holds
+            group by (cluster) (ALERTS{alertname="EtcdMonitorScrapeErrors",alertstate="firing",severity="critical"})
+            and on (cluster) etcd_monitor:cluster_unseen
+            # clears
+            unless on (cluster) etcd_monitor_cluster_has_quorum
+          )
         for: 3m
         keep_firing_for: 3m
         labels: {severity: critical, origin: exporter, kind: quorum_unknown, type: monitoring}
@@ -2430,34 +2568,16 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorScrapeErrors.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
-      - alert: EtcdMonitorScrapeSlow
-        expr: max by (cluster) (min_over_time(etcd_monitor_scrape_duration_seconds[5m])) > 1
-        for: 15m
-        labels: {severity: info, origin: exporter, kind: scrape_slow, type: monitoring}
-        annotations:
-          summary: 'Checking etcd cluster {{ $labels.cluster }} takes {{ $value | humanizeDuration }}.'
-          description: >-
-            For at least 15 minutes, every round of checks of {{ $labels.cluster }} has taken
-            {{ $value | humanizeDuration }} or longer. A member that hangs delays each round until the timeout, and
-            alerts are delayed by as much.
-          resolved: 'The checks of etcd cluster {{ $labels.cluster }} were slow.'
-          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
-          run_on: the exporter's host, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorScrapeSlow.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
-      # A dead man's switch: it always fires. If it stops arriving, Prometheus,
-      # Alertmanager or the connection between them is broken.
-      - alert: EtcdMonitorWatchdog
-        expr: vector(1)
-        labels: {severity: none, origin: exporter, kind: watchdog, type: monitoring}
-        annotations:
-          summary: 'The alerting pipeline of etcd-monitor works.'
-          description: >-
-            This alert always fires. If it stops arriving, either Prometheus no longer evaluates rules or Alertmanager
-            no longer delivers alerts.
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorWatchdog.md
-          dashboard_url: /d/etcd-monitor-cluster
+  # Which silent endpoints still matter.
+  - name: etcd-monitor-endpoints
+    rules:
+      # Endpoints that do not respond, and those of unseen clusters that a page names.
+      - record: etcd_monitor:endpoint_unseen
+        expr: >-
+          group by (cluster, endpoint) (label_replace(
+            etcd_monitor_member_unreachable
+            or (ALERTS{alertname="EtcdCertificateExpiring",severity="critical"} and on (cluster) etcd_monitor:cluster_unseen)
+          , "endpoint", "$1", "exported_endpoint", "(.+)"))
 
   # What the exporter does besides monitoring.
   - name: etcd-monitor-duties
@@ -2670,11 +2790,56 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerTargetNeverUp.md
           dashboard_url: /d/etcd-monitor-cluster
 
+      - alert: EtcdMonitorScrapeSlow
+        expr: max by (cluster) (min_over_time(etcd_monitor_scrape_duration_seconds[5m])) > 1
+        for: 15m
+        labels: {severity: info, origin: exporter, kind: scrape_slow, type: monitoring}
+        annotations:
+          summary: 'Checking etcd cluster {{ $labels.cluster }} takes {{ $value | humanizeDuration }}.'
+          description: >-
+            For at least 15 minutes, every round of checks of {{ $labels.cluster }} has taken
+            {{ $value | humanizeDuration }} or longer. A member that hangs delays each round until the timeout, and
+            alerts are delayed by as much.
+          resolved: 'The checks of etcd cluster {{ $labels.cluster }} were slow.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorScrapeSlow.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # A dead man's switch: it always fires. If it stops arriving, Prometheus,
+      # Alertmanager or the connection between them is broken.
+      - alert: EtcdMonitorWatchdog
+        expr: vector(1)
+        labels: {severity: none, origin: exporter, kind: watchdog, type: monitoring}
+        annotations:
+          summary: 'The alerting pipeline of etcd-monitor works.'
+          description: >-
+            This alert always fires. If it stops arriving, either Prometheus no longer evaluates rules or Alertmanager
+            no longer delivers alerts.
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorWatchdog.md
+          dashboard_url: /d/etcd-monitor-cluster
+
   # Causes without an alert, and what keeps the consequences of a fault from being reported too.
   - name: etcd-monitor-causes
     rules:
-      # The findings that have no alert of their own. One about connections does not begin beside
-      # the alerts that it can cause, which name it. It does not end because of them.
+      # Findings that another alert already names as its cause.
+      - record: etcd_monitor:finding_reported
+        expr: >-
+          group by (cluster, code, member) (
+            (
+              last_over_time(etcd_monitor_cluster_finding{code=~"certificate_.+|login_rejected|peer_port_closed|status_denied"}[3m])
+              and on (cluster) (
+                ALERTS{origin="exporter",kind=~"quorum_lost|cluster_unreachable|quorum_unknown|network_partition|member_unstarted|connections_failing",severity!="none"}
+                or (ALERTS{alertname="EtcdMemberDown"} and on (cluster, member) etcd_monitor_member_unreachable{reason=~"tls.*"})
+              )
+            ) or (
+              last_over_time(etcd_monitor_cluster_finding{code="member_unconfirmed"}[3m])
+              and on (cluster) ALERTS{alertname="EtcdNoFaultTolerance"}
+            )
+          )
+
+      # The findings that have no alert of their own. Another alert keeps this one from beginning,
+      # but does not end it.
       - alert: EtcdFindingPersists
         expr: >-
           group by (cluster, code, member) (last_over_time(etcd_monitor_cluster_finding{
@@ -2682,15 +2847,7 @@ groups:
             code=~"backups_endangered|certificate_other_ca|certificate_wrong_name|certificate_wrong_usage|hash_denied|login_rejected|login_unanswered|member_unconfirmed|peer_port_closed|release_loses_data|status_denied|too_old_for_kubernetes"
           }[3m]))
           unless on (cluster, code, member) (
-            (
-              last_over_time(etcd_monitor_cluster_finding{code=~"certificate_.+|login_rejected|peer_port_closed|status_denied"}[3m])
-              and on (cluster) (
-                ALERTS{origin="exporter",kind=~"quorum_lost|cluster_unreachable|quorum_unknown|network_partition|member_unstarted|connections_failing",severity!="none"}
-                or ALERTS{alertname="EtcdMemberDown"} and on (cluster, member) etcd_monitor_member_unreachable{reason=~"tls.*"}
-              )
-              or last_over_time(etcd_monitor_cluster_finding{code="member_unconfirmed"}[3m])
-              and on (cluster) ALERTS{alertname="EtcdNoFaultTolerance"}
-            )
+            etcd_monitor:finding_reported
             unless on (cluster, code, member) ALERTS{alertname="EtcdFindingPersists",alertstate="firing"}
           )
         for: 10m

@@ -133,24 +133,36 @@ spec:
             group by (cluster, job, via) (last_over_time(etcd_server:member[1h]))
             unless on (cluster, job, via) (etcd_server:has_leader or last_over_time(etcd_server:has_leader[2m]))
 
+        # Clusters in which a sample of has_leader is a minute old and differs from the one before.
+        # With long scrape intervals, it may have caught an election.
+        - record: etcd_server:quorum_unsettled
+          expr: >-
+            group by (cluster, job, via) (label_replace(label_join(
+              time() - timestamp(etcd_server_has_leader) >= 60 and etcd_server_has_leader
+              unless etcd_server_has_leader == last_over_time(etcd_server_has_leader[5m] offset 2m)
+            , "was", "", "job"), "job", "", "cluster", ".+"))
+
         # An election takes seconds, `for` is a minute. One member without a leader,
         # or two of five, is not a lost quorum as long as another member has one. A lost
         # scrape must not restart `for`, nor may a dead member's last leader count. The
         # longer range is for a last member that keeps crashing.
         - alert: EtcdServerQuorumLost
-          expr: >-
+          expr: |-
+            # starts
             max by (cluster, via) (label_replace(label_join(
-              max by (cluster, job, via) (etcd_server:has_leader or last_over_time(etcd_server:has_leader[1m]) == 0) == 0
-              or max by (cluster, job, via) (max_over_time(etcd_server:has_leader[5m])) == 0
+              max by (cluster, job, via) (
+                etcd_server:has_leader or last_over_time(etcd_server:has_leader[1m]) == 0
+                or on (cluster, job, via) max_over_time(etcd_server:has_leader[5m])
+              ) == 0
+              unless on (cluster, job, via) etcd_server:quorum_unsettled
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
-            unless on (cluster, via) label_replace(label_join(
-              time() - timestamp(etcd_server_has_leader) >= 60 and etcd_server_has_leader
-              unless etcd_server_has_leader == last_over_time(etcd_server_has_leader[5m] offset 2m)
-            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
-            or group by (cluster, via) (ALERTS{alertname="EtcdServerQuorumLost",alertstate="firing"})
-            and on (cluster, via) label_replace(label_join(
-              etcd_server:cluster_unseen
-            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+            or (
+              # holds
+              group by (cluster, via) (ALERTS{alertname="EtcdServerQuorumLost",alertstate="firing"})
+              and on (cluster, via) label_replace(label_join(
+                etcd_server:cluster_unseen
+              , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+            )
           for: 1m
           keep_firing_for: 3m
           labels: {severity: critical, origin: native, kind: quorum_lost, type: cluster_health}
@@ -165,32 +177,32 @@ spec:
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdQuorumLost.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
-        # A member that cannot be scraped cannot report that it has no leader. This fires as long
-        # as the targets exist but are down. If discovery drops them, the cluster may have been
-        # removed on purpose, so it ends after a day.
-        #
-        # It is silent if the same member on the same host responds under another name: without a
-        # label `cluster`, that is what a job looks like that was renamed, or is one of two. Nor does
-        # it begin for members behind an exporter that is down: that says nothing about them, and
-        # EtcdMonitorDown pages once for all its clusters.
-        - alert: EtcdServerClusterUnreachable
+        # Clusters without targets whose members respond on the same hosts under another name. Without
+        # a label `cluster`, that is what a job looks like that was renamed, or is one of two.
+        - record: etcd_server:cluster_renamed
           expr: >-
+            group by (cluster, job, via) (label_replace(label_join(
+              label_replace(last_over_time(etcd_server:target[1h]), "host", "$1", "instance", "(.*?)(:[0-9]+)?")
+              and on (via, host, server_id) label_replace(etcd_server_id, "host", "$1", "instance", "(.*?)(:[0-9]+)?")
+            , "was", "", "job"), "job", "", "cluster", ".+"))
+            unless on (cluster, job, via) etcd_server:member
+
+        # A member that cannot be scraped cannot report that it has no leader. This fires as long as
+        # the targets exist but are down. If discovery drops them, the cluster may have been removed
+        # on purpose, so it ends after a day. It does not begin for members behind an exporter that is
+        # down: that says nothing about them, and EtcdMonitorDown pages once for all its clusters.
+        - alert: EtcdServerClusterUnreachable
+          expr: |-
             group by (cluster, via) (label_replace(label_join(
+              # starts
               last_over_time(etcd_server:member[1h])
+              # holds
               or ALERTS_FOR_STATE{alertname="EtcdServerClusterUnreachable"} > time() - 86400
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+            # clears
             unless on (cluster, via) label_replace(label_join(
-              etcd_server:has_leader
+              etcd_server:has_leader or etcd_server:cluster_renamed
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
-            unless on (cluster, via) (
-              label_replace(label_join(
-                label_replace(last_over_time(etcd_server:target[1h]), "host", "$1", "instance", "(.*?)(:[0-9]+)?")
-                and on (via, host, server_id) label_replace(etcd_server_id, "host", "$1", "instance", "(.*?)(:[0-9]+)?")
-              , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
-              unless on (cluster, via) label_replace(label_join(
-                etcd_server:member
-              , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
-            )
             unless on (cluster, via) (
               label_replace(etcd_monitor:exporter_missed, "via", "proxy", "", "")
               unless on (cluster, via) ALERTS{alertname="EtcdServerClusterUnreachable",alertstate="firing"}
@@ -280,34 +292,39 @@ spec:
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDown.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
-        # A deposed leader still claims to lead for up to three seconds, and its last
-        # scrape for as long as the scrape interval. Two leaders belong to the same
-        # cluster if some member has both as peers, or is one of them and has the
-        # other as a peer.
-        - alert: EtcdServerMultipleLeaders
+        # Two leaders belong to the same cluster if some member has both as peers, or is one of them
+        # and has the other as a peer. A deposed leader still claims to lead for up to three seconds,
+        # and its last scrape for as long as the scrape interval.
+        - record: etcd_server:rival_leaders
           expr: >-
-            max by (cluster, via) (label_replace(label_join(
-              count by (cluster, job, via) (etcd_server:leader)
-              and on (cluster, job, via) (
-                count by (cluster, job, via, instance) (
-                  group by (cluster, job, via, instance, server_id) (label_replace(label_join(
-                    label_replace(
-                      etcd_network_peer_round_trip_time_seconds_count or etcd_network_peer_round_trip_time_seconds
-                    , "server_id", "$1", "To", "(.*)")
-                    or etcd_server_id
-                  , "was", "", "job"), "job", "", "cluster", ".+"))
-                  and on (cluster, job, via, server_id) etcd_server:leader
-                ) > 1
-              )
-            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
-            unless on (cluster, via) label_replace(label_join(
+            count by (cluster, job, via) (etcd_server:leader)
+            and on (cluster, job, via) count by (cluster, job, via, instance) (
+              group by (cluster, job, via, instance, server_id) (label_replace(label_join(
+                label_replace(
+                  etcd_network_peer_round_trip_time_seconds_count or etcd_network_peer_round_trip_time_seconds
+                , "server_id", "$1", "To", "(.*)")
+                or etcd_server_id
+              , "was", "", "job"), "job", "", "cluster", ".+"))
+              and on (cluster, job, via, server_id) etcd_server:leader
+            ) > 1
+            unless on (cluster, job, via) label_replace(label_join(
               time() - timestamp(etcd_server_is_leader) >= 60 and etcd_server_is_leader
               unless etcd_server_is_leader == last_over_time(etcd_server_is_leader[5m] offset 2m)
-            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
-            or 0 * group by (cluster, via) (ALERTS{alertname="EtcdServerMultipleLeaders",alertstate="firing",severity="critical"})
-            and on (cluster, via) label_replace(label_join(
-              etcd_server:cluster_unseen or ALERTS_FOR_STATE{alertname="EtcdServerMemberDown"} < time() - 60
-            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+            , "was", "", "job"), "job", "", "cluster", ".+")
+
+        - alert: EtcdServerMultipleLeaders
+          expr: |-
+            # starts
+            max by (cluster, via) (label_replace(label_join(
+              etcd_server:rival_leaders
+            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+            or (
+              # holds
+              0 * group by (cluster, via) (ALERTS{alertname="EtcdServerMultipleLeaders",alertstate="firing",severity="critical"})
+              and on (cluster, via) label_replace(label_join(
+                etcd_server:cluster_unseen or ALERTS_FOR_STATE{alertname="EtcdServerMemberDown"} < time() - 60
+              , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+            )
           for: 1m
           keep_firing_for: 3m
           labels: {severity: critical, origin: native, kind: split_brain, type: leader_election}
@@ -350,6 +367,62 @@ spec:
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSplitBrain.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
+        # Clusters of which a member is down, cut off or missing, or was in the last five minutes. The
+        # job serves as the cluster only for the join with the alerts.
+        - record: etcd_server:partly_unseen
+          expr: >-
+            group by (cluster, job, via) (label_replace(
+              label_replace(label_join(
+                last_over_time(etcd_server:member[5m]) or last_over_time(etcd_server:partly_unseen[5m])
+              , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+              and on (cluster, via) (
+                last_over_time(ALERTS{alertname=~"EtcdServer(MemberDown|MemberNoLeader|QuorumLost|ClusterUnreachable)"}[5m])
+                or last_over_time(ALERTS_FOR_STATE{alertname="EtcdServerMemberMissing"}[5m]) > time() - 86400
+              )
+            , "cluster", "", "either", ";.*"))
+
+        # Catching up takes minutes. A learner that is still one after an hour was
+        # forgotten. The range bridges failed scrapes.
+        - alert: EtcdServerLearnerStuck
+          expr: >-
+            max by (cluster, via, instance, pod, member) (label_replace(label_join(
+              last_over_time(etcd_server_is_learner[5m])
+            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")) == 1
+          for: 1h
+          labels: {severity: warning, origin: native, kind: learner_stuck, type: cluster_health}
+          annotations:
+            summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is still a learner.'
+            description: >-
+              {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} has been a learner for more
+              than an hour. A learner does not vote: until it is promoted, it adds no fault tolerance.
+            resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was a learner for too long.'
+            command: etcd-monitor ctl --local endpoint status --cluster -w table
+            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+            runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLearnerStuck.md
+            dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+        # An upgrade should be finished within a day.
+        - alert: EtcdServerVersionSkew
+          expr: >-
+            count by (cluster, via) (group by (cluster, via, server_version) (label_replace(label_join(
+              last_over_time(etcd_server_version[5m])
+            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))) > 1
+          for: 24h
+          labels: {severity: info, origin: native, kind: version_skew, type: version}
+          annotations:
+            summary: 'etcd cluster {{ $labels.cluster }} has been running {{ $value | humanize }} different versions for a day.'
+            description: >-
+              Members of {{ $labels.cluster }} have been running {{ $value | humanize }} different versions of etcd for
+              more than 24 hours. An upgrade was probably left unfinished.
+            resolved: 'The members of etcd cluster {{ $labels.cluster }} were running different versions.'
+            command: etcd-monitor ctl --local endpoint status --cluster -w table
+            run_on: the host of a member of {{ $labels.cluster }}, as root
+            runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdVersionSkew.md
+            dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+    # Elections and restarts that keep recurring.
+    - name: etcd-native-elections
+      rules:
         # The leaders that each member has found. increase() extrapolates, by much if a series is
         # short, so this takes the larger of two counts that are never too high. The first is exact
         # unless the member has restarted. The second leaves out each reset, and the first leader
@@ -395,15 +468,10 @@ spec:
           expr: >-
             max by (cluster, via) (label_replace(label_join(
               etcd_server:leader_changes:count1h
+              and on (cluster, job, via) etcd_server:leader_changes:count1h - on (cluster, job, via) group_left () clamp_min(
+                count by (cluster, job, via) (group by (cluster, job, via, server_id) (last_over_time(etcd_server:member[1h]))) - 3
+              , 0) > 3
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
-            and on (cluster, via)
-            max by (cluster, via) (label_replace(label_join(
-              etcd_server:leader_changes:count1h
-            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
-            - clamp_min(count by (cluster, via) (group by (cluster, via, server_id) (label_replace(label_join(
-              last_over_time(etcd_server:member[1h])
-            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))) - 3, 0)
-            > 3
           keep_firing_for: 15m
           labels: {severity: warning, origin: native, kind: leader_flapping, type: leader_election}
           annotations:
@@ -415,45 +483,6 @@ spec:
             command: journalctl -u etcd --since=-1h | etcd-monitor explain
             run_on: the host of a member of {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLeaderFlapping.md
-            dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
-
-        # Catching up takes minutes. A learner that is still one after an hour was
-        # forgotten. The range bridges failed scrapes.
-        - alert: EtcdServerLearnerStuck
-          expr: >-
-            max by (cluster, via, instance, pod, member) (label_replace(label_join(
-              last_over_time(etcd_server_is_learner[5m])
-            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")) == 1
-          for: 1h
-          labels: {severity: warning, origin: native, kind: learner_stuck, type: cluster_health}
-          annotations:
-            summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is still a learner.'
-            description: >-
-              {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} has been a learner for more
-              than an hour. A learner does not vote: until it is promoted, it adds no fault tolerance.
-            resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was a learner for too long.'
-            command: etcd-monitor ctl --local endpoint status --cluster -w table
-            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
-            runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLearnerStuck.md
-            dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
-
-        # An upgrade should be finished within a day.
-        - alert: EtcdServerVersionSkew
-          expr: >-
-            count by (cluster, via) (group by (cluster, via, server_version) (label_replace(label_join(
-              last_over_time(etcd_server_version[5m])
-            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))) > 1
-          for: 24h
-          labels: {severity: info, origin: native, kind: version_skew, type: version}
-          annotations:
-            summary: 'etcd cluster {{ $labels.cluster }} has been running {{ $value | humanize }} different versions for a day.'
-            description: >-
-              Members of {{ $labels.cluster }} have been running {{ $value | humanize }} different versions of etcd for
-              more than 24 hours. An upgrade was probably left unfinished.
-            resolved: 'The members of etcd cluster {{ $labels.cluster }} were running different versions.'
-            command: etcd-monitor ctl --local endpoint status --cluster -w table
-            run_on: the host of a member of {{ $labels.cluster }}, as root
-            runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdVersionSkew.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
         # A rolling restart restarts each member once. Only a restart resets a
@@ -479,16 +508,12 @@ spec:
 
     - name: etcd-native-latency
       rules:
-        # According to etcd's documentation, 10 ms is healthy. 0.1 s is the heartbeat
-        # interval, 0.5 s half the election timeout. With less than one sync in ten
-        # seconds, the percentile would be a single sample. A process that gets no CPU time
-        # measures slow syncs too, so the texts do not blame the disk.
-        #
-        # The value is the lower bound of the bucket that holds the percentile, or the mean if it lies in
-        # that bucket. etcd's buckets double from 1 ms, and interpolation would turn syncs of 65 ms into 127 ms.
-        - alert: EtcdServerWALFsyncSlow
+        # The lower bound of the bucket that holds the percentile, or the mean if it lies in that
+        # bucket. etcd's buckets double from 1 ms, and interpolation would turn syncs of 65 ms into
+        # 127 ms. With less than one sync in ten seconds, the percentile would be a single sample.
+        - record: etcd_server:wal_fsync_seconds:p99_floor
           expr: >-
-            max by (cluster, via, instance, pod, member) (label_replace(label_join(
+            max by (cluster, job, via, instance, pod, member) (
               (
                 0.001 * 2 ^ (ceil(log2((
                   histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket[5m]))
@@ -498,8 +523,17 @@ spec:
                   rate(etcd_disk_wal_fsync_duration_seconds_sum[5m]) / rate(etcd_disk_wal_fsync_duration_seconds_count[5m])
                   <= histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket[5m]))
                 , "source", "mean", "", "")
-              ) >= 0.1
+              )
               unless ignoring (source) (rate(etcd_disk_wal_fsync_duration_seconds_count[5m]) or rate(etcd_server_proposals_committed_total[5m])) < 0.1
+            )
+
+        # According to etcd's documentation, 10 ms is healthy. 0.1 s is the heartbeat interval, 0.5 s
+        # half the election timeout. A process that gets no CPU time measures slow syncs too, so the
+        # texts do not blame the disk.
+        - alert: EtcdServerWALFsyncSlow
+          expr: >-
+            max by (cluster, via, instance, pod, member) (label_replace(label_join(
+              etcd_server:wal_fsync_seconds:p99_floor >= 0.1
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
           for: 10m
           labels: {severity: warning, origin: native, kind: wal_fsync_slow, type: high_latency}
@@ -515,45 +549,48 @@ spec:
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
-        # This does not begin for a few syncs, or for those of a defragmentation. A member that was
-        # away has to work for a while before it can be judged again. The last part is for a disk
-        # that gets so slow that too few syncs end for a percentile.
-        - alert: EtcdServerWALFsyncSlow
+        # Members whose disk is so slow that too few syncs end for a percentile.
+        - record: etcd_server:wal_fsync_stuck
           expr: >-
-            max by (cluster, via, instance, pod, member) (label_replace(label_join(
-              (
-                0.001 * 2 ^ (ceil(log2((
-                  histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket[5m]))
-                  or histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds[5m]))
-                ) / 0.001)) - 1)
-                or label_replace(
-                  rate(etcd_disk_wal_fsync_duration_seconds_sum[5m]) / rate(etcd_disk_wal_fsync_duration_seconds_count[5m])
-                  <= histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket[5m]))
-                , "source", "mean", "", "")
-              ) >= 0.5
-              unless ignoring (source) (rate(etcd_disk_wal_fsync_duration_seconds_count[5m]) or rate(etcd_server_proposals_committed_total[5m])) < 0.1
-            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
-            unless on (cluster, via, instance, pod, member) (label_replace(label_join(
-              max_over_time(etcd_disk_defrag_inflight[6m]) == 1
-            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
-            unless on (cluster, via, instance, pod, member) ALERTS{alertname="EtcdServerWALFsyncSlow",alertstate="firing",severity="critical"})
-            or 0 * group by (cluster, via, instance, pod, member) (ALERTS{alertname="EtcdServerWALFsyncSlow",alertstate="firing",severity="critical"})
-            and on (cluster, via) (
-              last_over_time(ALERTS{alertname=~"EtcdServer(MemberDown|MemberNoLeader|QuorumLost|ClusterUnreachable)"}[5m])
-              or last_over_time(ALERTS_FOR_STATE{alertname="EtcdServerMemberMissing"}[5m]) > time() - 86400
-            )
-            unless on (cluster, via, instance, pod, member) label_replace(label_join(
-              min_over_time(etcd_server:has_leader[3m]) == 1 and etcd_server:has_leader and etcd_server:has_leader offset 3m
-            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
-            or 0 * group by (cluster, via, instance, pod, member) (ALERTS{alertname="EtcdServerWALFsyncSlow",alertstate="firing",severity="critical"})
-            and on (cluster, via, instance, pod, member) label_replace(label_join(
+            group by (cluster, job, via, instance, pod, member) (label_replace(label_join(
               (rate(etcd_disk_wal_fsync_duration_seconds_count[5m]) or rate(etcd_server_proposals_committed_total[5m])) < 0.1
               and (
                 max_over_time(etcd_server_proposals_pending[5m]) > 0
                 or histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket[5m])) > 1
                 or histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds[5m])) > 1
               )
-            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+            , "was", "", "job"), "job", "", "cluster", ".+"))
+
+        # A member that was away has to work for three minutes before its disk can be judged again.
+        - record: etcd_server:wal_fsync_measurable
+          expr: >-
+            min_over_time(etcd_server:has_leader[3m]) == 1 and etcd_server:has_leader and etcd_server:has_leader offset 3m
+            unless etcd_server:wal_fsync_stuck
+
+        # A defragmentation keeps this from beginning, but does not end it.
+        - alert: EtcdServerWALFsyncSlow
+          expr: |-
+            # starts
+            max by (cluster, via, instance, pod, member) (label_replace(label_join(
+              etcd_server:wal_fsync_seconds:p99_floor >= 0.5
+            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+            unless on (cluster, via, instance, pod, member) (
+              label_replace(label_join(
+                max_over_time(etcd_disk_defrag_inflight[6m]) == 1
+              , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+              unless on (cluster, via, instance, pod, member) ALERTS{alertname="EtcdServerWALFsyncSlow",alertstate="firing",severity="critical"}
+            )
+            or (
+              # holds
+              0 * group by (cluster, via, instance, pod, member) (ALERTS{alertname="EtcdServerWALFsyncSlow",alertstate="firing",severity="critical"})
+              and on (cluster, via) label_replace(label_join(
+                etcd_server:partly_unseen or etcd_server:wal_fsync_stuck
+              , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+              # clears
+              unless on (cluster, via, instance, pod, member) label_replace(label_join(
+                etcd_server:wal_fsync_measurable
+              , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+            )
           for: 5m
           labels: {severity: critical, origin: native, kind: wal_fsync_slow, type: high_latency}
           annotations:
@@ -615,10 +652,10 @@ spec:
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberStalling.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
-        # According to etcd's documentation, 25 ms is healthy.
-        - alert: EtcdServerBackendCommitSlow
+        # Calculated like that of the fsyncs.
+        - record: etcd_server:backend_commit_seconds:p99_floor
           expr: >-
-            max by (cluster, via, instance, pod, member) (label_replace(label_join(
+            max by (cluster, job, via, instance, pod, member) (
               (
                 0.001 * 2 ^ (ceil(log2((
                   histogram_quantile(0.99, rate(etcd_disk_backend_commit_duration_seconds_bucket[5m]))
@@ -628,8 +665,15 @@ spec:
                   rate(etcd_disk_backend_commit_duration_seconds_sum[5m]) / rate(etcd_disk_backend_commit_duration_seconds_count[5m])
                   <= histogram_quantile(0.99, rate(etcd_disk_backend_commit_duration_seconds_bucket[5m]))
                 , "source", "mean", "", "")
-              ) >= 0.25
+              )
               unless ignoring (source) (rate(etcd_disk_backend_commit_duration_seconds_count[5m]) or rate(etcd_server_proposals_committed_total[5m])) < 0.1
+            )
+
+        # According to etcd's documentation, 25 ms is healthy.
+        - alert: EtcdServerBackendCommitSlow
+          expr: >-
+            max by (cluster, via, instance, pod, member) (label_replace(label_join(
+              etcd_server:backend_commit_seconds:p99_floor >= 0.25
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
           for: 10m
           labels: {severity: warning, origin: native, kind: backend_commit_slow, type: high_latency}
@@ -837,31 +881,42 @@ spec:
             )
             or 0 * group by (cluster, job, via) (etcd_server:grpc_responses:rate5m)
 
-        # Objective: 99.9 % over 30 days. At 14.4 times the allowed failure rate, one
-        # hour uses up 2 % of the error budget. The short window ends the alert soon
-        # after the problem does.
-        #
+        - record: etcd_server:grpc_errors:ratio5m
+          expr: etcd_server:grpc_errors:rate5m / on (cluster, job, via) etcd_server:grpc_requests:rate5m
+
+        # Objective: 99.9 % over 30 days. At 14.4 times the allowed failure rate, one hour uses up 2 %
+        # of the error budget. The short window ends the alert soon after the problem does.
+        - record: etcd_server:grpc_errors:fast_burn
+          expr: >-
+            etcd_server:grpc_errors:ratio5m > 0.0144
+            and on (cluster, job, via) sum_over_time(etcd_server:grpc_errors:rate5m[1h]) / on (cluster, job, via) sum_over_time(etcd_server:grpc_requests:rate5m[1h]) > 0.0144
+
         # The page begins only with enough requests and history, and not while the short window has
         # the failures of an outage that has paged. None of that ends it.
         - alert: EtcdServerGRPCErrorBudgetBurn
-          expr: >-
+          expr: |-
+            # starts
             max by (cluster, via) (label_replace(label_join(
-              etcd_server:grpc_errors:rate5m / on (cluster, job, via) etcd_server:grpc_requests:rate5m > 0.0144
-              and on (cluster, job, via)
-              sum_over_time(etcd_server:grpc_errors:rate5m[1h]) / on (cluster, job, via) sum_over_time(etcd_server:grpc_requests:rate5m[1h]) > 0.0144
+              etcd_server:grpc_errors:fast_burn
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
             and on (cluster, via) (
-              label_replace(label_join(
-                etcd_server:grpc_requests:rate5m > 1 and last_over_time(etcd_server:grpc_requests:rate5m[10m] offset 1h)
-              , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
-              unless on (cluster, via) last_over_time(ALERTS{origin="native",kind=~"quorum_lost|cluster_unreachable|alarm_active",severity!="none",alertstate="firing"}[5m])
+              (
+                label_replace(label_join(
+                  etcd_server:grpc_requests:rate5m > 1 and last_over_time(etcd_server:grpc_requests:rate5m[10m] offset 1h)
+                , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+                unless on (cluster, via) last_over_time(ALERTS{origin="native",kind=~"quorum_lost|cluster_unreachable|alarm_active",severity!="none",alertstate="firing"}[5m])
+              )
               or ALERTS{alertname="EtcdServerGRPCErrorBudgetBurn",alertstate="firing"}
             )
-            or 0 * group by (cluster, via) (ALERTS{alertname="EtcdServerGRPCErrorBudgetBurn",alertstate="firing"})
-            and on (cluster, via) label_replace(label_join(
-              last_over_time(etcd_server:cluster_unseen[5m])
-              unless etcd_server:grpc_errors:rate5m / on (cluster, job, via) etcd_server:grpc_requests:rate5m <= 0.0144
-            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+            or (
+              # holds
+              0 * group by (cluster, via) (ALERTS{alertname="EtcdServerGRPCErrorBudgetBurn",alertstate="firing"})
+              and on (cluster, via) label_replace(label_join(
+                last_over_time(etcd_server:cluster_unseen[5m])
+                # clears
+                unless etcd_server:grpc_errors:ratio5m <= 0.0144
+              , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+            )
           for: 2m
           labels: {severity: critical, origin: native, kind: grpc_error_budget_burn, type: errors}
           annotations:
@@ -877,23 +932,26 @@ spec:
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorBudgetBurn.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
-        # 5 % of the error budget in six hours, or 10 % in a day.
+        # 5 % of the error budget in six hours, or 10 % in a day, if requests have been recorded for
+        # that long.
+        - record: etcd_server:grpc_errors:slow_burn
+          expr: >-
+            (
+              sum_over_time(etcd_server:grpc_errors:rate5m[30m]) / on (cluster, job, via) sum_over_time(etcd_server:grpc_requests:rate5m[30m]) > 0.006
+              and sum_over_time(etcd_server:grpc_errors:rate5m[6h]) / on (cluster, job, via) sum_over_time(etcd_server:grpc_requests:rate5m[6h]) > 0.006
+              and on (cluster, job, via) last_over_time(etcd_server:grpc_requests:rate5m[10m] offset 6h)
+            ) or (
+              sum_over_time(etcd_server:grpc_errors:rate5m[2h]) / on (cluster, job, via) sum_over_time(etcd_server:grpc_requests:rate5m[2h]) > 0.003
+              and sum_over_time(etcd_server:grpc_errors:rate5m[1d]) / on (cluster, job, via) sum_over_time(etcd_server:grpc_requests:rate5m[1d]) > 0.003
+              and on (cluster, job, via) last_over_time(etcd_server:grpc_requests:rate5m[10m] offset 1d)
+            )
+
         # An outage that had its own alert stays in the long windows after its repair. It
         # counts only if the failures go on.
         - alert: EtcdServerGRPCErrorsSlowBurn
           expr: >-
             max by (cluster, via) (label_replace(label_join(
-              (
-                sum_over_time(etcd_server:grpc_errors:rate5m[30m]) / on (cluster, job, via) sum_over_time(etcd_server:grpc_requests:rate5m[30m]) > 0.006
-                and on (cluster, job, via)
-                sum_over_time(etcd_server:grpc_errors:rate5m[6h]) / on (cluster, job, via) sum_over_time(etcd_server:grpc_requests:rate5m[6h]) > 0.006
-                and on (cluster, job, via) last_over_time(etcd_server:grpc_requests:rate5m[10m] offset 6h)
-                or on (cluster, job, via)
-                sum_over_time(etcd_server:grpc_errors:rate5m[2h]) / on (cluster, job, via) sum_over_time(etcd_server:grpc_requests:rate5m[2h]) > 0.003
-                and on (cluster, job, via)
-                sum_over_time(etcd_server:grpc_errors:rate5m[1d]) / on (cluster, job, via) sum_over_time(etcd_server:grpc_requests:rate5m[1d]) > 0.003
-                and on (cluster, job, via) last_over_time(etcd_server:grpc_requests:rate5m[10m] offset 1d)
-              )
+              etcd_server:grpc_errors:slow_burn
               and on (cluster, job, via) etcd_server:grpc_requests:rate5m > 1
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
             unless on (cluster, via) last_over_time(ALERTS{origin="native",kind=~"quorum_lost|cluster_unreachable|alarm_active",severity!="none",alertstate="firing"}[5m])
@@ -1033,19 +1091,22 @@ spec:
         # This also fires beside EtcdServerAlarmActive, whose metric is lost when the members restart.
         # If a member gets a new address, it stays until the alert for that one fires.
         - alert: EtcdServerDatabaseNearQuota
-          expr: >-
+          expr: |-
+            # starts
             max by (cluster, via, instance, pod, member) (label_replace(label_join(
               last_over_time(etcd_mvcc_db_total_size_in_bytes[3m]) / (last_over_time(etcd_server_quota_backend_bytes[3m]) > 0) > 0.95
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
-            or 0 * group by (cluster, via, instance, pod, member) (ALERTS{alertname="EtcdServerDatabaseNearQuota",alertstate="firing",severity="critical"})
-            and on (cluster, via) (
-              last_over_time(ALERTS{alertname=~"EtcdServer(MemberDown|MemberNoLeader|QuorumLost|ClusterUnreachable)"}[5m])
-              or last_over_time(ALERTS_FOR_STATE{alertname="EtcdServerMemberMissing"}[5m]) > time() - 86400
-              or ALERTS{alertname="EtcdServerDatabaseNearQuota",alertstate="pending",severity="critical"}
+            or (
+              # holds
+              0 * group by (cluster, via, instance, pod, member) (ALERTS{alertname="EtcdServerDatabaseNearQuota",alertstate="firing",severity="critical"})
+              and on (cluster, via) label_replace(label_join(
+                etcd_server:partly_unseen or ALERTS{alertname="EtcdServerDatabaseNearQuota",alertstate="pending",severity="critical"}
+              , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+              # clears
+              unless on (cluster, via, instance, pod, member) label_replace(label_join(
+                etcd_mvcc_db_total_size_in_bytes
+              , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
             )
-            unless on (cluster, via, instance, pod, member) label_replace(label_join(
-              etcd_mvcc_db_total_size_in_bytes
-            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
           for: 5m
           labels: {severity: critical, origin: native, kind: database_near_quota, type: disk_usage}
           annotations:
@@ -1059,90 +1120,6 @@ spec:
             command: etcd-monitor diagnose
             run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
-            dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
-
-        # The file, and the part of it in use, as fractions of the quota.
-        # etcd-monitor.rules.yml has the same records, up to the next alert, and explains them.
-        - record: etcd_server:db_file_ratio
-          expr: >-
-            max by (cluster, job, via, instance, pod, member) (label_replace(label_join(
-              last_over_time(etcd_mvcc_db_total_size_in_bytes[5m]) / (last_over_time(etcd_server_quota_backend_bytes[5m]) > 0)
-            , "was", "", "job"), "job", "", "cluster", ".+"))
-        - record: etcd_server:db_data_ratio
-          expr: >-
-            max by (cluster, job, via, instance, pod, member) (label_replace(label_join(
-              last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes[5m]) / (last_over_time(etcd_server_quota_backend_bytes[5m]) > 0)
-            , "was", "", "job"), "job", "", "cluster", ".+"))
-
-        - record: etcd_server:db_file_burst_ratio
-          expr: etcd_server:db_file_ratio - min_over_time(etcd_server:db_file_ratio[8m])
-        - record: etcd_server:db_data_burst_ratio
-          expr: etcd_server:db_data_ratio - min_over_time(etcd_server:db_data_ratio[8m])
-
-        - record: etcd_server:db_overflow_ratio
-          expr: >-
-            max by (cluster, job, via, instance, pod, member) (label_replace(label_join(
-              predict_linear(etcd_mvcc_db_total_size_in_use_in_bytes[2h], 86400) / (last_over_time(etcd_server_quota_backend_bytes[5m]) > 0) > 1
-              and predict_linear(etcd_mvcc_db_total_size_in_use_in_bytes[6h], 86400) > last_over_time(etcd_server_quota_backend_bytes[5m])
-              and last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes[10m] offset 3h)
-              unless last_over_time(etcd_mvcc_db_total_size_in_bytes[5m]) < 0.9 * max_over_time(etcd_mvcc_db_total_size_in_use_in_bytes[2h])
-            , "was", "", "job"), "job", "", "cluster", ".+"))
-            and etcd_server:db_data_ratio > 0.3
-            or 0 * etcd_server:db_data_ratio
-
-        - record: etcd_server:db_fast_fill_seconds
-          expr: >-
-            420 * (1 - etcd_server:db_file_ratio) / (etcd_server:db_file_burst_ratio > 0) < 40 * 60
-            and etcd_server:db_file_ratio - min_over_time(etcd_server:db_file_ratio[20m])
-            - max_over_time(etcd_server:db_file_burst_ratio[13m]) > (1 - etcd_server:db_file_ratio) / 10
-            or
-            420 * (1 - etcd_server:db_file_ratio) / (etcd_server:db_file_burst_ratio > 0) < 2 * 3600
-            and etcd_server:db_file_ratio - min_over_time(etcd_server:db_file_ratio[2h])
-            - max_over_time(etcd_server:db_file_burst_ratio[113m]) > 1 - etcd_server:db_file_ratio
-            or
-            420 * (1 - etcd_server:db_data_ratio)
-            / (etcd_server:db_data_ratio - max_over_time(etcd_server:db_data_ratio[10m] offset 7m) > 0) < 18 * 60
-            and etcd_server:db_data_ratio - min_over_time(etcd_server:db_data_ratio[20m])
-            - max_over_time(etcd_server:db_data_burst_ratio[13m]) > (1 - etcd_server:db_data_ratio) / 8
-
-        - record: etcd_server:db_filling_seconds
-          expr: >-
-            (
-              0 * (etcd_server:db_file_ratio >= 1)
-              or etcd_server:db_fast_fill_seconds
-              or 3900 * (1 - etcd_server:db_file_ratio)
-              / (etcd_server:db_file_ratio - min_over_time(etcd_server:db_file_ratio[65m]) > 0) < 2 * 86400
-              or 86400 * (1 - etcd_server:db_data_ratio) / ((etcd_server:db_overflow_ratio > 0) - etcd_server:db_data_ratio)
-              or (1 - etcd_server:db_data_ratio) / (deriv(etcd_server:db_data_ratio[30m]) > 0) < 6 * 3600
-            )
-            and (
-              (
-                etcd_server:db_fast_fill_seconds
-                or min_over_time(etcd_server:db_overflow_ratio[30m1s]) > 0
-                unless max_over_time(etcd_server:db_data_burst_ratio[2h])
-                > 0.9 * (max_over_time(etcd_server:db_data_ratio[2h]) - min_over_time(etcd_server:db_data_ratio[6h]))
-                unless (max_over_time(etcd_server:db_data_burst_ratio[2h]) > 0.03 and etcd_server:db_data_ratio < 0.5)
-              )
-              unless etcd_server:db_file_ratio > 0.98
-              or
-              etcd_server:db_filling_seconds unless etcd_server:db_file_ratio < 0.9 * max_over_time(etcd_server:db_file_ratio[8m])
-            )
-
-        - alert: EtcdServerDatabaseFillingUp
-          expr: >-
-            min by (cluster, via, instance, pod, member) (label_replace(label_join(
-              round(etcd_server:db_filling_seconds, 60)
-            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
-          labels: {severity: warning, origin: native, kind: database_filling_up, type: disk_usage}
-          annotations:
-            summary: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is filling up.'
-            description: >-
-              At its recent growth rate, the database of {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }}
-              reaches its quota in about {{ $value | humanizeDuration }}. Then etcd rejects writes.
-            resolved: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was filling up.'
-            command: etcd-monitor ctl --local census --live=30s
-            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
-            runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
         # The minimum applies to the space that a defragmentation would free: small
@@ -1184,8 +1161,8 @@ spec:
                 sum by (cluster, job, instance) (etcd_debugging_server_alarms)
                 <= max by (cluster, job, instance) (last_over_time(etcd_server:alarms[1h]))
               )
-              or max by (cluster, job, instance) (etcd_mvcc_put_total) < last_over_time(etcd_server:puts_at_alarm[1h])
-              or last_over_time(etcd_server:puts_at_alarm[1h])
+              or max by (cluster, job, instance) (etcd_mvcc_put_total) < on (cluster, job, instance) last_over_time(etcd_server:puts_at_alarm[1h])
+              or max by (cluster, job, instance) (last_over_time(etcd_server:puts_at_alarm[1h]))
               or max by (cluster, job, instance) (etcd_mvcc_put_total)
             )
             and on (cluster, job, instance) sum by (cluster, job, instance) (etcd_debugging_server_alarms) > 0
@@ -1199,27 +1176,38 @@ spec:
           expr: >-
             (
               max by (cluster, job, instance, server_id, alarm_type) (etcd_debugging_server_alarms < max_over_time(etcd_debugging_server_alarms[20m]))
-              or max by (cluster, job, instance, server_id, alarm_type) (etcd_debugging_server_alarms) == last_over_time(etcd_server:alarm_disarmed[15m])
+              or max by (cluster, job, instance, server_id, alarm_type) (etcd_debugging_server_alarms)
+              == on (cluster, job, instance, server_id, alarm_type) last_over_time(etcd_server:alarm_disarmed[15m])
             )
             unless on (cluster, job, instance) (resets(process_cpu_seconds_total[20m]) > 0 or resets(etcd_mvcc_put_total[20m]) > 0)
 
-        # Under either alarm etcd rejects every put. A put that has succeeded since
-        # the alarm was last raised proves that it was disarmed.
-        # That covers a fall which a rise between the same two scrapes has hidden. So does an
-        # exporter, if there is one, because it reads the alarms themselves.
-        - alert: EtcdServerAlarmActive
+        # Under either alarm etcd rejects every put. A put that has succeeded since the alarm was last
+        # raised proves that it was disarmed. That covers a fall which a rise between the same two
+        # scrapes has hidden.
+        - record: etcd_server:alarm_active
           expr: >-
-            group by (cluster, via, server_id, alarm) (label_replace(label_replace(label_join(
+            group by (cluster, job, via, server_id, alarm) (label_replace(label_replace(label_join(
               etcd_debugging_server_alarms > 0
               unless on (cluster, job, instance)
-              max by (cluster, job, instance) (etcd_mvcc_put_total) > etcd_server:puts_at_alarm
+              max by (cluster, job, instance) (etcd_mvcc_put_total) > on (cluster, job, instance) etcd_server:puts_at_alarm
               unless on (cluster, job, instance, server_id, alarm_type) etcd_server:alarm_disarmed
-            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"), "alarm", "$1", "alarm_type", "(.*)"))
+            , "was", "", "job"), "job", "", "cluster", ".+"), "alarm", "$1", "alarm_type", "(.*)"))
+
+        # An exporter, if there is one, takes precedence, because it reads the alarms themselves.
+        - alert: EtcdServerAlarmActive
+          expr: |-
+            # starts
+            group by (cluster, via, server_id, alarm) (label_replace(label_join(
+              etcd_server:alarm_active
+            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
             unless on (cluster, alarm) max by (cluster, alarm) (last_over_time(etcd_monitor_member_alarm_active[3m])) == 0
-            or group by (cluster, via, server_id, alarm) (ALERTS{alertname="EtcdServerAlarmActive",alertstate="firing"})
-            and on (cluster, via) label_replace(label_join(
-              etcd_server:cluster_unseen
-            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+            or (
+              # holds
+              group by (cluster, via, server_id, alarm) (ALERTS{alertname="EtcdServerAlarmActive",alertstate="firing"})
+              and on (cluster, via) label_replace(label_join(
+                etcd_server:cluster_unseen
+              , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+            )
           keep_firing_for: 3m
           labels: {severity: critical, origin: native, kind: alarm_active, type: system_alarm}
           annotations:
@@ -1292,6 +1280,95 @@ spec:
               {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} does not respond until its
               defragmentation is finished.
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDefragRunning.md
+            dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+    # When the database will reach its quota.
+    - name: etcd-native-growth
+      rules:
+        # The file, and the part of it in use, as fractions of the quota.
+        # etcd-monitor.rules.yml has the same records, up to the next alert, and explains them.
+        - record: etcd_server:db_file_ratio
+          expr: >-
+            max by (cluster, job, via, instance, pod, member) (label_replace(label_join(
+              last_over_time(etcd_mvcc_db_total_size_in_bytes[5m]) / (last_over_time(etcd_server_quota_backend_bytes[5m]) > 0)
+            , "was", "", "job"), "job", "", "cluster", ".+"))
+
+        - record: etcd_server:db_data_ratio
+          expr: >-
+            max by (cluster, job, via, instance, pod, member) (label_replace(label_join(
+              last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes[5m]) / (last_over_time(etcd_server_quota_backend_bytes[5m]) > 0)
+            , "was", "", "job"), "job", "", "cluster", ".+"))
+
+        - record: etcd_server:db_file_burst_ratio
+          expr: etcd_server:db_file_ratio - min_over_time(etcd_server:db_file_ratio[8m])
+
+        - record: etcd_server:db_data_burst_ratio
+          expr: etcd_server:db_data_ratio - min_over_time(etcd_server:db_data_ratio[8m])
+
+        - record: etcd_server:db_overflow_ratio
+          expr: >-
+            max by (cluster, job, via, instance, pod, member) (label_replace(label_join(
+              predict_linear(etcd_mvcc_db_total_size_in_use_in_bytes[2h], 86400) / (last_over_time(etcd_server_quota_backend_bytes[5m]) > 0) > 1
+              and predict_linear(etcd_mvcc_db_total_size_in_use_in_bytes[6h], 86400) > last_over_time(etcd_server_quota_backend_bytes[5m])
+              and last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes[10m] offset 3h)
+              unless last_over_time(etcd_mvcc_db_total_size_in_bytes[5m]) < 0.9 * max_over_time(etcd_mvcc_db_total_size_in_use_in_bytes[2h])
+            , "was", "", "job"), "job", "", "cluster", ".+"))
+            and on (cluster, job, via, instance, pod, member) etcd_server:db_data_ratio > 0.3
+            or on (cluster, job, via, instance, pod, member) 0 * etcd_server:db_data_ratio
+
+        - record: etcd_server:db_fast_fill_seconds
+          expr: >-
+            420 * (1 - etcd_server:db_file_ratio) / (etcd_server:db_file_burst_ratio > 0) < 40 * 60
+            and etcd_server:db_file_ratio - min_over_time(etcd_server:db_file_ratio[20m])
+            - max_over_time(etcd_server:db_file_burst_ratio[13m]) > (1 - etcd_server:db_file_ratio) / 10
+            or
+            420 * (1 - etcd_server:db_file_ratio) / (etcd_server:db_file_burst_ratio > 0) < 2 * 3600
+            and etcd_server:db_file_ratio - min_over_time(etcd_server:db_file_ratio[2h])
+            - max_over_time(etcd_server:db_file_burst_ratio[113m]) > 1 - etcd_server:db_file_ratio
+            or
+            420 * (1 - etcd_server:db_data_ratio)
+            / (etcd_server:db_data_ratio - max_over_time(etcd_server:db_data_ratio[10m] offset 7m) > 0) < 18 * 60
+            and etcd_server:db_data_ratio - min_over_time(etcd_server:db_data_ratio[20m])
+            - max_over_time(etcd_server:db_data_burst_ratio[13m]) > (1 - etcd_server:db_data_ratio) / 8
+
+        - record: etcd_server:db_filling_seconds
+          expr: >-
+            (
+              0 * (etcd_server:db_file_ratio >= 1)
+              or etcd_server:db_fast_fill_seconds
+              or 3900 * (1 - etcd_server:db_file_ratio)
+              / (etcd_server:db_file_ratio - min_over_time(etcd_server:db_file_ratio[65m]) > 0) < 2 * 86400
+              or 86400 * (1 - etcd_server:db_data_ratio) / ((etcd_server:db_overflow_ratio > 0) - etcd_server:db_data_ratio)
+              or (1 - etcd_server:db_data_ratio) / (deriv(etcd_server:db_data_ratio[30m]) > 0) < 6 * 3600
+            )
+            and (
+              (
+                etcd_server:db_fast_fill_seconds
+                or min_over_time(etcd_server:db_overflow_ratio[30m1s]) > 0
+                unless max_over_time(etcd_server:db_data_burst_ratio[2h])
+                > 0.9 * (max_over_time(etcd_server:db_data_ratio[2h]) - min_over_time(etcd_server:db_data_ratio[6h]))
+                unless (max_over_time(etcd_server:db_data_burst_ratio[2h]) > 0.03 and etcd_server:db_data_ratio < 0.5)
+              )
+              unless etcd_server:db_file_ratio > 0.98
+              or
+              etcd_server:db_filling_seconds unless etcd_server:db_file_ratio < 0.9 * max_over_time(etcd_server:db_file_ratio[8m])
+            )
+
+        - alert: EtcdServerDatabaseFillingUp
+          expr: >-
+            min by (cluster, via, instance, pod, member) (label_replace(label_join(
+              round(etcd_server:db_filling_seconds, 60)
+            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+          labels: {severity: warning, origin: native, kind: database_filling_up, type: disk_usage}
+          annotations:
+            summary: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is filling up.'
+            description: >-
+              At its recent growth rate, the database of {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }}
+              reaches its quota in about {{ $value | humanizeDuration }}. Then etcd rejects writes.
+            resolved: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was filling up.'
+            command: etcd-monitor ctl --local census --live=30s
+            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+            runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
     - name: etcd-native-resources
@@ -1492,26 +1569,35 @@ spec:
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdRevisionWentBack.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
-        # The member has applied all that its peers had, and has not reached their revision.
-        # A member that is only behind has not applied as much. `for` is longer than the
-        # offset, during which a restored cluster is compared with its past.
-        - alert: EtcdServerMemberDataDiffers
+        # The member has applied all that its peers had, and has not reached their revision. A member
+        # that is only behind has not applied as much.
+        - record: etcd_server:data_differs
           expr: >-
-            group by (cluster, via, instance, pod, member) (label_replace(label_join(
-              last_over_time(etcd_server:revision[3m]) < on (cluster, job, via, server_id) group_left ()
-              last_over_time(etcd_server:peer_revision[3m] offset 3m)
-              and
-              last_over_time(etcd_server:applied[3m]) >= on (cluster, job, via, server_id) group_left ()
-              last_over_time(etcd_server:peer_applied[3m] offset 3m)
-            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
-            or group by (cluster, via, instance, pod, member) (ALERTS{alertname="EtcdServerMemberDataDiffers",alertstate="firing"})
-            and on (cluster, via) (
-              last_over_time(ALERTS{alertname=~"EtcdServer(MemberDown|MemberNoLeader|QuorumLost|ClusterUnreachable)"}[5m])
-              or last_over_time(ALERTS_FOR_STATE{alertname="EtcdServerMemberMissing"}[5m]) > time() - 86400
+            group by (cluster, job, via, instance, pod, member) (
+              last_over_time(etcd_server:revision[3m])
+              < on (cluster, job, via, server_id) group_left () last_over_time(etcd_server:peer_revision[3m] offset 3m)
+              and last_over_time(etcd_server:applied[3m])
+              >= on (cluster, job, via, server_id) group_left () last_over_time(etcd_server:peer_applied[3m] offset 3m)
             )
-            unless on (cluster, via, instance, pod, member) label_replace(label_join(
-              etcd_server:revision
-            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+
+        # `for` is longer than the offset, during which a restored cluster is compared with its past.
+        - alert: EtcdServerMemberDataDiffers
+          expr: |-
+            # starts
+            group by (cluster, via, instance, pod, member) (label_replace(label_join(
+              etcd_server:data_differs
+            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+            or (
+              # holds
+              group by (cluster, via, instance, pod, member) (ALERTS{alertname="EtcdServerMemberDataDiffers",alertstate="firing"})
+              and on (cluster, via) label_replace(label_join(
+                etcd_server:partly_unseen
+              , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+              # clears
+              unless on (cluster, via, instance, pod, member) label_replace(label_join(
+                etcd_server:revision
+              , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+            )
           for: 10m
           keep_firing_for: 5m
           labels: {severity: critical, origin: native, kind: member_data_differs, type: data_consistency}

@@ -50,7 +50,10 @@ func TestDescriptionsEndWithTheCause(t *testing.T) {
 		if strings.Contains(rest+r.Expr, "_cluster_cause") || strings.Contains(r.Expr, "_finding_rank") {
 			t.Errorf("%s%s reads the cause elsewhere", r.Alert, r.Record)
 		}
-		if strings.Contains(r.Expr, "_cluster_finding") && r.Labels["severity"] != "warning" {
+
+		const reported = "etcd_monitor:finding_reported"
+		readsFindings := strings.Contains(r.Expr, "_cluster_finding") || strings.Contains(r.Expr, reported)
+		if readsFindings && r.Record != reported && r.Labels["severity"] != "warning" {
 			t.Errorf("%s%s reads findings, which must not decide about a page", r.Alert, r.Record)
 		}
 	}

@@ -13,12 +13,18 @@ import (
 // A sample counts until the next scrape. An alert that waits less long than that would fire on a
 // single one, unless it looks at the age of the sample.
 func TestOneScrapeDoesNotOutlastFor(t *testing.T) {
+	checks := []string{"time() - timestamp("}
 	for _, r := range slices.Concat(rulesOf(t, exporterRules), rulesOf(t, nativeRules)) {
+		checksAge := slices.ContainsFunc(checks, func(check string) bool { return strings.Contains(r.Expr, check) })
+		if checksAge && r.Record != "" {
+			checks = append(checks, r.Record)
+		}
+
 		// The exporter itself has seen a split brain twice, and the page on a disk has its five minutes in its expression.
 		if r.For == "" || r.Alert == "EtcdSplitBrain" || r.Alert == "EtcdWALFsyncSlow" {
 			continue
 		}
-		if duration(r.For) < longestInterval && !strings.Contains(r.Expr, "time() - timestamp(") {
+		if duration(r.For) < longestInterval && !checksAge {
 			t.Errorf("%s waits for %s, which a single scrape may outlast: see the conventions at the top of its file", r.Alert, r.For)
 		}
 	}

@@ -1,6 +1,7 @@
 package ruletest
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -8,6 +9,7 @@ import (
 	"github.com/prometheus/alertmanager/matcher/parse"
 	"go.yaml.in/yaml/v4"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 )
 
@@ -37,20 +39,61 @@ func TestNoPageIsMuted(t *testing.T) {
 	}
 }
 
-// endsWithItsInput lists the pages that need not read their own state, and why.
-var endsWithItsInput = map[string]string{
-	"EtcdNetworkPartition":       "EtcdQuorumLost fires with it, and stays",
-	"EtcdServerRevisionWentBack": "it reports an event for an hour, whatever is scraped",
+// ownForm lists the pages that do not have the usual form, and why.
+var ownForm = map[string]string{
+	"EtcdNetworkPartition":         "EtcdQuorumLost fires with it, and stays",
+	"EtcdServerRevisionWentBack":   "it reports an event for an hour, whatever is scraped",
+	"EtcdServerClusterUnreachable": "missing input is its condition, and it holds itself for a day",
 }
 
 // A page that does not know that it fires is resolved as soon as its input disappears.
 func TestPagesOutlastTheirInput(t *testing.T) {
 	t.Parallel()
-	for _, file := range ruleFiles {
-		for _, r := range rulesOf(t, file) {
-			if r.Labels["severity"] == "critical" && endsWithItsInput[r.Alert] == "" && !strings.Contains(r.Expr, `{alertname="`+r.Alert+`"`) {
-				t.Errorf("%s ends with its input: see the conventions at the head of %s", r.Alert, file)
-			}
+	for _, r := range bundledPages(t) {
+		form := regexp.MustCompile(`(?s)^# starts\n.+\nor \(\n  # holds\n  (0 \* )?group by \([\w, ]+\) ` +
+			`\(ALERTS\{alertname="` + r.Alert + `",alertstate="firing"[^\n]+\n  and on `)
+		if ownForm[r.Alert] == "" && !form.MatchString(r.Expr) {
+			t.Errorf("%s does not have the form of a page: see rules/README.md", r.Alert)
 		}
 	}
+}
+
+// Some rulers do not write ALERTS. A page may then end too early, but it must still begin.
+func TestPagesBeginWithoutAlerts(t *testing.T) {
+	t.Parallel()
+	records := map[string]string{}
+	for _, rules := range bundled(t) {
+		for _, r := range rules {
+			records[r.Record] = r.Expr
+		}
+	}
+
+	var supply func(expr string, outer []string) promql.Supply
+	supply = func(expr string, outer []string) promql.Supply {
+		query, err := promql.Parse(expr)
+		etcdtest.OK(t, err)
+		return query.Supply(func(s promql.Selector) promql.Supply {
+			if strings.HasPrefix(s.Name, "ALERTS") || slices.Contains(outer, s.Name) {
+				return promql.Supply{Empty: true}
+			}
+			if inner, recorded := records[s.Name]; recorded {
+				return supply(inner, append(slices.Clip(outer), s.Name))
+			}
+			return promql.Supply{}
+		})
+	}
+
+	for _, r := range bundledPages(t) {
+		if supply(r.Expr, nil).Empty {
+			t.Errorf("%s cannot begin without ALERTS", r.Alert)
+		}
+	}
+}
+
+func bundledPages(t *testing.T) (pages []rule) {
+	t.Helper()
+	for _, file := range ruleFiles {
+		pages = append(pages, rulesOf(t, file)...)
+	}
+	return slices.DeleteFunc(pages, func(r rule) bool { return r.Labels["severity"] != "critical" })
 }

@@ -28,7 +28,13 @@ func judge(t *testing.T, rules []rule, interval, inputs, expected string) {
 
 // ofOneTarget are the recorded series that always keep the job, because they are joined with targets.
 var ofOneTarget = strings.Fields(`etcd_server:target etcd_server:alarms etcd_server:puts_at_alarm etcd_server:alarm_disarmed
-	etcd_server:stall_timestamp_seconds etcd_server:metrics_missing`)
+	etcd_server:stall_timestamp_seconds etcd_server:metrics_missing etcd_server:wal_fsync_seconds:p99_floor
+	etcd_server:backend_commit_seconds:p99_floor`)
+
+// ofRareFaults are the recorded series that recorded.txt cannot cause together with the others. Tests
+// in rules/tests cover them.
+var ofRareFaults = strings.Fields(`etcd_server:cluster_renamed etcd_server:rival_leaders etcd_server:data_differs
+	etcd_server:grpc_errors:slow_burn etcd_server:wal_fsync_stuck`)
 
 // An invented cluster would hide the external label of that name, and the series of two sites would
 // collide in a central store.
@@ -53,9 +59,10 @@ func TestRecordsInventNoCluster(t *testing.T) {
 	for _, r := range all {
 		query := fmt.Sprintf("group by (cluster, job) (count_over_time(%s[1h]))", r.Record)
 		switch {
+		case slices.Contains(ofRareFaults, r.Record):
 		case slices.Contains(ofOneTarget, r.Record):
 			expected += expectation("12m", query, targets...)
-		case r.Record == "etcd_server:cluster_unseen": // It appears once the input has ended.
+		case strings.HasSuffix(r.Record, "_unseen"), r.Record == "etcd_server:quorum_unsettled": // They appear once the input has ended.
 			expected += expectation("20m", query, `job="bare"`, `cluster="named"`)
 		case r.Record != "" && r.Record != quota:
 			expected += expectation("12m", query, `job="bare"`, `cluster="named"`)
@@ -68,6 +75,9 @@ func TestRecordsInventNoCluster(t *testing.T) {
 func TestAlertsKnowTheCluster(t *testing.T) {
 	for _, r := range slices.Concat(rulesOf(t, nativeRules), rulesOf(t, apiServerRules)) {
 		if r.Alert == "EtcdServerFaultKnown" { // It has the labels of the other alerts.
+			continue
+		}
+		if r.Record == "etcd_server:partly_unseen" { // It removes the copy again, as TestRecordsInventNoCluster shows.
 			continue
 		}
 		if copies := strings.Contains(r.Expr, `"cluster", "$1", "either"`); copies != (r.Alert != "") {

@@ -6,15 +6,20 @@ groups:
       # quorum and after restarts. It also covers alarms that future versions of
       # etcd may add.
       - alert: EtcdAlarmActive
-        expr: >-
+        expr: |-
+          # starts
           max by (cluster, member, alarm) (etcd_monitor_member_alarm_active) == 1
-          or
-          min by (cluster, member, alarm) (last_over_time(etcd_monitor_member_alarm_active[1h])) == 1
-          and on (cluster) max by (cluster) (etcd_monitor_cluster_up) == 0
-          or
-          group by (cluster, member, alarm) (ALERTS{alertname="EtcdAlarmActive",alertstate="firing"})
-          and on (cluster) etcd_monitor:cluster_unseen
-          unless on (cluster) etcd_monitor_member_alarm_active
+          or (
+            min by (cluster, member, alarm) (last_over_time(etcd_monitor_member_alarm_active[1h])) == 1
+            and on (cluster) max by (cluster) (etcd_monitor_cluster_up) == 0
+          )
+          or (
+            # holds
+            group by (cluster, member, alarm) (ALERTS{alertname="EtcdAlarmActive",alertstate="firing"})
+            and on (cluster) etcd_monitor:cluster_unseen
+            # clears
+            unless on (cluster) etcd_monitor_member_alarm_active
+          )
         keep_firing_for: 5m
         labels: {severity: critical, origin: exporter, kind: alarm_active, type: system_alarm}
         annotations:
@@ -40,11 +45,14 @@ groups:
       # Requires --collector.hash. Hashes are compared at the same revision on all
       # members, and only rarely, so the alert is kept for a while.
       - alert: EtcdDataInconsistent
-        expr: >-
+        expr: |-
+          # starts
           max by (cluster) (etcd_monitor_cluster_hash_mismatch) == 1
-          or
-          group by (cluster) (ALERTS{alertname="EtcdDataInconsistent",alertstate="firing"})
-          and on (cluster) (etcd_monitor:cluster_unseen or max by (cluster, member) (etcd_monitor_member_up) == 0)
+          or (
+            # holds
+            group by (cluster) (ALERTS{alertname="EtcdDataInconsistent",alertstate="firing"})
+            and on (cluster) (etcd_monitor:cluster_unseen or max by (cluster, member) (etcd_monitor_member_up) == 0)
+          )
         keep_firing_for: 30m
         labels: {severity: critical, origin: exporter, kind: data_inconsistent, type: data_consistency}
         annotations:

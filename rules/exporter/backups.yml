@@ -47,17 +47,18 @@ groups:
       # since the last test, the two alerts above fire instead.
       - alert: EtcdSnapshotUnproven
         expr: >-
-          max by (cluster) (last_over_time(etcd_monitor_snapshots_proven[15m])) == 0
-          and on (cluster) max by (cluster) (last_over_time(etcd_monitor_snapshots[15m])) > 0
-          or
-          max by (cluster) (last_over_time(etcd_monitor_snapshots_unread{reason="record"}[15m]))
-          unless on (cluster) last_over_time(etcd_monitor_snapshots_proven[15m])
-          or
-          time() - max by (cluster) (last_over_time(etcd_monitor_snapshot_last_proven_timestamp_seconds[15m]))
-          > on (cluster) group_left () 7 * etcd_monitor:threshold{name="snapshot_max_age_seconds"}
-          and on (cluster)
-          max by (cluster) (last_over_time(etcd_monitor_snapshot_last_success_timestamp_seconds[15m]))
-          > on (cluster) max by (cluster) (last_over_time(etcd_monitor_snapshot_last_proven_timestamp_seconds[15m]))
+          (
+            max by (cluster) (last_over_time(etcd_monitor_snapshots_proven[15m])) == 0
+            and on (cluster) last_over_time(etcd_monitor_snapshots[15m]) > 0
+          ) or (
+            max by (cluster) (last_over_time(etcd_monitor_snapshots_unread{reason="record"}[15m]))
+            unless on (cluster) last_over_time(etcd_monitor_snapshots_proven[15m])
+          ) or (
+            time() - (
+              max by (cluster) (last_over_time(etcd_monitor_snapshot_last_proven_timestamp_seconds[15m]))
+              < max by (cluster) (last_over_time(etcd_monitor_snapshot_last_success_timestamp_seconds[15m]))
+            ) > on (cluster) 7 * etcd_monitor:threshold{name="snapshot_max_age_seconds"}
+          )
         for: 1h
         labels: {severity: warning, origin: exporter, kind: snapshot_unproven, type: backup}
         annotations:

@@ -2,8 +2,24 @@ groups:
   # Causes without an alert, and what keeps the consequences of a fault from being reported too.
   - name: etcd-monitor-causes
     rules:
-      # The findings that have no alert of their own. One about connections does not begin beside
-      # the alerts that it can cause, which name it. It does not end because of them.
+      # Findings that another alert already names as its cause.
+      - record: etcd_monitor:finding_reported
+        expr: >-
+          group by (cluster, code, member) (
+            (
+              last_over_time(etcd_monitor_cluster_finding{code=~"certificate_.+|login_rejected|peer_port_closed|status_denied"}[3m])
+              and on (cluster) (
+                ALERTS{origin="exporter",kind=~"quorum_lost|cluster_unreachable|quorum_unknown|network_partition|member_unstarted|connections_failing",severity!="none"}
+                or (ALERTS{alertname="EtcdMemberDown"} and on (cluster, member) etcd_monitor_member_unreachable{reason=~"tls.*"})
+              )
+            ) or (
+              last_over_time(etcd_monitor_cluster_finding{code="member_unconfirmed"}[3m])
+              and on (cluster) ALERTS{alertname="EtcdNoFaultTolerance"}
+            )
+          )
+
+      # The findings that have no alert of their own. Another alert keeps this one from beginning,
+      # but does not end it.
       - alert: EtcdFindingPersists
         expr: >-
           group by (cluster, code, member) (last_over_time(etcd_monitor_cluster_finding{
@@ -11,15 +27,7 @@ groups:
             code=~"backups_endangered|certificate_other_ca|certificate_wrong_name|certificate_wrong_usage|hash_denied|login_rejected|login_unanswered|member_unconfirmed|peer_port_closed|release_loses_data|status_denied|too_old_for_kubernetes"
           }[3m]))
           unless on (cluster, code, member) (
-            (
-              last_over_time(etcd_monitor_cluster_finding{code=~"certificate_.+|login_rejected|peer_port_closed|status_denied"}[3m])
-              and on (cluster) (
-                ALERTS{origin="exporter",kind=~"quorum_lost|cluster_unreachable|quorum_unknown|network_partition|member_unstarted|connections_failing",severity!="none"}
-                or ALERTS{alertname="EtcdMemberDown"} and on (cluster, member) etcd_monitor_member_unreachable{reason=~"tls.*"}
-              )
-              or last_over_time(etcd_monitor_cluster_finding{code="member_unconfirmed"}[3m])
-              and on (cluster) ALERTS{alertname="EtcdNoFaultTolerance"}
-            )
+            etcd_monitor:finding_reported
             unless on (cluster, code, member) ALERTS{alertname="EtcdFindingPersists",alertstate="firing"}
           )
         for: 10m

@@ -26,21 +26,21 @@ groups:
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
       - alert: EtcdCertificateExpiring
-        expr: >-
+        expr: |-
+          # starts
           min by (cluster, endpoint, file, subject) (label_replace(
             last_over_time(etcd_monitor_certificate_not_after_timestamp_seconds[15m])
           , "endpoint", "$1", "exported_endpoint", "(.+)")) - time()
           < on (cluster) group_left () etcd_monitor:threshold{name="certificate_critical_seconds"}
-          or 0 * group by (cluster, endpoint, file, subject) (
-            ALERTS{alertname="EtcdCertificateExpiring",alertstate="firing",severity="critical"}
-            and on (cluster) last_over_time(etcd_monitor:cluster_unseen[3m])
-            or ALERTS{alertname="EtcdCertificateExpiring",alertstate="firing",severity="critical"}
-            and on (cluster, endpoint)
-            label_replace(last_over_time(etcd_monitor_member_unreachable[3m]), "endpoint", "$1", "exported_endpoint", "(.+)")
-          )
-          unless on (cluster, endpoint, file) (
-            label_replace(etcd_monitor_certificate_not_after_timestamp_seconds, "endpoint", "$1", "exported_endpoint", "(.+)")
-            and on (cluster) etcd_monitor:threshold{name="certificate_critical_seconds"}
+          or (
+            # holds
+            0 * group by (cluster, endpoint, file, subject) (ALERTS{alertname="EtcdCertificateExpiring",alertstate="firing",severity="critical"})
+            and on (cluster, endpoint) last_over_time(etcd_monitor:endpoint_unseen[3m])
+            # clears
+            unless on (cluster, endpoint, file) (
+              label_replace(etcd_monitor_certificate_not_after_timestamp_seconds, "endpoint", "$1", "exported_endpoint", "(.+)")
+              and on (cluster) etcd_monitor:threshold{name="certificate_critical_seconds"}
+            )
           )
         for: 10m
         labels: {severity: critical, origin: exporter, kind: certificate_expiring, type: certificate}

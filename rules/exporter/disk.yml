@@ -35,18 +35,24 @@ groups:
       # etcd's buckets double from 1 ms, and interpolation would turn syncs of 65 ms into 127 ms.
       - record: etcd_monitor:wal_fsync_seconds:p99_floor
         expr: >-
-          sum by (cluster, member) (rate(etcd_monitor_member_wal_fsync_duration_seconds_sum[5m]))
-          / sum by (cluster, member) (rate(etcd_monitor_member_wal_fsync_duration_seconds_count[5m]))
-          <= etcd_monitor:wal_fsync_seconds:p99
-          > 0.001 * 2 ^ (ceil(log2(etcd_monitor:wal_fsync_seconds:p99 / 0.001)) - 1)
-          or 0.001 * 2 ^ (ceil(log2(etcd_monitor:wal_fsync_seconds:p99 / 0.001)) - 1)
+          max by (cluster, member) (
+            0.001 * 2 ^ (ceil(log2(etcd_monitor:wal_fsync_seconds:p99 / 0.001)) - 1)
+            or label_replace(
+              sum by (cluster, member) (rate(etcd_monitor_member_wal_fsync_duration_seconds_sum[5m]))
+              / sum by (cluster, member) (rate(etcd_monitor_member_wal_fsync_duration_seconds_count[5m]))
+              <= on (cluster, member) etcd_monitor:wal_fsync_seconds:p99
+            , "source", "mean", "", "")
+          )
       - record: etcd_monitor:backend_commit_seconds:p99_floor
         expr: >-
-          sum by (cluster, member) (rate(etcd_monitor_member_backend_commit_duration_seconds_sum[5m]))
-          / sum by (cluster, member) (rate(etcd_monitor_member_backend_commit_duration_seconds_count[5m]))
-          <= etcd_monitor:backend_commit_seconds:p99
-          > 0.001 * 2 ^ (ceil(log2(etcd_monitor:backend_commit_seconds:p99 / 0.001)) - 1)
-          or 0.001 * 2 ^ (ceil(log2(etcd_monitor:backend_commit_seconds:p99 / 0.001)) - 1)
+          max by (cluster, member) (
+            0.001 * 2 ^ (ceil(log2(etcd_monitor:backend_commit_seconds:p99 / 0.001)) - 1)
+            or label_replace(
+              sum by (cluster, member) (rate(etcd_monitor_member_backend_commit_duration_seconds_sum[5m]))
+              / sum by (cluster, member) (rate(etcd_monitor_member_backend_commit_duration_seconds_count[5m]))
+              <= on (cluster, member) etcd_monitor:backend_commit_seconds:p99
+            , "source", "mean", "", "")
+          )
 
       # A process that gets no CPU time measures slow syncs too, so the texts do not blame the disk.
       - alert: EtcdWALFsyncSlow
@@ -68,33 +74,48 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
-      # This waits for five minutes, unless the whole cluster suffers: then it names the cause
-      # before EtcdLatencySLOBurn pages. It does not begin for the syncs of a defragmentation.
-      # It stays if the disk gets so slow that too few syncs end for a percentile.
-      - alert: EtcdWALFsyncSlow
+      # The percentile if it reaches the critical limit, 0 if it does not, and absent if that is
+      # unknown.
+      - record: etcd_monitor:wal_fsync_seconds:critical
         expr: >-
-          etcd_monitor:wal_fsync_seconds:p99_floor
-          >= on (cluster) group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_critical"}
-          and on (cluster, member) (
-            (
-              min_over_time(etcd_monitor:wal_fsync_seconds:p99_floor[4m])
-              >= on (cluster) group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_critical"}
-              and etcd_monitor:wal_fsync_seconds:p99_floor offset 4m
-              >= on (cluster) group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_critical"}
-              or etcd_monitor:wal_fsync_seconds:p99_floor and on (cluster) ALERTS{alertname="EtcdLatencySLOBurn",severity="critical"}
-            )
-            unless on (cluster, member) max_over_time(etcd_monitor_member_defrag_inflight[6m]) == 1
-            or ALERTS{alertname="EtcdWALFsyncSlow",alertstate="firing",severity="critical"}
+          etcd_monitor:wal_fsync_seconds:p99_floor * on (cluster, member) (
+            etcd_monitor:wal_fsync_seconds:p99_floor >= bool on (cluster) group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_critical"}
           )
-          or 0 * group by (cluster, member) (ALERTS{alertname="EtcdWALFsyncSlow",alertstate="firing",severity="critical"})
-          and on (cluster, member) (
+
+      # Syncs have been that slow for four minutes, or the whole cluster suffers: then the page
+      # names the cause before EtcdLatencySLOBurn fires. The syncs of a defragmentation do not
+      # count.
+      - record: etcd_monitor:wal_fsync_harmful
+        expr: >-
+          (
+            (min_over_time(etcd_monitor:wal_fsync_seconds:critical[4m]) > 0 and etcd_monitor:wal_fsync_seconds:critical offset 4m > 0)
+            or (etcd_monitor:wal_fsync_seconds:critical > 0 and on (cluster) (etcd_monitor:probes_bad:fast_burn and etcd_monitor:probes_conclusive))
+          )
+          unless on (cluster, member) max_over_time(etcd_monitor_member_defrag_inflight[6m]) == 1
+
+      # Members whose percentile may be missing although they are not idle: they were unseen, or
+      # their disk is so slow that too few syncs end.
+      - record: etcd_monitor:wal_fsync_unseen
+        expr: >-
+          group by (cluster, member) (
             last_over_time(etcd_monitor:member_unseen[5m])
             or max_over_time(etcd_monitor_member_proposals_pending[5m]) > 0
             or histogram_quantile(0.99, rate(etcd_monitor_member_wal_fsync_duration_seconds_bucket[5m])) > 1
             or histogram_quantile(0.99, rate(etcd_monitor_member_wal_fsync_duration_seconds[5m])) > 1
           )
-          unless on (cluster, member) etcd_monitor:wal_fsync_seconds:p99_floor
-          < on (cluster) group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_critical"}
+
+      - alert: EtcdWALFsyncSlow
+        expr: |-
+          # starts
+          max by (cluster, member) (etcd_monitor:wal_fsync_seconds:critical) > 0
+          and on (cluster, member) (etcd_monitor:wal_fsync_harmful or ALERTS{alertname="EtcdWALFsyncSlow",alertstate="firing",severity="critical"})
+          or (
+            # holds
+            0 * group by (cluster, member) (ALERTS{alertname="EtcdWALFsyncSlow",alertstate="firing",severity="critical"})
+            and on (cluster, member) etcd_monitor:wal_fsync_unseen
+            # clears
+            unless on (cluster, member) etcd_monitor:wal_fsync_seconds:critical == 0
+          )
         for: 1m
         labels: {severity: critical, origin: exporter, kind: wal_fsync_slow, type: high_latency}
         annotations:

@@ -100,3 +100,32 @@ groups:
           run_on: the host of Prometheus
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerTargetNeverUp.md
           dashboard_url: /d/etcd-monitor-cluster
+
+      - alert: EtcdMonitorScrapeSlow
+        expr: max by (cluster) (min_over_time(etcd_monitor_scrape_duration_seconds[5m])) > 1
+        for: 15m
+        labels: {severity: info, origin: exporter, kind: scrape_slow, type: monitoring}
+        annotations:
+          summary: 'Checking etcd cluster {{ $labels.cluster }} takes {{ $value | humanizeDuration }}.'
+          description: >-
+            For at least 15 minutes, every round of checks of {{ $labels.cluster }} has taken
+            {{ $value | humanizeDuration }} or longer. A member that hangs delays each round until the timeout, and
+            alerts are delayed by as much.
+          resolved: 'The checks of etcd cluster {{ $labels.cluster }} were slow.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorScrapeSlow.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # A dead man's switch: it always fires. If it stops arriving, Prometheus,
+      # Alertmanager or the connection between them is broken.
+      - alert: EtcdMonitorWatchdog
+        expr: vector(1)
+        labels: {severity: none, origin: exporter, kind: watchdog, type: monitoring}
+        annotations:
+          summary: 'The alerting pipeline of etcd-monitor works.'
+          description: >-
+            This alert always fires. If it stops arriving, either Prometheus no longer evaluates rules or Alertmanager
+            no longer delivers alerts.
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorWatchdog.md
+          dashboard_url: /d/etcd-monitor-cluster

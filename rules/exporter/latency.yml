@@ -75,7 +75,7 @@ groups:
               or histogram_fraction(0, 2.5, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
               and on (cluster) etcd_monitor:latency_bound{le="2.5"}
             ) >= 0) * on (cluster, member, op) etcd_monitor:probes_answered:rate5m
-            or etcd_monitor:probes_answered:rate5m == 0
+            or on (cluster, member, op) etcd_monitor:probes_answered:rate5m == 0
           )
       # Missing permissions or a wrong CA are problems of our configuration, not
       # failures of etcd.
@@ -84,7 +84,7 @@ groups:
           sum by (cluster, member, op) (rate(etcd_monitor_probe_errors_total{
             reason!~"auth|denied|dns|tls|tls_unknown_ca|tls_name_mismatch|tls_client_cert_rejected|unimplemented|wrong_member"
           }[5m]))
-          or etcd_monitor:probes_answered:rate5m * 0
+          or on (cluster, member, op) etcd_monitor:probes_answered:rate5m * 0
       - record: etcd_monitor:probes:rate5m
         expr: >-
           (etcd_monitor:probes_answered:rate5m or etcd_monitor:probes_failed:rate5m * 0)
@@ -131,17 +131,14 @@ groups:
       # The timeouts of a member that was down raise its percentile, but are no reason for this alert.
       - alert: EtcdProbeLatencyHigh
         expr: >-
-          etcd_monitor:probe_latency_seconds:p99
-          > on (cluster) group_left () etcd_monitor:threshold{name="max_latency_seconds"}
+          etcd_monitor:probe_latency_seconds:p99 > on (cluster) group_left () etcd_monitor:threshold{name="max_latency_seconds"}
           and on (cluster, member, op) etcd_monitor:probes_answered:rate5m >= 0.1
           unless on (cluster, member, op) (
             etcd_monitor:probes_slow:rate5m < 0.001 * etcd_monitor:probes_answered:rate5m
             and on (cluster) etcd_monitor:threshold{name="max_latency_seconds"} > 0.01
-            or etcd_monitor:probes_bad:rate5m < 0.01 * etcd_monitor:probes:rate5m
-            and etcd_monitor:probes_failed:rate5m > 0
           )
-          unless on (cluster, member)
-          max by (cluster, member) (max_over_time(etcd_monitor_member_defrag_inflight[10m])) == 1
+          unless on (cluster, member, op) (etcd_monitor:probes_bad:rate5m < 0.01 * etcd_monitor:probes:rate5m and etcd_monitor:probes_failed:rate5m > 0)
+          unless on (cluster, member) max_over_time(etcd_monitor_member_defrag_inflight[10m]) == 1
         for: 5m
         keep_firing_for: 3m
         labels: {severity: warning, origin: exporter, kind: latency_high, type: high_latency}
@@ -160,25 +157,35 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProbeLatencyHigh.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
-      # Objective: 99.9 % of probes within the limit, over 30 days. At 14.4 times
-      # the allowed failure rate, the error budget is gone in two days; at 6 times,
-      # in five. The short window ends the alert soon after the problem does.
-      #
-      # The page begins only with enough probes and history, and not during an outage whose
-      # page already says that requests fail. None of that ends it.
-      - alert: EtcdLatencySLOBurn
+      # Objective: 99.9 % of probes within the limit, over 30 days. At 14.4 times the allowed
+      # failure rate, the error budget is gone in two days; at 6 times, in five. The short window
+      # ends the alert soon after the problem does.
+      - record: etcd_monitor:probes_bad:fast_burn
         expr: >-
           etcd_monitor:probes_bad:ratio1h > 14.4 * 0.001
           and on (cluster, op) etcd_monitor:probes_bad:ratio5m > 14.4 * 0.001
-          and on (cluster, op) (
-            sum by (cluster, op) (etcd_monitor:probes:rate5m) >= 0.1
-            and on (cluster, op) last_over_time(etcd_monitor:probes_bad:ratio5m[10m] offset 30m)
-            unless on (cluster) ALERTS{alertname=~"EtcdQuorumLost|EtcdClusterUnreachable|EtcdAlarmActive",alertstate="firing"}
-            or ALERTS{alertname="EtcdLatencySLOBurn",alertstate="firing",severity="critical"}
+
+      # There are enough probes and history, and no page of an outage already says that requests
+      # fail.
+      - record: etcd_monitor:probes_conclusive
+        expr: >-
+          sum by (cluster, op) (etcd_monitor:probes:rate5m) >= 0.1
+          and on (cluster, op) last_over_time(etcd_monitor:probes_bad:ratio5m[10m] offset 30m)
+          unless on (cluster) ALERTS{alertname=~"EtcdQuorumLost|EtcdClusterUnreachable|EtcdAlarmActive",alertstate="firing"}
+
+      # The page needs conclusive probes to begin, but not to stay.
+      - alert: EtcdLatencySLOBurn
+        expr: |-
+          # starts
+          max by (cluster, op) (etcd_monitor:probes_bad:fast_burn)
+          and on (cluster, op) (etcd_monitor:probes_conclusive or ALERTS{alertname="EtcdLatencySLOBurn",alertstate="firing",severity="critical"})
+          or (
+            # holds
+            0 * group by (cluster, op) (ALERTS{alertname="EtcdLatencySLOBurn",alertstate="firing",severity="critical"})
+            and on (cluster) last_over_time(etcd_monitor:cluster_unseen[5m])
+            # clears
+            unless on (cluster, op) etcd_monitor:probes_bad:ratio5m <= 14.4 * 0.001
           )
-          or 0 * group by (cluster, op) (ALERTS{alertname="EtcdLatencySLOBurn",alertstate="firing",severity="critical"})
-          and on (cluster) last_over_time(etcd_monitor:cluster_unseen[5m])
-          unless on (cluster, op) etcd_monitor:probes_bad:ratio5m <= 14.4 * 0.001
         for: 2m
         labels: {severity: critical, origin: exporter, kind: latency_slo_burn, type: high_latency}
         annotations:

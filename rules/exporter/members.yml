@@ -2,19 +2,11 @@ groups:
   # Individual members.
   - name: etcd-monitor-members
     rules:
-      # A reboot takes about three minutes. A member does not respond while it is
-      # being defragmented; its own metrics say that it is.
-      #
-      # A member that was already down when the exporter started has no member_up if
-      # it is known only from the member list: behind a NAT, none of the advertised
-      # addresses can be reached. So it counts as down only if another member can be
-      # reached at its own.
-      - alert: EtcdMemberDown
+      # A member that was already down when the exporter started has no member_up if it is known
+      # only from the member list. Behind a NAT, none of the advertised addresses can be reached, so
+      # such a member counts only if another one can be reached at its own.
+      - record: etcd_monitor:member_never_reached
         expr: >-
-          max by (cluster, member) (etcd_monitor_member_up or last_over_time(etcd_monitor_member_up[1m])) == 0
-          unless on (cluster, member)
-          max by (cluster, member) (max_over_time(etcd_monitor_member_defrag_inflight[2m])) == 1
-          or
           max by (cluster, member) (
             label_replace(last_over_time(etcd_monitor_member_advertised_reachable[3m]) == 0, "endpoint", "$1", "exported_endpoint", "(.+)")
             unless on (cluster, endpoint)
@@ -22,6 +14,16 @@ groups:
           )
           and on (cluster) last_over_time(etcd_monitor_member_advertised_reachable[3m]) == 1
           unless on (cluster, member) last_over_time(etcd_monitor_member_up[2m])
+
+      # A reboot takes about three minutes. A member does not respond while it is being
+      # defragmented; its own metrics say that it is.
+      - alert: EtcdMemberDown
+        expr: >-
+          (
+            max by (cluster, member) (etcd_monitor_member_up or last_over_time(etcd_monitor_member_up[1m])) == 0
+            unless on (cluster, member) max_over_time(etcd_monitor_member_defrag_inflight[2m]) == 1
+          )
+          or max by (cluster, member) (etcd_monitor:member_never_reached)
         for: 3m
         keep_firing_for: 3m
         labels: {severity: warning, origin: exporter, kind: member_down, type: cluster_health}
@@ -43,11 +45,9 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDown.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
-      # The same for a configured endpoint that has not responded since the exporter
-      # started. If members advertise other addresses, it is unknown which member it
-      # is. If all members are up, the endpoint is out of date, or its member never
-      # joined. That matters only if it leaves the cluster with fewer than three.
-      - alert: EtcdMemberDown
+      # Configured endpoints that have not responded since the exporter started. If members
+      # advertise other addresses, it is unknown which member such an endpoint is.
+      - record: etcd_monitor:endpoint_never_reached
         expr: >-
           max by (cluster, endpoint) (label_replace(
             etcd_monitor_member_unreachable{member="",reason=~"dns|refused|unreachable|timeout"}
@@ -55,10 +55,14 @@ groups:
           , "endpoint", "$1", "exported_endpoint", "(.+)")) == 1
           unless on (cluster, endpoint)
           label_replace(last_over_time(etcd_monitor_member_unreachable{member!=""}[2m]), "endpoint", "$1", "exported_endpoint", "(.+)")
-          and on (cluster) (
-            last_over_time(etcd_monitor_member_configured[3m])
-            unless on (cluster, member) last_over_time(etcd_monitor_member_up[2m])
-            or on (cluster) last_over_time(etcd_monitor_cluster_voters[3m]) < 3
+
+      # If all members are up, the endpoint is out of date, or its member never joined. That matters
+      # only if it leaves the cluster with fewer than three.
+      - alert: EtcdMemberDown
+        expr: >-
+          etcd_monitor:endpoint_never_reached and on (cluster) (
+            (last_over_time(etcd_monitor_member_configured[3m]) unless on (cluster, member) last_over_time(etcd_monitor_member_up[2m]))
+            or last_over_time(etcd_monitor_cluster_voters[3m]) < 3
           )
         for: 3m
         keep_firing_for: 3m

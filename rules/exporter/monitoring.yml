@@ -6,8 +6,10 @@ groups:
       # are carried over from the previous evaluation, however long that lasts.
       - record: etcd_monitor:exporter_cluster
         expr: >-
-          group by (cluster, job, instance) (etcd_monitor_cluster_up)
-          or etcd_monitor:exporter_cluster and on (job, instance) up == 0
+          group by (cluster, job, instance) (
+            etcd_monitor_cluster_up
+            or (etcd_monitor:exporter_cluster and on (job, instance) up == 0)
+          )
 
       # The same for exporters that do not respond. The second part is for exporters that
       # are gone from service discovery, if none is left. Exporters in two sites may have
@@ -31,31 +33,46 @@ groups:
           )
           unless on (cluster) (etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m]))
 
-      # The exporters that were the last to monitor a cluster, and when they were last a target.
-      # One that is gone from service discovery may have died with its cluster, so it counts for
-      # a day. That does not apply if a new exporter of its job has taken over one of its clusters,
-      # under any name. That is how a change of the configuration looks in Kubernetes. If
-      # exporters in several sites have the same job and instance, that name is back only once
-      # all of them are.
+      # Exporters that have a successor: a new exporter of the same job has taken over one of their
+      # clusters, under any name. That is how a change of the configuration looks in Kubernetes.
+      - record: etcd_monitor:exporter_superseded
+        expr: >-
+          group by (cluster, job, instance) (
+            (
+              last_over_time(etcd_monitor:exporter_cluster[10m])
+              and on (cluster, job) (etcd_monitor_cluster_up unless last_over_time(etcd_monitor_cluster_up[5m] offset 10m))
+              unless on (cluster, job, instance) etcd_monitor_cluster_up
+            ) or (
+              last_over_time(etcd_monitor_member_info[10m])
+              and on (job, cluster_id) (etcd_monitor_member_info unless on (job, instance) last_over_time(etcd_monitor_build_info[5m] offset 10m))
+            )
+          )
+
+      # The exporters that were the last to monitor a cluster, and when they were last a target. One
+      # that is gone from service discovery may have died with its cluster, so it counts for a day,
+      # unless it has a successor or is back. If exporters in several sites have the same job and
+      # instance, that name is back only once all of them are.
       - record: etcd_monitor:exporter_missed
         expr: >-
           (
-            time() * etcd_monitor:exporter_lost and on (job, instance) up == 0
-            or (time() * last_over_time(etcd_monitor:exporter_cluster[5m]) or etcd_monitor:exporter_missed > time() - 86400)
-            unless on (job, instance) (
-              etcd_monitor_build_info unless on (job, instance) (
-                group by (job, instance) (last_over_time(etcd_monitor_build_info[1d]))
-                unless group by (job, instance) (etcd_monitor_build_info)
-              )
-              or last_over_time(etcd_monitor:exporter_cluster[10m])
-              and on (cluster, job) (etcd_monitor_cluster_up unless last_over_time(etcd_monitor_cluster_up[5m] offset 10m))
-              unless on (cluster, job, instance) etcd_monitor_cluster_up
-              or last_over_time(etcd_monitor_member_info[10m]) and on (job, cluster_id) (
-                etcd_monitor_member_info unless on (job, instance) last_over_time(etcd_monitor_build_info[5m] offset 10m)
+            (time() * etcd_monitor:exporter_lost and on (job, instance) up == 0)
+            or (
+              (time() * last_over_time(etcd_monitor:exporter_cluster[5m]) or etcd_monitor:exporter_missed > time() - 86400)
+              unless on (job, instance) etcd_monitor:exporter_superseded
+              unless on (job, instance) (
+                etcd_monitor_build_info unless on (job, instance) (
+                  group by (job, instance) (last_over_time(etcd_monitor_build_info[1d]))
+                  unless group by (job, instance) (etcd_monitor_build_info)
+                )
               )
             )
           )
           unless on (cluster) etcd_monitor_cluster_up
+
+      # Clusters whose quorum was confirmed in the last day, which proves that the login once
+      # worked.
+      - record: etcd_monitor:quorum_seen
+        expr: group by (cluster) (max_over_time(etcd_monitor_cluster_has_quorum[1d]) == 1)
 
       # Clusters for which no exporter confirms a quorum. It is unknown what else is wrong with them.
       # An exporter that never had a login does not count while members answer, or its pages would never end.
@@ -68,7 +85,7 @@ groups:
             or etcd_monitor_cluster_up == 0 or etcd_monitor_cluster_has_quorum == 0
             or etcd_monitor_cluster_quorum_unknown{reason=~"no_answer|tls"} == 1
             or etcd_monitor_cluster_quorum_unknown == 1 and on (cluster) (
-              max_over_time(etcd_monitor_cluster_has_quorum[1d]) == 1
+              etcd_monitor:quorum_seen
               or ALERTS{alertname="EtcdMonitorScrapeErrors",alertstate="firing",severity="critical"}
             )
           )
@@ -126,14 +143,19 @@ groups:
       # queries, that matcher marks where a site's kept labels are added. While no exporter is left
       # at all, the page does not end.
       - alert: EtcdMonitorDown
-        expr: >-
+        expr: |-
+          # starts
           group by (job, instance) (etcd_monitor:exporter_missed)
           or on (job, instance) group by (job, instance) (
             up == 0 and on (job, instance) last_over_time(etcd_monitor_build_info[1d])
             unless on (job, instance) etcd_monitor:exporter_cluster
           )
-          or group by (job, instance) (ALERTS{alertname="EtcdMonitorDown",alertstate="firing",severity="critical"})
-          and on () absent(etcd_monitor_build_info)
+          or (
+            # holds
+            group by (job, instance) (ALERTS{alertname="EtcdMonitorDown",alertstate="firing",severity="critical"})
+            and on () absent(etcd_monitor_build_info)
+          )
+          # starts
           or on () absent(etcd_monitor_build_info)
         for: 5m
         keep_firing_for: 3m
@@ -243,13 +265,18 @@ groups:
       # If the quorum could be confirmed before, this is no mistake of the installation. An
       # outage may be the reason, and nothing else would page for one.
       - alert: EtcdMonitorScrapeErrors
-        expr: >-
+        expr: |-
+          # starts
           group by (cluster) (last_over_time(etcd_monitor_cluster_quorum_unknown{reason!~"no_answer|tls"}[5m]) == 1)
-          and on (cluster) max_over_time(etcd_monitor_cluster_has_quorum[1d]) == 1
+          and on (cluster) etcd_monitor:quorum_seen
           unless on (cluster) last_over_time(etcd_monitor_cluster_has_quorum[4m])
-          or group by (cluster) (ALERTS{alertname="EtcdMonitorScrapeErrors",alertstate="firing",severity="critical"})
-          and on (cluster) etcd_monitor:cluster_unseen
-          unless on (cluster) etcd_monitor_cluster_has_quorum
+          or (
+            # holds
+            group by (cluster) (ALERTS{alertname="EtcdMonitorScrapeErrors",alertstate="firing",severity="critical"})
+            and on (cluster) etcd_monitor:cluster_unseen
+            # clears
+            unless on (cluster) etcd_monitor_cluster_has_quorum
+          )
         for: 3m
         keep_firing_for: 3m
         labels: {severity: critical, origin: exporter, kind: quorum_unknown, type: monitoring}
@@ -286,32 +313,3 @@ groups:
           run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorScrapeErrors.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
-      - alert: EtcdMonitorScrapeSlow
-        expr: max by (cluster) (min_over_time(etcd_monitor_scrape_duration_seconds[5m])) > 1
-        for: 15m
-        labels: {severity: info, origin: exporter, kind: scrape_slow, type: monitoring}
-        annotations:
-          summary: 'Checking etcd cluster {{ $labels.cluster }} takes {{ $value | humanizeDuration }}.'
-          description: >-
-            For at least 15 minutes, every round of checks of {{ $labels.cluster }} has taken
-            {{ $value | humanizeDuration }} or longer. A member that hangs delays each round until the timeout, and
-            alerts are delayed by as much.
-          resolved: 'The checks of etcd cluster {{ $labels.cluster }} were slow.'
-          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
-          run_on: the exporter's host, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorScrapeSlow.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
-      # A dead man's switch: it always fires. If it stops arriving, Prometheus,
-      # Alertmanager or the connection between them is broken.
-      - alert: EtcdMonitorWatchdog
-        expr: vector(1)
-        labels: {severity: none, origin: exporter, kind: watchdog, type: monitoring}
-        annotations:
-          summary: 'The alerting pipeline of etcd-monitor works.'
-          description: >-
-            This alert always fires. If it stops arriving, either Prometheus no longer evaluates rules or Alertmanager
-            no longer delivers alerts.
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorWatchdog.md
-          dashboard_url: /d/etcd-monitor-cluster

@@ -31,10 +31,16 @@ groups:
       # other reason, cluster_id, belongs to the next alert, so that one mistake
       # pages once.
       - alert: EtcdSplitBrain
-        expr: >-
-          max by (cluster) (etcd_monitor_cluster_split_brain{reason="leaders"} or last_over_time(etcd_monitor_cluster_split_brain{reason="leaders"}[30s])) == 1
-          or group by (cluster) (ALERTS{alertname="EtcdSplitBrain",alertstate="firing"})
-          and on (cluster) (etcd_monitor:cluster_unseen or max by (cluster, member) (etcd_monitor_member_up) == 0)
+        expr: |-
+          # starts
+          max by (cluster) (
+            etcd_monitor_cluster_split_brain{reason="leaders"} or last_over_time(etcd_monitor_cluster_split_brain{reason="leaders"}[30s])
+          ) == 1
+          or (
+            # holds
+            group by (cluster) (ALERTS{alertname="EtcdSplitBrain",alertstate="firing"})
+            and on (cluster) (etcd_monitor:cluster_unseen or max by (cluster, member) (etcd_monitor_member_up) == 0)
+          )
         for: 30s
         keep_firing_for: 3m
         labels: {severity: critical, origin: exporter, kind: split_brain, type: leader_election}
@@ -52,10 +58,16 @@ groups:
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
       - alert: EtcdClusterIDMismatch
-        expr: >-
+        expr: |-
+          # starts
           max by (cluster) (etcd_monitor_cluster_ids or last_over_time(etcd_monitor_cluster_ids[1m])) > 1
-          or 0 * group by (cluster) (ALERTS{alertname="EtcdClusterIDMismatch",alertstate="firing",severity="critical"})
-          and on (cluster) (etcd_monitor:cluster_unseen unless on (cluster) etcd_monitor_cluster_ids or etcd_monitor_member_unreachable)
+          or (
+            # holds
+            0 * group by (cluster) (ALERTS{alertname="EtcdClusterIDMismatch",alertstate="firing",severity="critical"})
+            and on (cluster) (etcd_monitor:cluster_unseen or etcd_monitor:endpoint_unseen)
+            # clears
+            unless on (cluster) (etcd_monitor_cluster_ids unless on (cluster) etcd_monitor:endpoint_unseen)
+          )
         for: 2m
         keep_firing_for: 3m
         labels: {severity: critical, origin: exporter, kind: cluster_id_mismatch, type: cluster_health}
@@ -97,12 +109,9 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdClusterIDMismatch.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
-      # Restarting the leader, or moving leadership away before a restart, is one change.
-      # The limit is for a rolling restart of three members; each further member of that
-      # hour adds one. increase() extrapolates, by much if a series is short, so this takes
-      # the larger of two counts that are never too high. The first is exact unless the
-      # exporter has restarted.
-      - alert: EtcdLeaderFlapping
+      # increase() extrapolates, by much if a series is short, so this takes the larger of two
+      # counts that are never too high. The first is exact unless the exporter has restarted.
+      - record: etcd_monitor:leader_changes:count1h
         expr: >-
           max by (cluster) (
             last_over_time(etcd_monitor_cluster_leader_changes_total[1h]) - min_over_time(etcd_monitor_cluster_leader_changes_total[1h])
@@ -110,7 +119,12 @@ groups:
               changes(etcd_monitor_cluster_leader_changes_total[1h]) - resets(etcd_monitor_cluster_leader_changes_total[1h])
             , "across", "restarts", "", "")
           )
-          > on (cluster) (
+
+      # Restarting the leader, or moving leadership away before a restart, is one change. The limit
+      # is for a rolling restart of three members; each further member of that hour adds one.
+      - alert: EtcdLeaderFlapping
+        expr: >-
+          etcd_monitor:leader_changes:count1h > on (cluster) (
             etcd_monitor:threshold{name="max_leader_changes_per_hour"}
             + on (cluster) clamp_min(max by (cluster) (max_over_time(etcd_monitor_cluster_voters[1h])) - 3, 0)
           )

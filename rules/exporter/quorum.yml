@@ -3,24 +3,34 @@ groups:
   # not count targets.
   - name: etcd-monitor-quorum
     rules:
+      # Clusters whose last sample of the quorum is a minute old and differs from the one before.
+      # With long scrape intervals, it may have caught an election.
+      - record: etcd_monitor:quorum_unsettled
+        expr: >-
+          group by (cluster) (
+            time() - timestamp(etcd_monitor_cluster_has_quorum) >= 60 and etcd_monitor_cluster_has_quorum
+            unless etcd_monitor_cluster_has_quorum == last_over_time(etcd_monitor_cluster_has_quorum[5m] offset 2m)
+          )
+
       # An election takes seconds, `for` is a minute. If two exporters disagree, the one that
       # sees a quorum is right, because a read succeeded. The longer range is for an exporter
       # or a last member that keeps crashing, and never answers for a whole minute.
       # keep_firing_for is as long as the failures stay in the windows of the burn rates.
       - alert: EtcdQuorumLost
-        expr: >-
-          (
-            max by (cluster) (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])) == 0
-            or max by (cluster) (max_over_time(etcd_monitor_cluster_has_quorum[5m])) == 0
+        expr: |-
+          # starts
+          max by (cluster) (
+            etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])
+            or on (cluster) max_over_time(etcd_monitor_cluster_has_quorum[5m])
+          ) == 0
+          unless on (cluster) etcd_monitor:quorum_unsettled
+          or (
+            # holds
+            group by (cluster) (ALERTS{alertname="EtcdQuorumLost",alertstate="firing"})
+            and on (cluster) etcd_monitor:cluster_unseen
+            # clears
+            unless on (cluster) etcd_monitor_cluster_has_quorum
           )
-          unless on (cluster) (
-            time() - timestamp(etcd_monitor_cluster_has_quorum) >= 60 and etcd_monitor_cluster_has_quorum
-            unless etcd_monitor_cluster_has_quorum == last_over_time(etcd_monitor_cluster_has_quorum[5m] offset 2m)
-          )
-          or
-          group by (cluster) (ALERTS{alertname="EtcdQuorumLost",alertstate="firing"})
-          and on (cluster) etcd_monitor:cluster_unseen
-          unless on (cluster) etcd_monitor_cluster_has_quorum
         for: 1m
         keep_firing_for: 5m
         labels: {severity: critical, origin: exporter, kind: quorum_lost, type: cluster_health}
@@ -43,13 +53,19 @@ groups:
       # The exporter has a cluster_up series for every configured cluster, so a
       # cluster that is entirely gone shows as 0 rather than as missing data.
       - alert: EtcdClusterUnreachable
-        expr: >-
-          max by (cluster) (etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m])) == 0
-          or max by (cluster) (max_over_time(etcd_monitor_cluster_up[5m])) == 0
-          or
-          group by (cluster) (ALERTS{alertname="EtcdClusterUnreachable",alertstate="firing"})
-          and on (cluster) etcd_monitor:cluster_unseen
-          unless on (cluster) etcd_monitor_cluster_has_quorum
+        expr: |-
+          # starts
+          max by (cluster) (
+            etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m])
+            or on (cluster) max_over_time(etcd_monitor_cluster_up[5m])
+          ) == 0
+          or (
+            # holds
+            group by (cluster) (ALERTS{alertname="EtcdClusterUnreachable",alertstate="firing"})
+            and on (cluster) etcd_monitor:cluster_unseen
+            # clears
+            unless on (cluster) etcd_monitor_cluster_has_quorum
+          )
         for: 2m
         keep_firing_for: 5m
         labels: {severity: critical, origin: exporter, kind: cluster_unreachable, type: cluster_health}
@@ -89,26 +105,30 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdClusterNoLongerObserved.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
-      # Learners do not count, and clusters of one or two members never tolerate a
-      # failure. min_available_nodes may be higher than the quorum, and higher than the
-      # number of members: an exporter that cannot reach the cluster does not know that
-      # number, and exports the limit as configured. A member that is being defragmented
-      # is away on purpose, and briefly.
-      # Each member that comes back restarts `for`: in a rolling restart, the next one may
-      # be gone before a scrape has seen them all.
+      # Clusters that cannot lose another member, or have fewer than min_available_nodes. Learners
+      # do not count, and clusters of one or two members never tolerate a failure. The limit may
+      # exceed the number of members: an exporter that cannot reach the cluster does not know that
+      # number, and exports the limit as configured.
+      - record: etcd_monitor:voters_scarce
+        expr: >-
+          (
+            max by (cluster) (last_over_time(etcd_monitor_cluster_failure_tolerance[3m])) == 0
+            and on (cluster) last_over_time(etcd_monitor_cluster_voters[3m]) >= 3
+          ) or (
+            max by (cluster) (last_over_time(etcd_monitor_cluster_voters_up[3m]))
+            < on (cluster) etcd_monitor:threshold{name="min_available_nodes"}
+            < on (cluster) max by (cluster) (last_over_time(etcd_monitor_cluster_voters[3m]))
+          )
+
+      # A member that is being defragmented is away on purpose, and briefly. Each member that comes
+      # back restarts `for`: in a rolling restart, the next one may be gone before a scrape has seen
+      # them all.
       - alert: EtcdNoFaultTolerance
         expr: >-
           max by (cluster) (last_over_time(etcd_monitor_cluster_voters_confirmed[3m]))
-          and on (cluster) max by (cluster) (last_over_time(etcd_monitor_cluster_has_quorum[3m])) == 1
-          and on (cluster) (
-            max by (cluster) (last_over_time(etcd_monitor_cluster_failure_tolerance[3m])) == 0
-            and on (cluster) max by (cluster) (last_over_time(etcd_monitor_cluster_voters[3m])) >= 3
-            or max by (cluster) (last_over_time(etcd_monitor_cluster_voters_up[3m]))
-            < on (cluster) etcd_monitor:threshold{name="min_available_nodes"}
-            and on (cluster) max by (cluster) (last_over_time(etcd_monitor_cluster_voters_up[3m]))
-            < on (cluster) max by (cluster) (last_over_time(etcd_monitor_cluster_voters[3m]))
-          )
-          unless on (cluster) max by (cluster) (max_over_time(etcd_monitor_member_defrag_inflight[2m])) == 1
+          and on (cluster) etcd_monitor:voters_scarce
+          and on (cluster) last_over_time(etcd_monitor_cluster_has_quorum[3m]) == 1
+          unless on (cluster) max_over_time(etcd_monitor_member_defrag_inflight[2m]) == 1
           unless on (cluster) last_over_time(etcd_monitor_member_up[3m]) > min_over_time(etcd_monitor_member_up[3m])
         for: 5m
         keep_firing_for: 3m
@@ -164,10 +184,7 @@ groups:
         expr: >-
           max by (cluster, member) (etcd_monitor_member_partition_suspected or last_over_time(etcd_monitor_member_partition_suspected[1m])) == 1
           and on (cluster) max by (cluster) (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])) == 0
-          unless on (cluster) (
-            time() - timestamp(etcd_monitor_cluster_has_quorum) >= 60 and etcd_monitor_cluster_has_quorum
-            unless etcd_monitor_cluster_has_quorum == last_over_time(etcd_monitor_cluster_has_quorum[5m] offset 2m)
-          )
+          unless on (cluster) etcd_monitor:quorum_unsettled
         for: 1m
         keep_firing_for: 5m
         labels: {severity: critical, origin: exporter, kind: network_partition, type: network_partition}
@@ -187,11 +204,14 @@ groups:
       # Open connections outlive a wrong certificate or a new firewall rule. If two
       # exporters disagree, the one that can connect is right.
       - alert: EtcdNewConnectionsFailing
-        expr: >-
+        expr: |-
+          # starts
           max by (cluster) (last_over_time(etcd_monitor_cluster_accepts_connections[150s])) == 0
           or (
+            # holds
             group by (cluster) (ALERTS{alertname="EtcdNewConnectionsFailing",alertstate="firing",severity="critical"})
             and on (cluster) (etcd_monitor:cluster_unseen or etcd_monitor_member_accepts_connections == 0)
+            # clears
             unless on (cluster) etcd_monitor_cluster_accepts_connections
           )
         for: 3m

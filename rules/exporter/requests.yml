@@ -27,7 +27,7 @@ groups:
               code=~"Unknown|ResourceExhausted|Internal|Unavailable|DataLoss|DeadlineExceeded"
             }[5m]), "service", "$1", "exported_service", "(.+)")
           ))
-          or etcd_monitor:grpc_requests:rate5m * 0
+          or on (cluster) etcd_monitor:grpc_requests:rate5m * 0
       - record: etcd_monitor:grpc_errors:ratio5m
         expr: etcd_monitor:grpc_errors:rate5m / etcd_monitor:grpc_requests:rate5m
       - record: etcd_monitor:grpc_errors:ratio30m
@@ -41,21 +41,33 @@ groups:
       - record: etcd_monitor:grpc_errors:ratio1d
         expr: sum_over_time(etcd_monitor:grpc_errors:rate5m[1d]) / sum_over_time(etcd_monitor:grpc_requests:rate5m[1d])
 
-      # With hardly any traffic the ratio is noise, so this needs more than one
-      # request per second. It begins and ends like EtcdLatencySLOBurn.
-      - alert: EtcdGRPCErrorBudgetBurn
+      # The objective and the windows are those of EtcdLatencySLOBurn.
+      - record: etcd_monitor:grpc_errors:fast_burn
         expr: >-
           etcd_monitor:grpc_errors:ratio1h > 14.4 * 0.001
           and on (cluster) etcd_monitor:grpc_errors:ratio5m > 14.4 * 0.001
-          and on (cluster) (
-            etcd_monitor:grpc_requests:rate5m > 1
-            and on (cluster) last_over_time(etcd_monitor:grpc_requests:rate5m[10m] offset 30m)
-            unless on (cluster) ALERTS{alertname=~"EtcdQuorumLost|EtcdClusterUnreachable|EtcdAlarmActive",alertstate="firing"}
-            or ALERTS{alertname="EtcdGRPCErrorBudgetBurn",alertstate="firing",severity="critical"}
+
+      # There are enough requests and history, and no page of an outage already says that they fail.
+      # With hardly any traffic, the ratio is noise.
+      - record: etcd_monitor:requests_conclusive
+        expr: >-
+          etcd_monitor:grpc_requests:rate5m > 1
+          and on (cluster) last_over_time(etcd_monitor:grpc_requests:rate5m[10m] offset 30m)
+          unless on (cluster) ALERTS{alertname=~"EtcdQuorumLost|EtcdClusterUnreachable|EtcdAlarmActive",alertstate="firing"}
+
+      # The page needs conclusive requests to begin, but not to stay.
+      - alert: EtcdGRPCErrorBudgetBurn
+        expr: |-
+          # starts
+          max by (cluster) (etcd_monitor:grpc_errors:fast_burn)
+          and on (cluster) (etcd_monitor:requests_conclusive or ALERTS{alertname="EtcdGRPCErrorBudgetBurn",alertstate="firing",severity="critical"})
+          or (
+            # holds
+            0 * group by (cluster) (ALERTS{alertname="EtcdGRPCErrorBudgetBurn",alertstate="firing",severity="critical"})
+            and on (cluster) (last_over_time(etcd_monitor:cluster_unseen[5m]) or last_over_time(etcd_monitor_member_digest_error[5m]))
+            # clears
+            unless on (cluster) etcd_monitor:grpc_errors:ratio5m <= 14.4 * 0.001
           )
-          or 0 * group by (cluster) (ALERTS{alertname="EtcdGRPCErrorBudgetBurn",alertstate="firing",severity="critical"})
-          and on (cluster) (last_over_time(etcd_monitor:cluster_unseen[5m]) or last_over_time(etcd_monitor_member_digest_error[5m]))
-          unless on (cluster) etcd_monitor:grpc_errors:ratio5m <= 14.4 * 0.001
         for: 2m
         labels: {severity: critical, origin: exporter, kind: grpc_error_budget_burn, type: errors}
         annotations:
@@ -94,17 +106,17 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorBudgetBurn.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
+      # 5 % of the error budget in six hours, or 10 % in a day.
+      - record: etcd_monitor:grpc_errors:slow_burn
+        expr: >-
+          (etcd_monitor:grpc_errors:ratio6h > 6 * 0.001 and on (cluster) etcd_monitor:grpc_errors:ratio30m > 6 * 0.001)
+          or (etcd_monitor:grpc_errors:ratio1d > 3 * 0.001 and on (cluster) etcd_monitor:grpc_errors:ratio2h > 3 * 0.001)
+
       # An outage that had its own alert stays in the long windows after its repair. It
       # counts only if the failures go on.
       - alert: EtcdGRPCErrorsSlowBurn
         expr: >-
-          (
-            etcd_monitor:grpc_errors:ratio6h > 6 * 0.001
-            and on (cluster) etcd_monitor:grpc_errors:ratio30m > 6 * 0.001
-            or
-            etcd_monitor:grpc_errors:ratio1d > 3 * 0.001
-            and on (cluster) etcd_monitor:grpc_errors:ratio2h > 3 * 0.001
-          )
+          etcd_monitor:grpc_errors:slow_burn
           and on (cluster) etcd_monitor:grpc_requests:rate5m > 1
           and on (cluster) last_over_time(etcd_monitor:grpc_requests:rate5m[10m] offset 3h)
           unless on (cluster) (

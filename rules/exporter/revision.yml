@@ -15,11 +15,14 @@ groups:
           unless on (cluster) max_over_time(etcd_monitor_member_data_differs[5m]) == 1
 
       - alert: EtcdRevisionWentBack
-        expr: >-
-          max by (cluster) (etcd_monitor_cluster_revision_went_back) == 1
-          or max by (cluster) (last_over_time(etcd_monitor:revision_fell[1h]))
-          or group by (cluster) (ALERTS{alertname="EtcdRevisionWentBack",alertstate="firing"})
-          and on (cluster) etcd_monitor:cluster_unseen
+        expr: |-
+          # starts
+          max by (cluster) (etcd_monitor_cluster_revision_went_back == 1 or last_over_time(etcd_monitor:revision_fell[1h]))
+          or (
+            # holds
+            group by (cluster) (ALERTS{alertname="EtcdRevisionWentBack",alertstate="firing"})
+            and on (cluster) etcd_monitor:cluster_unseen
+          )
         keep_firing_for: 5m
         labels: {severity: critical, origin: exporter, kind: revision_went_back, type: data_consistency}
         annotations:
@@ -36,11 +39,16 @@ groups:
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
       - alert: EtcdMemberDataDiffers
-        expr: >-
+        expr: |-
+          # starts
           max by (cluster, member) (etcd_monitor_member_data_differs) == 1
-          or group by (cluster, member) (ALERTS{alertname="EtcdMemberDataDiffers",alertstate="firing"})
-          and on (cluster, member) etcd_monitor:member_unseen
-          unless on (cluster, member) etcd_monitor_member_data_differs
+          or (
+            # holds
+            group by (cluster, member) (ALERTS{alertname="EtcdMemberDataDiffers",alertstate="firing"})
+            and on (cluster, member) etcd_monitor:member_unseen
+            # clears
+            unless on (cluster, member) etcd_monitor_member_data_differs
+          )
         keep_firing_for: 5m
         labels: {severity: critical, origin: exporter, kind: member_data_differs, type: data_consistency}
         annotations:

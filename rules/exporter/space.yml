@@ -14,6 +14,13 @@ groups:
       - record: etcd_monitor:compact_revision
         expr: max by (cluster) (last_over_time(etcd_monitor_member_compact_revision[3m]))
 
+      # While no exporter monitors the cluster, the last value is carried over. That costs
+      # much less than a range of a day.
+      - record: etcd_monitor:db_quota_ratio
+        expr: >-
+          etcd_monitor:db_size_bytes / on (cluster, member) etcd_monitor:db_quota_bytes
+          or on (cluster, member) (last_over_time(etcd_monitor:db_quota_ratio[15m]) and on (cluster) etcd_monitor:unobserved)
+
       # etcd raises NOSPACE by the size of the whole file, not by the part in use.
       # Without a quota the exporter reports +Inf, and the ratio is 0.
       #
@@ -21,16 +28,14 @@ groups:
       # EtcdAlarmActive has ended, if it was sent before it: a minute after `for`.
       - alert: EtcdDatabaseNearQuota
         expr: >-
-          etcd_monitor:db_size_bytes / on (cluster, member) etcd_monitor:db_quota_bytes
-          > on (cluster) group_left () etcd_monitor:threshold{name="db_quota_ratio_warning"}
-          or
-          etcd_monitor:db_size_bytes / on (cluster, member) etcd_monitor:db_quota_bytes
-          > on (cluster) group_left () (1 - etcd_monitor:threshold{name="min_free_quota_ratio"})
-          or
-          etcd_monitor:db_size_bytes / on (cluster, member) etcd_monitor:db_quota_bytes
-          and on (cluster, member)
-          ALERTS_FOR_STATE{origin="exporter",kind="database_near_quota",severity="warning"} + 11 * 60
-          < on (cluster) group_left () min by (cluster) (ALERTS_FOR_STATE{alertname="EtcdAlarmActive",alarm="NOSPACE"})
+          etcd_monitor:db_quota_ratio and on (cluster, member) (
+            etcd_monitor:db_quota_ratio > on (cluster) group_left () min by (cluster) (
+              etcd_monitor:threshold{name="db_quota_ratio_warning"} or 1 - etcd_monitor:threshold{name="min_free_quota_ratio"}
+            )
+            or ALERTS_FOR_STATE{alertname="EtcdDatabaseNearQuota",kind="database_near_quota",severity="warning"} + 11 * 60
+            < on (cluster) group_left () min by (cluster) (ALERTS_FOR_STATE{alertname="EtcdAlarmActive",alarm="NOSPACE"})
+          )
+          and on (cluster, member) etcd_monitor:db_size_bytes
         for: 10m
         labels: {severity: warning, origin: exporter, kind: database_near_quota, type: disk_usage}
         annotations:
@@ -46,25 +51,29 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
-      # While no exporter monitors the cluster, the last value is carried over. That costs
-      # much less than a range of a day.
-      - record: etcd_monitor:db_quota_ratio
+      # The ratio if it is above the critical limit, 0 if it is not, and absent if that is unknown.
+      - record: etcd_monitor:db_quota_ratio:critical
         expr: >-
-          etcd_monitor:db_size_bytes / on (cluster, member) etcd_monitor:db_quota_bytes
-          or last_over_time(etcd_monitor:db_quota_ratio[15m]) and on (cluster) etcd_monitor:unobserved
+          etcd_monitor:db_quota_ratio * on (cluster, member) (
+            etcd_monitor:db_quota_ratio > bool on (cluster) group_left () etcd_monitor:threshold{name="db_quota_ratio_critical"}
+          )
 
       # It is too late to begin with this once the database is full.
       - alert: EtcdDatabaseNearQuota
-        expr: >-
-          etcd_monitor:db_quota_ratio > on (cluster) group_left () etcd_monitor:threshold{name="db_quota_ratio_critical"}
+        expr: |-
+          # starts
+          max by (cluster, member) (etcd_monitor:db_quota_ratio:critical) > 0
           unless on (cluster) (
             ALERTS{alertname="EtcdAlarmActive",alarm="NOSPACE"}
             unless on (cluster) ALERTS{alertname="EtcdDatabaseNearQuota",alertstate="firing",severity="critical"}
           )
-          or 0 * group by (cluster, member) (ALERTS{alertname="EtcdDatabaseNearQuota",alertstate="firing",severity="critical"})
-          and on (cluster, member) last_over_time(etcd_monitor:member_unseen[3m])
-          unless on (cluster, member)
-          etcd_monitor:db_quota_ratio <= on (cluster) group_left () etcd_monitor:threshold{name="db_quota_ratio_critical"}
+          or (
+            # holds
+            0 * group by (cluster, member) (ALERTS{alertname="EtcdDatabaseNearQuota",alertstate="firing",severity="critical"})
+            and on (cluster, member) last_over_time(etcd_monitor:member_unseen[3m])
+            # clears
+            unless on (cluster, member) etcd_monitor:db_quota_ratio:critical == 0
+          )
         for: 5m
         labels: {severity: critical, origin: exporter, kind: database_near_quota, type: disk_usage}
         annotations:
@@ -123,109 +132,6 @@ groups:
           command: etcd-monitor ctl census --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseResourceLarge.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
-      # The file, and the part of it in use, as fractions of the quota.
-      - record: etcd_monitor:db_file_ratio
-        expr: >-
-          max by (cluster, member) (last_over_time(etcd_monitor_member_db_size_bytes[5m]))
-          / max by (cluster, member) (last_over_time(etcd_monitor_member_db_quota_bytes[5m]) > 0)
-      - record: etcd_monitor:db_data_ratio
-        expr: >-
-          max by (cluster, member) (last_over_time(etcd_monitor_member_db_in_use_bytes[5m]))
-          / max by (cluster, member) (last_over_time(etcd_monitor_member_db_quota_bytes[5m]) > 0)
-
-      # The growth within seven minutes (420 seconds; the range adds one evaluation). That
-      # covers an import of five minutes, even with two minutes between scrapes.
-      - record: etcd_monitor:db_file_burst_ratio
-        expr: etcd_monitor:db_file_ratio - min_over_time(etcd_monitor:db_file_ratio[8m])
-      - record: etcd_monitor:db_data_burst_ratio
-        expr: etcd_monitor:db_data_ratio - min_over_time(etcd_monitor:db_data_ratio[8m])
-
-      # Slow growth: the data in a day if it will not fit, otherwise 0. To ignore a cluster that
-      # was just filled, it needs three hours of history, 30 % of the quota in use, and the
-      # same trend over two and six hours.
-      # If the file is smaller than the data was, the trend is that from before a repair.
-      - record: etcd_monitor:db_overflow_ratio
-        expr: >-
-          predict_linear(etcd_monitor:db_in_use_bytes[2h], 86400) / last_over_time(etcd_monitor:db_quota_bytes[3m]) > 1
-          and predict_linear(etcd_monitor:db_in_use_bytes[6h], 86400) > last_over_time(etcd_monitor:db_quota_bytes[3m])
-          and last_over_time(etcd_monitor:db_in_use_bytes[10m] offset 3h)
-          and etcd_monitor:db_data_ratio > 0.3
-          unless etcd_monitor:db_size_bytes < 0.9 * max_over_time(etcd_monitor:db_in_use_bytes[2h])
-          or 0 * etcd_monitor:db_data_ratio
-
-      # Fast growth: the time that is left. Each case subtracts the largest burst from the growth
-      # in a longer range, which leaves nothing of an import or a snapshot. The rest must be
-      # significant compared with the free quota.
-      # 1. The file is full in 40 minutes. Compaction causes no saw-tooth in its size.
-      # 2. The file is full in two hours, and has grown for long, possibly in steps.
-      # 3. The data grows into free pages, beyond its last peak. This looks only 18 minutes
-      #    ahead, because the time between two hourly compactions looks the same.
-      - record: etcd_monitor:db_fast_fill_seconds
-        expr: >-
-          420 * (1 - etcd_monitor:db_file_ratio) / (etcd_monitor:db_file_burst_ratio > 0) < 40 * 60
-          and etcd_monitor:db_file_ratio - min_over_time(etcd_monitor:db_file_ratio[20m])
-          - max_over_time(etcd_monitor:db_file_burst_ratio[13m]) > (1 - etcd_monitor:db_file_ratio) / 10
-          or
-          420 * (1 - etcd_monitor:db_file_ratio) / (etcd_monitor:db_file_burst_ratio > 0) < 2 * 3600
-          and etcd_monitor:db_file_ratio - min_over_time(etcd_monitor:db_file_ratio[2h])
-          - max_over_time(etcd_monitor:db_file_burst_ratio[113m]) > 1 - etcd_monitor:db_file_ratio
-          or
-          420 * (1 - etcd_monitor:db_data_ratio)
-          / (etcd_monitor:db_data_ratio - max_over_time(etcd_monitor:db_data_ratio[10m] offset 7m) > 0) < 18 * 60
-          and etcd_monitor:db_data_ratio - min_over_time(etcd_monitor:db_data_ratio[20m])
-          - max_over_time(etcd_monitor:db_data_burst_ratio[13m]) > (1 - etcd_monitor:db_data_ratio) / 8
-
-      # Exists while the alert fires. It replaces `for`, which cannot differ by speed.
-      # * It begins with fast growth, or with half an hour of slow growth, unless the database is
-      #   full already. Slow growth does not count if one burst explains it, or after any large
-      #   burst below half the quota.
-      # * It continues while any of the estimates in the first part has a value, so through the
-      #   pause between two steps, and while the file is full. It ends if the file shrinks.
-      - record: etcd_monitor:db_filling_seconds
-        expr: >-
-          (
-            0 * (etcd_monitor:db_file_ratio >= 1)
-            or etcd_monitor:db_fast_fill_seconds
-            or 3900 * (1 - etcd_monitor:db_file_ratio)
-            / (etcd_monitor:db_file_ratio - min_over_time(etcd_monitor:db_file_ratio[65m]) > 0) < 2 * 86400
-            or 86400 * (1 - etcd_monitor:db_data_ratio) / ((etcd_monitor:db_overflow_ratio > 0) - etcd_monitor:db_data_ratio)
-            or (1 - etcd_monitor:db_data_ratio) / (deriv(etcd_monitor:db_data_ratio[30m]) > 0) < 6 * 3600
-          )
-          and (
-            (
-              etcd_monitor:db_fast_fill_seconds
-              or min_over_time(etcd_monitor:db_overflow_ratio[30m1s]) > 0
-              unless max_over_time(etcd_monitor:db_data_burst_ratio[2h])
-              > 0.9 * (max_over_time(etcd_monitor:db_data_ratio[2h]) - min_over_time(etcd_monitor:db_data_ratio[6h]))
-              unless (max_over_time(etcd_monitor:db_data_burst_ratio[2h]) > 0.03 and etcd_monitor:db_data_ratio < 0.5)
-            )
-            unless etcd_monitor:db_file_ratio > 0.98
-            or
-            etcd_monitor:db_filling_seconds unless etcd_monitor:db_file_ratio < 0.9 * max_over_time(etcd_monitor:db_file_ratio[8m])
-          )
-
-      # While the file is growing, the figure is the exporter's, as on the page and the dashboards.
-      - alert: EtcdDatabaseFillingUp
-        expr: >-
-          round(
-            min by (cluster, member) (etcd_monitor_member_db_seconds_to_quota) < 2 * 86400
-            and on (cluster, member) etcd_monitor:db_filling_seconds
-            or max by (cluster, member) (etcd_monitor:db_filling_seconds)
-          , 60)
-        labels: {severity: warning, origin: exporter, kind: database_filling_up, type: disk_usage}
-        annotations:
-          summary: 'The database of {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is filling up.'
-          description: >-
-            At its recent growth rate, the database of {{ $labels.member }} in {{ $labels.cluster }}
-            reaches its quota in about {{ $value | humanizeDuration }}. Then etcd rejects writes.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='database_filling_up',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='database_filling_up',member=%q}[2m]))"
-            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
-          resolved: 'The database of member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was filling up.'
-          command: etcd-monitor ctl census --live=30s --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
-          run_on: the exporter's host, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
       # The minimum applies to the space that a defragmentation would free, not to

@@ -1,16 +1,12 @@
 groups:
   - name: etcd-native-latency
     rules:
-      # According to etcd's documentation, 10 ms is healthy. 0.1 s is the heartbeat
-      # interval, 0.5 s half the election timeout. With less than one sync in ten
-      # seconds, the percentile would be a single sample. A process that gets no CPU time
-      # measures slow syncs too, so the texts do not blame the disk.
-      #
-      # The value is the lower bound of the bucket that holds the percentile, or the mean if it lies in
-      # that bucket. etcd's buckets double from 1 ms, and interpolation would turn syncs of 65 ms into 127 ms.
-      - alert: EtcdServerWALFsyncSlow
+      # The lower bound of the bucket that holds the percentile, or the mean if it lies in that
+      # bucket. etcd's buckets double from 1 ms, and interpolation would turn syncs of 65 ms into
+      # 127 ms. With less than one sync in ten seconds, the percentile would be a single sample.
+      - record: etcd_server:wal_fsync_seconds:p99_floor
         expr: >-
-          max by (cluster, via, instance, pod, member) (label_replace(label_join(
+          max by (cluster, job, via, instance, pod, member) (
             (
               0.001 * 2 ^ (ceil(log2((
                 histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket[5m]))
@@ -20,8 +16,17 @@ groups:
                 rate(etcd_disk_wal_fsync_duration_seconds_sum[5m]) / rate(etcd_disk_wal_fsync_duration_seconds_count[5m])
                 <= histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket[5m]))
               , "source", "mean", "", "")
-            ) >= 0.1
+            )
             unless ignoring (source) (rate(etcd_disk_wal_fsync_duration_seconds_count[5m]) or rate(etcd_server_proposals_committed_total[5m])) < 0.1
+          )
+
+      # According to etcd's documentation, 10 ms is healthy. 0.1 s is the heartbeat interval, 0.5 s
+      # half the election timeout. A process that gets no CPU time measures slow syncs too, so the
+      # texts do not blame the disk.
+      - alert: EtcdServerWALFsyncSlow
+        expr: >-
+          max by (cluster, via, instance, pod, member) (label_replace(label_join(
+            etcd_server:wal_fsync_seconds:p99_floor >= 0.1
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
         for: 10m
         labels: {severity: warning, origin: native, kind: wal_fsync_slow, type: high_latency}
@@ -37,45 +42,48 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
-      # This does not begin for a few syncs, or for those of a defragmentation. A member that was
-      # away has to work for a while before it can be judged again. The last part is for a disk
-      # that gets so slow that too few syncs end for a percentile.
-      - alert: EtcdServerWALFsyncSlow
+      # Members whose disk is so slow that too few syncs end for a percentile.
+      - record: etcd_server:wal_fsync_stuck
         expr: >-
-          max by (cluster, via, instance, pod, member) (label_replace(label_join(
-            (
-              0.001 * 2 ^ (ceil(log2((
-                histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket[5m]))
-                or histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds[5m]))
-              ) / 0.001)) - 1)
-              or label_replace(
-                rate(etcd_disk_wal_fsync_duration_seconds_sum[5m]) / rate(etcd_disk_wal_fsync_duration_seconds_count[5m])
-                <= histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket[5m]))
-              , "source", "mean", "", "")
-            ) >= 0.5
-            unless ignoring (source) (rate(etcd_disk_wal_fsync_duration_seconds_count[5m]) or rate(etcd_server_proposals_committed_total[5m])) < 0.1
-          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
-          unless on (cluster, via, instance, pod, member) (label_replace(label_join(
-            max_over_time(etcd_disk_defrag_inflight[6m]) == 1
-          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
-          unless on (cluster, via, instance, pod, member) ALERTS{alertname="EtcdServerWALFsyncSlow",alertstate="firing",severity="critical"})
-          or 0 * group by (cluster, via, instance, pod, member) (ALERTS{alertname="EtcdServerWALFsyncSlow",alertstate="firing",severity="critical"})
-          and on (cluster, via) (
-            last_over_time(ALERTS{alertname=~"EtcdServer(MemberDown|MemberNoLeader|QuorumLost|ClusterUnreachable)"}[5m])
-            or last_over_time(ALERTS_FOR_STATE{alertname="EtcdServerMemberMissing"}[5m]) > time() - 86400
-          )
-          unless on (cluster, via, instance, pod, member) label_replace(label_join(
-            min_over_time(etcd_server:has_leader[3m]) == 1 and etcd_server:has_leader and etcd_server:has_leader offset 3m
-          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
-          or 0 * group by (cluster, via, instance, pod, member) (ALERTS{alertname="EtcdServerWALFsyncSlow",alertstate="firing",severity="critical"})
-          and on (cluster, via, instance, pod, member) label_replace(label_join(
+          group by (cluster, job, via, instance, pod, member) (label_replace(label_join(
             (rate(etcd_disk_wal_fsync_duration_seconds_count[5m]) or rate(etcd_server_proposals_committed_total[5m])) < 0.1
             and (
               max_over_time(etcd_server_proposals_pending[5m]) > 0
               or histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket[5m])) > 1
               or histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds[5m])) > 1
             )
-          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+          , "was", "", "job"), "job", "", "cluster", ".+"))
+
+      # A member that was away has to work for three minutes before its disk can be judged again.
+      - record: etcd_server:wal_fsync_measurable
+        expr: >-
+          min_over_time(etcd_server:has_leader[3m]) == 1 and etcd_server:has_leader and etcd_server:has_leader offset 3m
+          unless etcd_server:wal_fsync_stuck
+
+      # A defragmentation keeps this from beginning, but does not end it.
+      - alert: EtcdServerWALFsyncSlow
+        expr: |-
+          # starts
+          max by (cluster, via, instance, pod, member) (label_replace(label_join(
+            etcd_server:wal_fsync_seconds:p99_floor >= 0.5
+          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+          unless on (cluster, via, instance, pod, member) (
+            label_replace(label_join(
+              max_over_time(etcd_disk_defrag_inflight[6m]) == 1
+            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+            unless on (cluster, via, instance, pod, member) ALERTS{alertname="EtcdServerWALFsyncSlow",alertstate="firing",severity="critical"}
+          )
+          or (
+            # holds
+            0 * group by (cluster, via, instance, pod, member) (ALERTS{alertname="EtcdServerWALFsyncSlow",alertstate="firing",severity="critical"})
+            and on (cluster, via) label_replace(label_join(
+              etcd_server:partly_unseen or etcd_server:wal_fsync_stuck
+            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+            # clears
+            unless on (cluster, via, instance, pod, member) label_replace(label_join(
+              etcd_server:wal_fsync_measurable
+            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+          )
         for: 5m
         labels: {severity: critical, origin: native, kind: wal_fsync_slow, type: high_latency}
         annotations:
@@ -137,10 +145,10 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberStalling.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
-      # According to etcd's documentation, 25 ms is healthy.
-      - alert: EtcdServerBackendCommitSlow
+      # Calculated like that of the fsyncs.
+      - record: etcd_server:backend_commit_seconds:p99_floor
         expr: >-
-          max by (cluster, via, instance, pod, member) (label_replace(label_join(
+          max by (cluster, job, via, instance, pod, member) (
             (
               0.001 * 2 ^ (ceil(log2((
                 histogram_quantile(0.99, rate(etcd_disk_backend_commit_duration_seconds_bucket[5m]))
@@ -150,8 +158,15 @@ groups:
                 rate(etcd_disk_backend_commit_duration_seconds_sum[5m]) / rate(etcd_disk_backend_commit_duration_seconds_count[5m])
                 <= histogram_quantile(0.99, rate(etcd_disk_backend_commit_duration_seconds_bucket[5m]))
               , "source", "mean", "", "")
-            ) >= 0.25
+            )
             unless ignoring (source) (rate(etcd_disk_backend_commit_duration_seconds_count[5m]) or rate(etcd_server_proposals_committed_total[5m])) < 0.1
+          )
+
+      # According to etcd's documentation, 25 ms is healthy.
+      - alert: EtcdServerBackendCommitSlow
+        expr: >-
+          max by (cluster, via, instance, pod, member) (label_replace(label_join(
+            etcd_server:backend_commit_seconds:p99_floor >= 0.25
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
         for: 10m
         labels: {severity: warning, origin: native, kind: backend_commit_slow, type: high_latency}

@@ -69,24 +69,36 @@ groups:
           group by (cluster, job, via) (last_over_time(etcd_server:member[1h]))
           unless on (cluster, job, via) (etcd_server:has_leader or last_over_time(etcd_server:has_leader[2m]))
 
+      # Clusters in which a sample of has_leader is a minute old and differs from the one before.
+      # With long scrape intervals, it may have caught an election.
+      - record: etcd_server:quorum_unsettled
+        expr: >-
+          group by (cluster, job, via) (label_replace(label_join(
+            time() - timestamp(etcd_server_has_leader) >= 60 and etcd_server_has_leader
+            unless etcd_server_has_leader == last_over_time(etcd_server_has_leader[5m] offset 2m)
+          , "was", "", "job"), "job", "", "cluster", ".+"))
+
       # An election takes seconds, `for` is a minute. One member without a leader,
       # or two of five, is not a lost quorum as long as another member has one. A lost
       # scrape must not restart `for`, nor may a dead member's last leader count. The
       # longer range is for a last member that keeps crashing.
       - alert: EtcdServerQuorumLost
-        expr: >-
+        expr: |-
+          # starts
           max by (cluster, via) (label_replace(label_join(
-            max by (cluster, job, via) (etcd_server:has_leader or last_over_time(etcd_server:has_leader[1m]) == 0) == 0
-            or max by (cluster, job, via) (max_over_time(etcd_server:has_leader[5m])) == 0
+            max by (cluster, job, via) (
+              etcd_server:has_leader or last_over_time(etcd_server:has_leader[1m]) == 0
+              or on (cluster, job, via) max_over_time(etcd_server:has_leader[5m])
+            ) == 0
+            unless on (cluster, job, via) etcd_server:quorum_unsettled
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
-          unless on (cluster, via) label_replace(label_join(
-            time() - timestamp(etcd_server_has_leader) >= 60 and etcd_server_has_leader
-            unless etcd_server_has_leader == last_over_time(etcd_server_has_leader[5m] offset 2m)
-          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
-          or group by (cluster, via) (ALERTS{alertname="EtcdServerQuorumLost",alertstate="firing"})
-          and on (cluster, via) label_replace(label_join(
-            etcd_server:cluster_unseen
-          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+          or (
+            # holds
+            group by (cluster, via) (ALERTS{alertname="EtcdServerQuorumLost",alertstate="firing"})
+            and on (cluster, via) label_replace(label_join(
+              etcd_server:cluster_unseen
+            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+          )
         for: 1m
         keep_firing_for: 3m
         labels: {severity: critical, origin: native, kind: quorum_lost, type: cluster_health}
@@ -101,32 +113,32 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdQuorumLost.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
-      # A member that cannot be scraped cannot report that it has no leader. This fires as long
-      # as the targets exist but are down. If discovery drops them, the cluster may have been
-      # removed on purpose, so it ends after a day.
-      #
-      # It is silent if the same member on the same host responds under another name: without a
-      # label `cluster`, that is what a job looks like that was renamed, or is one of two. Nor does
-      # it begin for members behind an exporter that is down: that says nothing about them, and
-      # EtcdMonitorDown pages once for all its clusters.
-      - alert: EtcdServerClusterUnreachable
+      # Clusters without targets whose members respond on the same hosts under another name. Without
+      # a label `cluster`, that is what a job looks like that was renamed, or is one of two.
+      - record: etcd_server:cluster_renamed
         expr: >-
+          group by (cluster, job, via) (label_replace(label_join(
+            label_replace(last_over_time(etcd_server:target[1h]), "host", "$1", "instance", "(.*?)(:[0-9]+)?")
+            and on (via, host, server_id) label_replace(etcd_server_id, "host", "$1", "instance", "(.*?)(:[0-9]+)?")
+          , "was", "", "job"), "job", "", "cluster", ".+"))
+          unless on (cluster, job, via) etcd_server:member
+
+      # A member that cannot be scraped cannot report that it has no leader. This fires as long as
+      # the targets exist but are down. If discovery drops them, the cluster may have been removed
+      # on purpose, so it ends after a day. It does not begin for members behind an exporter that is
+      # down: that says nothing about them, and EtcdMonitorDown pages once for all its clusters.
+      - alert: EtcdServerClusterUnreachable
+        expr: |-
           group by (cluster, via) (label_replace(label_join(
+            # starts
             last_over_time(etcd_server:member[1h])
+            # holds
             or ALERTS_FOR_STATE{alertname="EtcdServerClusterUnreachable"} > time() - 86400
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+          # clears
           unless on (cluster, via) label_replace(label_join(
-            etcd_server:has_leader
+            etcd_server:has_leader or etcd_server:cluster_renamed
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
-          unless on (cluster, via) (
-            label_replace(label_join(
-              label_replace(last_over_time(etcd_server:target[1h]), "host", "$1", "instance", "(.*?)(:[0-9]+)?")
-              and on (via, host, server_id) label_replace(etcd_server_id, "host", "$1", "instance", "(.*?)(:[0-9]+)?")
-            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
-            unless on (cluster, via) label_replace(label_join(
-              etcd_server:member
-            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
-          )
           unless on (cluster, via) (
             label_replace(etcd_monitor:exporter_missed, "via", "proxy", "", "")
             unless on (cluster, via) ALERTS{alertname="EtcdServerClusterUnreachable",alertstate="firing"}
@@ -216,34 +228,39 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDown.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
-      # A deposed leader still claims to lead for up to three seconds, and its last
-      # scrape for as long as the scrape interval. Two leaders belong to the same
-      # cluster if some member has both as peers, or is one of them and has the
-      # other as a peer.
-      - alert: EtcdServerMultipleLeaders
+      # Two leaders belong to the same cluster if some member has both as peers, or is one of them
+      # and has the other as a peer. A deposed leader still claims to lead for up to three seconds,
+      # and its last scrape for as long as the scrape interval.
+      - record: etcd_server:rival_leaders
         expr: >-
-          max by (cluster, via) (label_replace(label_join(
-            count by (cluster, job, via) (etcd_server:leader)
-            and on (cluster, job, via) (
-              count by (cluster, job, via, instance) (
-                group by (cluster, job, via, instance, server_id) (label_replace(label_join(
-                  label_replace(
-                    etcd_network_peer_round_trip_time_seconds_count or etcd_network_peer_round_trip_time_seconds
-                  , "server_id", "$1", "To", "(.*)")
-                  or etcd_server_id
-                , "was", "", "job"), "job", "", "cluster", ".+"))
-                and on (cluster, job, via, server_id) etcd_server:leader
-              ) > 1
-            )
-          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
-          unless on (cluster, via) label_replace(label_join(
+          count by (cluster, job, via) (etcd_server:leader)
+          and on (cluster, job, via) count by (cluster, job, via, instance) (
+            group by (cluster, job, via, instance, server_id) (label_replace(label_join(
+              label_replace(
+                etcd_network_peer_round_trip_time_seconds_count or etcd_network_peer_round_trip_time_seconds
+              , "server_id", "$1", "To", "(.*)")
+              or etcd_server_id
+            , "was", "", "job"), "job", "", "cluster", ".+"))
+            and on (cluster, job, via, server_id) etcd_server:leader
+          ) > 1
+          unless on (cluster, job, via) label_replace(label_join(
             time() - timestamp(etcd_server_is_leader) >= 60 and etcd_server_is_leader
             unless etcd_server_is_leader == last_over_time(etcd_server_is_leader[5m] offset 2m)
-          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
-          or 0 * group by (cluster, via) (ALERTS{alertname="EtcdServerMultipleLeaders",alertstate="firing",severity="critical"})
-          and on (cluster, via) label_replace(label_join(
-            etcd_server:cluster_unseen or ALERTS_FOR_STATE{alertname="EtcdServerMemberDown"} < time() - 60
-          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+          , "was", "", "job"), "job", "", "cluster", ".+")
+
+      - alert: EtcdServerMultipleLeaders
+        expr: |-
+          # starts
+          max by (cluster, via) (label_replace(label_join(
+            etcd_server:rival_leaders
+          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+          or (
+            # holds
+            0 * group by (cluster, via) (ALERTS{alertname="EtcdServerMultipleLeaders",alertstate="firing",severity="critical"})
+            and on (cluster, via) label_replace(label_join(
+              etcd_server:cluster_unseen or ALERTS_FOR_STATE{alertname="EtcdServerMemberDown"} < time() - 60
+            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+          )
         for: 1m
         keep_firing_for: 3m
         labels: {severity: critical, origin: native, kind: split_brain, type: leader_election}
@@ -286,72 +303,19 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSplitBrain.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
-      # The leaders that each member has found. increase() extrapolates, by much if a series is
-      # short, so this takes the larger of two counts that are never too high. The first is exact
-      # unless the member has restarted. The second leaves out each reset, and the first leader
-      # that the member sees after it.
-      - record: etcd_server:leaders_seen:count1h
+      # Clusters of which a member is down, cut off or missing, or was in the last five minutes. The
+      # job serves as the cluster only for the join with the alerts.
+      - record: etcd_server:partly_unseen
         expr: >-
-          max by (cluster, job, via, server_id) (label_replace(label_join(
-            topk by (cluster, job, instance) (1, last_over_time(etcd_server_id[1h]))
-            * on (cluster, job, instance) group_left () max by (cluster, job, instance) (
-              
-            last_over_time(etcd_server_leader_changes_seen_total[1h]) - min_over_time(etcd_server_leader_changes_seen_total[1h])
-            or label_replace(
-              changes(etcd_server_leader_changes_seen_total[1h]) - 2 * resets(etcd_server_leader_changes_seen_total[1h])
-            , "across", "restarts", "", "")
-          
+          group by (cluster, job, via) (label_replace(
+            label_replace(label_join(
+              last_over_time(etcd_server:member[5m]) or last_over_time(etcd_server:partly_unseen[5m])
+            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+            and on (cluster, via) (
+              last_over_time(ALERTS{alertname=~"EtcdServer(MemberDown|MemberNoLeader|QuorumLost|ClusterUnreachable)"}[5m])
+              or last_over_time(ALERTS_FOR_STATE{alertname="EtcdServerMemberMissing"}[5m]) > time() - 86400
             )
-          , "was", "", "job"), "job", "", "cluster", ".+"))
-
-      # A member also counts when it finds the same leader again. So a count must be reached by
-      # two members, and by one that has led. Leaders that crash lose their counts, so the result
-      # is at least the number of times that a member was seen to stop leading.
-      - record: etcd_server:leader_changes:count1h
-        expr: >-
-          max by (cluster, job, via) (
-            min by (cluster, job, via) (
-              topk by (cluster, job, via) (2, etcd_server:leaders_seen:count1h)
-              or max by (cluster, job, via) (etcd_server:leaders_seen:count1h and last_over_time(etcd_server:leader[1h]))
-            )
-            or label_replace(
-              sum by (cluster, job, via) (max by (cluster, job, via, server_id) (label_replace(label_join(
-                topk by (cluster, job, instance) (1, last_over_time(etcd_server_id[1h]))
-                * on (cluster, job, instance) group_left () max by (cluster, job, instance) (
-                  resets(etcd_server_is_leader[1h])
-                )
-              , "was", "", "job"), "job", "", "cluster", ".+")))
-            , "across", "restarts", "", "")
-          )
-
-      # Restarting the leader, or moving leadership away before a restart, is one change.
-      # The limit is for a rolling restart of three members; each further member of that
-      # hour adds one, even if its target is gone now.
-      - alert: EtcdServerLeaderFlapping
-        expr: >-
-          max by (cluster, via) (label_replace(label_join(
-            etcd_server:leader_changes:count1h
-          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
-          and on (cluster, via)
-          max by (cluster, via) (label_replace(label_join(
-            etcd_server:leader_changes:count1h
-          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
-          - clamp_min(count by (cluster, via) (group by (cluster, via, server_id) (label_replace(label_join(
-            last_over_time(etcd_server:member[1h])
-          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))) - 3, 0)
-          > 3
-        keep_firing_for: 15m
-        labels: {severity: warning, origin: native, kind: leader_flapping, type: leader_election}
-        annotations:
-          summary: 'The leader of etcd cluster {{ $labels.cluster }} keeps changing.'
-          description: >-
-            The leader of {{ $labels.cluster }} changed {{ $value | humanize }} times within an hour. Each change
-            stops writes for seconds.
-          resolved: 'The leader of etcd cluster {{ $labels.cluster }} changed too often.'
-          command: journalctl -u etcd --since=-1h | etcd-monitor explain
-          run_on: the host of a member of {{ $labels.cluster }}, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLeaderFlapping.md
-          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+          , "cluster", "", "either", ";.*"))
 
       # Catching up takes minutes. A learner that is still one after an hour was
       # forgotten. The range bridges failed scrapes.
@@ -390,25 +354,4 @@ groups:
           command: etcd-monitor ctl --local endpoint status --cluster -w table
           run_on: the host of a member of {{ $labels.cluster }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdVersionSkew.md
-          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
-
-      # A rolling restart restarts each member once. Only a restart resets a
-      # process's CPU time. The start time is no use: it moves whenever the host's
-      # clock is adjusted.
-      - alert: EtcdServerRestarting
-        expr: >-
-          max by (cluster, via, instance, pod, member) (label_replace(label_join(
-            resets(process_cpu_seconds_total[1h]) >= 3
-            and on (cluster, job, instance) last_over_time(etcd_server_id[15m])
-          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
-        labels: {severity: warning, origin: native, kind: member_restarting, type: cluster_health}
-        annotations:
-          summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} keeps restarting.'
-          description: >-
-            {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} restarted
-            {{ $value | humanize }} times within an hour.
-          resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} restarted repeatedly.'
-          command: journalctl -u etcd --since=-2h | etcd-monitor explain
-          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberRestarting.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}

@@ -102,31 +102,42 @@ groups:
           )
           or 0 * group by (cluster, job, via) (etcd_server:grpc_responses:rate5m)
 
-      # Objective: 99.9 % over 30 days. At 14.4 times the allowed failure rate, one
-      # hour uses up 2 % of the error budget. The short window ends the alert soon
-      # after the problem does.
-      #
+      - record: etcd_server:grpc_errors:ratio5m
+        expr: etcd_server:grpc_errors:rate5m / on (cluster, job, via) etcd_server:grpc_requests:rate5m
+
+      # Objective: 99.9 % over 30 days. At 14.4 times the allowed failure rate, one hour uses up 2 %
+      # of the error budget. The short window ends the alert soon after the problem does.
+      - record: etcd_server:grpc_errors:fast_burn
+        expr: >-
+          etcd_server:grpc_errors:ratio5m > 0.0144
+          and on (cluster, job, via) sum_over_time(etcd_server:grpc_errors:rate5m[1h]) / on (cluster, job, via) sum_over_time(etcd_server:grpc_requests:rate5m[1h]) > 0.0144
+
       # The page begins only with enough requests and history, and not while the short window has
       # the failures of an outage that has paged. None of that ends it.
       - alert: EtcdServerGRPCErrorBudgetBurn
-        expr: >-
+        expr: |-
+          # starts
           max by (cluster, via) (label_replace(label_join(
-            etcd_server:grpc_errors:rate5m / on (cluster, job, via) etcd_server:grpc_requests:rate5m > 0.0144
-            and on (cluster, job, via)
-            sum_over_time(etcd_server:grpc_errors:rate5m[1h]) / on (cluster, job, via) sum_over_time(etcd_server:grpc_requests:rate5m[1h]) > 0.0144
+            etcd_server:grpc_errors:fast_burn
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
           and on (cluster, via) (
-            label_replace(label_join(
-              etcd_server:grpc_requests:rate5m > 1 and last_over_time(etcd_server:grpc_requests:rate5m[10m] offset 1h)
-            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
-            unless on (cluster, via) last_over_time(ALERTS{origin="native",kind=~"quorum_lost|cluster_unreachable|alarm_active",severity!="none",alertstate="firing"}[5m])
+            (
+              label_replace(label_join(
+                etcd_server:grpc_requests:rate5m > 1 and last_over_time(etcd_server:grpc_requests:rate5m[10m] offset 1h)
+              , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+              unless on (cluster, via) last_over_time(ALERTS{origin="native",kind=~"quorum_lost|cluster_unreachable|alarm_active",severity!="none",alertstate="firing"}[5m])
+            )
             or ALERTS{alertname="EtcdServerGRPCErrorBudgetBurn",alertstate="firing"}
           )
-          or 0 * group by (cluster, via) (ALERTS{alertname="EtcdServerGRPCErrorBudgetBurn",alertstate="firing"})
-          and on (cluster, via) label_replace(label_join(
-            last_over_time(etcd_server:cluster_unseen[5m])
-            unless etcd_server:grpc_errors:rate5m / on (cluster, job, via) etcd_server:grpc_requests:rate5m <= 0.0144
-          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+          or (
+            # holds
+            0 * group by (cluster, via) (ALERTS{alertname="EtcdServerGRPCErrorBudgetBurn",alertstate="firing"})
+            and on (cluster, via) label_replace(label_join(
+              last_over_time(etcd_server:cluster_unseen[5m])
+              # clears
+              unless etcd_server:grpc_errors:ratio5m <= 0.0144
+            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+          )
         for: 2m
         labels: {severity: critical, origin: native, kind: grpc_error_budget_burn, type: errors}
         annotations:
@@ -142,23 +153,26 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorBudgetBurn.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
-      # 5 % of the error budget in six hours, or 10 % in a day.
+      # 5 % of the error budget in six hours, or 10 % in a day, if requests have been recorded for
+      # that long.
+      - record: etcd_server:grpc_errors:slow_burn
+        expr: >-
+          (
+            sum_over_time(etcd_server:grpc_errors:rate5m[30m]) / on (cluster, job, via) sum_over_time(etcd_server:grpc_requests:rate5m[30m]) > 0.006
+            and sum_over_time(etcd_server:grpc_errors:rate5m[6h]) / on (cluster, job, via) sum_over_time(etcd_server:grpc_requests:rate5m[6h]) > 0.006
+            and on (cluster, job, via) last_over_time(etcd_server:grpc_requests:rate5m[10m] offset 6h)
+          ) or (
+            sum_over_time(etcd_server:grpc_errors:rate5m[2h]) / on (cluster, job, via) sum_over_time(etcd_server:grpc_requests:rate5m[2h]) > 0.003
+            and sum_over_time(etcd_server:grpc_errors:rate5m[1d]) / on (cluster, job, via) sum_over_time(etcd_server:grpc_requests:rate5m[1d]) > 0.003
+            and on (cluster, job, via) last_over_time(etcd_server:grpc_requests:rate5m[10m] offset 1d)
+          )
+
       # An outage that had its own alert stays in the long windows after its repair. It
       # counts only if the failures go on.
       - alert: EtcdServerGRPCErrorsSlowBurn
         expr: >-
           max by (cluster, via) (label_replace(label_join(
-            (
-              sum_over_time(etcd_server:grpc_errors:rate5m[30m]) / on (cluster, job, via) sum_over_time(etcd_server:grpc_requests:rate5m[30m]) > 0.006
-              and on (cluster, job, via)
-              sum_over_time(etcd_server:grpc_errors:rate5m[6h]) / on (cluster, job, via) sum_over_time(etcd_server:grpc_requests:rate5m[6h]) > 0.006
-              and on (cluster, job, via) last_over_time(etcd_server:grpc_requests:rate5m[10m] offset 6h)
-              or on (cluster, job, via)
-              sum_over_time(etcd_server:grpc_errors:rate5m[2h]) / on (cluster, job, via) sum_over_time(etcd_server:grpc_requests:rate5m[2h]) > 0.003
-              and on (cluster, job, via)
-              sum_over_time(etcd_server:grpc_errors:rate5m[1d]) / on (cluster, job, via) sum_over_time(etcd_server:grpc_requests:rate5m[1d]) > 0.003
-              and on (cluster, job, via) last_over_time(etcd_server:grpc_requests:rate5m[10m] offset 1d)
-            )
+            etcd_server:grpc_errors:slow_burn
             and on (cluster, job, via) etcd_server:grpc_requests:rate5m > 1
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
           unless on (cluster, via) last_over_time(ALERTS{origin="native",kind=~"quorum_lost|cluster_unreachable|alarm_active",severity!="none",alertstate="firing"}[5m])

@@ -60,7 +60,7 @@ groups:
                 )
               )
             ) >= 100
-            and (
+            and on (cluster, job, via, instance) (
               (min_over_time(etcd_debugging_mvcc_keys_total[65m] offset 5m) - etcd_debugging_mvcc_keys_total) / min_over_time(etcd_debugging_mvcc_keys_total[65m] offset 5m)
               or (last_over_time(etcd_server:keys[12h] offset 5m) - etcd_server:keys) / last_over_time(etcd_server:keys[12h] offset 5m)
             ) >= 0.1
@@ -110,26 +110,35 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdRevisionWentBack.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
-      # The member has applied all that its peers had, and has not reached their revision.
-      # A member that is only behind has not applied as much. `for` is longer than the
-      # offset, during which a restored cluster is compared with its past.
-      - alert: EtcdServerMemberDataDiffers
+      # The member has applied all that its peers had, and has not reached their revision. A member
+      # that is only behind has not applied as much.
+      - record: etcd_server:data_differs
         expr: >-
-          group by (cluster, via, instance, pod, member) (label_replace(label_join(
-            last_over_time(etcd_server:revision[3m]) < on (cluster, job, via, server_id) group_left ()
-            last_over_time(etcd_server:peer_revision[3m] offset 3m)
-            and
-            last_over_time(etcd_server:applied[3m]) >= on (cluster, job, via, server_id) group_left ()
-            last_over_time(etcd_server:peer_applied[3m] offset 3m)
-          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
-          or group by (cluster, via, instance, pod, member) (ALERTS{alertname="EtcdServerMemberDataDiffers",alertstate="firing"})
-          and on (cluster, via) (
-            last_over_time(ALERTS{alertname=~"EtcdServer(MemberDown|MemberNoLeader|QuorumLost|ClusterUnreachable)"}[5m])
-            or last_over_time(ALERTS_FOR_STATE{alertname="EtcdServerMemberMissing"}[5m]) > time() - 86400
+          group by (cluster, job, via, instance, pod, member) (
+            last_over_time(etcd_server:revision[3m])
+            < on (cluster, job, via, server_id) group_left () last_over_time(etcd_server:peer_revision[3m] offset 3m)
+            and last_over_time(etcd_server:applied[3m])
+            >= on (cluster, job, via, server_id) group_left () last_over_time(etcd_server:peer_applied[3m] offset 3m)
           )
-          unless on (cluster, via, instance, pod, member) label_replace(label_join(
-            etcd_server:revision
-          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+
+      # `for` is longer than the offset, during which a restored cluster is compared with its past.
+      - alert: EtcdServerMemberDataDiffers
+        expr: |-
+          # starts
+          group by (cluster, via, instance, pod, member) (label_replace(label_join(
+            etcd_server:data_differs
+          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+          or (
+            # holds
+            group by (cluster, via, instance, pod, member) (ALERTS{alertname="EtcdServerMemberDataDiffers",alertstate="firing"})
+            and on (cluster, via) label_replace(label_join(
+              etcd_server:partly_unseen
+            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+            # clears
+            unless on (cluster, via, instance, pod, member) label_replace(label_join(
+              etcd_server:revision
+            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+          )
         for: 10m
         keep_firing_for: 5m
         labels: {severity: critical, origin: native, kind: member_data_differs, type: data_consistency}

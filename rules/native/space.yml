@@ -24,19 +24,22 @@ groups:
       # This also fires beside EtcdServerAlarmActive, whose metric is lost when the members restart.
       # If a member gets a new address, it stays until the alert for that one fires.
       - alert: EtcdServerDatabaseNearQuota
-        expr: >-
+        expr: |-
+          # starts
           max by (cluster, via, instance, pod, member) (label_replace(label_join(
             last_over_time(etcd_mvcc_db_total_size_in_bytes[3m]) / (last_over_time(etcd_server_quota_backend_bytes[3m]) > 0) > 0.95
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
-          or 0 * group by (cluster, via, instance, pod, member) (ALERTS{alertname="EtcdServerDatabaseNearQuota",alertstate="firing",severity="critical"})
-          and on (cluster, via) (
-            last_over_time(ALERTS{alertname=~"EtcdServer(MemberDown|MemberNoLeader|QuorumLost|ClusterUnreachable)"}[5m])
-            or last_over_time(ALERTS_FOR_STATE{alertname="EtcdServerMemberMissing"}[5m]) > time() - 86400
-            or ALERTS{alertname="EtcdServerDatabaseNearQuota",alertstate="pending",severity="critical"}
+          or (
+            # holds
+            0 * group by (cluster, via, instance, pod, member) (ALERTS{alertname="EtcdServerDatabaseNearQuota",alertstate="firing",severity="critical"})
+            and on (cluster, via) label_replace(label_join(
+              etcd_server:partly_unseen or ALERTS{alertname="EtcdServerDatabaseNearQuota",alertstate="pending",severity="critical"}
+            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+            # clears
+            unless on (cluster, via, instance, pod, member) label_replace(label_join(
+              etcd_mvcc_db_total_size_in_bytes
+            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
           )
-          unless on (cluster, via, instance, pod, member) label_replace(label_join(
-            etcd_mvcc_db_total_size_in_bytes
-          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
         for: 5m
         labels: {severity: critical, origin: native, kind: database_near_quota, type: disk_usage}
         annotations:
@@ -50,90 +53,6 @@ groups:
           command: etcd-monitor diagnose
           run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
-          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
-
-      # The file, and the part of it in use, as fractions of the quota.
-      # etcd-monitor.rules.yml has the same records, up to the next alert, and explains them.
-      - record: etcd_server:db_file_ratio
-        expr: >-
-          max by (cluster, job, via, instance, pod, member) (label_replace(label_join(
-            last_over_time(etcd_mvcc_db_total_size_in_bytes[5m]) / (last_over_time(etcd_server_quota_backend_bytes[5m]) > 0)
-          , "was", "", "job"), "job", "", "cluster", ".+"))
-      - record: etcd_server:db_data_ratio
-        expr: >-
-          max by (cluster, job, via, instance, pod, member) (label_replace(label_join(
-            last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes[5m]) / (last_over_time(etcd_server_quota_backend_bytes[5m]) > 0)
-          , "was", "", "job"), "job", "", "cluster", ".+"))
-
-      - record: etcd_server:db_file_burst_ratio
-        expr: etcd_server:db_file_ratio - min_over_time(etcd_server:db_file_ratio[8m])
-      - record: etcd_server:db_data_burst_ratio
-        expr: etcd_server:db_data_ratio - min_over_time(etcd_server:db_data_ratio[8m])
-
-      - record: etcd_server:db_overflow_ratio
-        expr: >-
-          max by (cluster, job, via, instance, pod, member) (label_replace(label_join(
-            predict_linear(etcd_mvcc_db_total_size_in_use_in_bytes[2h], 86400) / (last_over_time(etcd_server_quota_backend_bytes[5m]) > 0) > 1
-            and predict_linear(etcd_mvcc_db_total_size_in_use_in_bytes[6h], 86400) > last_over_time(etcd_server_quota_backend_bytes[5m])
-            and last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes[10m] offset 3h)
-            unless last_over_time(etcd_mvcc_db_total_size_in_bytes[5m]) < 0.9 * max_over_time(etcd_mvcc_db_total_size_in_use_in_bytes[2h])
-          , "was", "", "job"), "job", "", "cluster", ".+"))
-          and etcd_server:db_data_ratio > 0.3
-          or 0 * etcd_server:db_data_ratio
-
-      - record: etcd_server:db_fast_fill_seconds
-        expr: >-
-          420 * (1 - etcd_server:db_file_ratio) / (etcd_server:db_file_burst_ratio > 0) < 40 * 60
-          and etcd_server:db_file_ratio - min_over_time(etcd_server:db_file_ratio[20m])
-          - max_over_time(etcd_server:db_file_burst_ratio[13m]) > (1 - etcd_server:db_file_ratio) / 10
-          or
-          420 * (1 - etcd_server:db_file_ratio) / (etcd_server:db_file_burst_ratio > 0) < 2 * 3600
-          and etcd_server:db_file_ratio - min_over_time(etcd_server:db_file_ratio[2h])
-          - max_over_time(etcd_server:db_file_burst_ratio[113m]) > 1 - etcd_server:db_file_ratio
-          or
-          420 * (1 - etcd_server:db_data_ratio)
-          / (etcd_server:db_data_ratio - max_over_time(etcd_server:db_data_ratio[10m] offset 7m) > 0) < 18 * 60
-          and etcd_server:db_data_ratio - min_over_time(etcd_server:db_data_ratio[20m])
-          - max_over_time(etcd_server:db_data_burst_ratio[13m]) > (1 - etcd_server:db_data_ratio) / 8
-
-      - record: etcd_server:db_filling_seconds
-        expr: >-
-          (
-            0 * (etcd_server:db_file_ratio >= 1)
-            or etcd_server:db_fast_fill_seconds
-            or 3900 * (1 - etcd_server:db_file_ratio)
-            / (etcd_server:db_file_ratio - min_over_time(etcd_server:db_file_ratio[65m]) > 0) < 2 * 86400
-            or 86400 * (1 - etcd_server:db_data_ratio) / ((etcd_server:db_overflow_ratio > 0) - etcd_server:db_data_ratio)
-            or (1 - etcd_server:db_data_ratio) / (deriv(etcd_server:db_data_ratio[30m]) > 0) < 6 * 3600
-          )
-          and (
-            (
-              etcd_server:db_fast_fill_seconds
-              or min_over_time(etcd_server:db_overflow_ratio[30m1s]) > 0
-              unless max_over_time(etcd_server:db_data_burst_ratio[2h])
-              > 0.9 * (max_over_time(etcd_server:db_data_ratio[2h]) - min_over_time(etcd_server:db_data_ratio[6h]))
-              unless (max_over_time(etcd_server:db_data_burst_ratio[2h]) > 0.03 and etcd_server:db_data_ratio < 0.5)
-            )
-            unless etcd_server:db_file_ratio > 0.98
-            or
-            etcd_server:db_filling_seconds unless etcd_server:db_file_ratio < 0.9 * max_over_time(etcd_server:db_file_ratio[8m])
-          )
-
-      - alert: EtcdServerDatabaseFillingUp
-        expr: >-
-          min by (cluster, via, instance, pod, member) (label_replace(label_join(
-            round(etcd_server:db_filling_seconds, 60)
-          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
-        labels: {severity: warning, origin: native, kind: database_filling_up, type: disk_usage}
-        annotations:
-          summary: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is filling up.'
-          description: >-
-            At its recent growth rate, the database of {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }}
-            reaches its quota in about {{ $value | humanizeDuration }}. Then etcd rejects writes.
-          resolved: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was filling up.'
-          command: etcd-monitor ctl --local census --live=30s
-          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
       # The minimum applies to the space that a defragmentation would free: small
@@ -175,8 +94,8 @@ groups:
               sum by (cluster, job, instance) (etcd_debugging_server_alarms)
               <= max by (cluster, job, instance) (last_over_time(etcd_server:alarms[1h]))
             )
-            or max by (cluster, job, instance) (etcd_mvcc_put_total) < last_over_time(etcd_server:puts_at_alarm[1h])
-            or last_over_time(etcd_server:puts_at_alarm[1h])
+            or max by (cluster, job, instance) (etcd_mvcc_put_total) < on (cluster, job, instance) last_over_time(etcd_server:puts_at_alarm[1h])
+            or max by (cluster, job, instance) (last_over_time(etcd_server:puts_at_alarm[1h]))
             or max by (cluster, job, instance) (etcd_mvcc_put_total)
           )
           and on (cluster, job, instance) sum by (cluster, job, instance) (etcd_debugging_server_alarms) > 0
@@ -190,27 +109,38 @@ groups:
         expr: >-
           (
             max by (cluster, job, instance, server_id, alarm_type) (etcd_debugging_server_alarms < max_over_time(etcd_debugging_server_alarms[20m]))
-            or max by (cluster, job, instance, server_id, alarm_type) (etcd_debugging_server_alarms) == last_over_time(etcd_server:alarm_disarmed[15m])
+            or max by (cluster, job, instance, server_id, alarm_type) (etcd_debugging_server_alarms)
+            == on (cluster, job, instance, server_id, alarm_type) last_over_time(etcd_server:alarm_disarmed[15m])
           )
           unless on (cluster, job, instance) (resets(process_cpu_seconds_total[20m]) > 0 or resets(etcd_mvcc_put_total[20m]) > 0)
 
-      # Under either alarm etcd rejects every put. A put that has succeeded since
-      # the alarm was last raised proves that it was disarmed.
-      # That covers a fall which a rise between the same two scrapes has hidden. So does an
-      # exporter, if there is one, because it reads the alarms themselves.
-      - alert: EtcdServerAlarmActive
+      # Under either alarm etcd rejects every put. A put that has succeeded since the alarm was last
+      # raised proves that it was disarmed. That covers a fall which a rise between the same two
+      # scrapes has hidden.
+      - record: etcd_server:alarm_active
         expr: >-
-          group by (cluster, via, server_id, alarm) (label_replace(label_replace(label_join(
+          group by (cluster, job, via, server_id, alarm) (label_replace(label_replace(label_join(
             etcd_debugging_server_alarms > 0
             unless on (cluster, job, instance)
-            max by (cluster, job, instance) (etcd_mvcc_put_total) > etcd_server:puts_at_alarm
+            max by (cluster, job, instance) (etcd_mvcc_put_total) > on (cluster, job, instance) etcd_server:puts_at_alarm
             unless on (cluster, job, instance, server_id, alarm_type) etcd_server:alarm_disarmed
-          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"), "alarm", "$1", "alarm_type", "(.*)"))
+          , "was", "", "job"), "job", "", "cluster", ".+"), "alarm", "$1", "alarm_type", "(.*)"))
+
+      # An exporter, if there is one, takes precedence, because it reads the alarms themselves.
+      - alert: EtcdServerAlarmActive
+        expr: |-
+          # starts
+          group by (cluster, via, server_id, alarm) (label_replace(label_join(
+            etcd_server:alarm_active
+          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
           unless on (cluster, alarm) max by (cluster, alarm) (last_over_time(etcd_monitor_member_alarm_active[3m])) == 0
-          or group by (cluster, via, server_id, alarm) (ALERTS{alertname="EtcdServerAlarmActive",alertstate="firing"})
-          and on (cluster, via) label_replace(label_join(
-            etcd_server:cluster_unseen
-          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+          or (
+            # holds
+            group by (cluster, via, server_id, alarm) (ALERTS{alertname="EtcdServerAlarmActive",alertstate="firing"})
+            and on (cluster, via) label_replace(label_join(
+              etcd_server:cluster_unseen
+            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+          )
         keep_firing_for: 3m
         labels: {severity: critical, origin: native, kind: alarm_active, type: system_alarm}
         annotations:

@@ -1,6 +1,6 @@
 # Growth over minutes. filling_test.go generates more shapes and speeds.
-rule_files: [../exporter/space.yml]
-group_eval_order: [etcd-monitor-database]
+rule_files: [../exporter/space.yml, ../exporter/growth.yml]
+group_eval_order: [etcd-monitor-database, etcd-monitor-growth]
 evaluation_interval: 1m
 
 tests:

@@ -1,7 +1,7 @@
 # Databases that fill up. 1e300 stands for no quota, because promtool cannot repeat
 # +Inf.
-rule_files: [../exporter/space.yml]
-group_eval_order: [etcd-monitor-database]
+rule_files: [../exporter/space.yml, ../exporter/growth.yml]
+group_eval_order: [etcd-monitor-database, etcd-monitor-growth]
 evaluation_interval: 5m
 
 tests:

@@ -1,6 +1,6 @@
 # Growth over minutes. filling_test.go generates more shapes and speeds.
-rule_files: [../native/space.yml]
-group_eval_order: [etcd-native-database]
+rule_files: [../native/growth.yml]
+group_eval_order: [etcd-native-growth]
 evaluation_interval: 1m
 
 tests:

@@ -1,6 +1,6 @@
 # Members that are down, missing, restarting or learners. '1x3' is 1 1 1 1.
-rule_files: [../native/members.yml]
-group_eval_order: [etcd-native-members]
+rule_files: [../native/members.yml, ../native/elections.yml]
+group_eval_order: [etcd-native-members, etcd-native-elections]
 evaluation_interval: 30s
 
 tests:

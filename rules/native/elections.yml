@@ -1,0 +1,86 @@
+groups:
+  # Elections and restarts that keep recurring.
+  - name: etcd-native-elections
+    rules:
+      # The leaders that each member has found. increase() extrapolates, by much if a series is
+      # short, so this takes the larger of two counts that are never too high. The first is exact
+      # unless the member has restarted. The second leaves out each reset, and the first leader
+      # that the member sees after it.
+      - record: etcd_server:leaders_seen:count1h
+        expr: >-
+          max by (cluster, job, via, server_id) (label_replace(label_join(
+            topk by (cluster, job, instance) (1, last_over_time(etcd_server_id[1h]))
+            * on (cluster, job, instance) group_left () max by (cluster, job, instance) (
+              
+            last_over_time(etcd_server_leader_changes_seen_total[1h]) - min_over_time(etcd_server_leader_changes_seen_total[1h])
+            or label_replace(
+              changes(etcd_server_leader_changes_seen_total[1h]) - 2 * resets(etcd_server_leader_changes_seen_total[1h])
+            , "across", "restarts", "", "")
+          
+            )
+          , "was", "", "job"), "job", "", "cluster", ".+"))
+
+      # A member also counts when it finds the same leader again. So a count must be reached by
+      # two members, and by one that has led. Leaders that crash lose their counts, so the result
+      # is at least the number of times that a member was seen to stop leading.
+      - record: etcd_server:leader_changes:count1h
+        expr: >-
+          max by (cluster, job, via) (
+            min by (cluster, job, via) (
+              topk by (cluster, job, via) (2, etcd_server:leaders_seen:count1h)
+              or max by (cluster, job, via) (etcd_server:leaders_seen:count1h and last_over_time(etcd_server:leader[1h]))
+            )
+            or label_replace(
+              sum by (cluster, job, via) (max by (cluster, job, via, server_id) (label_replace(label_join(
+                topk by (cluster, job, instance) (1, last_over_time(etcd_server_id[1h]))
+                * on (cluster, job, instance) group_left () max by (cluster, job, instance) (
+                  resets(etcd_server_is_leader[1h])
+                )
+              , "was", "", "job"), "job", "", "cluster", ".+")))
+            , "across", "restarts", "", "")
+          )
+
+      # Restarting the leader, or moving leadership away before a restart, is one change.
+      # The limit is for a rolling restart of three members; each further member of that
+      # hour adds one, even if its target is gone now.
+      - alert: EtcdServerLeaderFlapping
+        expr: >-
+          max by (cluster, via) (label_replace(label_join(
+            etcd_server:leader_changes:count1h
+            and on (cluster, job, via) etcd_server:leader_changes:count1h - on (cluster, job, via) group_left () clamp_min(
+              count by (cluster, job, via) (group by (cluster, job, via, server_id) (last_over_time(etcd_server:member[1h]))) - 3
+            , 0) > 3
+          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+        keep_firing_for: 15m
+        labels: {severity: warning, origin: native, kind: leader_flapping, type: leader_election}
+        annotations:
+          summary: 'The leader of etcd cluster {{ $labels.cluster }} keeps changing.'
+          description: >-
+            The leader of {{ $labels.cluster }} changed {{ $value | humanize }} times within an hour. Each change
+            stops writes for seconds.
+          resolved: 'The leader of etcd cluster {{ $labels.cluster }} changed too often.'
+          command: journalctl -u etcd --since=-1h | etcd-monitor explain
+          run_on: the host of a member of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLeaderFlapping.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+      # A rolling restart restarts each member once. Only a restart resets a
+      # process's CPU time. The start time is no use: it moves whenever the host's
+      # clock is adjusted.
+      - alert: EtcdServerRestarting
+        expr: >-
+          max by (cluster, via, instance, pod, member) (label_replace(label_join(
+            resets(process_cpu_seconds_total[1h]) >= 3
+            and on (cluster, job, instance) last_over_time(etcd_server_id[15m])
+          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+        labels: {severity: warning, origin: native, kind: member_restarting, type: cluster_health}
+        annotations:
+          summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} keeps restarting.'
+          description: >-
+            {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} restarted
+            {{ $value | humanize }} times within an hour.
+          resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} restarted repeatedly.'
+          command: journalctl -u etcd --since=-2h | etcd-monitor explain
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberRestarting.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
