@@ -819,7 +819,7 @@ groups:
           or (
             # holds
             group by (cluster) (ALERTS{alertname="EtcdDataInconsistent",alertstate="firing"})
-            and on (cluster) (etcd_monitor:cluster_unseen or max by (cluster, member) (etcd_monitor_member_up) == 0)
+            and on (cluster) (etcd_monitor:cluster_unseen or etcd_monitor:unobserved or max by (cluster, member) (etcd_monitor_member_up) == 0)
           )
         keep_firing_for: 30m
         labels: {severity: critical, origin: exporter, kind: data_inconsistent, type: data_consistency}
@@ -858,7 +858,7 @@ groups:
           or (
             # holds
             group by (cluster) (ALERTS{alertname="EtcdRevisionWentBack",alertstate="firing"})
-            and on (cluster) etcd_monitor:cluster_unseen
+            and on (cluster) (etcd_monitor:cluster_unseen or etcd_monitor:unobserved)
           )
         keep_firing_for: 5m
         labels: {severity: critical, origin: exporter, kind: revision_went_back, type: data_consistency}
@@ -1206,6 +1206,47 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
+      # Exists if a database that is filling up has less than a quarter of an hour left, and its
+      # file is over half the quota and still growing. It is at least a minute, because 0 marks a
+      # held page.
+      - record: etcd_monitor:db_seconds_left
+        expr: >-
+          clamp_min(round(
+            min by (cluster, member) (etcd_monitor_member_db_seconds_to_quota or etcd_monitor:db_filling_seconds) < 15 * 60
+          , 60), 60)
+          and on (cluster, member) etcd_monitor:db_filling_seconds
+          and on (cluster, member) etcd_monitor:db_file_ratio > 0.5
+          and on (cluster, member) etcd_monitor:db_file_ratio > etcd_monitor:db_file_ratio offset 3m
+
+      # The page ends when the file stops growing, unless it is nearly full by then.
+      - alert: EtcdDatabaseFillingUp
+        expr: |-
+          # starts
+          min by (cluster, member) (etcd_monitor:db_seconds_left)
+          or (
+            # holds
+            0 * group by (cluster, member) (ALERTS{alertname="EtcdDatabaseFillingUp",alertstate="firing",severity="critical"})
+            and on (cluster, member) (etcd_monitor:member_unseen or etcd_monitor:db_file_ratio)
+            # clears
+            unless on (cluster, member) etcd_monitor:db_file_ratio <= 0.95
+          )
+        keep_firing_for: 5m
+        labels: {severity: critical, origin: exporter, kind: database_filling_up, type: disk_usage}
+        annotations:
+          summary: 'The database of {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is about to reach its quota.'
+          description: >-
+            The database of {{ $labels.member }} in {{ $labels.cluster }}
+            {{ if $value }}will reach its quota in about {{ $value | humanizeDuration }} at its recent growth rate
+            {{- else }}was about to reach its quota, and no repair has been seen{{ end }}.
+            At the quota, etcd rejects writes.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='database_filling_up',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='database_filling_up',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'The database of member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was about to reach its quota.'
+          command: etcd-monitor ctl census --live=30s --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
   # Certificates that endpoints present, and the exporter's own. The limits leave
   # time first for automatic renewal, then for a person to step in.
   - name: etcd-monitor-certificates
@@ -1232,11 +1273,13 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdCertificateExpiring.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
+      # The range is short enough to end the page within a quarter of an hour after a member is
+      # removed.
       - alert: EtcdCertificateExpiring
         expr: |-
           # starts
           min by (cluster, endpoint, file, subject) (label_replace(
-            last_over_time(etcd_monitor_certificate_not_after_timestamp_seconds[15m])
+            last_over_time(etcd_monitor_certificate_not_after_timestamp_seconds[12m])
           , "endpoint", "$1", "exported_endpoint", "(.+)")) - time()
           < on (cluster) group_left () etcd_monitor:threshold{name="certificate_critical_seconds"}
           or (
@@ -1600,8 +1643,9 @@ groups:
             or max by (cluster, member) (rate(etcd_monitor_member_proposals_committed[5m]))
           ) < 0.1
 
-      # The lower bound of the bucket that holds the percentile, or the mean if it lies in that bucket.
-      # etcd's buckets double from 1 ms, and interpolation would turn syncs of 65 ms into 127 ms.
+      # etcd's buckets double from 1 ms, and interpolation would turn syncs of 65 ms into 127 ms. So
+      # this is the highest of three lower bounds: the bottom of the percentile's bucket, the mean,
+      # and the exporter's own. The last two count only if they lie in that bucket.
       - record: etcd_monitor:wal_fsync_seconds:p99_floor
         expr: >-
           max by (cluster, member) (
@@ -1611,6 +1655,8 @@ groups:
               / sum by (cluster, member) (rate(etcd_monitor_member_wal_fsync_duration_seconds_count[5m]))
               <= on (cluster, member) etcd_monitor:wal_fsync_seconds:p99
             , "source", "mean", "", "")
+            or last_over_time(etcd_monitor_member_wal_fsync_p99_floor_seconds[3m])
+            <= on (cluster, member) group_left () 0.001 * 2 ^ ceil(log2(etcd_monitor:wal_fsync_seconds:p99 / 0.001))
           )
       - record: etcd_monitor:backend_commit_seconds:p99_floor
         expr: >-
@@ -1621,6 +1667,8 @@ groups:
               / sum by (cluster, member) (rate(etcd_monitor_member_backend_commit_duration_seconds_count[5m]))
               <= on (cluster, member) etcd_monitor:backend_commit_seconds:p99
             , "source", "mean", "", "")
+            or last_over_time(etcd_monitor_member_backend_commit_p99_floor_seconds[3m])
+            <= on (cluster, member) group_left () 0.001 * 2 ^ ceil(log2(etcd_monitor:backend_commit_seconds:p99 / 0.001))
           )
 
       # A process that gets no CPU time measures slow syncs too, so the texts do not blame the disk.
@@ -2276,9 +2324,9 @@ groups:
             or last_over_time(etcd_monitor_cluster_up[1d]) and on () absent(etcd_monitor_build_info)
           )
 
-      # Clusters that are not monitored because their exporters are down or gone. If other
-      # exporters are left, the one that is gone may have been removed on purpose, so it
-      # counts only for the hour in which EtcdClusterNoLongerObserved asks about that.
+      # Clusters that are not monitored because their exporters are down or gone. If other exporters
+      # are left, the one that is gone counts for an hour, even if it has a successor. Pages about
+      # differing or lost data stay for that long.
       - record: etcd_monitor:unobserved
         expr: >-
           group by (cluster) (
@@ -2293,12 +2341,15 @@ groups:
         expr: >-
           group by (cluster, job, instance) (
             (
-              last_over_time(etcd_monitor:exporter_cluster[10m])
-              and on (cluster, job) (etcd_monitor_cluster_up unless last_over_time(etcd_monitor_cluster_up[5m] offset 10m))
+              (last_over_time(etcd_monitor:exporter_cluster[10m]) or etcd_monitor:exporter_missed)
+              and on (cluster, job) (
+                etcd_monitor_cluster_up
+                unless on (cluster, job, instance) (last_over_time(etcd_monitor:exporter_cluster[5m] offset 10m) or etcd_monitor:exporter_missed)
+              )
               unless on (cluster, job, instance) etcd_monitor_cluster_up
             ) or (
               last_over_time(etcd_monitor_member_info[10m])
-              and on (job, cluster_id) (etcd_monitor_member_info unless on (job, instance) last_over_time(etcd_monitor_build_info[5m] offset 10m))
+              and on (job, cluster_id) (etcd_monitor_member_info unless on (job, instance) last_over_time(etcd_monitor:exporter_cluster[5m] offset 10m))
             )
           )
 
@@ -2328,19 +2379,29 @@ groups:
       - record: etcd_monitor:quorum_seen
         expr: group by (cluster) (max_over_time(etcd_monitor_cluster_has_quorum[1d]) == 1)
 
+      # Clusters that a running exporter, or its successor, has stopped monitoring in the last three
+      # hours. The native rules end their pages too.
+      - record: etcd_monitor:cluster_removed
+        expr: >-
+          group by (cluster) (
+            last_over_time(etcd_monitor:exporter_cluster[3h])
+            and on (job, instance) (etcd_monitor_build_info or last_over_time(etcd_monitor:exporter_superseded[3h]))
+          )
+          unless on (cluster) (etcd_monitor:exporter_cluster or etcd_monitor:exporter_missed)
+
       # Clusters for which no exporter confirms a quorum. It is unknown what else is wrong with them.
       # An exporter that never had a login does not count while members answer, or its pages would never end.
       # Nor does one lost scrape, which would restart keep_firing_for.
       - record: etcd_monitor:cluster_unseen
         expr: >-
           group by (cluster) (
-            etcd_monitor:unobserved
-            or etcd_monitor:exporter_missed unless on (cluster) (etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m]))
-            or etcd_monitor_cluster_up == 0 or etcd_monitor_cluster_has_quorum == 0
+            (etcd_monitor:exporter_missed unless on (cluster) (etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m])))
+            or etcd_monitor_cluster_up == 0
+            or etcd_monitor_cluster_has_quorum == 0
             or etcd_monitor_cluster_quorum_unknown{reason=~"no_answer|tls"} == 1
-            or etcd_monitor_cluster_quorum_unknown == 1 and on (cluster) (
-              etcd_monitor:quorum_seen
-              or ALERTS{alertname="EtcdMonitorScrapeErrors",alertstate="firing",severity="critical"}
+            or (
+              etcd_monitor_cluster_quorum_unknown == 1
+              and on (cluster) (etcd_monitor:quorum_seen or ALERTS{alertname="EtcdMonitorScrapeErrors",alertstate="firing",severity="critical"})
             )
           )
           unless on (cluster) etcd_monitor_cluster_has_quorum == 1
@@ -2349,11 +2410,14 @@ groups:
       - record: etcd_monitor:member_unseen
         expr: >-
           group by (cluster, member) (
-            (etcd_monitor_member_up or etcd_monitor_member_configured) unless on (cluster, member) etcd_monitor_member_up == 1
+            ((etcd_monitor_member_up or etcd_monitor_member_configured) unless on (cluster, member) etcd_monitor_member_up == 1)
             or etcd_monitor_member_partition_suspected == 1
             or etcd_monitor_member_digest_error{reason!="wrong_member"} == 1
-            or ALERTS{alertname=~"EtcdMemberDataDiffers|EtcdDatabaseNearQuota|EtcdWALFsyncSlow",severity="critical"}
-            and on (cluster) etcd_monitor:cluster_unseen
+            or (
+              ALERTS{alertname=~"EtcdMemberDataDiffers|EtcdDatabaseNearQuota|EtcdDatabaseFillingUp|EtcdWALFsyncSlow",severity="critical"}
+              and on (cluster) etcd_monitor:cluster_unseen
+            )
+            or (ALERTS{alertname="EtcdMemberDataDiffers"} and on (cluster) etcd_monitor:unobserved)
           )
 
       # Exporters whose clusters have kept labels that the target lacks, once for each set of
@@ -2571,11 +2635,26 @@ groups:
   # Which silent endpoints still matter.
   - name: etcd-monitor-endpoints
     rules:
-      # Endpoints that do not respond, and those of unseen clusters that a page names.
+      # Members that the list of a working cluster has lost in the last day. The value is a time,
+      # and server_id is etcd's own label for the ID.
+      - record: etcd_monitor:member_removed
+        expr: >-
+          max by (cluster, member_id, server_id) (
+            (
+              time() * label_replace(last_over_time(etcd_monitor_member_info[1h]), "server_id", "$1", "member_id", "(.*)")
+              and on (cluster) (etcd_monitor_member_info and on (cluster) etcd_monitor_cluster_has_quorum == 1)
+            )
+            or etcd_monitor:member_removed > time() - 86400
+          )
+          unless on (cluster, member_id) etcd_monitor_member_info
+
+      # Endpoints that do not respond, and those of unseen clusters that a page names. After a
+      # removal, an endpoint without a member is taken to be left over.
       - record: etcd_monitor:endpoint_unseen
         expr: >-
           group by (cluster, endpoint) (label_replace(
-            etcd_monitor_member_unreachable
+            etcd_monitor_member_unreachable{member!=""}
+            or (etcd_monitor_member_unreachable unless on (cluster) etcd_monitor:member_removed)
             or (ALERTS{alertname="EtcdCertificateExpiring",severity="critical"} and on (cluster) etcd_monitor:cluster_unseen)
           , "endpoint", "$1", "exported_endpoint", "(.+)"))
 

@@ -51,8 +51,10 @@
 # * A target that cannot be scraped has no series, and that must not look like a
 #   recovery. EtcdServerMemberDown, EtcdServerMemberMissing and
 #   EtcdServerClusterUnreachable take over from the warnings that fall silent. A page
-#   stays: its expression ends with `or ALERTS{...}` on itself. If the text has a figure,
-#   that part has the value 0, and the text says that there is no measurement.
+#   *starts* with the fault, *holds* itself through ALERTS while its subject is unseen, and
+#   *clears* when a measurement is back. If the text has a figure, the held alert has the
+#   value 0, and the text says that there is no measurement.
+# * A ruler may add its own labels to recorded series, so a join with any other series says `on`.
 #
 # Requires Prometheus 2.42 or later.
 #
@@ -110,28 +112,23 @@ spec:
               or histogram_quantile(0.99, rate(etcd_network_peer_round_trip_time_seconds[5m])) >= 0
             , "was", "", "job"), "job", "", "cluster", ".+"), "server_id", "$1", "To", "(.*)"))
 
-        # How many more voting members may fail, at least: one that is not scraped counts as a
-        # failed voter. That is good enough for the texts of alerts, but not for their
-        # conditions.
-        - record: etcd_server:failure_tolerance
-          expr: >-
-            count by (cluster, job, via) (group by (cluster, job, via, server_id) (label_replace(label_join(
-              etcd_server_id and on (cluster, job, instance) etcd_server_has_leader == 1
-              unless on (cluster, job, instance) etcd_server_is_learner == 1
-            , "was", "", "job"), "job", "", "cluster", ".+")))
-            - floor(1 + count by (cluster, job, via) (
-              (etcd_server:peer or etcd_server:member)
-              unless on (cluster, job, via, server_id) label_replace(label_join(
-                etcd_server_id and on (cluster, job, instance) etcd_server_is_learner == 1
-              , "was", "", "job"), "job", "", "cluster", ".+")
-            ) / 2)
-
         # Clusters of which no voting member can be scraped. One lost scrape does not count: it would
         # restart the keep_firing_for of a page whose fault is over.
         - record: etcd_server:cluster_unseen
           expr: >-
             group by (cluster, job, via) (last_over_time(etcd_server:member[1h]))
             unless on (cluster, job, via) (etcd_server:has_leader or last_over_time(etcd_server:has_leader[2m]))
+            unless on (cluster) etcd_monitor:cluster_removed
+
+        # One member without a leader, or two of five, is not a lost quorum as long as another member
+        # has one. A lost scrape must not restart `for`, nor may a dead member's last leader count.
+        # The longer range is for a last member that keeps crashing.
+        - record: etcd_server:has_quorum
+          expr: >-
+            max by (cluster, job, via) (
+              etcd_server:has_leader or last_over_time(etcd_server:has_leader[1m]) == 0
+              or on (cluster, job, via) max_over_time(etcd_server:has_leader[5m])
+            )
 
         # Clusters in which a sample of has_leader is a minute old and differs from the one before.
         # With long scrape intervals, it may have caught an election.
@@ -142,19 +139,14 @@ spec:
               unless etcd_server_has_leader == last_over_time(etcd_server_has_leader[5m] offset 2m)
             , "was", "", "job"), "job", "", "cluster", ".+"))
 
-        # An election takes seconds, `for` is a minute. One member without a leader,
-        # or two of five, is not a lost quorum as long as another member has one. A lost
-        # scrape must not restart `for`, nor may a dead member's last leader count. The
-        # longer range is for a last member that keeps crashing.
+        # An election takes seconds, `for` is a minute. The second condition is for outages that keep
+        # recurring, each shorter than that: without clients, no error rate would show them.
         - alert: EtcdServerQuorumLost
           expr: |-
             # starts
             max by (cluster, via) (label_replace(label_join(
-              max by (cluster, job, via) (
-                etcd_server:has_leader or last_over_time(etcd_server:has_leader[1m]) == 0
-                or on (cluster, job, via) max_over_time(etcd_server:has_leader[5m])
-              ) == 0
-              unless on (cluster, job, via) etcd_server:quorum_unsettled
+              (etcd_server:has_quorum == 0 unless on (cluster, job, via) etcd_server:quorum_unsettled)
+              or (avg_over_time(etcd_server:has_quorum[10m]) < 0.7 and resets(etcd_server:has_quorum[10m]) >= 4)
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
             or (
               # holds
@@ -164,7 +156,7 @@ spec:
               , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
             )
           for: 1m
-          keep_firing_for: 3m
+          keep_firing_for: 4m
           labels: {severity: critical, origin: native, kind: quorum_lost, type: cluster_health}
           annotations:
             summary: 'etcd cluster {{ $labels.cluster }} has no leader.'
@@ -188,9 +180,10 @@ spec:
             unless on (cluster, job, via) etcd_server:member
 
         # A member that cannot be scraped cannot report that it has no leader. This fires as long as
-        # the targets exist but are down. If discovery drops them, the cluster may have been removed
-        # on purpose, so it ends after a day. It does not begin for members behind an exporter that is
-        # down: that says nothing about them, and EtcdMonitorDown pages once for all its clusters.
+        # the targets exist but are down. If discovery drops them, it ends when an exporter shows that
+        # the cluster was removed, or after a day. It does not begin for members behind an exporter
+        # that is down: that says nothing about them, and EtcdMonitorDown pages once for all its
+        # clusters.
         - alert: EtcdServerClusterUnreachable
           expr: |-
             group by (cluster, via) (label_replace(label_join(
@@ -203,6 +196,7 @@ spec:
             unless on (cluster, via) label_replace(label_join(
               etcd_server:has_leader or etcd_server:cluster_renamed
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+            unless on (cluster) (etcd_monitor:cluster_removed unless on (cluster) etcd_server:member)
             unless on (cluster, via) (
               label_replace(etcd_monitor:exporter_missed, "via", "proxy", "", "")
               unless on (cluster, via) ALERTS{alertname="EtcdServerClusterUnreachable",alertstate="firing"}
@@ -247,13 +241,14 @@ spec:
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNetworkPartition.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
-        # A reboot takes about three minutes. A member that is back at a new address is not
-        # down, even if discovery still lists the old one.
+        # A reboot takes about three minutes. A member that is back at a new address, or that an
+        # exporter knows to be removed, is not down, even if discovery still lists its old address.
         - alert: EtcdServerMemberDown
           expr: >-
             group by (cluster, via, instance, pod, member) (label_replace(label_join(
               etcd_server:target and on (cluster, job, instance) max by (cluster, job, instance) (up) == 0
               unless on (cluster, job, via, server_id) etcd_server_id
+              unless on (cluster, server_id) etcd_monitor:member_removed
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
           for: 3m
           labels: {severity: warning, origin: native, kind: member_down, type: cluster_health}
@@ -420,7 +415,7 @@ spec:
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdVersionSkew.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
-    # Elections and restarts that keep recurring.
+    # Elections and restarts that keep recurring, and how many more members may fail.
     - name: etcd-native-elections
       rules:
         # The leaders that each member has found. increase() extrapolates, by much if a series is
@@ -505,6 +500,22 @@ spec:
             run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberRestarting.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+        # How many more voting members may fail, at least: one that is not scraped counts as a
+        # failed voter. That is good enough for the texts of alerts, but not for their
+        # conditions.
+        - record: etcd_server:failure_tolerance
+          expr: >-
+            count by (cluster, job, via) (group by (cluster, job, via, server_id) (label_replace(label_join(
+              etcd_server_id and on (cluster, job, instance) etcd_server_has_leader == 1
+              unless on (cluster, job, instance) etcd_server_is_learner == 1
+            , "was", "", "job"), "job", "", "cluster", ".+")))
+            - floor(1 + count by (cluster, job, via) (
+              (etcd_server:peer or etcd_server:member)
+              unless on (cluster, job, via, server_id) label_replace(label_join(
+                etcd_server_id and on (cluster, job, instance) etcd_server_is_learner == 1
+              , "was", "", "job"), "job", "", "cluster", ".+")
+            ) / 2)
 
     - name: etcd-native-latency
       rules:
@@ -1286,7 +1297,7 @@ spec:
     - name: etcd-native-growth
       rules:
         # The file, and the part of it in use, as fractions of the quota.
-        # etcd-monitor.rules.yml has the same records, up to the next alert, and explains them.
+        # etcd-monitor.rules.yml has the same records as this group, and explains them.
         - record: etcd_server:db_file_ratio
           expr: >-
             max by (cluster, job, via, instance, pod, member) (label_replace(label_join(
@@ -1366,6 +1377,45 @@ spec:
               At its recent growth rate, the database of {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }}
               reaches its quota in about {{ $value | humanizeDuration }}. Then etcd rejects writes.
             resolved: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was filling up.'
+            command: etcd-monitor ctl --local census --live=30s
+            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+            runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md
+            dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+        - record: etcd_server:db_seconds_left
+          expr: >-
+            clamp_min(round(etcd_server:db_filling_seconds < 15 * 60, 60), 60)
+            and etcd_server:db_file_ratio > 0.5
+            and etcd_server:db_file_ratio > etcd_server:db_file_ratio offset 3m
+
+        # The page ends when the file stops growing, unless it is nearly full by then.
+        - alert: EtcdServerDatabaseFillingUp
+          expr: |-
+            # starts
+            min by (cluster, via, instance, pod, member) (label_replace(label_join(
+              etcd_server:db_seconds_left
+            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+            or (
+              # holds
+              0 * group by (cluster, via, instance, pod, member) (ALERTS{alertname="EtcdServerDatabaseFillingUp",alertstate="firing",severity="critical"})
+              and on (cluster, via) label_replace(label_join(
+                etcd_server:partly_unseen or etcd_server:db_file_ratio > 0.95
+              , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+              # clears
+              unless on (cluster, via, instance, pod, member) label_replace(label_join(
+                etcd_server:db_file_ratio <= 0.95
+              , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+            )
+          keep_firing_for: 5m
+          labels: {severity: critical, origin: native, kind: database_filling_up, type: disk_usage}
+          annotations:
+            summary: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is about to reach its quota.'
+            description: >-
+              The database of {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }}
+              {{ if $value }}will reach its quota in about {{ $value | humanizeDuration }} at its recent growth rate
+              {{- else }}was about to reach its quota, and no repair has been seen{{ end }}.
+              At the quota, etcd rejects writes.
+            resolved: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was about to reach its quota.'
             command: etcd-monitor ctl --local census --live=30s
             run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md
@@ -1519,7 +1569,7 @@ spec:
                   )
                 )
               ) >= 100
-              and (
+              and on (cluster, job, via, instance) (
                 (min_over_time(etcd_debugging_mvcc_keys_total[65m] offset 5m) - etcd_debugging_mvcc_keys_total) / min_over_time(etcd_debugging_mvcc_keys_total[65m] offset 5m)
                 or (last_over_time(etcd_server:keys[12h] offset 5m) - etcd_server:keys) / last_over_time(etcd_server:keys[12h] offset 5m)
               ) >= 0.1

@@ -157,8 +157,9 @@ func (d database) inputs(random *rand.Rand, m sizeMetrics, step, end float64) st
 	return lines.String()
 }
 
-// measure returns three figures by "database/figure": for how many minutes the alert has fired without a break at the end,
-// how often it began anew, and the minutes that it predicted four minutes before the end.
+// measure returns figures by "database/figure": for how many minutes the warning has fired without a break at the end,
+// how often it began anew, the minutes that it predicted four minutes before the end, for how many minutes the page
+// has fired at the end, and in how many evaluations it has fired at all.
 func (m sizeMetrics) measure(t *testing.T, random *rand.Rand, all []database, end float64) map[string]float64 {
 	t.Helper()
 	step, evaluation := 30*time.Second, time.Minute
@@ -170,10 +171,13 @@ func (m sizeMetrics) measure(t *testing.T, random *rand.Rand, all []database, en
 	var queries []string
 	for _, d := range all {
 		inputs.WriteString(d.inputs(random, m, step.Minutes(), end))
-		began := fmt.Sprintf("ALERTS_FOR_STATE{alertname=%q,cluster=%q}", m.alert, d.name)
+		began := fmt.Sprintf("ALERTS_FOR_STATE{alertname=%q,cluster=%q,severity=%q}", m.alert, d.name, "warning")
+		paged := strings.Replace(began, "warning", "critical", 1)
 		for figure, query := range map[string]string{
 			"notice":    "(time() - " + began + ") / 60",
 			"starts":    fmt.Sprintf("1 + changes(%s[%vm])", began, end-d.mayFireUntil),
+			"page":      "(time() - " + paged + ") / 60",
+			"paged":     fmt.Sprintf("count_over_time(%s[%vm])", paged, end),
 			"predicted": fmt.Sprintf("%s{cluster=%q} offset 4m / 60", m.left, d.name),
 		} {
 			queries = append(queries, fmt.Sprintf(`label_replace(max(%s), "figure", "%s/%s", "", "")`, query, d.name, figure))
@@ -234,7 +238,11 @@ func warnsInTime(t *testing.T, budget float64) {
 
 				for _, d := range all {
 					notice, starts, predicted := got[d.name+"/notice"], got[d.name+"/starts"], got[d.name+"/predicted"]
-					t.Logf("%s: %v minutes of notice", d.name, notice)
+					page := got[d.name+"/page"]
+					t.Logf("%s: warned %v and paged %v minutes ahead", d.name, notice, page)
+					if d.steady && (page < 4 || page > 25) {
+						t.Errorf("%s: paged %v minutes ahead, want about 15, or as soon as it warns", d.name, page)
+					}
 					if notice < d.notice || starts != 1 {
 						t.Errorf("%s: began %v times, last with %v minutes left, want once with %v", d.name, starts, notice, d.notice)
 					}
@@ -262,7 +270,7 @@ func ignoresHarmlessGrowth(t *testing.T, end float64, times ...float64) {
 
 		got := m.measure(t, random, all, end)
 		for _, d := range all {
-			if got[d.name+"/starts"] > 0 {
+			if got[d.name+"/starts"]+got[d.name+"/paged"] > 0 {
 				t.Errorf("%s: %s fired, want no alert", d.name, m.alert)
 			}
 		}

@@ -111,8 +111,14 @@ func withRules(t *testing.T, rules map[string][]rule, name, tests string) []stri
 			t.Fatal(err)
 		}
 		writeFile(t, path, head+nextTest+test)
+
+		// The native rules read some of the exporter's.
+		queries := []string{test}
+		for _, r := range needed(rules[nativeRules], test) {
+			queries = append(queries, recorded.FindAllString(r.Expr, -1)...)
+		}
 		for file, all := range rules {
-			writeFile(t, filepath.Join(own, file), ruleFile(t, needed(all, test)))
+			writeFile(t, filepath.Join(own, file), ruleFile(t, needed(all, strings.Join(queries, "\n"))))
 		}
 		paths = append(paths, path)
 	}

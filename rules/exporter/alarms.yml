@@ -51,7 +51,7 @@ groups:
           or (
             # holds
             group by (cluster) (ALERTS{alertname="EtcdDataInconsistent",alertstate="firing"})
-            and on (cluster) (etcd_monitor:cluster_unseen or max by (cluster, member) (etcd_monitor_member_up) == 0)
+            and on (cluster) (etcd_monitor:cluster_unseen or etcd_monitor:unobserved or max by (cluster, member) (etcd_monitor_member_up) == 0)
           )
         keep_firing_for: 30m
         labels: {severity: critical, origin: exporter, kind: data_inconsistent, type: data_consistency}

@@ -25,11 +25,13 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdCertificateExpiring.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
+      # The range is short enough to end the page within a quarter of an hour after a member is
+      # removed.
       - alert: EtcdCertificateExpiring
         expr: |-
           # starts
           min by (cluster, endpoint, file, subject) (label_replace(
-            last_over_time(etcd_monitor_certificate_not_after_timestamp_seconds[15m])
+            last_over_time(etcd_monitor_certificate_not_after_timestamp_seconds[12m])
           , "endpoint", "$1", "exported_endpoint", "(.+)")) - time()
           < on (cluster) group_left () etcd_monitor:threshold{name="certificate_critical_seconds"}
           or (

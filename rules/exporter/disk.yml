@@ -31,8 +31,9 @@ groups:
             or max by (cluster, member) (rate(etcd_monitor_member_proposals_committed[5m]))
           ) < 0.1
 
-      # The lower bound of the bucket that holds the percentile, or the mean if it lies in that bucket.
-      # etcd's buckets double from 1 ms, and interpolation would turn syncs of 65 ms into 127 ms.
+      # etcd's buckets double from 1 ms, and interpolation would turn syncs of 65 ms into 127 ms. So
+      # this is the highest of three lower bounds: the bottom of the percentile's bucket, the mean,
+      # and the exporter's own. The last two count only if they lie in that bucket.
       - record: etcd_monitor:wal_fsync_seconds:p99_floor
         expr: >-
           max by (cluster, member) (
@@ -42,6 +43,8 @@ groups:
               / sum by (cluster, member) (rate(etcd_monitor_member_wal_fsync_duration_seconds_count[5m]))
               <= on (cluster, member) etcd_monitor:wal_fsync_seconds:p99
             , "source", "mean", "", "")
+            or last_over_time(etcd_monitor_member_wal_fsync_p99_floor_seconds[3m])
+            <= on (cluster, member) group_left () 0.001 * 2 ^ ceil(log2(etcd_monitor:wal_fsync_seconds:p99 / 0.001))
           )
       - record: etcd_monitor:backend_commit_seconds:p99_floor
         expr: >-
@@ -52,6 +55,8 @@ groups:
               / sum by (cluster, member) (rate(etcd_monitor_member_backend_commit_duration_seconds_count[5m]))
               <= on (cluster, member) etcd_monitor:backend_commit_seconds:p99
             , "source", "mean", "", "")
+            or last_over_time(etcd_monitor_member_backend_commit_p99_floor_seconds[3m])
+            <= on (cluster, member) group_left () 0.001 * 2 ^ ceil(log2(etcd_monitor:backend_commit_seconds:p99 / 0.001))
           )
 
       # A process that gets no CPU time measures slow syncs too, so the texts do not blame the disk.

@@ -106,3 +106,44 @@ groups:
           run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # Exists if a database that is filling up has less than a quarter of an hour left, and its
+      # file is over half the quota and still growing. It is at least a minute, because 0 marks a
+      # held page.
+      - record: etcd_monitor:db_seconds_left
+        expr: >-
+          clamp_min(round(
+            min by (cluster, member) (etcd_monitor_member_db_seconds_to_quota or etcd_monitor:db_filling_seconds) < 15 * 60
+          , 60), 60)
+          and on (cluster, member) etcd_monitor:db_filling_seconds
+          and on (cluster, member) etcd_monitor:db_file_ratio > 0.5
+          and on (cluster, member) etcd_monitor:db_file_ratio > etcd_monitor:db_file_ratio offset 3m
+
+      # The page ends when the file stops growing, unless it is nearly full by then.
+      - alert: EtcdDatabaseFillingUp
+        expr: |-
+          # starts
+          min by (cluster, member) (etcd_monitor:db_seconds_left)
+          or (
+            # holds
+            0 * group by (cluster, member) (ALERTS{alertname="EtcdDatabaseFillingUp",alertstate="firing",severity="critical"})
+            and on (cluster, member) (etcd_monitor:member_unseen or etcd_monitor:db_file_ratio)
+            # clears
+            unless on (cluster, member) etcd_monitor:db_file_ratio <= 0.95
+          )
+        keep_firing_for: 5m
+        labels: {severity: critical, origin: exporter, kind: database_filling_up, type: disk_usage}
+        annotations:
+          summary: 'The database of {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is about to reach its quota.'
+          description: >-
+            The database of {{ $labels.member }} in {{ $labels.cluster }}
+            {{ if $value }}will reach its quota in about {{ $value | humanizeDuration }} at its recent growth rate
+            {{- else }}was about to reach its quota, and no repair has been seen{{ end }}.
+            At the quota, etcd rejects writes.
+            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='database_filling_up',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='database_filling_up',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'The database of member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was about to reach its quota.'
+          command: etcd-monitor ctl census --live=30s --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}

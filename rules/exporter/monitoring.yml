@@ -22,9 +22,9 @@ groups:
             or last_over_time(etcd_monitor_cluster_up[1d]) and on () absent(etcd_monitor_build_info)
           )
 
-      # Clusters that are not monitored because their exporters are down or gone. If other
-      # exporters are left, the one that is gone may have been removed on purpose, so it
-      # counts only for the hour in which EtcdClusterNoLongerObserved asks about that.
+      # Clusters that are not monitored because their exporters are down or gone. If other exporters
+      # are left, the one that is gone counts for an hour, even if it has a successor. Pages about
+      # differing or lost data stay for that long.
       - record: etcd_monitor:unobserved
         expr: >-
           group by (cluster) (
@@ -39,12 +39,15 @@ groups:
         expr: >-
           group by (cluster, job, instance) (
             (
-              last_over_time(etcd_monitor:exporter_cluster[10m])
-              and on (cluster, job) (etcd_monitor_cluster_up unless last_over_time(etcd_monitor_cluster_up[5m] offset 10m))
+              (last_over_time(etcd_monitor:exporter_cluster[10m]) or etcd_monitor:exporter_missed)
+              and on (cluster, job) (
+                etcd_monitor_cluster_up
+                unless on (cluster, job, instance) (last_over_time(etcd_monitor:exporter_cluster[5m] offset 10m) or etcd_monitor:exporter_missed)
+              )
               unless on (cluster, job, instance) etcd_monitor_cluster_up
             ) or (
               last_over_time(etcd_monitor_member_info[10m])
-              and on (job, cluster_id) (etcd_monitor_member_info unless on (job, instance) last_over_time(etcd_monitor_build_info[5m] offset 10m))
+              and on (job, cluster_id) (etcd_monitor_member_info unless on (job, instance) last_over_time(etcd_monitor:exporter_cluster[5m] offset 10m))
             )
           )
 
@@ -74,19 +77,29 @@ groups:
       - record: etcd_monitor:quorum_seen
         expr: group by (cluster) (max_over_time(etcd_monitor_cluster_has_quorum[1d]) == 1)
 
+      # Clusters that a running exporter, or its successor, has stopped monitoring in the last three
+      # hours. The native rules end their pages too.
+      - record: etcd_monitor:cluster_removed
+        expr: >-
+          group by (cluster) (
+            last_over_time(etcd_monitor:exporter_cluster[3h])
+            and on (job, instance) (etcd_monitor_build_info or last_over_time(etcd_monitor:exporter_superseded[3h]))
+          )
+          unless on (cluster) (etcd_monitor:exporter_cluster or etcd_monitor:exporter_missed)
+
       # Clusters for which no exporter confirms a quorum. It is unknown what else is wrong with them.
       # An exporter that never had a login does not count while members answer, or its pages would never end.
       # Nor does one lost scrape, which would restart keep_firing_for.
       - record: etcd_monitor:cluster_unseen
         expr: >-
           group by (cluster) (
-            etcd_monitor:unobserved
-            or etcd_monitor:exporter_missed unless on (cluster) (etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m]))
-            or etcd_monitor_cluster_up == 0 or etcd_monitor_cluster_has_quorum == 0
+            (etcd_monitor:exporter_missed unless on (cluster) (etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m])))
+            or etcd_monitor_cluster_up == 0
+            or etcd_monitor_cluster_has_quorum == 0
             or etcd_monitor_cluster_quorum_unknown{reason=~"no_answer|tls"} == 1
-            or etcd_monitor_cluster_quorum_unknown == 1 and on (cluster) (
-              etcd_monitor:quorum_seen
-              or ALERTS{alertname="EtcdMonitorScrapeErrors",alertstate="firing",severity="critical"}
+            or (
+              etcd_monitor_cluster_quorum_unknown == 1
+              and on (cluster) (etcd_monitor:quorum_seen or ALERTS{alertname="EtcdMonitorScrapeErrors",alertstate="firing",severity="critical"})
             )
           )
           unless on (cluster) etcd_monitor_cluster_has_quorum == 1
@@ -95,11 +108,14 @@ groups:
       - record: etcd_monitor:member_unseen
         expr: >-
           group by (cluster, member) (
-            (etcd_monitor_member_up or etcd_monitor_member_configured) unless on (cluster, member) etcd_monitor_member_up == 1
+            ((etcd_monitor_member_up or etcd_monitor_member_configured) unless on (cluster, member) etcd_monitor_member_up == 1)
             or etcd_monitor_member_partition_suspected == 1
             or etcd_monitor_member_digest_error{reason!="wrong_member"} == 1
-            or ALERTS{alertname=~"EtcdMemberDataDiffers|EtcdDatabaseNearQuota|EtcdWALFsyncSlow",severity="critical"}
-            and on (cluster) etcd_monitor:cluster_unseen
+            or (
+              ALERTS{alertname=~"EtcdMemberDataDiffers|EtcdDatabaseNearQuota|EtcdDatabaseFillingUp|EtcdWALFsyncSlow",severity="critical"}
+              and on (cluster) etcd_monitor:cluster_unseen
+            )
+            or (ALERTS{alertname="EtcdMemberDataDiffers"} and on (cluster) etcd_monitor:unobserved)
           )
 
       # Exporters whose clusters have kept labels that the target lacks, once for each set of

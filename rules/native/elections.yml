@@ -1,5 +1,5 @@
 groups:
-  # Elections and restarts that keep recurring.
+  # Elections and restarts that keep recurring, and how many more members may fail.
   - name: etcd-native-elections
     rules:
       # The leaders that each member has found. increase() extrapolates, by much if a series is
@@ -84,3 +84,19 @@ groups:
           run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberRestarting.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+      # How many more voting members may fail, at least: one that is not scraped counts as a
+      # failed voter. That is good enough for the texts of alerts, but not for their
+      # conditions.
+      - record: etcd_server:failure_tolerance
+        expr: >-
+          count by (cluster, job, via) (group by (cluster, job, via, server_id) (label_replace(label_join(
+            etcd_server_id and on (cluster, job, instance) etcd_server_has_leader == 1
+            unless on (cluster, job, instance) etcd_server_is_learner == 1
+          , "was", "", "job"), "job", "", "cluster", ".+")))
+          - floor(1 + count by (cluster, job, via) (
+            (etcd_server:peer or etcd_server:member)
+            unless on (cluster, job, via, server_id) label_replace(label_join(
+              etcd_server_id and on (cluster, job, instance) etcd_server_is_learner == 1
+            , "was", "", "job"), "job", "", "cluster", ".+")
+          ) / 2)

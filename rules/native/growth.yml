@@ -3,7 +3,7 @@ groups:
   - name: etcd-native-growth
     rules:
       # The file, and the part of it in use, as fractions of the quota.
-      # etcd-monitor.rules.yml has the same records, up to the next alert, and explains them.
+      # etcd-monitor.rules.yml has the same records as this group, and explains them.
       - record: etcd_server:db_file_ratio
         expr: >-
           max by (cluster, job, via, instance, pod, member) (label_replace(label_join(
@@ -83,6 +83,45 @@ groups:
             At its recent growth rate, the database of {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }}
             reaches its quota in about {{ $value | humanizeDuration }}. Then etcd rejects writes.
           resolved: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was filling up.'
+          command: etcd-monitor ctl --local census --live=30s
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+      - record: etcd_server:db_seconds_left
+        expr: >-
+          clamp_min(round(etcd_server:db_filling_seconds < 15 * 60, 60), 60)
+          and etcd_server:db_file_ratio > 0.5
+          and etcd_server:db_file_ratio > etcd_server:db_file_ratio offset 3m
+
+      # The page ends when the file stops growing, unless it is nearly full by then.
+      - alert: EtcdServerDatabaseFillingUp
+        expr: |-
+          # starts
+          min by (cluster, via, instance, pod, member) (label_replace(label_join(
+            etcd_server:db_seconds_left
+          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+          or (
+            # holds
+            0 * group by (cluster, via, instance, pod, member) (ALERTS{alertname="EtcdServerDatabaseFillingUp",alertstate="firing",severity="critical"})
+            and on (cluster, via) label_replace(label_join(
+              etcd_server:partly_unseen or etcd_server:db_file_ratio > 0.95
+            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+            # clears
+            unless on (cluster, via, instance, pod, member) label_replace(label_join(
+              etcd_server:db_file_ratio <= 0.95
+            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+          )
+        keep_firing_for: 5m
+        labels: {severity: critical, origin: native, kind: database_filling_up, type: disk_usage}
+        annotations:
+          summary: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is about to reach its quota.'
+          description: >-
+            The database of {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }}
+            {{ if $value }}will reach its quota in about {{ $value | humanizeDuration }} at its recent growth rate
+            {{- else }}was about to reach its quota, and no repair has been seen{{ end }}.
+            At the quota, etcd rejects writes.
+          resolved: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was about to reach its quota.'
           command: etcd-monitor ctl --local census --live=30s
           run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md

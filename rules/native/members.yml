@@ -46,28 +46,23 @@ groups:
             or histogram_quantile(0.99, rate(etcd_network_peer_round_trip_time_seconds[5m])) >= 0
           , "was", "", "job"), "job", "", "cluster", ".+"), "server_id", "$1", "To", "(.*)"))
 
-      # How many more voting members may fail, at least: one that is not scraped counts as a
-      # failed voter. That is good enough for the texts of alerts, but not for their
-      # conditions.
-      - record: etcd_server:failure_tolerance
-        expr: >-
-          count by (cluster, job, via) (group by (cluster, job, via, server_id) (label_replace(label_join(
-            etcd_server_id and on (cluster, job, instance) etcd_server_has_leader == 1
-            unless on (cluster, job, instance) etcd_server_is_learner == 1
-          , "was", "", "job"), "job", "", "cluster", ".+")))
-          - floor(1 + count by (cluster, job, via) (
-            (etcd_server:peer or etcd_server:member)
-            unless on (cluster, job, via, server_id) label_replace(label_join(
-              etcd_server_id and on (cluster, job, instance) etcd_server_is_learner == 1
-            , "was", "", "job"), "job", "", "cluster", ".+")
-          ) / 2)
-
       # Clusters of which no voting member can be scraped. One lost scrape does not count: it would
       # restart the keep_firing_for of a page whose fault is over.
       - record: etcd_server:cluster_unseen
         expr: >-
           group by (cluster, job, via) (last_over_time(etcd_server:member[1h]))
           unless on (cluster, job, via) (etcd_server:has_leader or last_over_time(etcd_server:has_leader[2m]))
+          unless on (cluster) etcd_monitor:cluster_removed
+
+      # One member without a leader, or two of five, is not a lost quorum as long as another member
+      # has one. A lost scrape must not restart `for`, nor may a dead member's last leader count.
+      # The longer range is for a last member that keeps crashing.
+      - record: etcd_server:has_quorum
+        expr: >-
+          max by (cluster, job, via) (
+            etcd_server:has_leader or last_over_time(etcd_server:has_leader[1m]) == 0
+            or on (cluster, job, via) max_over_time(etcd_server:has_leader[5m])
+          )
 
       # Clusters in which a sample of has_leader is a minute old and differs from the one before.
       # With long scrape intervals, it may have caught an election.
@@ -78,19 +73,14 @@ groups:
             unless etcd_server_has_leader == last_over_time(etcd_server_has_leader[5m] offset 2m)
           , "was", "", "job"), "job", "", "cluster", ".+"))
 
-      # An election takes seconds, `for` is a minute. One member without a leader,
-      # or two of five, is not a lost quorum as long as another member has one. A lost
-      # scrape must not restart `for`, nor may a dead member's last leader count. The
-      # longer range is for a last member that keeps crashing.
+      # An election takes seconds, `for` is a minute. The second condition is for outages that keep
+      # recurring, each shorter than that: without clients, no error rate would show them.
       - alert: EtcdServerQuorumLost
         expr: |-
           # starts
           max by (cluster, via) (label_replace(label_join(
-            max by (cluster, job, via) (
-              etcd_server:has_leader or last_over_time(etcd_server:has_leader[1m]) == 0
-              or on (cluster, job, via) max_over_time(etcd_server:has_leader[5m])
-            ) == 0
-            unless on (cluster, job, via) etcd_server:quorum_unsettled
+            (etcd_server:has_quorum == 0 unless on (cluster, job, via) etcd_server:quorum_unsettled)
+            or (avg_over_time(etcd_server:has_quorum[10m]) < 0.7 and resets(etcd_server:has_quorum[10m]) >= 4)
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
           or (
             # holds
@@ -100,7 +90,7 @@ groups:
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
           )
         for: 1m
-        keep_firing_for: 3m
+        keep_firing_for: 4m
         labels: {severity: critical, origin: native, kind: quorum_lost, type: cluster_health}
         annotations:
           summary: 'etcd cluster {{ $labels.cluster }} has no leader.'
@@ -124,9 +114,10 @@ groups:
           unless on (cluster, job, via) etcd_server:member
 
       # A member that cannot be scraped cannot report that it has no leader. This fires as long as
-      # the targets exist but are down. If discovery drops them, the cluster may have been removed
-      # on purpose, so it ends after a day. It does not begin for members behind an exporter that is
-      # down: that says nothing about them, and EtcdMonitorDown pages once for all its clusters.
+      # the targets exist but are down. If discovery drops them, it ends when an exporter shows that
+      # the cluster was removed, or after a day. It does not begin for members behind an exporter
+      # that is down: that says nothing about them, and EtcdMonitorDown pages once for all its
+      # clusters.
       - alert: EtcdServerClusterUnreachable
         expr: |-
           group by (cluster, via) (label_replace(label_join(
@@ -139,6 +130,7 @@ groups:
           unless on (cluster, via) label_replace(label_join(
             etcd_server:has_leader or etcd_server:cluster_renamed
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+          unless on (cluster) (etcd_monitor:cluster_removed unless on (cluster) etcd_server:member)
           unless on (cluster, via) (
             label_replace(etcd_monitor:exporter_missed, "via", "proxy", "", "")
             unless on (cluster, via) ALERTS{alertname="EtcdServerClusterUnreachable",alertstate="firing"}
@@ -183,13 +175,14 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNetworkPartition.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
-      # A reboot takes about three minutes. A member that is back at a new address is not
-      # down, even if discovery still lists the old one.
+      # A reboot takes about three minutes. A member that is back at a new address, or that an
+      # exporter knows to be removed, is not down, even if discovery still lists its old address.
       - alert: EtcdServerMemberDown
         expr: >-
           group by (cluster, via, instance, pod, member) (label_replace(label_join(
             etcd_server:target and on (cluster, job, instance) max by (cluster, job, instance) (up) == 0
             unless on (cluster, job, via, server_id) etcd_server_id
+            unless on (cluster, server_id) etcd_monitor:member_removed
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
         for: 3m
         labels: {severity: warning, origin: native, kind: member_down, type: cluster_health}

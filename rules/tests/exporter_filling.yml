@@ -1,10 +1,10 @@
-# Growth over minutes. filling_test.go generates more shapes and speeds.
-rule_files: [../exporter/space.yml, ../exporter/growth.yml]
-group_eval_order: [etcd-monitor-database, etcd-monitor-growth]
+# Growth over minutes. internal/ruletest/filling_test.go generates more shapes and speeds.
+rule_files: [../exporter/thresholds.yml, ../exporter/quorum.yml, ../exporter/alarms.yml, ../exporter/revision.yml, ../exporter/space.yml, ../exporter/growth.yml, ../exporter/latency.yml, ../exporter/disk.yml, ../exporter/monitoring.yml]
+group_eval_order: [etcd-monitor-thresholds, etcd-monitor-quorum, etcd-monitor-alarms, etcd-monitor-revision, etcd-monitor-database, etcd-monitor-growth, etcd-monitor-latency-bounds, etcd-monitor-probes, etcd-monitor-disk, etcd-monitor-itself]
 evaluation_interval: 1m
 
 tests:
-  - name: a database that fills in 20 minutes warns until it is repaired; an import and a jump do not
+  - name: a database that fills in 20 minutes warns and pages until it is repaired; an import and a jump do not
     interval: 1m
     input_series:
       - {series: 'etcd_monitor_member_db_size_bytes{cluster="prod",member="m1",instance="a:8080",job="etcd-monitor"}', values: '100+45x20 1000x3 300x5'}
@@ -19,12 +19,12 @@ tests:
     promql_expr_test:
       - {eval_time: 8m, expr: 'ALERTS{alertname="EtcdDatabaseFillingUp",alertstate="firing"}', exp_samples: []}
       - eval_time: 12m
-        expr: ALERTS{alertname="EtcdDatabaseFillingUp",alertstate="firing"}
+        expr: ALERTS{alertname="EtcdDatabaseFillingUp",alertstate="firing",severity="warning"}
         exp_samples:
           - {value: 1, labels: 'ALERTS{alertname="EtcdDatabaseFillingUp",alertstate="firing",cluster="prod",member="m1",severity="warning",origin="exporter",kind="database_filling_up",type="disk_usage"}'}
       # From minute 9 to minute 24.
       - eval_time: 30m
-        expr: sum by (cluster) (count_over_time(ALERTS{alertname="EtcdDatabaseFillingUp",alertstate="firing"}[30m]))
+        expr: sum by (cluster) (count_over_time(ALERTS{alertname="EtcdDatabaseFillingUp",alertstate="firing",severity="warning"}[30m]))
         exp_samples: [{value: 16, labels: '{cluster="prod"}'}]
     alert_rule_test:
       - alertname: EtcdDatabaseFillingUp
@@ -41,3 +41,39 @@ tests:
               run_on: the exporter's host, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md
               dashboard_url: /d/etcd-monitor-cluster?var-cluster=prod
+          - exp_labels: {cluster: prod, member: m1, severity: critical, origin: exporter, kind: database_filling_up, type: disk_usage}
+            exp_annotations:
+              summary: The database of m1 of etcd cluster prod is about to reach its quota.
+              description: >-
+                The database of m1 in prod will reach its quota in about 11m 0s at its recent growth rate.
+                At the quota, etcd rejects writes.
+              resolved: The database of member m1 of etcd cluster prod was about to reach its quota.
+              command: etcd-monitor ctl census --live=30s --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='prod'
+              run_on: the exporter's host, as root
+              runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md
+              dashboard_url: /d/etcd-monitor-cluster?var-cluster=prod
+
+  - name: the page needs half the quota and less than a quarter of an hour, and ends with the growth
+    interval: 1m
+    input_series:
+      - {series: 'etcd_monitor_member_db_size_bytes{cluster="prod",member="m1",instance="a:8080",job="etcd-monitor"}', values: '100+45x20 1000x19'}
+      - {series: 'etcd_monitor_member_db_in_use_bytes{cluster="prod",member="m1",instance="a:8080",job="etcd-monitor"}', values: '100+45x20 1000x19'}
+      - {series: 'etcd_monitor_member_db_quota_bytes{cluster="prod",member="m1",instance="a:8080",job="etcd-monitor"}', values: '1000x40'}
+      - {series: 'etcd_monitor_member_db_size_bytes{cluster="stops",member="m1",instance="a:8080",job="etcd-monitor"}', values: '100+45x12 640x27'}
+      - {series: 'etcd_monitor_member_db_in_use_bytes{cluster="stops",member="m1",instance="a:8080",job="etcd-monitor"}', values: '100+45x12 640x27'}
+      - {series: 'etcd_monitor_member_db_quota_bytes{cluster="stops",member="m1",instance="a:8080",job="etcd-monitor"}', values: '1000x40'}
+      - {series: 'etcd_monitor_member_db_size_bytes{cluster="small",member="m1",instance="a:8080",job="etcd-monitor"}', values: '0+45x11 495x28'}
+      - {series: 'etcd_monitor_member_db_in_use_bytes{cluster="small",member="m1",instance="a:8080",job="etcd-monitor"}', values: '0+45x11 495x28'}
+      - {series: 'etcd_monitor_member_db_quota_bytes{cluster="small",member="m1",instance="a:8080",job="etcd-monitor"}', values: '1000x40'}
+      - {series: 'etcd_monitor_member_db_size_bytes{cluster="slower",member="m1",instance="a:8080",job="etcd-monitor"}', values: '400+20x14 680x25'}
+      - {series: 'etcd_monitor_member_db_in_use_bytes{cluster="slower",member="m1",instance="a:8080",job="etcd-monitor"}', values: '400+20x14 680x25'}
+      - {series: 'etcd_monitor_member_db_quota_bytes{cluster="slower",member="m1",instance="a:8080",job="etcd-monitor"}', values: '1000x40'}
+    promql_expr_test:
+      - eval_time: 12m
+        expr: ALERTS{alertname="EtcdDatabaseFillingUp",alertstate="firing",severity="critical",cluster="prod"}
+        exp_samples:
+          - {value: 1, labels: 'ALERTS{alertname="EtcdDatabaseFillingUp",alertstate="firing",cluster="prod",member="m1",severity="critical",origin="exporter",kind="database_filling_up",type="disk_usage"}'}
+      # Both begin in minute 9. The full database keeps its page.
+      - eval_time: 40m
+        expr: sum by (cluster) (count_over_time(ALERTS{alertname="EtcdDatabaseFillingUp",alertstate="firing",severity="critical"}[40m]))
+        exp_samples: [{value: 32, labels: '{cluster="prod"}'}, {value: 11, labels: '{cluster="stops"}'}]

@@ -1,7 +1,7 @@
 # Inside the bucket of the percentile, the mean decides. It is 110 ms for the syncs of m1, 90 ms for m2 and
 # 505 ms for m3. That of m4 comes from outliers, and m5 syncs too rarely. Commits take 252 and 240 ms.
-rule_files: [../exporter/thresholds.yml, ../exporter/quorum.yml, ../exporter/alarms.yml, ../exporter/revision.yml, ../exporter/space.yml, ../exporter/latency.yml, ../exporter/disk.yml, ../exporter/monitoring.yml]
-group_eval_order: [etcd-monitor-thresholds, etcd-monitor-quorum, etcd-monitor-alarms, etcd-monitor-revision, etcd-monitor-database, etcd-monitor-latency-bounds, etcd-monitor-probes, etcd-monitor-disk, etcd-monitor-itself]
+rule_files: [../exporter/thresholds.yml, ../exporter/quorum.yml, ../exporter/alarms.yml, ../exporter/revision.yml, ../exporter/space.yml, ../exporter/growth.yml, ../exporter/latency.yml, ../exporter/disk.yml, ../exporter/monitoring.yml]
+group_eval_order: [etcd-monitor-thresholds, etcd-monitor-quorum, etcd-monitor-alarms, etcd-monitor-revision, etcd-monitor-database, etcd-monitor-growth, etcd-monitor-latency-bounds, etcd-monitor-probes, etcd-monitor-disk, etcd-monitor-itself]
 evaluation_interval: 1m
 
 tests:
@@ -54,3 +54,35 @@ tests:
       - eval_time: 20m
         expr: count by (member) (ALERTS{alertname="EtcdBackendCommitSlow",alertstate="firing"})
         exp_samples: [{value: 1, labels: '{member="m1"}'}]
+
+  - name: with 30 % of the syncs slow, the exporter's bound decides about a limit of 300 ms
+    interval: 1m
+    input_series:
+      - {series: 'etcd_monitor_cluster_up{cluster="490ms",instance="a:8080",job="etcd-monitor"}', values: '1x10'}
+      - {series: 'etcd_monitor_threshold{cluster="490ms",name="wal_fsync_p99_seconds_critical",instance="a:8080",job="etcd-monitor"}', values: '0.3x10'}
+      - {series: 'etcd_monitor_member_wal_fsync_p99_floor_seconds{cluster="490ms",member="m1",instance="a:8080",job="etcd-monitor"}', values: '0.489x10'}
+      - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="490ms",member="m1",le="0.004",instance="a:8080",job="etcd-monitor"}', values: '0+70x10'}
+      - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="490ms",member="m1",le="0.256",instance="a:8080",job="etcd-monitor"}', values: '0+70x10'}
+      - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="490ms",member="m1",le="0.512",instance="a:8080",job="etcd-monitor"}', values: '0+100x10'}
+      - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="490ms",member="m1",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+100x10'}
+      - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_count{cluster="490ms",member="m1",instance="a:8080",job="etcd-monitor"}', values: '0+100x10'}
+      - {series: 'etcd_monitor_cluster_up{cluster="260ms",instance="a:8080",job="etcd-monitor"}', values: '1x10'}
+      - {series: 'etcd_monitor_threshold{cluster="260ms",name="wal_fsync_p99_seconds_critical",instance="a:8080",job="etcd-monitor"}', values: '0.3x10'}
+      - {series: 'etcd_monitor_member_wal_fsync_p99_floor_seconds{cluster="260ms",member="m1",instance="a:8080",job="etcd-monitor"}', values: '0.256x10'}
+      - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="260ms",member="m1",le="0.004",instance="a:8080",job="etcd-monitor"}', values: '0+70x10'}
+      - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="260ms",member="m1",le="0.256",instance="a:8080",job="etcd-monitor"}', values: '0+70x10'}
+      - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="260ms",member="m1",le="0.512",instance="a:8080",job="etcd-monitor"}', values: '0+100x10'}
+      - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="260ms",member="m1",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+100x10'}
+      - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_count{cluster="260ms",member="m1",instance="a:8080",job="etcd-monitor"}', values: '0+100x10'}
+      - {series: 'etcd_monitor_cluster_up{cluster="repaired",instance="a:8080",job="etcd-monitor"}', values: '1x10'}
+      - {series: 'etcd_monitor_threshold{cluster="repaired",name="wal_fsync_p99_seconds_critical",instance="a:8080",job="etcd-monitor"}', values: '0.3x10'}
+      - {series: 'etcd_monitor_member_wal_fsync_p99_floor_seconds{cluster="repaired",member="m1",instance="a:8080",job="etcd-monitor"}', values: '0.489x10'}
+      - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="repaired",member="m1",le="0.004",instance="a:8080",job="etcd-monitor"}', values: '0+100x10'}
+      - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="repaired",member="m1",le="0.256",instance="a:8080",job="etcd-monitor"}', values: '0+100x10'}
+      - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="repaired",member="m1",le="0.512",instance="a:8080",job="etcd-monitor"}', values: '0+100x10'}
+      - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="repaired",member="m1",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+100x10'}
+      - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_count{cluster="repaired",member="m1",instance="a:8080",job="etcd-monitor"}', values: '0+100x10'}
+    promql_expr_test:
+      - eval_time: 10m
+        expr: group by (cluster) (ALERTS{alertname="EtcdWALFsyncSlow",alertstate="firing",severity="critical"})
+        exp_samples: [{value: 1, labels: '{cluster="490ms"}'}]

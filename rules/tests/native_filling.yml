@@ -1,10 +1,10 @@
-# Growth over minutes. filling_test.go generates more shapes and speeds.
-rule_files: [../native/growth.yml]
-group_eval_order: [etcd-native-growth]
+# Growth over minutes. internal/ruletest/filling_test.go generates more shapes and speeds.
+rule_files: [../native/members.yml, ../native/elections.yml, ../native/growth.yml]
+group_eval_order: [etcd-native-members, etcd-native-elections, etcd-native-growth]
 evaluation_interval: 1m
 
 tests:
-  - name: a database that fills in 20 minutes warns until it is repaired; an import and a jump do not
+  - name: a database that fills in 20 minutes warns and pages until it is repaired; an import and a jump do not
     interval: 1m
     input_series:
       - {series: 'etcd_mvcc_db_total_size_in_bytes{cluster="prod",instance="m1",job="etcd"}', values: '100+45x20 1000x3 300x5'}
@@ -19,12 +19,12 @@ tests:
     promql_expr_test:
       - {eval_time: 8m, expr: 'ALERTS{alertname="EtcdServerDatabaseFillingUp",alertstate="firing"}', exp_samples: []}
       - eval_time: 12m
-        expr: ALERTS{alertname="EtcdServerDatabaseFillingUp",alertstate="firing"}
+        expr: ALERTS{alertname="EtcdServerDatabaseFillingUp",alertstate="firing",severity="warning"}
         exp_samples:
           - {value: 1, labels: 'ALERTS{alertname="EtcdServerDatabaseFillingUp",alertstate="firing",cluster="prod",instance="m1",severity="warning",origin="native",kind="database_filling_up",type="disk_usage"}'}
       # From minute 9 to minute 24.
       - eval_time: 30m
-        expr: sum by (cluster) (count_over_time(ALERTS{alertname="EtcdServerDatabaseFillingUp",alertstate="firing"}[30m]))
+        expr: sum by (cluster) (count_over_time(ALERTS{alertname="EtcdServerDatabaseFillingUp",alertstate="firing",severity="warning"}[30m]))
         exp_samples: [{value: 16, labels: '{cluster="prod"}'}]
     alert_rule_test:
       - alertname: EtcdServerDatabaseFillingUp
@@ -41,3 +41,39 @@ tests:
               run_on: the host of m1 of prod, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
+          - exp_labels: {cluster: prod, instance: m1, severity: critical, origin: native, kind: database_filling_up, type: disk_usage}
+            exp_annotations:
+              summary: The database of member m1 of etcd cluster prod is about to reach its quota.
+              description: >-
+                The database of m1 of prod will reach its quota in about 11m 0s at its recent growth rate.
+                At the quota, etcd rejects writes.
+              resolved: The database of member m1 of etcd cluster prod was about to reach its quota.
+              command: etcd-monitor ctl --local census --live=30s
+              run_on: the host of m1 of prod, as root
+              runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md
+              dashboard_url: /d/etcd-monitor-native?var-cluster=prod
+
+  - name: the page needs half the quota and less than a quarter of an hour, and ends with the growth
+    interval: 1m
+    input_series:
+      - {series: 'etcd_mvcc_db_total_size_in_bytes{cluster="prod",instance="m1",pod="etcd-1",member="m1",job="etcd"}', values: '100+45x20 1000x19'}
+      - {series: 'etcd_mvcc_db_total_size_in_use_in_bytes{cluster="prod",instance="m1",pod="etcd-1",member="m1",job="etcd"}', values: '100+45x20 1000x19'}
+      - {series: 'etcd_server_quota_backend_bytes{cluster="prod",instance="m1",pod="etcd-1",member="m1",job="etcd"}', values: '1000x40'}
+      - {series: 'etcd_mvcc_db_total_size_in_bytes{cluster="stops",instance="m1",pod="etcd-1",member="m1",job="etcd"}', values: '100+45x12 640x27'}
+      - {series: 'etcd_mvcc_db_total_size_in_use_in_bytes{cluster="stops",instance="m1",pod="etcd-1",member="m1",job="etcd"}', values: '100+45x12 640x27'}
+      - {series: 'etcd_server_quota_backend_bytes{cluster="stops",instance="m1",pod="etcd-1",member="m1",job="etcd"}', values: '1000x40'}
+      - {series: 'etcd_mvcc_db_total_size_in_bytes{cluster="small",instance="m1",pod="etcd-1",member="m1",job="etcd"}', values: '0+45x11 495x28'}
+      - {series: 'etcd_mvcc_db_total_size_in_use_in_bytes{cluster="small",instance="m1",pod="etcd-1",member="m1",job="etcd"}', values: '0+45x11 495x28'}
+      - {series: 'etcd_server_quota_backend_bytes{cluster="small",instance="m1",pod="etcd-1",member="m1",job="etcd"}', values: '1000x40'}
+      - {series: 'etcd_mvcc_db_total_size_in_bytes{cluster="slower",instance="m1",pod="etcd-1",member="m1",job="etcd"}', values: '400+20x14 680x25'}
+      - {series: 'etcd_mvcc_db_total_size_in_use_in_bytes{cluster="slower",instance="m1",pod="etcd-1",member="m1",job="etcd"}', values: '400+20x14 680x25'}
+      - {series: 'etcd_server_quota_backend_bytes{cluster="slower",instance="m1",pod="etcd-1",member="m1",job="etcd"}', values: '1000x40'}
+    promql_expr_test:
+      - eval_time: 12m
+        expr: ALERTS{alertname="EtcdServerDatabaseFillingUp",alertstate="firing",severity="critical",cluster="prod"}
+        exp_samples:
+          - {value: 1, labels: 'ALERTS{alertname="EtcdServerDatabaseFillingUp",alertstate="firing",cluster="prod",instance="m1",pod="etcd-1",member="m1",severity="critical",origin="native",kind="database_filling_up",type="disk_usage"}'}
+      # Both begin in minute 9. The full database keeps its page.
+      - eval_time: 40m
+        expr: sum by (cluster) (count_over_time(ALERTS{alertname="EtcdServerDatabaseFillingUp",alertstate="firing",severity="critical"}[40m]))
+        exp_samples: [{value: 32, labels: '{cluster="prod"}'}, {value: 11, labels: '{cluster="stops"}'}]

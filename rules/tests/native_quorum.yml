@@ -541,3 +541,18 @@ tests:
       - {series: 'etcd_server_quota_backend_bytes{job="loki",instance="1"}', values: '0x30'}
     promql_expr_test:
       - {eval_time: 25m, expr: 'ALERTS{origin="native"}', exp_samples: []}
+
+  - name: outages of a minute page if they keep recurring, but three elections do not
+    interval: 1m
+    input_series:
+      - {series: 'etcd_server_id{cluster="prod",instance="a:2379",server_id="a",job="etcd"}', values: '1x10'}
+      - {series: 'etcd_server_has_leader{cluster="prod",instance="a:2379",job="etcd"}', values: '1 0 1 0 1 0 1 0 1 0 1'}
+      - {series: 'etcd_server_id{cluster="restarted",instance="a:2379",server_id="a",job="etcd"}', values: '1x10'}
+      - {series: 'etcd_server_has_leader{cluster="restarted",instance="a:2379",job="etcd"}', values: '1 0 1 0 1 0 1x4'}
+    promql_expr_test:
+      - eval_time: 7m
+        expr: group by (cluster) (ALERTS{alertname="EtcdServerQuorumLost",alertstate="firing",severity="critical"})
+        exp_samples: []
+      - eval_time: 9m
+        expr: group by (cluster) (ALERTS{alertname="EtcdServerQuorumLost",alertstate="firing",severity="critical"})
+        exp_samples: [{value: 1, labels: '{cluster="prod"}'}]

@@ -169,8 +169,10 @@ func (a *author) removal() {
 	a.changes = append(a.changes, change{work: clusterRemoved, owner: "north", at: at})
 }
 
+// successorLacksCluster shares the exporters: only by taking over the south does a new one prove to be the successor.
 func (a *author) successorLacksCluster() {
 	a.removal()
+	a.sharedExporters = true
 	a.moveExporters(a.changes[0].at)
 }
 

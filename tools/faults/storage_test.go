@@ -25,6 +25,7 @@ func storage() []*scenario {
 			must:     []string{"EtcdAlarmActive/critical", "EtcdServerDatabaseNearQuota/critical", "EtcdServerAlarmActive/critical"},
 			may: []string{
 				"EtcdDatabaseNearQuota/warning", "EtcdServerDatabaseNearQuota/warning", "EtcdDatabaseFillingUp/warning", "EtcdServerDatabaseFillingUp/warning",
+				"EtcdDatabaseFillingUp/critical", "EtcdServerDatabaseFillingUp/critical",
 				"EtcdDatabaseNearQuota/critical", // only if it comes before the alarm
 				"EtcdGRPCErrorBudgetBurn/warning", "EtcdGRPCErrorBudgetBurn/critical",
 				"EtcdSlowApplies/warning", "EtcdServerSlowApplies/warning", // it is filled in one go
@@ -47,7 +48,10 @@ func storage() []*scenario {
 				}
 			},
 			must: []string{"EtcdDatabaseNearQuota/warning", "EtcdServerDatabaseNearQuota/warning"},
-			may:  []string{"EtcdDatabaseFillingUp/warning", "EtcdServerDatabaseFillingUp/warning"},
+			may: []string{
+				"EtcdDatabaseFillingUp/warning", "EtcdServerDatabaseFillingUp/warning",
+				"EtcdDatabaseFillingUp/critical", "EtcdServerDatabaseFillingUp/critical",
+			},
 		},
 		{
 			name: "fragmented", fault: "most of a database of 300 MB is compacted away", cluster: three(),

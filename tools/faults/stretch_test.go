@@ -47,7 +47,8 @@ func (p pauses) stretch(series map[string][]float64) map[string][]run {
 			together[kind] = append(together[kind], name)
 		case strings.HasSuffix(metric, "_bucket"):
 			out[name] = p.bucket(values, series[lastBucket(name)])
-		case strings.HasSuffix(metric, "_count"), strings.HasSuffix(metric, "_total") && !slices.Contains(constant, metric):
+		case strings.HasSuffix(metric, "_count"), strings.HasSuffix(metric, "_sum"),
+			strings.HasSuffix(metric, "_total") && !slices.Contains(constant, metric):
 			out[name] = p.counter(values, values, func(round int) float64 { return steadyRate(values, round) })
 		default:
 			out[name] = p.counter(values, values, func(int) float64 { return 0 })

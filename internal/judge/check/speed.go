@@ -38,20 +38,19 @@ const (
 	degradedAfterStall = 5 * time.Minute
 )
 
-const alertRoundsUp = "The alert always rounds the limit up, because it reads only the buckets."
-
-var fewSyncsLimit = fmt.Sprintf("Unless the mean reaches the limit too, that is rounded up to a bound of etcd's buckets. With fewer than 100 syncs, it takes %d slow ones, or %d that are half of all.", manySamples, fewSamples)
+var fewSyncsLimit = fmt.Sprintf("The percentile is a lower bound, from the sum and the buckets of etcd's histogram. "+
+	"With fewer than 100 syncs, it takes %d slow ones, or %d that are half of all.", manySamples, fewSamples)
 
 var speed = subject{name: Speed, detectors: []func(*search){eachMember(findSlowSyncs), eachMember(findStalls), eachMember(findSlowReads)}, checks: []Check{
 	{
 		ID: WALFsyncSlow, Meaning: "The 99th percentile of a member's WAL fsyncs is above the limit.", Needs: []Source{MemberMetrics},
 		Traits: DecidesHealth | Slowness, Thresholds: []string{config.ThresholdWALFsyncWarning, config.ThresholdWALFsyncCritical},
-		Limits: fewSyncsLimit, Alert: "EtcdWALFsyncSlow", AlertDiffers: alertRoundsUp, Explains: []ID{ReadsSlow, CauseUnknown}, Steps: lookAtSyncs,
+		Limits: fewSyncsLimit, Alert: "EtcdWALFsyncSlow", Explains: []ID{ReadsSlow, CauseUnknown}, Steps: lookAtSyncs,
 	},
 	{
 		ID: BackendCommitSlow, Meaning: "The 99th percentile of a member's backend commits is above the limit.", Needs: []Source{MemberMetrics},
 		Traits: DecidesHealth | Slowness, Thresholds: []string{config.ThresholdBackendCommit},
-		Limits: fewSyncsLimit, Alert: "EtcdBackendCommitSlow", AlertDiffers: alertRoundsUp, Explains: []ID{ReadsSlow, CauseUnknown}, Steps: lookAtSyncs,
+		Limits: fewSyncsLimit, Alert: "EtcdBackendCommitSlow", Explains: []ID{ReadsSlow, CauseUnknown}, Steps: lookAtSyncs,
 	},
 	{
 		ID: MemberStallsRepeatedly, Meaning: "A member keeps standing still for seconds.", Needs: []Source{ClientAPI, MemberMetrics},

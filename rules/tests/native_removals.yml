@@ -1,0 +1,62 @@
+# Native pages also end when an exporter shows that their subject was removed.
+rule_files: [../exporter/monitoring.yml, ../exporter/endpoints.yml, ../native/members.yml, ../native/elections.yml, ../native/space.yml]
+group_eval_order: [etcd-monitor-itself, etcd-monitor-endpoints, etcd-native-members, etcd-native-elections, etcd-native-database]
+evaluation_interval: 1m
+
+tests:
+  - name: a cluster must be gone from both the exporter and service discovery
+    interval: 1m
+    input_series:
+      - {series: 'etcd_monitor_build_info{instance="a:8080",job="etcd-monitor"}', values: '1x15'}
+      - {series: 'etcd_monitor_cluster_up{cluster="removed",instance="a:8080",job="etcd-monitor"}', values: '1x2 0x4 stale'}
+      - {series: 'up{cluster="removed",instance="removed-a:2379",job="etcd"}', values: '1x2 0x4 stale'}
+      - {series: 'etcd_server_id{cluster="removed",instance="removed-a:2379",server_id="a",job="etcd"}', values: '1x2 stale'}
+      - {series: 'etcd_server_has_leader{cluster="removed",instance="removed-a:2379",job="etcd"}', values: '1x2 stale'}
+      - {series: 'etcd_monitor_cluster_up{cluster="vanished",instance="a:8080",job="etcd-monitor"}', values: '1x2 0x12'}
+      - {series: 'up{cluster="vanished",instance="vanished-a:2379",job="etcd"}', values: '1x2 0x4 stale'}
+      - {series: 'etcd_server_id{cluster="vanished",instance="vanished-a:2379",server_id="a",job="etcd"}', values: '1x2 stale'}
+      - {series: 'etcd_server_has_leader{cluster="vanished",instance="vanished-a:2379",job="etcd"}', values: '1x2 stale'}
+      - {series: 'etcd_monitor_cluster_up{cluster="down",instance="a:8080",job="etcd-monitor"}', values: '1x2 0x4 stale'}
+      - {series: 'up{cluster="down",instance="down-a:2379",job="etcd"}', values: '1x2 0x12'}
+      - {series: 'etcd_server_id{cluster="down",instance="down-a:2379",server_id="a",job="etcd"}', values: '1x2 stale'}
+      - {series: 'etcd_server_has_leader{cluster="down",instance="down-a:2379",job="etcd"}', values: '1x2 stale'}
+    promql_expr_test:
+      - eval_time: 7m
+        expr: group by (cluster) (ALERTS{alertname="EtcdServerClusterUnreachable",alertstate="firing",severity="critical"})
+        exp_samples: [{value: 1, labels: '{cluster="down"}'}, {value: 1, labels: '{cluster="removed"}'}, {value: 1, labels: '{cluster="vanished"}'}]
+      - eval_time: 15m
+        expr: group by (cluster) (ALERTS{alertname="EtcdServerClusterUnreachable",alertstate="firing",severity="critical"})
+        exp_samples: [{value: 1, labels: '{cluster="down"}'}, {value: 1, labels: '{cluster="vanished"}'}]
+
+  - name: the target of a removed member holds no page
+    interval: 1m
+    input_series:
+      - {series: 'etcd_monitor_cluster_has_quorum{cluster="removed",instance="a:8080",job="etcd-monitor"}', values: '1x20'}
+      - {series: 'etcd_monitor_member_info{cluster="removed",member_id="a",instance="a:8080",job="etcd-monitor"}', values: '1x20'}
+      - {series: 'etcd_monitor_member_info{cluster="removed",member_id="b",instance="a:8080",job="etcd-monitor"}', values: '1x8 stale'}
+      - {series: 'up{cluster="removed",instance="removed-a:2379",job="etcd"}', values: '1x20'}
+      - {series: 'etcd_server_id{cluster="removed",instance="removed-a:2379",server_id="a",job="etcd"}', values: '1x20'}
+      - {series: 'etcd_server_has_leader{cluster="removed",instance="removed-a:2379",job="etcd"}', values: '1x20'}
+      - {series: 'up{cluster="removed",instance="removed-b:2379",job="etcd"}', values: '1x6 0x13'}
+      - {series: 'etcd_server_id{cluster="removed",instance="removed-b:2379",server_id="b",job="etcd"}', values: '1x6 stale'}
+      - {series: 'etcd_server_has_leader{cluster="removed",instance="removed-b:2379",job="etcd"}', values: '1x6 stale'}
+      - {series: 'etcd_mvcc_db_total_size_in_bytes{cluster="removed",instance="removed-b:2379",job="etcd"}', values: '97x6 stale'}
+      - {series: 'etcd_server_quota_backend_bytes{cluster="removed",instance="removed-b:2379",job="etcd"}', values: '100x6 stale'}
+      - {series: 'etcd_monitor_cluster_has_quorum{cluster="listed",instance="a:8080",job="etcd-monitor"}', values: '1x20'}
+      - {series: 'etcd_monitor_member_info{cluster="listed",member_id="a",instance="a:8080",job="etcd-monitor"}', values: '1x20'}
+      - {series: 'etcd_monitor_member_info{cluster="listed",member_id="b",instance="a:8080",job="etcd-monitor"}', values: '1x20'}
+      - {series: 'up{cluster="listed",instance="listed-a:2379",job="etcd"}', values: '1x20'}
+      - {series: 'etcd_server_id{cluster="listed",instance="listed-a:2379",server_id="a",job="etcd"}', values: '1x20'}
+      - {series: 'etcd_server_has_leader{cluster="listed",instance="listed-a:2379",job="etcd"}', values: '1x20'}
+      - {series: 'up{cluster="listed",instance="listed-b:2379",job="etcd"}', values: '1x6 0x13'}
+      - {series: 'etcd_server_id{cluster="listed",instance="listed-b:2379",server_id="b",job="etcd"}', values: '1x6 stale'}
+      - {series: 'etcd_server_has_leader{cluster="listed",instance="listed-b:2379",job="etcd"}', values: '1x6 stale'}
+      - {series: 'etcd_mvcc_db_total_size_in_bytes{cluster="listed",instance="listed-b:2379",job="etcd"}', values: '97x6 stale'}
+      - {series: 'etcd_server_quota_backend_bytes{cluster="listed",instance="listed-b:2379",job="etcd"}', values: '100x6 stale'}
+    promql_expr_test:
+      - eval_time: 8m
+        expr: group by (cluster) (ALERTS{alertname="EtcdServerDatabaseNearQuota",alertstate="firing",severity="critical"})
+        exp_samples: [{value: 1, labels: '{cluster="listed"}'}, {value: 1, labels: '{cluster="removed"}'}]
+      - eval_time: 20m
+        expr: group by (cluster) (ALERTS{alertname="EtcdServerDatabaseNearQuota",alertstate="firing",severity="critical"})
+        exp_samples: [{value: 1, labels: '{cluster="listed"}'}]
