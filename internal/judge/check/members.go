@@ -146,7 +146,7 @@ func addDown(s *search, m *cluster.Member) {
 	case peerPortOpen:
 		seen = " Its peer port accepts connections."
 	case allFailWith(failed, cluster.ReasonTimeout):
-		seen = " Its process hangs or is overloaded, or its host or the network is down."
+		seen = " Our requests to it time out."
 	}
 
 	f := s.add(MemberDown, cluster.Warning, m.Label, "Member %s does not answer.%s", m.Label, claimWords[claim]+seen)
