@@ -94,13 +94,21 @@ groups:
           status_url: /
       - alert: EtcdAPIServerDatabaseNearQuota
         expr: |-
+          # starts
           max by («cluster:», storage«keep:, LABEL») (label_replace(label_join(
             etcd_apiserver:db_size_bytes / on («cluster:», job«keep:, LABEL») group_left etcd_apiserver:quota_bytes > 0.95
-          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")) or 0 * group by («cluster:», storage«keep:, LABEL») (ALERTS{alertname="EtcdAPIServerDatabaseNearQuota",alertstate="firing",severity="critical"}) and on («cluster:», storage«keep:, LABEL») label_replace(label_join(
-            last_over_time(etcd_apiserver:db_size_bytes[1d])
-          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)") unless on («cluster:», storage«keep:, LABEL») label_replace(label_join(
-            etcd_apiserver:db_size_bytes
-          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
+          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)"))
+          or (
+            # holds
+            0 * group by («cluster:», storage«keep:, LABEL») (ALERTS{alertname="EtcdAPIServerDatabaseNearQuota",alertstate="firing",severity="critical"})
+            and on («cluster:», storage«keep:, LABEL») label_replace(label_join(
+              last_over_time(etcd_apiserver:db_size_bytes[1d])
+            , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
+            # clears
+            unless on («cluster:», storage«keep:, LABEL») label_replace(label_join(
+              etcd_apiserver:db_size_bytes
+            , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
+          )
         for: 5m
         labels: {severity: critical, origin: apiserver, kind: apiserver_database_near_quota, type: disk_usage}
         annotations:
@@ -209,13 +217,21 @@ groups:
           status_url: /
       - alert: EtcdAPIServerWritesFailing
         expr: |-
+          # starts
           max by («cluster:»«keep:, LABEL») (label_replace(label_join(
             etcd_apiserver:write_errors:ratio_rate5m > 0.5
-          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")) or 0 * group by («cluster:»«keep:, LABEL») (ALERTS{alertname="EtcdAPIServerWritesFailing",alertstate="firing",severity="critical"}) and on («cluster:»«keep:, LABEL») label_replace(label_join(
-            last_over_time(etcd_apiserver:write_errors:ratio_rate5m[1d])
-          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)") unless on («cluster:»«keep:, LABEL») label_replace(label_join(
-            etcd_apiserver:write_errors:ratio_rate5m
-          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
+          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)"))
+          or (
+            # holds
+            0 * group by («cluster:»«keep:, LABEL») (ALERTS{alertname="EtcdAPIServerWritesFailing",alertstate="firing",severity="critical"})
+            and on («cluster:»«keep:, LABEL») label_replace(label_join(
+              last_over_time(etcd_apiserver:write_errors:ratio_rate5m[1d])
+            , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
+            # clears
+            unless on («cluster:»«keep:, LABEL») label_replace(label_join(
+              etcd_apiserver:write_errors:ratio_rate5m
+            , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
+          )
         for: 5m
         labels: {severity: critical, origin: apiserver, kind: apiserver_writes_failing, type: errors}
         annotations:

@@ -83,15 +83,27 @@ groups:
         labels: {name: keys_fall_min}
   - name: etcd-monitor-quorum
     rules:
-      - alert: EtcdQuorumLost
+      - record: etcd_monitor:quorum_unsettled
         expr: |-
-          (
-            max by («cluster:»«keep:, LABEL») (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])) == 0
-            or max by («cluster:»«keep:, LABEL») (max_over_time(etcd_monitor_cluster_has_quorum[5m])) == 0
-          ) unless on («cluster:»«keep:, LABEL») (
+          group by («cluster:»«keep:, LABEL») (
             time() - timestamp(etcd_monitor_cluster_has_quorum) >= 60 and etcd_monitor_cluster_has_quorum
             unless etcd_monitor_cluster_has_quorum == last_over_time(etcd_monitor_cluster_has_quorum[5m] offset 2m)
-          ) or group by («cluster:»«keep:, LABEL») (ALERTS{alertname="EtcdQuorumLost",alertstate="firing"}) and on («cluster:»«keep:, LABEL») etcd_monitor:cluster_unseen unless on («cluster:»«keep:, LABEL») etcd_monitor_cluster_has_quorum
+          )
+      - alert: EtcdQuorumLost
+        expr: |-
+          # starts
+          max by («cluster:»«keep:, LABEL») (
+            etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])
+            or on («cluster:»«keep:, LABEL») max_over_time(etcd_monitor_cluster_has_quorum[5m])
+          ) == 0
+          unless on («cluster:»«keep:, LABEL») etcd_monitor:quorum_unsettled
+          or (
+            # holds
+            group by («cluster:»«keep:, LABEL») (ALERTS{alertname="EtcdQuorumLost",alertstate="firing"})
+            and on («cluster:»«keep:, LABEL») etcd_monitor:cluster_unseen
+            # clears
+            unless on («cluster:»«keep:, LABEL») etcd_monitor_cluster_has_quorum
+          )
         for: 1m
         keep_firing_for: 5m
         labels: {severity: critical, origin: exporter, kind: quorum_lost, type: cluster_health}
@@ -107,7 +119,18 @@ groups:
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
       - alert: EtcdClusterUnreachable
         expr: |-
-          max by («cluster:»«keep:, LABEL») (etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m])) == 0 or max by («cluster:»«keep:, LABEL») (max_over_time(etcd_monitor_cluster_up[5m])) == 0 or group by («cluster:»«keep:, LABEL») (ALERTS{alertname="EtcdClusterUnreachable",alertstate="firing"}) and on («cluster:»«keep:, LABEL») etcd_monitor:cluster_unseen unless on («cluster:»«keep:, LABEL») etcd_monitor_cluster_has_quorum
+          # starts
+          max by («cluster:»«keep:, LABEL») (
+            etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m])
+            or on («cluster:»«keep:, LABEL») max_over_time(etcd_monitor_cluster_up[5m])
+          ) == 0
+          or (
+            # holds
+            group by («cluster:»«keep:, LABEL») (ALERTS{alertname="EtcdClusterUnreachable",alertstate="firing"})
+            and on («cluster:»«keep:, LABEL») etcd_monitor:cluster_unseen
+            # clears
+            unless on («cluster:»«keep:, LABEL») etcd_monitor_cluster_has_quorum
+          )
         for: 2m
         keep_firing_for: 5m
         labels: {severity: critical, origin: exporter, kind: cluster_unreachable, type: cluster_health}
@@ -139,16 +162,19 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdClusterNoLongerObserved.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
+      - record: etcd_monitor:voters_scarce
+        expr: |-
+          (
+            max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_failure_tolerance[3m])) == 0
+            and on («cluster:»«keep:, LABEL») last_over_time(etcd_monitor_cluster_voters[3m]) >= 3
+          ) or (
+            max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_voters_up[3m]))
+            < on («cluster:»«keep:, LABEL») etcd_monitor:threshold{name="min_available_nodes"}
+            < on («cluster:»«keep:, LABEL») max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_voters[3m]))
+          )
       - alert: EtcdNoFaultTolerance
         expr: |-
-          max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_voters_confirmed[3m])) and on («cluster:»«keep:, LABEL») max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_has_quorum[3m])) == 1 and on («cluster:»«keep:, LABEL») (
-            max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_failure_tolerance[3m])) == 0
-            and on («cluster:»«keep:, LABEL») max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_voters[3m])) >= 3
-            or max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_voters_up[3m]))
-            < on («cluster:»«keep:, LABEL») etcd_monitor:threshold{name="min_available_nodes"}
-            and on («cluster:»«keep:, LABEL») max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_voters_up[3m]))
-            < on («cluster:»«keep:, LABEL») max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_voters[3m]))
-          ) unless on («cluster:»«keep:, LABEL») max by («cluster:»«keep:, LABEL») (max_over_time(etcd_monitor_member_defrag_inflight[2m])) == 1 unless on («cluster:»«keep:, LABEL») last_over_time(etcd_monitor_member_up[3m]) > min_over_time(etcd_monitor_member_up[3m])
+          max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_voters_confirmed[3m])) and on («cluster:»«keep:, LABEL») etcd_monitor:voters_scarce and on («cluster:»«keep:, LABEL») last_over_time(etcd_monitor_cluster_has_quorum[3m]) == 1 unless on («cluster:»«keep:, LABEL») max_over_time(etcd_monitor_member_defrag_inflight[2m]) == 1 unless on («cluster:»«keep:, LABEL») last_over_time(etcd_monitor_member_up[3m]) > min_over_time(etcd_monitor_member_up[3m])
         for: 5m
         keep_firing_for: 3m
         labels: {severity: warning, origin: exporter, kind: no_fault_tolerance, type: cluster_health}
@@ -183,10 +209,7 @@ groups:
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
       - alert: EtcdNetworkPartition
         expr: |-
-          max by («cluster:», member«keep:, LABEL») (etcd_monitor_member_partition_suspected or last_over_time(etcd_monitor_member_partition_suspected[1m])) == 1 and on («cluster:»«keep:, LABEL») max by («cluster:»«keep:, LABEL») (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])) == 0 unless on («cluster:»«keep:, LABEL») (
-            time() - timestamp(etcd_monitor_cluster_has_quorum) >= 60 and etcd_monitor_cluster_has_quorum
-            unless etcd_monitor_cluster_has_quorum == last_over_time(etcd_monitor_cluster_has_quorum[5m] offset 2m)
-          )
+          max by («cluster:», member«keep:, LABEL») (etcd_monitor_member_partition_suspected or last_over_time(etcd_monitor_member_partition_suspected[1m])) == 1 and on («cluster:»«keep:, LABEL») max by («cluster:»«keep:, LABEL») (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])) == 0 unless on («cluster:»«keep:, LABEL») etcd_monitor:quorum_unsettled
         for: 1m
         keep_firing_for: 5m
         labels: {severity: critical, origin: exporter, kind: network_partition, type: network_partition}
@@ -202,9 +225,13 @@ groups:
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
       - alert: EtcdNewConnectionsFailing
         expr: |-
-          max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_accepts_connections[150s])) == 0 or (
+          # starts
+          max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_accepts_connections[150s])) == 0
+          or (
+            # holds
             group by («cluster:»«keep:, LABEL») (ALERTS{alertname="EtcdNewConnectionsFailing",alertstate="firing",severity="critical"})
             and on («cluster:»«keep:, LABEL») (etcd_monitor:cluster_unseen or etcd_monitor_member_accepts_connections == 0)
+            # clears
             unless on («cluster:»«keep:, LABEL») etcd_monitor_cluster_accepts_connections
           )
         for: 3m
@@ -259,7 +286,15 @@ groups:
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
       - alert: EtcdSplitBrain
         expr: |-
-          max by («cluster:»«keep:, LABEL») (etcd_monitor_cluster_split_brain{reason="leaders"} or last_over_time(etcd_monitor_cluster_split_brain{reason="leaders"}[30s])) == 1 or group by («cluster:»«keep:, LABEL») (ALERTS{alertname="EtcdSplitBrain",alertstate="firing"}) and on («cluster:»«keep:, LABEL») (etcd_monitor:cluster_unseen or max by («cluster:», member«keep:, LABEL») (etcd_monitor_member_up) == 0)
+          # starts
+          max by («cluster:»«keep:, LABEL») (
+            etcd_monitor_cluster_split_brain{reason="leaders"} or last_over_time(etcd_monitor_cluster_split_brain{reason="leaders"}[30s])
+          ) == 1
+          or (
+            # holds
+            group by («cluster:»«keep:, LABEL») (ALERTS{alertname="EtcdSplitBrain",alertstate="firing"})
+            and on («cluster:»«keep:, LABEL») (etcd_monitor:cluster_unseen or max by («cluster:», member«keep:, LABEL») (etcd_monitor_member_up) == 0)
+          )
         for: 30s
         keep_firing_for: 3m
         labels: {severity: critical, origin: exporter, kind: split_brain, type: leader_election}
@@ -275,7 +310,15 @@ groups:
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
       - alert: EtcdClusterIDMismatch
         expr: |-
-          max by («cluster:»«keep:, LABEL») (etcd_monitor_cluster_ids or last_over_time(etcd_monitor_cluster_ids[1m])) > 1 or 0 * group by («cluster:»«keep:, LABEL») (ALERTS{alertname="EtcdClusterIDMismatch",alertstate="firing",severity="critical"}) and on («cluster:»«keep:, LABEL») (etcd_monitor:cluster_unseen unless on («cluster:»«keep:, LABEL») etcd_monitor_cluster_ids or etcd_monitor_member_unreachable)
+          # starts
+          max by («cluster:»«keep:, LABEL») (etcd_monitor_cluster_ids or last_over_time(etcd_monitor_cluster_ids[1m])) > 1
+          or (
+            # holds
+            0 * group by («cluster:»«keep:, LABEL») (ALERTS{alertname="EtcdClusterIDMismatch",alertstate="firing",severity="critical"})
+            and on («cluster:»«keep:, LABEL») (etcd_monitor:cluster_unseen or etcd_monitor:endpoint_unseen)
+            # clears
+            unless on («cluster:»«keep:, LABEL») (etcd_monitor_cluster_ids unless on («cluster:»«keep:, LABEL») etcd_monitor:endpoint_unseen)
+          )
         for: 2m
         keep_firing_for: 3m
         labels: {severity: critical, origin: exporter, kind: cluster_id_mismatch, type: cluster_health}
@@ -306,14 +349,17 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdClusterIDMismatch.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
-      - alert: EtcdLeaderFlapping
+      - record: etcd_monitor:leader_changes:count1h
         expr: |-
           max by («cluster:»«keep:, LABEL») (
             last_over_time(etcd_monitor_cluster_leader_changes_total[1h]) - min_over_time(etcd_monitor_cluster_leader_changes_total[1h])
             or label_replace(
               changes(etcd_monitor_cluster_leader_changes_total[1h]) - resets(etcd_monitor_cluster_leader_changes_total[1h])
             , "across", "restarts", "", "")
-          ) > on («cluster:»«keep:, LABEL») (
+          )
+      - alert: EtcdLeaderFlapping
+        expr: |-
+          etcd_monitor:leader_changes:count1h > on («cluster:»«keep:, LABEL») (
             etcd_monitor:threshold{name="max_leader_changes_per_hour"}
             + on («cluster:»«keep:, LABEL») clamp_min(max by («cluster:»«keep:, LABEL») (max_over_time(etcd_monitor_cluster_voters[1h])) - 3, 0)
           )
@@ -331,13 +377,19 @@ groups:
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
   - name: etcd-monitor-members
     rules:
-      - alert: EtcdMemberDown
+      - record: etcd_monitor:member_never_reached
         expr: |-
-          max by («cluster:», member«keep:, LABEL») (etcd_monitor_member_up or last_over_time(etcd_monitor_member_up[1m])) == 0 unless on («cluster:», member«keep:, LABEL») max by («cluster:», member«keep:, LABEL») (max_over_time(etcd_monitor_member_defrag_inflight[2m])) == 1 or max by («cluster:», member«keep:, LABEL») (
+          max by («cluster:», member«keep:, LABEL») (
             label_replace(last_over_time(etcd_monitor_member_advertised_reachable[3m]) == 0, "endpoint", "$1", "exported_endpoint", "(.+)")
             unless on («cluster:», endpoint«keep:, LABEL»)
             label_replace(last_over_time(etcd_monitor_member_advertised_reachable[3m]) == 1, "endpoint", "$1", "exported_endpoint", "(.+)")
           ) and on («cluster:»«keep:, LABEL») last_over_time(etcd_monitor_member_advertised_reachable[3m]) == 1 unless on («cluster:», member«keep:, LABEL») last_over_time(etcd_monitor_member_up[2m])
+      - alert: EtcdMemberDown
+        expr: |-
+          (
+            max by («cluster:», member«keep:, LABEL») (etcd_monitor_member_up or last_over_time(etcd_monitor_member_up[1m])) == 0
+            unless on («cluster:», member«keep:, LABEL») max_over_time(etcd_monitor_member_defrag_inflight[2m]) == 1
+          ) or max by («cluster:», member«keep:, LABEL») (etcd_monitor:member_never_reached)
         for: 3m
         keep_firing_for: 3m
         labels: {severity: warning, origin: exporter, kind: member_down, type: cluster_health}
@@ -351,15 +403,17 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDown.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
-      - alert: EtcdMemberDown
+      - record: etcd_monitor:endpoint_never_reached
         expr: |-
           max by («cluster:», endpoint«keep:, LABEL») (label_replace(
             etcd_monitor_member_unreachable{member="",reason=~"dns|refused|unreachable|timeout"}
             or last_over_time(etcd_monitor_member_unreachable{member="",reason=~"dns|refused|unreachable|timeout"}[1m])
-          , "endpoint", "$1", "exported_endpoint", "(.+)")) == 1 unless on («cluster:», endpoint«keep:, LABEL») label_replace(last_over_time(etcd_monitor_member_unreachable{member!=""}[2m]), "endpoint", "$1", "exported_endpoint", "(.+)") and on («cluster:»«keep:, LABEL») (
-            last_over_time(etcd_monitor_member_configured[3m])
-            unless on («cluster:», member«keep:, LABEL») last_over_time(etcd_monitor_member_up[2m])
-            or on («cluster:»«keep:, LABEL») last_over_time(etcd_monitor_cluster_voters[3m]) < 3
+          , "endpoint", "$1", "exported_endpoint", "(.+)")) == 1 unless on («cluster:», endpoint«keep:, LABEL») label_replace(last_over_time(etcd_monitor_member_unreachable{member!=""}[2m]), "endpoint", "$1", "exported_endpoint", "(.+)")
+      - alert: EtcdMemberDown
+        expr: |-
+          etcd_monitor:endpoint_never_reached and on («cluster:»«keep:, LABEL») (
+            (last_over_time(etcd_monitor_member_configured[3m]) unless on («cluster:», member«keep:, LABEL») last_over_time(etcd_monitor_member_up[2m]))
+            or last_over_time(etcd_monitor_cluster_voters[3m]) < 3
           )
         for: 3m
         keep_firing_for: 3m
@@ -487,7 +541,19 @@ groups:
     rules:
       - alert: EtcdAlarmActive
         expr: |-
-          max by («cluster:», member, alarm«keep:, LABEL») (etcd_monitor_member_alarm_active) == 1 or min by («cluster:», member, alarm«keep:, LABEL») (last_over_time(etcd_monitor_member_alarm_active[1h])) == 1 and on («cluster:»«keep:, LABEL») max by («cluster:»«keep:, LABEL») (etcd_monitor_cluster_up) == 0 or group by («cluster:», member, alarm«keep:, LABEL») (ALERTS{alertname="EtcdAlarmActive",alertstate="firing"}) and on («cluster:»«keep:, LABEL») etcd_monitor:cluster_unseen unless on («cluster:»«keep:, LABEL») etcd_monitor_member_alarm_active
+          # starts
+          max by («cluster:», member, alarm«keep:, LABEL») (etcd_monitor_member_alarm_active) == 1
+          or (
+            min by («cluster:», member, alarm«keep:, LABEL») (last_over_time(etcd_monitor_member_alarm_active[1h])) == 1
+            and on («cluster:»«keep:, LABEL») max by («cluster:»«keep:, LABEL») (etcd_monitor_cluster_up) == 0
+          )
+          or (
+            # holds
+            group by («cluster:», member, alarm«keep:, LABEL») (ALERTS{alertname="EtcdAlarmActive",alertstate="firing"})
+            and on («cluster:»«keep:, LABEL») etcd_monitor:cluster_unseen
+            # clears
+            unless on («cluster:»«keep:, LABEL») etcd_monitor_member_alarm_active
+          )
         keep_firing_for: 5m
         labels: {severity: critical, origin: exporter, kind: alarm_active, type: system_alarm}
         annotations:
@@ -502,7 +568,13 @@ groups:
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
       - alert: EtcdDataInconsistent
         expr: |-
-          max by («cluster:»«keep:, LABEL») (etcd_monitor_cluster_hash_mismatch) == 1 or group by («cluster:»«keep:, LABEL») (ALERTS{alertname="EtcdDataInconsistent",alertstate="firing"}) and on («cluster:»«keep:, LABEL») (etcd_monitor:cluster_unseen or max by («cluster:», member«keep:, LABEL») (etcd_monitor_member_up) == 0)
+          # starts
+          max by («cluster:»«keep:, LABEL») (etcd_monitor_cluster_hash_mismatch) == 1
+          or (
+            # holds
+            group by («cluster:»«keep:, LABEL») (ALERTS{alertname="EtcdDataInconsistent",alertstate="firing"})
+            and on («cluster:»«keep:, LABEL») (etcd_monitor:cluster_unseen or etcd_monitor:unobserved or max by («cluster:», member«keep:, LABEL») (etcd_monitor_member_up) == 0)
+          )
         keep_firing_for: 30m
         labels: {severity: critical, origin: exporter, kind: data_inconsistent, type: data_consistency}
         annotations:
@@ -525,7 +597,13 @@ groups:
           group by («cluster:»«keep:, LABEL») (etcd_monitor:revision_mark < last_over_time(etcd_monitor:revision_mark[12h] offset 3m)) unless on («cluster:»«keep:, LABEL») max_over_time(etcd_monitor_member_data_differs[5m]) == 1
       - alert: EtcdRevisionWentBack
         expr: |-
-          max by («cluster:»«keep:, LABEL») (etcd_monitor_cluster_revision_went_back) == 1 or max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor:revision_fell[1h])) or group by («cluster:»«keep:, LABEL») (ALERTS{alertname="EtcdRevisionWentBack",alertstate="firing"}) and on («cluster:»«keep:, LABEL») etcd_monitor:cluster_unseen
+          # starts
+          max by («cluster:»«keep:, LABEL») (etcd_monitor_cluster_revision_went_back == 1 or last_over_time(etcd_monitor:revision_fell[1h]))
+          or (
+            # holds
+            group by («cluster:»«keep:, LABEL») (ALERTS{alertname="EtcdRevisionWentBack",alertstate="firing"})
+            and on («cluster:»«keep:, LABEL») (etcd_monitor:cluster_unseen or etcd_monitor:unobserved)
+          )
         keep_firing_for: 5m
         labels: {severity: critical, origin: exporter, kind: revision_went_back, type: data_consistency}
         annotations:
@@ -540,7 +618,15 @@ groups:
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
       - alert: EtcdMemberDataDiffers
         expr: |-
-          max by («cluster:», member«keep:, LABEL») (etcd_monitor_member_data_differs) == 1 or group by («cluster:», member«keep:, LABEL») (ALERTS{alertname="EtcdMemberDataDiffers",alertstate="firing"}) and on («cluster:», member«keep:, LABEL») etcd_monitor:member_unseen unless on («cluster:», member«keep:, LABEL») etcd_monitor_member_data_differs
+          # starts
+          max by («cluster:», member«keep:, LABEL») (etcd_monitor_member_data_differs) == 1
+          or (
+            # holds
+            group by («cluster:», member«keep:, LABEL») (ALERTS{alertname="EtcdMemberDataDiffers",alertstate="firing"})
+            and on («cluster:», member«keep:, LABEL») etcd_monitor:member_unseen
+            # clears
+            unless on («cluster:», member«keep:, LABEL») etcd_monitor_member_data_differs
+          )
         keep_firing_for: 5m
         labels: {severity: critical, origin: exporter, kind: member_data_differs, type: data_consistency}
         annotations:
@@ -586,9 +672,18 @@ groups:
       - record: etcd_monitor:compact_revision
         expr: |-
           max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_member_compact_revision[3m]))
+      - record: etcd_monitor:db_quota_ratio
+        expr: |-
+          etcd_monitor:db_size_bytes / on («cluster:», member«keep:, LABEL») etcd_monitor:db_quota_bytes or on («cluster:», member«keep:, LABEL») (last_over_time(etcd_monitor:db_quota_ratio[15m]) and on («cluster:»«keep:, LABEL») etcd_monitor:unobserved)
       - alert: EtcdDatabaseNearQuota
         expr: |-
-          etcd_monitor:db_size_bytes / on («cluster:», member«keep:, LABEL») etcd_monitor:db_quota_bytes > on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="db_quota_ratio_warning"} or etcd_monitor:db_size_bytes / on («cluster:», member«keep:, LABEL») etcd_monitor:db_quota_bytes > on («cluster:»«keep:, LABEL») group_left () (1 - etcd_monitor:threshold{name="min_free_quota_ratio"}) or etcd_monitor:db_size_bytes / on («cluster:», member«keep:, LABEL») etcd_monitor:db_quota_bytes and on («cluster:», member«keep:, LABEL») ALERTS_FOR_STATE{origin="exporter",kind="database_near_quota",severity="warning"} + 11 * 60 < on («cluster:»«keep:, LABEL») group_left () min by («cluster:»«keep:, LABEL») (ALERTS_FOR_STATE{alertname="EtcdAlarmActive",alarm="NOSPACE"})
+          etcd_monitor:db_quota_ratio and on («cluster:», member«keep:, LABEL») (
+            etcd_monitor:db_quota_ratio > on («cluster:»«keep:, LABEL») group_left () min by («cluster:»«keep:, LABEL») (
+              etcd_monitor:threshold{name="db_quota_ratio_warning"} or 1 - etcd_monitor:threshold{name="min_free_quota_ratio"}
+            )
+            or ALERTS_FOR_STATE{alertname="EtcdDatabaseNearQuota",kind="database_near_quota",severity="warning"} + 11 * 60
+            < on («cluster:»«keep:, LABEL») group_left () min by («cluster:»«keep:, LABEL») (ALERTS_FOR_STATE{alertname="EtcdAlarmActive",alarm="NOSPACE"})
+          ) and on («cluster:», member«keep:, LABEL») etcd_monitor:db_size_bytes
         for: 10m
         labels: {severity: warning, origin: exporter, kind: database_near_quota, type: disk_usage}
         annotations:
@@ -601,15 +696,26 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
-      - record: etcd_monitor:db_quota_ratio
+      - record: etcd_monitor:db_quota_ratio:critical
         expr: |-
-          etcd_monitor:db_size_bytes / on («cluster:», member«keep:, LABEL») etcd_monitor:db_quota_bytes or last_over_time(etcd_monitor:db_quota_ratio[15m]) and on («cluster:»«keep:, LABEL») etcd_monitor:unobserved
+          etcd_monitor:db_quota_ratio * on («cluster:», member«keep:, LABEL») (
+            etcd_monitor:db_quota_ratio > bool on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="db_quota_ratio_critical"}
+          )
       - alert: EtcdDatabaseNearQuota
         expr: |-
-          etcd_monitor:db_quota_ratio > on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="db_quota_ratio_critical"} unless on («cluster:»«keep:, LABEL») (
+          # starts
+          max by («cluster:», member«keep:, LABEL») (etcd_monitor:db_quota_ratio:critical) > 0
+          unless on («cluster:»«keep:, LABEL») (
             ALERTS{alertname="EtcdAlarmActive",alarm="NOSPACE"}
             unless on («cluster:»«keep:, LABEL») ALERTS{alertname="EtcdDatabaseNearQuota",alertstate="firing",severity="critical"}
-          ) or 0 * group by («cluster:», member«keep:, LABEL») (ALERTS{alertname="EtcdDatabaseNearQuota",alertstate="firing",severity="critical"}) and on («cluster:», member«keep:, LABEL») last_over_time(etcd_monitor:member_unseen[3m]) unless on («cluster:», member«keep:, LABEL») etcd_monitor:db_quota_ratio <= on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="db_quota_ratio_critical"}
+          )
+          or (
+            # holds
+            0 * group by («cluster:», member«keep:, LABEL») (ALERTS{alertname="EtcdDatabaseNearQuota",alertstate="firing",severity="critical"})
+            and on («cluster:», member«keep:, LABEL») last_over_time(etcd_monitor:member_unseen[3m])
+            # clears
+            unless on («cluster:», member«keep:, LABEL») etcd_monitor:db_quota_ratio:critical == 0
+          )
         for: 5m
         labels: {severity: critical, origin: exporter, kind: database_near_quota, type: disk_usage}
         annotations:
@@ -651,6 +757,38 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseResourceLarge.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
+      - alert: EtcdDatabaseFragmented
+        expr: |-
+          etcd_monitor:db_size_bytes - on («cluster:», member«keep:, LABEL») etcd_monitor:db_in_use_bytes > 209715200 and on («cluster:», member«keep:, LABEL») etcd_monitor:db_in_use_bytes / on («cluster:», member«keep:, LABEL») etcd_monitor:db_size_bytes < 0.5
+        for: 30m
+        labels: {severity: info, origin: exporter, kind: database_fragmented, type: disk_usage}
+        annotations:
+          summary: 'More than half of the database of {{ $labels.member }} in etcd cluster {{ $labels.«cluster:» }} is free space.'
+          description: >-
+            Defragmenting {{ $labels.member }} in {{ $labels.«cluster:» }} would free {{ $value | humanize1024 }}B, which counts towards the quota until then.
+          resolved: 'Much of the database of member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} was free space.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFragmented.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
+      - alert: EtcdCompactionStalled
+        expr: |-
+          etcd_monitor:revision - on («cluster:»«keep:, LABEL») (etcd_monitor:revision offset 2h) > 10000 and on («cluster:»«keep:, LABEL») changes(etcd_monitor:compact_revision[2h]) == 0 and on («cluster:»«keep:, LABEL») etcd_monitor:compact_revision > 0
+        for: 30m
+        labels: {severity: warning, origin: exporter, kind: compaction_stalled, type: disk_usage}
+        annotations:
+          summary: 'etcd cluster {{ $labels.«cluster:» }} is no longer being compacted.'
+          description: >-
+            {{ $labels.«cluster:» }} added {{ $value | humanize }} revisions within two hours, and none were compacted. Compaction worked before, so whatever ran it has stopped. Old revisions will fill the database. {{- range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='compaction_stalled'} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='compaction_stalled'}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.«cluster:»«keep: $labels.LABEL» | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'etcd cluster {{ $labels.«cluster:» }} was not being compacted.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdCompactionStalled.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
+  - name: etcd-monitor-growth
+    rules:
       - record: etcd_monitor:db_file_ratio
         expr: |-
           max by («cluster:», member«keep:, LABEL») (last_over_time(etcd_monitor_member_db_size_bytes[5m])) / max by («cluster:», member«keep:, LABEL») (last_over_time(etcd_monitor_member_db_quota_bytes[5m]) > 0)
@@ -708,34 +846,32 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
-      - alert: EtcdDatabaseFragmented
+      - record: etcd_monitor:db_seconds_left
         expr: |-
-          etcd_monitor:db_size_bytes - on («cluster:», member«keep:, LABEL») etcd_monitor:db_in_use_bytes > 209715200 and on («cluster:», member«keep:, LABEL») etcd_monitor:db_in_use_bytes / on («cluster:», member«keep:, LABEL») etcd_monitor:db_size_bytes < 0.5
-        for: 30m
-        labels: {severity: info, origin: exporter, kind: database_fragmented, type: disk_usage}
-        annotations:
-          summary: 'More than half of the database of {{ $labels.member }} in etcd cluster {{ $labels.«cluster:» }} is free space.'
-          description: >-
-            Defragmenting {{ $labels.member }} in {{ $labels.«cluster:» }} would free {{ $value | humanize1024 }}B, which counts towards the quota until then.
-          resolved: 'Much of the database of member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} was free space.'
-          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
-          run_on: the exporter's host, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFragmented.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
-          status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
-      - alert: EtcdCompactionStalled
+          clamp_min(round(
+            min by («cluster:», member«keep:, LABEL») (etcd_monitor_member_db_seconds_to_quota or etcd_monitor:db_filling_seconds) < 15 * 60
+          , 60), 60) and on («cluster:», member«keep:, LABEL») etcd_monitor:db_filling_seconds and on («cluster:», member«keep:, LABEL») etcd_monitor:db_file_ratio > 0.5 and on («cluster:», member«keep:, LABEL») etcd_monitor:db_file_ratio > etcd_monitor:db_file_ratio offset 3m
+      - alert: EtcdDatabaseFillingUp
         expr: |-
-          etcd_monitor:revision - on («cluster:»«keep:, LABEL») (etcd_monitor:revision offset 2h) > 10000 and on («cluster:»«keep:, LABEL») changes(etcd_monitor:compact_revision[2h]) == 0 and on («cluster:»«keep:, LABEL») etcd_monitor:compact_revision > 0
-        for: 30m
-        labels: {severity: warning, origin: exporter, kind: compaction_stalled, type: disk_usage}
+          # starts
+          min by («cluster:», member«keep:, LABEL») (etcd_monitor:db_seconds_left)
+          or (
+            # holds
+            0 * group by («cluster:», member«keep:, LABEL») (ALERTS{alertname="EtcdDatabaseFillingUp",alertstate="firing",severity="critical"})
+            and on («cluster:», member«keep:, LABEL») (etcd_monitor:member_unseen or etcd_monitor:db_file_ratio)
+            # clears
+            unless on («cluster:», member«keep:, LABEL») etcd_monitor:db_file_ratio <= 0.95
+          )
+        keep_firing_for: 5m
+        labels: {severity: critical, origin: exporter, kind: database_filling_up, type: disk_usage}
         annotations:
-          summary: 'etcd cluster {{ $labels.«cluster:» }} is no longer being compacted.'
+          summary: 'The database of {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} is about to reach its quota.'
           description: >-
-            {{ $labels.«cluster:» }} added {{ $value | humanize }} revisions within two hours, and none were compacted. Compaction worked before, so whatever ran it has stopped. Old revisions will fill the database. {{- range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='compaction_stalled'} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='compaction_stalled'}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.«cluster:»«keep: $labels.LABEL» | query }} {{ .Labels.cause }}{{ end }}
-          resolved: 'etcd cluster {{ $labels.«cluster:» }} was not being compacted.'
-          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
+            The database of {{ $labels.member }} in {{ $labels.«cluster:» }} {{ if $value }}will reach its quota in about {{ $value | humanizeDuration }} at its recent growth rate {{- else }}was about to reach its quota, and no repair has been seen{{ end }}. At the quota, etcd rejects writes. {{- range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='database_filling_up',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='database_filling_up',member=%q}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.member $labels.«cluster:»«keep: $labels.LABEL» $labels.member | query }} {{ .Labels.cause }}{{ end }}
+          resolved: 'The database of member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} was about to reach its quota.'
+          command: etcd-monitor ctl census --live=30s --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
           run_on: the exporter's host, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdCompactionStalled.md
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
   - name: etcd-monitor-certificates
@@ -759,17 +895,20 @@ groups:
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
       - alert: EtcdCertificateExpiring
         expr: |-
+          # starts
           min by («cluster:», endpoint, file, subject«keep:, LABEL») (label_replace(
-            last_over_time(etcd_monitor_certificate_not_after_timestamp_seconds[15m])
-          , "endpoint", "$1", "exported_endpoint", "(.+)")) - time() < on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="certificate_critical_seconds"} or 0 * group by («cluster:», endpoint, file, subject«keep:, LABEL») (
-            ALERTS{alertname="EtcdCertificateExpiring",alertstate="firing",severity="critical"}
-            and on («cluster:»«keep:, LABEL») last_over_time(etcd_monitor:cluster_unseen[3m])
-            or ALERTS{alertname="EtcdCertificateExpiring",alertstate="firing",severity="critical"}
-            and on («cluster:», endpoint«keep:, LABEL»)
-            label_replace(last_over_time(etcd_monitor_member_unreachable[3m]), "endpoint", "$1", "exported_endpoint", "(.+)")
-          ) unless on («cluster:», endpoint, file«keep:, LABEL») (
-            label_replace(etcd_monitor_certificate_not_after_timestamp_seconds, "endpoint", "$1", "exported_endpoint", "(.+)")
-            and on («cluster:»«keep:, LABEL») etcd_monitor:threshold{name="certificate_critical_seconds"}
+            last_over_time(etcd_monitor_certificate_not_after_timestamp_seconds[12m])
+          , "endpoint", "$1", "exported_endpoint", "(.+)")) - time()
+          < on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="certificate_critical_seconds"}
+          or (
+            # holds
+            0 * group by («cluster:», endpoint, file, subject«keep:, LABEL») (ALERTS{alertname="EtcdCertificateExpiring",alertstate="firing",severity="critical"})
+            and on («cluster:», endpoint«keep:, LABEL») last_over_time(etcd_monitor:endpoint_unseen[3m])
+            # clears
+            unless on («cluster:», endpoint, file«keep:, LABEL») (
+              label_replace(etcd_monitor_certificate_not_after_timestamp_seconds, "endpoint", "$1", "exported_endpoint", "(.+)")
+              and on («cluster:»«keep:, LABEL») etcd_monitor:threshold{name="certificate_critical_seconds"}
+            )
           )
         for: 10m
         labels: {severity: critical, origin: exporter, kind: certificate_expiring, type: certificate}
@@ -817,7 +956,18 @@ groups:
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
       - alert: EtcdSnapshotUnproven
         expr: |-
-          max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_snapshots_proven[15m])) == 0 and on («cluster:»«keep:, LABEL») max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_snapshots[15m])) > 0 or max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_snapshots_unread{reason="record"}[15m])) unless on («cluster:»«keep:, LABEL») last_over_time(etcd_monitor_snapshots_proven[15m]) or time() - max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_snapshot_last_proven_timestamp_seconds[15m])) > on («cluster:»«keep:, LABEL») group_left () 7 * etcd_monitor:threshold{name="snapshot_max_age_seconds"} and on («cluster:»«keep:, LABEL») max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_snapshot_last_success_timestamp_seconds[15m])) > on («cluster:»«keep:, LABEL») max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_snapshot_last_proven_timestamp_seconds[15m]))
+          (
+            max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_snapshots_proven[15m])) == 0
+            and on («cluster:»«keep:, LABEL») last_over_time(etcd_monitor_snapshots[15m]) > 0
+          ) or (
+            max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_snapshots_unread{reason="record"}[15m]))
+            unless on («cluster:»«keep:, LABEL») last_over_time(etcd_monitor_snapshots_proven[15m])
+          ) or (
+            time() - (
+              max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_snapshot_last_proven_timestamp_seconds[15m]))
+              < max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_snapshot_last_success_timestamp_seconds[15m]))
+            ) > on («cluster:»«keep:, LABEL») 7 * etcd_monitor:threshold{name="snapshot_max_age_seconds"}
+          )
         for: 1h
         labels: {severity: warning, origin: exporter, kind: snapshot_unproven, type: backup}
         annotations:
@@ -900,13 +1050,13 @@ groups:
               or histogram_fraction(0, 2.5, sum by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_probe_duration_seconds[5m])))
               and on («cluster:»«keep:, LABEL») etcd_monitor:latency_bound{le="2.5"}
             ) >= 0) * on («cluster:», member, op«keep:, LABEL») etcd_monitor:probes_answered:rate5m
-            or etcd_monitor:probes_answered:rate5m == 0
+            or on («cluster:», member, op«keep:, LABEL») etcd_monitor:probes_answered:rate5m == 0
           )
       - record: etcd_monitor:probes_failed:rate5m
         expr: |-
           sum by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_probe_errors_total{
             reason!~"auth|denied|dns|tls|tls_unknown_ca|tls_name_mismatch|tls_client_cert_rejected|unimplemented|wrong_member"
-          }[5m])) or etcd_monitor:probes_answered:rate5m * 0
+          }[5m])) or on («cluster:», member, op«keep:, LABEL») etcd_monitor:probes_answered:rate5m * 0
       - record: etcd_monitor:probes:rate5m
         expr: |-
           (etcd_monitor:probes_answered:rate5m or etcd_monitor:probes_failed:rate5m * 0) + on («cluster:», member, op«keep:, LABEL») etcd_monitor:probes_failed:rate5m
@@ -937,9 +1087,7 @@ groups:
           etcd_monitor:probe_latency_seconds:p99 > on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="max_latency_seconds"} and on («cluster:», member, op«keep:, LABEL») etcd_monitor:probes_answered:rate5m >= 0.1 unless on («cluster:», member, op«keep:, LABEL») (
             etcd_monitor:probes_slow:rate5m < 0.001 * etcd_monitor:probes_answered:rate5m
             and on («cluster:»«keep:, LABEL») etcd_monitor:threshold{name="max_latency_seconds"} > 0.01
-            or etcd_monitor:probes_bad:rate5m < 0.01 * etcd_monitor:probes:rate5m
-            and etcd_monitor:probes_failed:rate5m > 0
-          ) unless on («cluster:», member«keep:, LABEL») max by («cluster:», member«keep:, LABEL») (max_over_time(etcd_monitor_member_defrag_inflight[10m])) == 1
+          ) unless on («cluster:», member, op«keep:, LABEL») (etcd_monitor:probes_bad:rate5m < 0.01 * etcd_monitor:probes:rate5m and etcd_monitor:probes_failed:rate5m > 0) unless on («cluster:», member«keep:, LABEL») max_over_time(etcd_monitor_member_defrag_inflight[10m]) == 1
         for: 5m
         keep_firing_for: 3m
         labels: {severity: warning, origin: exporter, kind: latency_high, type: high_latency}
@@ -953,14 +1101,24 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProbeLatencyHigh.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
+      - record: etcd_monitor:probes_bad:fast_burn
+        expr: |-
+          etcd_monitor:probes_bad:ratio1h > 14.4 * 0.001 and on («cluster:», op«keep:, LABEL») etcd_monitor:probes_bad:ratio5m > 14.4 * 0.001
+      - record: etcd_monitor:probes_conclusive
+        expr: |-
+          sum by («cluster:», op«keep:, LABEL») (etcd_monitor:probes:rate5m) >= 0.1 and on («cluster:», op«keep:, LABEL») last_over_time(etcd_monitor:probes_bad:ratio5m[10m] offset 30m) unless on («cluster:»«keep:, LABEL») ALERTS{alertname=~"EtcdQuorumLost|EtcdClusterUnreachable|EtcdAlarmActive",alertstate="firing"}
       - alert: EtcdLatencySLOBurn
         expr: |-
-          etcd_monitor:probes_bad:ratio1h > 14.4 * 0.001 and on («cluster:», op«keep:, LABEL») etcd_monitor:probes_bad:ratio5m > 14.4 * 0.001 and on («cluster:», op«keep:, LABEL») (
-            sum by («cluster:», op«keep:, LABEL») (etcd_monitor:probes:rate5m) >= 0.1
-            and on («cluster:», op«keep:, LABEL») last_over_time(etcd_monitor:probes_bad:ratio5m[10m] offset 30m)
-            unless on («cluster:»«keep:, LABEL») ALERTS{alertname=~"EtcdQuorumLost|EtcdClusterUnreachable|EtcdAlarmActive",alertstate="firing"}
-            or ALERTS{alertname="EtcdLatencySLOBurn",alertstate="firing",severity="critical"}
-          ) or 0 * group by («cluster:», op«keep:, LABEL») (ALERTS{alertname="EtcdLatencySLOBurn",alertstate="firing",severity="critical"}) and on («cluster:»«keep:, LABEL») last_over_time(etcd_monitor:cluster_unseen[5m]) unless on («cluster:», op«keep:, LABEL») etcd_monitor:probes_bad:ratio5m <= 14.4 * 0.001
+          # starts
+          max by («cluster:», op«keep:, LABEL») (etcd_monitor:probes_bad:fast_burn)
+          and on («cluster:», op«keep:, LABEL») (etcd_monitor:probes_conclusive or ALERTS{alertname="EtcdLatencySLOBurn",alertstate="firing",severity="critical"})
+          or (
+            # holds
+            0 * group by («cluster:», op«keep:, LABEL») (ALERTS{alertname="EtcdLatencySLOBurn",alertstate="firing",severity="critical"})
+            and on («cluster:»«keep:, LABEL») last_over_time(etcd_monitor:cluster_unseen[5m])
+            # clears
+            unless on («cluster:», op«keep:, LABEL») etcd_monitor:probes_bad:ratio5m <= 14.4 * 0.001
+          )
         for: 2m
         labels: {severity: critical, origin: exporter, kind: latency_slo_burn, type: high_latency}
         annotations:
@@ -1013,10 +1171,28 @@ groups:
           ) < 0.1
       - record: etcd_monitor:wal_fsync_seconds:p99_floor
         expr: |-
-          sum by («cluster:», member«keep:, LABEL») (rate(etcd_monitor_member_wal_fsync_duration_seconds_sum[5m])) / sum by («cluster:», member«keep:, LABEL») (rate(etcd_monitor_member_wal_fsync_duration_seconds_count[5m])) <= etcd_monitor:wal_fsync_seconds:p99 > 0.001 * 2 ^ (ceil(log2(etcd_monitor:wal_fsync_seconds:p99 / 0.001)) - 1) or 0.001 * 2 ^ (ceil(log2(etcd_monitor:wal_fsync_seconds:p99 / 0.001)) - 1)
+          max by («cluster:», member«keep:, LABEL») (
+            0.001 * 2 ^ (ceil(log2(etcd_monitor:wal_fsync_seconds:p99 / 0.001)) - 1)
+            or label_replace(
+              sum by («cluster:», member«keep:, LABEL») (rate(etcd_monitor_member_wal_fsync_duration_seconds_sum[5m]))
+              / sum by («cluster:», member«keep:, LABEL») (rate(etcd_monitor_member_wal_fsync_duration_seconds_count[5m]))
+              <= on («cluster:», member«keep:, LABEL») etcd_monitor:wal_fsync_seconds:p99
+            , "source", "mean", "", "")
+            or last_over_time(etcd_monitor_member_wal_fsync_p99_floor_seconds[3m])
+            <= on («cluster:», member«keep:, LABEL») group_left () 0.001 * 2 ^ ceil(log2(etcd_monitor:wal_fsync_seconds:p99 / 0.001))
+          )
       - record: etcd_monitor:backend_commit_seconds:p99_floor
         expr: |-
-          sum by («cluster:», member«keep:, LABEL») (rate(etcd_monitor_member_backend_commit_duration_seconds_sum[5m])) / sum by («cluster:», member«keep:, LABEL») (rate(etcd_monitor_member_backend_commit_duration_seconds_count[5m])) <= etcd_monitor:backend_commit_seconds:p99 > 0.001 * 2 ^ (ceil(log2(etcd_monitor:backend_commit_seconds:p99 / 0.001)) - 1) or 0.001 * 2 ^ (ceil(log2(etcd_monitor:backend_commit_seconds:p99 / 0.001)) - 1)
+          max by («cluster:», member«keep:, LABEL») (
+            0.001 * 2 ^ (ceil(log2(etcd_monitor:backend_commit_seconds:p99 / 0.001)) - 1)
+            or label_replace(
+              sum by («cluster:», member«keep:, LABEL») (rate(etcd_monitor_member_backend_commit_duration_seconds_sum[5m]))
+              / sum by («cluster:», member«keep:, LABEL») (rate(etcd_monitor_member_backend_commit_duration_seconds_count[5m]))
+              <= on («cluster:», member«keep:, LABEL») etcd_monitor:backend_commit_seconds:p99
+            , "source", "mean", "", "")
+            or last_over_time(etcd_monitor_member_backend_commit_p99_floor_seconds[3m])
+            <= on («cluster:», member«keep:, LABEL») group_left () 0.001 * 2 ^ ceil(log2(etcd_monitor:backend_commit_seconds:p99 / 0.001))
+          )
       - alert: EtcdWALFsyncSlow
         expr: |-
           etcd_monitor:wal_fsync_seconds:p99_floor >= on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_warning"}
@@ -1032,24 +1208,37 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
-      - alert: EtcdWALFsyncSlow
+      - record: etcd_monitor:wal_fsync_seconds:critical
         expr: |-
-          etcd_monitor:wal_fsync_seconds:p99_floor >= on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_critical"} and on («cluster:», member«keep:, LABEL») (
-            (
-              min_over_time(etcd_monitor:wal_fsync_seconds:p99_floor[4m])
-              >= on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_critical"}
-              and etcd_monitor:wal_fsync_seconds:p99_floor offset 4m
-              >= on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_critical"}
-              or etcd_monitor:wal_fsync_seconds:p99_floor and on («cluster:»«keep:, LABEL») ALERTS{alertname="EtcdLatencySLOBurn",severity="critical"}
-            )
-            unless on («cluster:», member«keep:, LABEL») max_over_time(etcd_monitor_member_defrag_inflight[6m]) == 1
-            or ALERTS{alertname="EtcdWALFsyncSlow",alertstate="firing",severity="critical"}
-          ) or 0 * group by («cluster:», member«keep:, LABEL») (ALERTS{alertname="EtcdWALFsyncSlow",alertstate="firing",severity="critical"}) and on («cluster:», member«keep:, LABEL») (
+          etcd_monitor:wal_fsync_seconds:p99_floor * on («cluster:», member«keep:, LABEL») (
+            etcd_monitor:wal_fsync_seconds:p99_floor >= bool on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_critical"}
+          )
+      - record: etcd_monitor:wal_fsync_harmful
+        expr: |-
+          (
+            (min_over_time(etcd_monitor:wal_fsync_seconds:critical[4m]) > 0 and etcd_monitor:wal_fsync_seconds:critical offset 4m > 0)
+            or (etcd_monitor:wal_fsync_seconds:critical > 0 and on («cluster:»«keep:, LABEL») (etcd_monitor:probes_bad:fast_burn and etcd_monitor:probes_conclusive))
+          ) unless on («cluster:», member«keep:, LABEL») max_over_time(etcd_monitor_member_defrag_inflight[6m]) == 1
+      - record: etcd_monitor:wal_fsync_unseen
+        expr: |-
+          group by («cluster:», member«keep:, LABEL») (
             last_over_time(etcd_monitor:member_unseen[5m])
             or max_over_time(etcd_monitor_member_proposals_pending[5m]) > 0
             or histogram_quantile(0.99, rate(etcd_monitor_member_wal_fsync_duration_seconds_bucket[5m])) > 1
             or histogram_quantile(0.99, rate(etcd_monitor_member_wal_fsync_duration_seconds[5m])) > 1
-          ) unless on («cluster:», member«keep:, LABEL») etcd_monitor:wal_fsync_seconds:p99_floor < on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_critical"}
+          )
+      - alert: EtcdWALFsyncSlow
+        expr: |-
+          # starts
+          max by («cluster:», member«keep:, LABEL») (etcd_monitor:wal_fsync_seconds:critical) > 0
+          and on («cluster:», member«keep:, LABEL») (etcd_monitor:wal_fsync_harmful or ALERTS{alertname="EtcdWALFsyncSlow",alertstate="firing",severity="critical"})
+          or (
+            # holds
+            0 * group by («cluster:», member«keep:, LABEL») (ALERTS{alertname="EtcdWALFsyncSlow",alertstate="firing",severity="critical"})
+            and on («cluster:», member«keep:, LABEL») etcd_monitor:wal_fsync_unseen
+            # clears
+            unless on («cluster:», member«keep:, LABEL») etcd_monitor:wal_fsync_seconds:critical == 0
+          )
         for: 1m
         labels: {severity: critical, origin: exporter, kind: wal_fsync_slow, type: high_latency}
         annotations:
@@ -1217,7 +1406,7 @@ groups:
               exported_service=~"etcdserverpb[.].+", method!~"Watch|LeaseKeepAlive|Snapshot",
               code=~"Unknown|ResourceExhausted|Internal|Unavailable|DataLoss|DeadlineExceeded"
             }[5m]), "service", "$1", "exported_service", "(.+)")
-          )) or etcd_monitor:grpc_requests:rate5m * 0
+          )) or on («cluster:»«keep:, LABEL») etcd_monitor:grpc_requests:rate5m * 0
       - record: etcd_monitor:grpc_errors:ratio5m
         expr: |-
           etcd_monitor:grpc_errors:rate5m / etcd_monitor:grpc_requests:rate5m
@@ -1236,14 +1425,24 @@ groups:
       - record: etcd_monitor:grpc_errors:ratio1d
         expr: |-
           sum_over_time(etcd_monitor:grpc_errors:rate5m[1d]) / sum_over_time(etcd_monitor:grpc_requests:rate5m[1d])
+      - record: etcd_monitor:grpc_errors:fast_burn
+        expr: |-
+          etcd_monitor:grpc_errors:ratio1h > 14.4 * 0.001 and on («cluster:»«keep:, LABEL») etcd_monitor:grpc_errors:ratio5m > 14.4 * 0.001
+      - record: etcd_monitor:requests_conclusive
+        expr: |-
+          etcd_monitor:grpc_requests:rate5m > 1 and on («cluster:»«keep:, LABEL») last_over_time(etcd_monitor:grpc_requests:rate5m[10m] offset 30m) unless on («cluster:»«keep:, LABEL») ALERTS{alertname=~"EtcdQuorumLost|EtcdClusterUnreachable|EtcdAlarmActive",alertstate="firing"}
       - alert: EtcdGRPCErrorBudgetBurn
         expr: |-
-          etcd_monitor:grpc_errors:ratio1h > 14.4 * 0.001 and on («cluster:»«keep:, LABEL») etcd_monitor:grpc_errors:ratio5m > 14.4 * 0.001 and on («cluster:»«keep:, LABEL») (
-            etcd_monitor:grpc_requests:rate5m > 1
-            and on («cluster:»«keep:, LABEL») last_over_time(etcd_monitor:grpc_requests:rate5m[10m] offset 30m)
-            unless on («cluster:»«keep:, LABEL») ALERTS{alertname=~"EtcdQuorumLost|EtcdClusterUnreachable|EtcdAlarmActive",alertstate="firing"}
-            or ALERTS{alertname="EtcdGRPCErrorBudgetBurn",alertstate="firing",severity="critical"}
-          ) or 0 * group by («cluster:»«keep:, LABEL») (ALERTS{alertname="EtcdGRPCErrorBudgetBurn",alertstate="firing",severity="critical"}) and on («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor:cluster_unseen[5m]) or last_over_time(etcd_monitor_member_digest_error[5m])) unless on («cluster:»«keep:, LABEL») etcd_monitor:grpc_errors:ratio5m <= 14.4 * 0.001
+          # starts
+          max by («cluster:»«keep:, LABEL») (etcd_monitor:grpc_errors:fast_burn)
+          and on («cluster:»«keep:, LABEL») (etcd_monitor:requests_conclusive or ALERTS{alertname="EtcdGRPCErrorBudgetBurn",alertstate="firing",severity="critical"})
+          or (
+            # holds
+            0 * group by («cluster:»«keep:, LABEL») (ALERTS{alertname="EtcdGRPCErrorBudgetBurn",alertstate="firing",severity="critical"})
+            and on («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor:cluster_unseen[5m]) or last_over_time(etcd_monitor_member_digest_error[5m]))
+            # clears
+            unless on («cluster:»«keep:, LABEL») etcd_monitor:grpc_errors:ratio5m <= 14.4 * 0.001
+          )
         for: 2m
         labels: {severity: critical, origin: exporter, kind: grpc_error_budget_burn, type: errors}
         annotations:
@@ -1271,15 +1470,12 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorBudgetBurn.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
+      - record: etcd_monitor:grpc_errors:slow_burn
+        expr: |-
+          (etcd_monitor:grpc_errors:ratio6h > 6 * 0.001 and on («cluster:»«keep:, LABEL») etcd_monitor:grpc_errors:ratio30m > 6 * 0.001) or (etcd_monitor:grpc_errors:ratio1d > 3 * 0.001 and on («cluster:»«keep:, LABEL») etcd_monitor:grpc_errors:ratio2h > 3 * 0.001)
       - alert: EtcdGRPCErrorsSlowBurn
         expr: |-
-          (
-            etcd_monitor:grpc_errors:ratio6h > 6 * 0.001
-            and on («cluster:»«keep:, LABEL») etcd_monitor:grpc_errors:ratio30m > 6 * 0.001
-            or
-            etcd_monitor:grpc_errors:ratio1d > 3 * 0.001
-            and on («cluster:»«keep:, LABEL») etcd_monitor:grpc_errors:ratio2h > 3 * 0.001
-          ) and on («cluster:»«keep:, LABEL») etcd_monitor:grpc_requests:rate5m > 1 and on («cluster:»«keep:, LABEL») last_over_time(etcd_monitor:grpc_requests:rate5m[10m] offset 3h) unless on («cluster:»«keep:, LABEL») (
+          etcd_monitor:grpc_errors:slow_burn and on («cluster:»«keep:, LABEL») etcd_monitor:grpc_requests:rate5m > 1 and on («cluster:»«keep:, LABEL») last_over_time(etcd_monitor:grpc_requests:rate5m[10m] offset 3h) unless on («cluster:»«keep:, LABEL») (
             etcd_monitor:grpc_errors:ratio5m <= 3 * 0.001
             and on («cluster:»«keep:, LABEL») last_over_time(ALERTS{origin="exporter",kind=~"quorum_lost|cluster_unreachable|alarm_active|network_partition|grpc_error_budget_burn",severity!="none",alertstate="firing"}[125m])
           )
@@ -1490,7 +1686,10 @@ groups:
     rules:
       - record: etcd_monitor:exporter_cluster
         expr: |-
-          group by («cluster:», job, instance«keep:, LABEL») (etcd_monitor_cluster_up) or etcd_monitor:exporter_cluster and on (job, instance) up == 0
+          group by («cluster:», job, instance«keep:, LABEL») (
+            etcd_monitor_cluster_up
+            or (etcd_monitor:exporter_cluster and on (job, instance) up == 0)
+          )
       - record: etcd_monitor:exporter_lost
         expr: |-
           group by («cluster:», job, instance«keep:, LABEL») (
@@ -1504,44 +1703,68 @@ groups:
             etcd_monitor:exporter_lost
             or last_over_time(etcd_monitor_cluster_up[1h]) unless on (job, instance) etcd_monitor_build_info
           ) unless on («cluster:»«keep:, LABEL») (etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m]))
+      - record: etcd_monitor:exporter_superseded
+        expr: |-
+          group by («cluster:», job, instance«keep:, LABEL») (
+            (
+              (last_over_time(etcd_monitor:exporter_cluster[10m]) or etcd_monitor:exporter_missed)
+              and on («cluster:», job«keep:, LABEL») (
+                etcd_monitor_cluster_up
+                unless on («cluster:», job, instance«keep:, LABEL») (last_over_time(etcd_monitor:exporter_cluster[5m] offset 10m) or etcd_monitor:exporter_missed)
+              )
+              unless on («cluster:», job, instance«keep:, LABEL») etcd_monitor_cluster_up
+            ) or (
+              last_over_time(etcd_monitor_member_info[10m])
+              and on (job, cluster_id) (etcd_monitor_member_info unless on (job, instance) last_over_time(etcd_monitor:exporter_cluster[5m] offset 10m))
+            )
+          )
       - record: etcd_monitor:exporter_missed
         expr: |-
           (
-            time() * etcd_monitor:exporter_lost and on (job, instance) up == 0
-            or (time() * last_over_time(etcd_monitor:exporter_cluster[5m]) or etcd_monitor:exporter_missed > time() - 86400)
-            unless on (job, instance) (
-              etcd_monitor_build_info unless on (job, instance) (
-                group by (job, instance«keep:, LABEL») (last_over_time(etcd_monitor_build_info[1d]))
-                unless group by (job, instance«keep:, LABEL») (etcd_monitor_build_info)
-              )
-              or last_over_time(etcd_monitor:exporter_cluster[10m])
-              and on («cluster:», job«keep:, LABEL») (etcd_monitor_cluster_up unless last_over_time(etcd_monitor_cluster_up[5m] offset 10m))
-              unless on («cluster:», job, instance«keep:, LABEL») etcd_monitor_cluster_up
-              or last_over_time(etcd_monitor_member_info[10m]) and on (job, cluster_id) (
-                etcd_monitor_member_info unless on (job, instance) last_over_time(etcd_monitor_build_info[5m] offset 10m)
+            (time() * etcd_monitor:exporter_lost and on (job, instance) up == 0)
+            or (
+              (time() * last_over_time(etcd_monitor:exporter_cluster[5m]) or etcd_monitor:exporter_missed > time() - 86400)
+              unless on (job, instance) etcd_monitor:exporter_superseded
+              unless on (job, instance) (
+                etcd_monitor_build_info unless on (job, instance) (
+                  group by (job, instance«keep:, LABEL») (last_over_time(etcd_monitor_build_info[1d]))
+                  unless group by (job, instance«keep:, LABEL») (etcd_monitor_build_info)
+                )
               )
             )
           ) unless on («cluster:»«keep:, LABEL») etcd_monitor_cluster_up
+      - record: etcd_monitor:quorum_seen
+        expr: |-
+          group by («cluster:»«keep:, LABEL») (max_over_time(etcd_monitor_cluster_has_quorum[1d]) == 1)
+      - record: etcd_monitor:cluster_removed
+        expr: |-
+          group by («cluster:»«keep:, LABEL») (
+            last_over_time(etcd_monitor:exporter_cluster[3h])
+            and on (job, instance) (etcd_monitor_build_info or last_over_time(etcd_monitor:exporter_superseded[3h]))
+          ) unless on («cluster:»«keep:, LABEL») (etcd_monitor:exporter_cluster or etcd_monitor:exporter_missed)
       - record: etcd_monitor:cluster_unseen
         expr: |-
           group by («cluster:»«keep:, LABEL») (
-            etcd_monitor:unobserved
-            or etcd_monitor:exporter_missed unless on («cluster:»«keep:, LABEL») (etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m]))
-            or etcd_monitor_cluster_up == 0 or etcd_monitor_cluster_has_quorum == 0
+            (etcd_monitor:exporter_missed unless on («cluster:»«keep:, LABEL») (etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m])))
+            or etcd_monitor_cluster_up == 0
+            or etcd_monitor_cluster_has_quorum == 0
             or etcd_monitor_cluster_quorum_unknown{reason=~"no_answer|tls"} == 1
-            or etcd_monitor_cluster_quorum_unknown == 1 and on («cluster:»«keep:, LABEL») (
-              max_over_time(etcd_monitor_cluster_has_quorum[1d]) == 1
-              or ALERTS{alertname="EtcdMonitorScrapeErrors",alertstate="firing",severity="critical"}
+            or (
+              etcd_monitor_cluster_quorum_unknown == 1
+              and on («cluster:»«keep:, LABEL») (etcd_monitor:quorum_seen or ALERTS{alertname="EtcdMonitorScrapeErrors",alertstate="firing",severity="critical"})
             )
           ) unless on («cluster:»«keep:, LABEL») etcd_monitor_cluster_has_quorum == 1
       - record: etcd_monitor:member_unseen
         expr: |-
           group by («cluster:», member«keep:, LABEL») (
-            (etcd_monitor_member_up or etcd_monitor_member_configured) unless on («cluster:», member«keep:, LABEL») etcd_monitor_member_up == 1
+            ((etcd_monitor_member_up or etcd_monitor_member_configured) unless on («cluster:», member«keep:, LABEL») etcd_monitor_member_up == 1)
             or etcd_monitor_member_partition_suspected == 1
             or etcd_monitor_member_digest_error{reason!="wrong_member"} == 1
-            or ALERTS{alertname=~"EtcdMemberDataDiffers|EtcdDatabaseNearQuota|EtcdWALFsyncSlow",severity="critical"}
-            and on («cluster:»«keep:, LABEL») etcd_monitor:cluster_unseen
+            or (
+              ALERTS{alertname=~"EtcdMemberDataDiffers|EtcdDatabaseNearQuota|EtcdDatabaseFillingUp|EtcdWALFsyncSlow",severity="critical"}
+              and on («cluster:»«keep:, LABEL») etcd_monitor:cluster_unseen
+            )
+            or (ALERTS{alertname="EtcdMemberDataDiffers"} and on («cluster:»«keep:, LABEL») etcd_monitor:unobserved)
           )
       - record: etcd_monitor:exporter_audience
         expr: |-
@@ -1566,10 +1789,19 @@ groups:
           group by (job, instance«keep:, LABEL») (etcd_monitor:exporter_lost and on (job, instance) up == 0) unless on (job, instance) (etcd_monitor:exporter_cluster unless on («cluster:»«keep:, LABEL») etcd_monitor_cluster_up)
       - alert: EtcdMonitorDown
         expr: |-
-          group by (job, instance«keep:, LABEL») (etcd_monitor:exporter_missed) or on (job, instance) group by (job, instance«keep:, LABEL») (
+          # starts
+          group by (job, instance«keep:, LABEL») (etcd_monitor:exporter_missed)
+          or on (job, instance) group by (job, instance«keep:, LABEL») (
             up == 0 and on (job, instance) last_over_time(etcd_monitor_build_info[1d])
             unless on (job, instance) etcd_monitor:exporter_cluster
-          ) or group by (job, instance«keep:, LABEL») (ALERTS{alertname="EtcdMonitorDown",alertstate="firing",severity="critical"}) and on () absent(etcd_monitor_build_info) or on () absent(etcd_monitor_build_info)
+          )
+          or (
+            # holds
+            group by (job, instance«keep:, LABEL») (ALERTS{alertname="EtcdMonitorDown",alertstate="firing",severity="critical"})
+            and on () absent(etcd_monitor_build_info)
+          )
+          # starts
+          or on () absent(etcd_monitor_build_info)
         for: 5m
         keep_firing_for: 3m
         labels: {severity: critical, origin: exporter, kind: monitor_down, type: monitoring}
@@ -1662,7 +1894,17 @@ groups:
           status_url: /
       - alert: EtcdMonitorScrapeErrors
         expr: |-
-          group by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_quorum_unknown{reason!~"no_answer|tls"}[5m]) == 1) and on («cluster:»«keep:, LABEL») max_over_time(etcd_monitor_cluster_has_quorum[1d]) == 1 unless on («cluster:»«keep:, LABEL») last_over_time(etcd_monitor_cluster_has_quorum[4m]) or group by («cluster:»«keep:, LABEL») (ALERTS{alertname="EtcdMonitorScrapeErrors",alertstate="firing",severity="critical"}) and on («cluster:»«keep:, LABEL») etcd_monitor:cluster_unseen unless on («cluster:»«keep:, LABEL») etcd_monitor_cluster_has_quorum
+          # starts
+          group by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_quorum_unknown{reason!~"no_answer|tls"}[5m]) == 1)
+          and on («cluster:»«keep:, LABEL») etcd_monitor:quorum_seen
+          unless on («cluster:»«keep:, LABEL») last_over_time(etcd_monitor_cluster_has_quorum[4m])
+          or (
+            # holds
+            group by («cluster:»«keep:, LABEL») (ALERTS{alertname="EtcdMonitorScrapeErrors",alertstate="firing",severity="critical"})
+            and on («cluster:»«keep:, LABEL») etcd_monitor:cluster_unseen
+            # clears
+            unless on («cluster:»«keep:, LABEL») etcd_monitor_cluster_has_quorum
+          )
         for: 3m
         keep_firing_for: 3m
         labels: {severity: critical, origin: exporter, kind: quorum_unknown, type: monitoring}
@@ -1692,32 +1934,24 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorScrapeErrors.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
-      - alert: EtcdMonitorScrapeSlow
+  - name: etcd-monitor-endpoints
+    rules:
+      - record: etcd_monitor:member_removed
         expr: |-
-          max by («cluster:»«keep:, LABEL») (min_over_time(etcd_monitor_scrape_duration_seconds[5m])) > 1
-        for: 15m
-        labels: {severity: info, origin: exporter, kind: scrape_slow, type: monitoring}
-        annotations:
-          summary: 'Checking etcd cluster {{ $labels.«cluster:» }} takes {{ $value | humanizeDuration }}.'
-          description: >-
-            For at least 15 minutes, every round of checks of {{ $labels.«cluster:» }} has taken {{ $value | humanizeDuration }} or longer. A member that hangs delays each round until the timeout, and alerts are delayed by as much.
-          resolved: 'The checks of etcd cluster {{ $labels.«cluster:» }} were slow.'
-          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
-          run_on: the exporter's host, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorScrapeSlow.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
-          status_url: /
-      - alert: EtcdMonitorWatchdog
+          max by («cluster:», member_id, server_id«keep:, LABEL») (
+            (
+              time() * label_replace(last_over_time(etcd_monitor_member_info[1h]), "server_id", "$1", "member_id", "(.*)")
+              and on («cluster:»«keep:, LABEL») (etcd_monitor_member_info and on («cluster:»«keep:, LABEL») etcd_monitor_cluster_has_quorum == 1)
+            )
+            or etcd_monitor:member_removed > time() - 86400
+          ) unless on («cluster:», member_id«keep:, LABEL») etcd_monitor_member_info
+      - record: etcd_monitor:endpoint_unseen
         expr: |-
-          vector(1)
-        labels: {severity: none, origin: exporter, kind: watchdog, type: monitoring}
-        annotations:
-          summary: 'The alerting pipeline of etcd-monitor works.'
-          description: >-
-            This alert always fires. If it stops arriving, either Prometheus no longer evaluates rules or Alertmanager no longer delivers alerts.
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorWatchdog.md
-          dashboard_url: /d/etcd-monitor-cluster
-          status_url: /
+          group by («cluster:», endpoint«keep:, LABEL») (label_replace(
+            etcd_monitor_member_unreachable{member!=""}
+            or (etcd_monitor_member_unreachable unless on («cluster:»«keep:, LABEL») etcd_monitor:member_removed)
+            or (ALERTS{alertname="EtcdCertificateExpiring",severity="critical"} and on («cluster:»«keep:, LABEL») etcd_monitor:cluster_unseen)
+          , "endpoint", "$1", "exported_endpoint", "(.+)"))
   - name: etcd-monitor-duties
     rules:
       - alert: EtcdMonitorStorageFailing
@@ -1900,23 +2134,55 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerTargetNeverUp.md
           dashboard_url: /d/etcd-monitor-cluster
           status_url: /
+      - alert: EtcdMonitorScrapeSlow
+        expr: |-
+          max by («cluster:»«keep:, LABEL») (min_over_time(etcd_monitor_scrape_duration_seconds[5m])) > 1
+        for: 15m
+        labels: {severity: info, origin: exporter, kind: scrape_slow, type: monitoring}
+        annotations:
+          summary: 'Checking etcd cluster {{ $labels.«cluster:» }} takes {{ $value | humanizeDuration }}.'
+          description: >-
+            For at least 15 minutes, every round of checks of {{ $labels.«cluster:» }} has taken {{ $value | humanizeDuration }} or longer. A member that hangs delays each round until the timeout, and alerts are delayed by as much.
+          resolved: 'The checks of etcd cluster {{ $labels.«cluster:» }} were slow.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorScrapeSlow.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /
+      - alert: EtcdMonitorWatchdog
+        expr: |-
+          vector(1)
+        labels: {severity: none, origin: exporter, kind: watchdog, type: monitoring}
+        annotations:
+          summary: 'The alerting pipeline of etcd-monitor works.'
+          description: >-
+            This alert always fires. If it stops arriving, either Prometheus no longer evaluates rules or Alertmanager no longer delivers alerts.
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorWatchdog.md
+          dashboard_url: /d/etcd-monitor-cluster
+          status_url: /
   - name: etcd-monitor-causes
     rules:
+      - record: etcd_monitor:finding_reported
+        expr: |-
+          group by («cluster:», code, member«keep:, LABEL») (
+            (
+              last_over_time(etcd_monitor_cluster_finding{code=~"certificate_.+|login_rejected|peer_port_closed|status_denied"}[3m])
+              and on («cluster:»«keep:, LABEL») (
+                ALERTS{origin="exporter",kind=~"quorum_lost|cluster_unreachable|quorum_unknown|network_partition|member_unstarted|connections_failing",severity!="none"}
+                or (ALERTS{alertname="EtcdMemberDown"} and on («cluster:», member«keep:, LABEL») etcd_monitor_member_unreachable{reason=~"tls.*"})
+              )
+            ) or (
+              last_over_time(etcd_monitor_cluster_finding{code="member_unconfirmed"}[3m])
+              and on («cluster:»«keep:, LABEL») ALERTS{alertname="EtcdNoFaultTolerance"}
+            )
+          )
       - alert: EtcdFindingPersists
         expr: |-
           group by («cluster:», code, member«keep:, LABEL») (last_over_time(etcd_monitor_cluster_finding{
             severity="warning",
             code=~"backups_endangered|certificate_other_ca|certificate_wrong_name|certificate_wrong_usage|hash_denied|login_rejected|login_unanswered|member_unconfirmed|peer_port_closed|release_loses_data|status_denied|too_old_for_kubernetes"
           }[3m])) unless on («cluster:», code, member«keep:, LABEL») (
-            (
-              last_over_time(etcd_monitor_cluster_finding{code=~"certificate_.+|login_rejected|peer_port_closed|status_denied"}[3m])
-              and on («cluster:»«keep:, LABEL») (
-                ALERTS{origin="exporter",kind=~"quorum_lost|cluster_unreachable|quorum_unknown|network_partition|member_unstarted|connections_failing",severity!="none"}
-                or ALERTS{alertname="EtcdMemberDown"} and on («cluster:», member«keep:, LABEL») etcd_monitor_member_unreachable{reason=~"tls.*"}
-              )
-              or last_over_time(etcd_monitor_cluster_finding{code="member_unconfirmed"}[3m])
-              and on («cluster:»«keep:, LABEL») ALERTS{alertname="EtcdNoFaultTolerance"}
-            )
+            etcd_monitor:finding_reported
             unless on («cluster:», code, member«keep:, LABEL») ALERTS{alertname="EtcdFindingPersists",alertstate="firing"}
           )
         for: 10m

@@ -29,33 +29,37 @@ groups:
             increase(etcd_network_peer_round_trip_time_seconds_count«selector:{SELECTOR}»[5m]) > 0
             or histogram_quantile(0.99, rate(etcd_network_peer_round_trip_time_seconds«selector:{SELECTOR}»[5m])) >= 0
           , "was", "", "job"), "job", "", "«cluster:»", ".+"), "server_id", "$1", "To", "(.*)"))
-      - record: etcd_server:failure_tolerance
-        expr: |-
-          count by («cluster:», job, via«keep:, LABEL») (group by («cluster:», job, via, server_id«keep:, LABEL») (label_replace(label_join(
-            etcd_server_id«selector:{SELECTOR}» and on («cluster:», job, instance«keep:, LABEL») etcd_server_has_leader«selector:{SELECTOR}» == 1
-            unless on («cluster:», job, instance«keep:, LABEL») etcd_server_is_learner«selector:{SELECTOR}» == 1
-          , "was", "", "job"), "job", "", "«cluster:»", ".+"))) - floor(1 + count by («cluster:», job, via«keep:, LABEL») (
-            (etcd_server:peer or etcd_server:member)
-            unless on («cluster:», job, via, server_id«keep:, LABEL») label_replace(label_join(
-              etcd_server_id«selector:{SELECTOR}» and on («cluster:», job, instance«keep:, LABEL») etcd_server_is_learner«selector:{SELECTOR}» == 1
-            , "was", "", "job"), "job", "", "«cluster:»", ".+")
-          ) / 2)
       - record: etcd_server:cluster_unseen
         expr: |-
-          group by («cluster:», job, via«keep:, LABEL») (last_over_time(etcd_server:member[1h])) unless on («cluster:», job, via«keep:, LABEL») (etcd_server:has_leader or last_over_time(etcd_server:has_leader[2m]))
-      - alert: EtcdServerQuorumLost
+          group by («cluster:», job, via«keep:, LABEL») (last_over_time(etcd_server:member[1h])) unless on («cluster:», job, via«keep:, LABEL») (etcd_server:has_leader or last_over_time(etcd_server:has_leader[2m])) unless on («cluster:»«keep:, LABEL») etcd_monitor:cluster_removed
+      - record: etcd_server:has_quorum
         expr: |-
-          max by («cluster:», via«keep:, LABEL») (label_replace(label_join(
-            max by («cluster:», job, via«keep:, LABEL») (etcd_server:has_leader or last_over_time(etcd_server:has_leader[1m]) == 0) == 0
-            or max by («cluster:», job, via«keep:, LABEL») (max_over_time(etcd_server:has_leader[5m])) == 0
-          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")) unless on («cluster:», via«keep:, LABEL») label_replace(label_join(
+          max by («cluster:», job, via«keep:, LABEL») (
+            etcd_server:has_leader or last_over_time(etcd_server:has_leader[1m]) == 0
+            or on («cluster:», job, via«keep:, LABEL») max_over_time(etcd_server:has_leader[5m])
+          )
+      - record: etcd_server:quorum_unsettled
+        expr: |-
+          group by («cluster:», job, via«keep:, LABEL») (label_replace(label_join(
             time() - timestamp(etcd_server_has_leader«selector:{SELECTOR}») >= 60 and etcd_server_has_leader«selector:{SELECTOR}»
             unless etcd_server_has_leader«selector:{SELECTOR}» == last_over_time(etcd_server_has_leader«selector:{SELECTOR}»[5m] offset 2m)
-          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)") or group by («cluster:», via«keep:, LABEL») (ALERTS{alertname="EtcdServerQuorumLost",alertstate="firing"}) and on («cluster:», via«keep:, LABEL») label_replace(label_join(
-            etcd_server:cluster_unseen
-          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
+          , "was", "", "job"), "job", "", "«cluster:»", ".+"))
+      - alert: EtcdServerQuorumLost
+        expr: |-
+          # starts
+          max by («cluster:», via«keep:, LABEL») (label_replace(label_join(
+            (etcd_server:has_quorum == 0 unless on («cluster:», job, via«keep:, LABEL») etcd_server:quorum_unsettled)
+            or (avg_over_time(etcd_server:has_quorum[10m]) < 0.7 and resets(etcd_server:has_quorum[10m]) >= 4)
+          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)"))
+          or (
+            # holds
+            group by («cluster:», via«keep:, LABEL») (ALERTS{alertname="EtcdServerQuorumLost",alertstate="firing"})
+            and on («cluster:», via«keep:, LABEL») label_replace(label_join(
+              etcd_server:cluster_unseen
+            , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
+          )
         for: 1m
-        keep_firing_for: 3m
+        keep_firing_for: 4m
         labels: {severity: critical, origin: native, kind: quorum_lost, type: cluster_health}
         annotations:
           summary: 'etcd cluster {{ $labels.«cluster:» }} has no leader.'
@@ -67,22 +71,26 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdQuorumLost.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
+      - record: etcd_server:cluster_renamed
+        expr: |-
+          group by («cluster:», job, via«keep:, LABEL») (label_replace(label_join(
+            label_replace(last_over_time(etcd_server:target[1h]), "host", "$1", "instance", "(.*?)(:[0-9]+)?")
+            and on (via, host, server_id) label_replace(etcd_server_id«selector:{SELECTOR}», "host", "$1", "instance", "(.*?)(:[0-9]+)?")
+          , "was", "", "job"), "job", "", "«cluster:»", ".+")) unless on («cluster:», job, via«keep:, LABEL») etcd_server:member
       - alert: EtcdServerClusterUnreachable
         expr: |-
           group by («cluster:», via«keep:, LABEL») (label_replace(label_join(
+            # starts
             last_over_time(etcd_server:member[1h])
+            # holds
             or ALERTS_FOR_STATE{alertname="EtcdServerClusterUnreachable"} > time() - 86400
-          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")) unless on («cluster:», via«keep:, LABEL») label_replace(label_join(
-            etcd_server:has_leader
-          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)") unless on («cluster:», via«keep:, LABEL») (
-            label_replace(label_join(
-              label_replace(last_over_time(etcd_server:target[1h]), "host", "$1", "instance", "(.*?)(:[0-9]+)?")
-              and on (via, host, server_id) label_replace(etcd_server_id«selector:{SELECTOR}», "host", "$1", "instance", "(.*?)(:[0-9]+)?")
-            , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
-            unless on («cluster:», via«keep:, LABEL») label_replace(label_join(
-              etcd_server:member
-            , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
-          ) unless on («cluster:», via«keep:, LABEL») (
+          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)"))
+          # clears
+          unless on («cluster:», via«keep:, LABEL») label_replace(label_join(
+            etcd_server:has_leader or etcd_server:cluster_renamed
+          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
+          unless on («cluster:»«keep:, LABEL») (etcd_monitor:cluster_removed unless on («cluster:»«keep:, LABEL») etcd_server:member)
+          unless on («cluster:», via«keep:, LABEL») (
             label_replace(etcd_monitor:exporter_missed, "via", "proxy", "", "")
             unless on («cluster:», via«keep:, LABEL») ALERTS{alertname="EtcdServerClusterUnreachable",alertstate="firing"}
           )
@@ -123,6 +131,7 @@ groups:
           group by («cluster:», via, instance, pod, member«keep:, LABEL») (label_replace(label_join(
             etcd_server:target and on («cluster:», job, instance«keep:, LABEL») max by («cluster:», job, instance«keep:, LABEL») (up«selector:{SELECTOR}») == 0
             unless on («cluster:», job, via, server_id«keep:, LABEL») etcd_server_id«selector:{SELECTOR}»
+            unless on («cluster:», server_id«keep:, LABEL») etcd_monitor:member_removed
           , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)"))
         for: 3m
         labels: {severity: warning, origin: native, kind: member_down, type: cluster_health}
@@ -153,27 +162,33 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDown.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
-      - alert: EtcdServerMultipleLeaders
+      - record: etcd_server:rival_leaders
         expr: |-
-          max by («cluster:», via«keep:, LABEL») (label_replace(label_join(
-            count by («cluster:», job, via«keep:, LABEL») (etcd_server:leader)
-            and on («cluster:», job, via«keep:, LABEL») (
-              count by («cluster:», job, via, instance«keep:, LABEL») (
-                group by («cluster:», job, via, instance, server_id«keep:, LABEL») (label_replace(label_join(
-                  label_replace(
-                    etcd_network_peer_round_trip_time_seconds_count«selector:{SELECTOR}» or etcd_network_peer_round_trip_time_seconds«selector:{SELECTOR}»
-                  , "server_id", "$1", "To", "(.*)")
-                  or etcd_server_id«selector:{SELECTOR}»
-                , "was", "", "job"), "job", "", "«cluster:»", ".+"))
-                and on («cluster:», job, via, server_id«keep:, LABEL») etcd_server:leader
-              ) > 1
-            )
-          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")) unless on («cluster:», via«keep:, LABEL») label_replace(label_join(
+          count by («cluster:», job, via«keep:, LABEL») (etcd_server:leader) and on («cluster:», job, via«keep:, LABEL») count by («cluster:», job, via, instance«keep:, LABEL») (
+            group by («cluster:», job, via, instance, server_id«keep:, LABEL») (label_replace(label_join(
+              label_replace(
+                etcd_network_peer_round_trip_time_seconds_count«selector:{SELECTOR}» or etcd_network_peer_round_trip_time_seconds«selector:{SELECTOR}»
+              , "server_id", "$1", "To", "(.*)")
+              or etcd_server_id«selector:{SELECTOR}»
+            , "was", "", "job"), "job", "", "«cluster:»", ".+"))
+            and on («cluster:», job, via, server_id«keep:, LABEL») etcd_server:leader
+          ) > 1 unless on («cluster:», job, via«keep:, LABEL») label_replace(label_join(
             time() - timestamp(etcd_server_is_leader«selector:{SELECTOR}») >= 60 and etcd_server_is_leader«selector:{SELECTOR}»
             unless etcd_server_is_leader«selector:{SELECTOR}» == last_over_time(etcd_server_is_leader«selector:{SELECTOR}»[5m] offset 2m)
-          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)") or 0 * group by («cluster:», via«keep:, LABEL») (ALERTS{alertname="EtcdServerMultipleLeaders",alertstate="firing",severity="critical"}) and on («cluster:», via«keep:, LABEL») label_replace(label_join(
-            etcd_server:cluster_unseen or ALERTS_FOR_STATE{alertname="EtcdServerMemberDown"} < time() - 60
-          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
+          , "was", "", "job"), "job", "", "«cluster:»", ".+")
+      - alert: EtcdServerMultipleLeaders
+        expr: |-
+          # starts
+          max by («cluster:», via«keep:, LABEL») (label_replace(label_join(
+            etcd_server:rival_leaders
+          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)"))
+          or (
+            # holds
+            0 * group by («cluster:», via«keep:, LABEL») (ALERTS{alertname="EtcdServerMultipleLeaders",alertstate="firing",severity="critical"})
+            and on («cluster:», via«keep:, LABEL») label_replace(label_join(
+              etcd_server:cluster_unseen or ALERTS_FOR_STATE{alertname="EtcdServerMemberDown"} < time() - 60
+            , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
+          )
         for: 1m
         keep_firing_for: 3m
         labels: {severity: critical, origin: native, kind: split_brain, type: leader_election}
@@ -207,56 +222,17 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSplitBrain.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
-      - record: etcd_server:leaders_seen:count1h
+      - record: etcd_server:partly_unseen
         expr: |-
-          max by («cluster:», job, via, server_id«keep:, LABEL») (label_replace(label_join(
-            topk by («cluster:», job, instance«keep:, LABEL») (1, last_over_time(etcd_server_id«selector:{SELECTOR}»[1h]))
-            * on («cluster:», job, instance«keep:, LABEL») group_left () max by («cluster:», job, instance«keep:, LABEL») (
-              
-            last_over_time(etcd_server_leader_changes_seen_total«selector:{SELECTOR}»[1h]) - min_over_time(etcd_server_leader_changes_seen_total«selector:{SELECTOR}»[1h])
-            or label_replace(
-              changes(etcd_server_leader_changes_seen_total«selector:{SELECTOR}»[1h]) - 2 * resets(etcd_server_leader_changes_seen_total«selector:{SELECTOR}»[1h])
-            , "across", "restarts", "", "")
-
+          group by («cluster:», job, via«keep:, LABEL») (label_replace(
+            label_replace(label_join(
+              last_over_time(etcd_server:member[5m]) or last_over_time(etcd_server:partly_unseen[5m])
+            , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
+            and on («cluster:», via«keep:, LABEL») (
+              last_over_time(ALERTS{alertname=~"EtcdServer(MemberDown|MemberNoLeader|QuorumLost|ClusterUnreachable)"}[5m])
+              or last_over_time(ALERTS_FOR_STATE{alertname="EtcdServerMemberMissing"}[5m]) > time() - 86400
             )
-          , "was", "", "job"), "job", "", "«cluster:»", ".+"))
-      - record: etcd_server:leader_changes:count1h
-        expr: |-
-          max by («cluster:», job, via«keep:, LABEL») (
-            min by («cluster:», job, via«keep:, LABEL») (
-              topk by («cluster:», job, via«keep:, LABEL») (2, etcd_server:leaders_seen:count1h)
-              or max by («cluster:», job, via«keep:, LABEL») (etcd_server:leaders_seen:count1h and last_over_time(etcd_server:leader[1h]))
-            )
-            or label_replace(
-              sum by («cluster:», job, via«keep:, LABEL») (max by («cluster:», job, via, server_id«keep:, LABEL») (label_replace(label_join(
-                topk by («cluster:», job, instance«keep:, LABEL») (1, last_over_time(etcd_server_id«selector:{SELECTOR}»[1h]))
-                * on («cluster:», job, instance«keep:, LABEL») group_left () max by («cluster:», job, instance«keep:, LABEL») (
-                  resets(etcd_server_is_leader«selector:{SELECTOR}»[1h])
-                )
-              , "was", "", "job"), "job", "", "«cluster:»", ".+")))
-            , "across", "restarts", "", "")
-          )
-      - alert: EtcdServerLeaderFlapping
-        expr: |-
-          max by («cluster:», via«keep:, LABEL») (label_replace(label_join(
-            etcd_server:leader_changes:count1h
-          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")) and on («cluster:», via«keep:, LABEL») max by («cluster:», via«keep:, LABEL») (label_replace(label_join(
-            etcd_server:leader_changes:count1h
-          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")) - clamp_min(count by («cluster:», via«keep:, LABEL») (group by («cluster:», via, server_id«keep:, LABEL») (label_replace(label_join(
-            last_over_time(etcd_server:member[1h])
-          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)"))) - 3, 0) > «limit:max_leader_changes_per_hour=3»
-        keep_firing_for: 15m
-        labels: {severity: warning, origin: native, kind: leader_flapping, type: leader_election}
-        annotations:
-          summary: 'The leader of etcd cluster {{ $labels.«cluster:» }} keeps changing.'
-          description: >-
-            The leader of {{ $labels.«cluster:» }} changed {{ $value | humanize }} times within an hour. Each change stops writes for seconds.
-          resolved: 'The leader of etcd cluster {{ $labels.«cluster:» }} changed too often.'
-          command: journalctl -u etcd --since=-1h | etcd-monitor explain
-          run_on: the host of a member of {{ $labels.«cluster:» }}, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLeaderFlapping.md
-          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
-          status_url: /
+          , "«cluster:»", "", "either", ";.*"))
       - alert: EtcdServerLearnerStuck
         expr: |-
           max by («cluster:», via, instance, pod, member«keep:, LABEL») (label_replace(label_join(
@@ -291,6 +267,57 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdVersionSkew.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
+  - name: etcd-native-elections
+    rules:
+      - record: etcd_server:leaders_seen:count1h
+        expr: |-
+          max by («cluster:», job, via, server_id«keep:, LABEL») (label_replace(label_join(
+            topk by («cluster:», job, instance«keep:, LABEL») (1, last_over_time(etcd_server_id«selector:{SELECTOR}»[1h]))
+            * on («cluster:», job, instance«keep:, LABEL») group_left () max by («cluster:», job, instance«keep:, LABEL») (
+              
+            last_over_time(etcd_server_leader_changes_seen_total«selector:{SELECTOR}»[1h]) - min_over_time(etcd_server_leader_changes_seen_total«selector:{SELECTOR}»[1h])
+            or label_replace(
+              changes(etcd_server_leader_changes_seen_total«selector:{SELECTOR}»[1h]) - 2 * resets(etcd_server_leader_changes_seen_total«selector:{SELECTOR}»[1h])
+            , "across", "restarts", "", "")
+
+            )
+          , "was", "", "job"), "job", "", "«cluster:»", ".+"))
+      - record: etcd_server:leader_changes:count1h
+        expr: |-
+          max by («cluster:», job, via«keep:, LABEL») (
+            min by («cluster:», job, via«keep:, LABEL») (
+              topk by («cluster:», job, via«keep:, LABEL») (2, etcd_server:leaders_seen:count1h)
+              or max by («cluster:», job, via«keep:, LABEL») (etcd_server:leaders_seen:count1h and last_over_time(etcd_server:leader[1h]))
+            )
+            or label_replace(
+              sum by («cluster:», job, via«keep:, LABEL») (max by («cluster:», job, via, server_id«keep:, LABEL») (label_replace(label_join(
+                topk by («cluster:», job, instance«keep:, LABEL») (1, last_over_time(etcd_server_id«selector:{SELECTOR}»[1h]))
+                * on («cluster:», job, instance«keep:, LABEL») group_left () max by («cluster:», job, instance«keep:, LABEL») (
+                  resets(etcd_server_is_leader«selector:{SELECTOR}»[1h])
+                )
+              , "was", "", "job"), "job", "", "«cluster:»", ".+")))
+            , "across", "restarts", "", "")
+          )
+      - alert: EtcdServerLeaderFlapping
+        expr: |-
+          max by («cluster:», via«keep:, LABEL») (label_replace(label_join(
+            etcd_server:leader_changes:count1h
+            and on («cluster:», job, via«keep:, LABEL») etcd_server:leader_changes:count1h - on («cluster:», job, via«keep:, LABEL») group_left () clamp_min(
+              count by («cluster:», job, via«keep:, LABEL») (group by («cluster:», job, via, server_id«keep:, LABEL») (last_over_time(etcd_server:member[1h]))) - 3
+            , 0) > «limit:max_leader_changes_per_hour=3»
+          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)"))
+        keep_firing_for: 15m
+        labels: {severity: warning, origin: native, kind: leader_flapping, type: leader_election}
+        annotations:
+          summary: 'The leader of etcd cluster {{ $labels.«cluster:» }} keeps changing.'
+          description: >-
+            The leader of {{ $labels.«cluster:» }} changed {{ $value | humanize }} times within an hour. Each change stops writes for seconds.
+          resolved: 'The leader of etcd cluster {{ $labels.«cluster:» }} changed too often.'
+          command: journalctl -u etcd --since=-1h | etcd-monitor explain
+          run_on: the host of a member of {{ $labels.«cluster:» }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLeaderFlapping.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /
       - alert: EtcdServerRestarting
         expr: |-
           max by («cluster:», via, instance, pod, member«keep:, LABEL») (label_replace(label_join(
@@ -308,11 +335,22 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberRestarting.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
+      - record: etcd_server:failure_tolerance
+        expr: |-
+          count by («cluster:», job, via«keep:, LABEL») (group by («cluster:», job, via, server_id«keep:, LABEL») (label_replace(label_join(
+            etcd_server_id«selector:{SELECTOR}» and on («cluster:», job, instance«keep:, LABEL») etcd_server_has_leader«selector:{SELECTOR}» == 1
+            unless on («cluster:», job, instance«keep:, LABEL») etcd_server_is_learner«selector:{SELECTOR}» == 1
+          , "was", "", "job"), "job", "", "«cluster:»", ".+"))) - floor(1 + count by («cluster:», job, via«keep:, LABEL») (
+            (etcd_server:peer or etcd_server:member)
+            unless on («cluster:», job, via, server_id«keep:, LABEL») label_replace(label_join(
+              etcd_server_id«selector:{SELECTOR}» and on («cluster:», job, instance«keep:, LABEL») etcd_server_is_learner«selector:{SELECTOR}» == 1
+            , "was", "", "job"), "job", "", "«cluster:»", ".+")
+          ) / 2)
   - name: etcd-native-latency
     rules:
-      - alert: EtcdServerWALFsyncSlow
+      - record: etcd_server:wal_fsync_seconds:p99_floor
         expr: |-
-          max by («cluster:», via, instance, pod, member«keep:, LABEL») (label_replace(label_join(
+          max by («cluster:», job, via, instance, pod, member«keep:, LABEL») (
             (
               0.001 * 2 ^ (ceil(log2((
                 histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket«selector:{SELECTOR}»[5m]))
@@ -322,8 +360,13 @@ groups:
                 rate(etcd_disk_wal_fsync_duration_seconds_sum«selector:{SELECTOR}»[5m]) / rate(etcd_disk_wal_fsync_duration_seconds_count«selector:{SELECTOR}»[5m])
                 <= histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket«selector:{SELECTOR}»[5m]))
               , "source", "mean", "", "")
-            ) >= «limit:wal_fsync_p99_seconds_warning=0.1»
+            )
             unless ignoring (source) (rate(etcd_disk_wal_fsync_duration_seconds_count«selector:{SELECTOR}»[5m]) or rate(etcd_server_proposals_committed_total«selector:{SELECTOR}»[5m])) < 0.1
+          )
+      - alert: EtcdServerWALFsyncSlow
+        expr: |-
+          max by («cluster:», via, instance, pod, member«keep:, LABEL») (label_replace(label_join(
+            etcd_server:wal_fsync_seconds:p99_floor >= «limit:wal_fsync_p99_seconds_warning=0.1»
           , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)"))
         for: 10m
         labels: {severity: warning, origin: native, kind: wal_fsync_slow, type: high_latency}
@@ -337,35 +380,42 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
-      - alert: EtcdServerWALFsyncSlow
+      - record: etcd_server:wal_fsync_stuck
         expr: |-
-          max by («cluster:», via, instance, pod, member«keep:, LABEL») (label_replace(label_join(
-            (
-              0.001 * 2 ^ (ceil(log2((
-                histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket«selector:{SELECTOR}»[5m]))
-                or histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds«selector:{SELECTOR}»[5m]))
-              ) / 0.001)) - 1)
-              or label_replace(
-                rate(etcd_disk_wal_fsync_duration_seconds_sum«selector:{SELECTOR}»[5m]) / rate(etcd_disk_wal_fsync_duration_seconds_count«selector:{SELECTOR}»[5m])
-                <= histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket«selector:{SELECTOR}»[5m]))
-              , "source", "mean", "", "")
-            ) >= «limit:wal_fsync_p99_seconds_critical=0.5»
-            unless ignoring (source) (rate(etcd_disk_wal_fsync_duration_seconds_count«selector:{SELECTOR}»[5m]) or rate(etcd_server_proposals_committed_total«selector:{SELECTOR}»[5m])) < 0.1
-          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")) unless on («cluster:», via, instance, pod, member«keep:, LABEL») (label_replace(label_join(
-            max_over_time(etcd_disk_defrag_inflight«selector:{SELECTOR}»[6m]) == 1
-          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)") unless on («cluster:», via, instance, pod, member«keep:, LABEL») ALERTS{alertname="EtcdServerWALFsyncSlow",alertstate="firing",severity="critical"}) or 0 * group by («cluster:», via, instance, pod, member«keep:, LABEL») (ALERTS{alertname="EtcdServerWALFsyncSlow",alertstate="firing",severity="critical"}) and on («cluster:», via«keep:, LABEL») (
-            last_over_time(ALERTS{alertname=~"EtcdServer(MemberDown|MemberNoLeader|QuorumLost|ClusterUnreachable)"}[5m])
-            or last_over_time(ALERTS_FOR_STATE{alertname="EtcdServerMemberMissing"}[5m]) > time() - 86400
-          ) unless on («cluster:», via, instance, pod, member«keep:, LABEL») label_replace(label_join(
-            min_over_time(etcd_server:has_leader[3m]) == 1 and etcd_server:has_leader and etcd_server:has_leader offset 3m
-          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)") or 0 * group by («cluster:», via, instance, pod, member«keep:, LABEL») (ALERTS{alertname="EtcdServerWALFsyncSlow",alertstate="firing",severity="critical"}) and on («cluster:», via, instance, pod, member«keep:, LABEL») label_replace(label_join(
+          group by («cluster:», job, via, instance, pod, member«keep:, LABEL») (label_replace(label_join(
             (rate(etcd_disk_wal_fsync_duration_seconds_count«selector:{SELECTOR}»[5m]) or rate(etcd_server_proposals_committed_total«selector:{SELECTOR}»[5m])) < 0.1
             and (
               max_over_time(etcd_server_proposals_pending«selector:{SELECTOR}»[5m]) > 0
               or histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket«selector:{SELECTOR}»[5m])) > 1
               or histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds«selector:{SELECTOR}»[5m])) > 1
             )
-          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
+          , "was", "", "job"), "job", "", "«cluster:»", ".+"))
+      - record: etcd_server:wal_fsync_measurable
+        expr: |-
+          min_over_time(etcd_server:has_leader[3m]) == 1 and etcd_server:has_leader and etcd_server:has_leader offset 3m unless etcd_server:wal_fsync_stuck
+      - alert: EtcdServerWALFsyncSlow
+        expr: |-
+          # starts
+          max by («cluster:», via, instance, pod, member«keep:, LABEL») (label_replace(label_join(
+            etcd_server:wal_fsync_seconds:p99_floor >= «limit:wal_fsync_p99_seconds_critical=0.5»
+          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)"))
+          unless on («cluster:», via, instance, pod, member«keep:, LABEL») (
+            label_replace(label_join(
+              max_over_time(etcd_disk_defrag_inflight«selector:{SELECTOR}»[6m]) == 1
+            , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
+            unless on («cluster:», via, instance, pod, member«keep:, LABEL») ALERTS{alertname="EtcdServerWALFsyncSlow",alertstate="firing",severity="critical"}
+          )
+          or (
+            # holds
+            0 * group by («cluster:», via, instance, pod, member«keep:, LABEL») (ALERTS{alertname="EtcdServerWALFsyncSlow",alertstate="firing",severity="critical"})
+            and on («cluster:», via«keep:, LABEL») label_replace(label_join(
+              etcd_server:partly_unseen or etcd_server:wal_fsync_stuck
+            , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
+            # clears
+            unless on («cluster:», via, instance, pod, member«keep:, LABEL») label_replace(label_join(
+              etcd_server:wal_fsync_measurable
+            , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
+          )
         for: 5m
         labels: {severity: critical, origin: native, kind: wal_fsync_slow, type: high_latency}
         annotations:
@@ -413,9 +463,9 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberStalling.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
-      - alert: EtcdServerBackendCommitSlow
+      - record: etcd_server:backend_commit_seconds:p99_floor
         expr: |-
-          max by («cluster:», via, instance, pod, member«keep:, LABEL») (label_replace(label_join(
+          max by («cluster:», job, via, instance, pod, member«keep:, LABEL») (
             (
               0.001 * 2 ^ (ceil(log2((
                 histogram_quantile(0.99, rate(etcd_disk_backend_commit_duration_seconds_bucket«selector:{SELECTOR}»[5m]))
@@ -425,8 +475,13 @@ groups:
                 rate(etcd_disk_backend_commit_duration_seconds_sum«selector:{SELECTOR}»[5m]) / rate(etcd_disk_backend_commit_duration_seconds_count«selector:{SELECTOR}»[5m])
                 <= histogram_quantile(0.99, rate(etcd_disk_backend_commit_duration_seconds_bucket«selector:{SELECTOR}»[5m]))
               , "source", "mean", "", "")
-            ) >= «limit:backend_commit_p99_seconds=0.25»
+            )
             unless ignoring (source) (rate(etcd_disk_backend_commit_duration_seconds_count«selector:{SELECTOR}»[5m]) or rate(etcd_server_proposals_committed_total«selector:{SELECTOR}»[5m])) < 0.1
+          )
+      - alert: EtcdServerBackendCommitSlow
+        expr: |-
+          max by («cluster:», via, instance, pod, member«keep:, LABEL») (label_replace(label_join(
+            etcd_server:backend_commit_seconds:p99_floor >= «limit:backend_commit_p99_seconds=0.25»
           , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)"))
         for: 10m
         labels: {severity: warning, origin: native, kind: backend_commit_slow, type: high_latency}
@@ -582,22 +637,36 @@ groups:
           sum by («cluster:», job, via«keep:, LABEL») (
             etcd_server:grpc_responses:rate5m{grpc_code=~"Unknown|DeadlineExceeded|ResourceExhausted|Internal|Unavailable|DataLoss"}
           ) or 0 * group by («cluster:», job, via«keep:, LABEL») (etcd_server:grpc_responses:rate5m)
+      - record: etcd_server:grpc_errors:ratio5m
+        expr: |-
+          etcd_server:grpc_errors:rate5m / on («cluster:», job, via«keep:, LABEL») etcd_server:grpc_requests:rate5m
+      - record: etcd_server:grpc_errors:fast_burn
+        expr: |-
+          etcd_server:grpc_errors:ratio5m > 0.0144 and on («cluster:», job, via«keep:, LABEL») sum_over_time(etcd_server:grpc_errors:rate5m[1h]) / on («cluster:», job, via«keep:, LABEL») sum_over_time(etcd_server:grpc_requests:rate5m[1h]) > 0.0144
       - alert: EtcdServerGRPCErrorBudgetBurn
         expr: |-
+          # starts
           max by («cluster:», via«keep:, LABEL») (label_replace(label_join(
-            etcd_server:grpc_errors:rate5m / on («cluster:», job, via«keep:, LABEL») etcd_server:grpc_requests:rate5m > 0.0144
-            and on («cluster:», job, via«keep:, LABEL»)
-            sum_over_time(etcd_server:grpc_errors:rate5m[1h]) / on («cluster:», job, via«keep:, LABEL») sum_over_time(etcd_server:grpc_requests:rate5m[1h]) > 0.0144
-          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")) and on («cluster:», via«keep:, LABEL») (
-            label_replace(label_join(
-              etcd_server:grpc_requests:rate5m > 1 and last_over_time(etcd_server:grpc_requests:rate5m[10m] offset 1h)
-            , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
-            unless on («cluster:», via«keep:, LABEL») last_over_time(ALERTS{origin="native",kind=~"quorum_lost|cluster_unreachable|alarm_active",severity!="none",alertstate="firing"}[5m])
+            etcd_server:grpc_errors:fast_burn
+          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)"))
+          and on («cluster:», via«keep:, LABEL») (
+            (
+              label_replace(label_join(
+                etcd_server:grpc_requests:rate5m > 1 and last_over_time(etcd_server:grpc_requests:rate5m[10m] offset 1h)
+              , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
+              unless on («cluster:», via«keep:, LABEL») last_over_time(ALERTS{origin="native",kind=~"quorum_lost|cluster_unreachable|alarm_active",severity!="none",alertstate="firing"}[5m])
+            )
             or ALERTS{alertname="EtcdServerGRPCErrorBudgetBurn",alertstate="firing"}
-          ) or 0 * group by («cluster:», via«keep:, LABEL») (ALERTS{alertname="EtcdServerGRPCErrorBudgetBurn",alertstate="firing"}) and on («cluster:», via«keep:, LABEL») label_replace(label_join(
-            last_over_time(etcd_server:cluster_unseen[5m])
-            unless etcd_server:grpc_errors:rate5m / on («cluster:», job, via«keep:, LABEL») etcd_server:grpc_requests:rate5m <= 0.0144
-          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
+          )
+          or (
+            # holds
+            0 * group by («cluster:», via«keep:, LABEL») (ALERTS{alertname="EtcdServerGRPCErrorBudgetBurn",alertstate="firing"})
+            and on («cluster:», via«keep:, LABEL») label_replace(label_join(
+              last_over_time(etcd_server:cluster_unseen[5m])
+              # clears
+              unless etcd_server:grpc_errors:ratio5m <= 0.0144
+            , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
+          )
         for: 2m
         labels: {severity: critical, origin: native, kind: grpc_error_budget_burn, type: errors}
         annotations:
@@ -610,20 +679,21 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorBudgetBurn.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
+      - record: etcd_server:grpc_errors:slow_burn
+        expr: |-
+          (
+            sum_over_time(etcd_server:grpc_errors:rate5m[30m]) / on («cluster:», job, via«keep:, LABEL») sum_over_time(etcd_server:grpc_requests:rate5m[30m]) > 0.006
+            and sum_over_time(etcd_server:grpc_errors:rate5m[6h]) / on («cluster:», job, via«keep:, LABEL») sum_over_time(etcd_server:grpc_requests:rate5m[6h]) > 0.006
+            and on («cluster:», job, via«keep:, LABEL») last_over_time(etcd_server:grpc_requests:rate5m[10m] offset 6h)
+          ) or (
+            sum_over_time(etcd_server:grpc_errors:rate5m[2h]) / on («cluster:», job, via«keep:, LABEL») sum_over_time(etcd_server:grpc_requests:rate5m[2h]) > 0.003
+            and sum_over_time(etcd_server:grpc_errors:rate5m[1d]) / on («cluster:», job, via«keep:, LABEL») sum_over_time(etcd_server:grpc_requests:rate5m[1d]) > 0.003
+            and on («cluster:», job, via«keep:, LABEL») last_over_time(etcd_server:grpc_requests:rate5m[10m] offset 1d)
+          )
       - alert: EtcdServerGRPCErrorsSlowBurn
         expr: |-
           max by («cluster:», via«keep:, LABEL») (label_replace(label_join(
-            (
-              sum_over_time(etcd_server:grpc_errors:rate5m[30m]) / on («cluster:», job, via«keep:, LABEL») sum_over_time(etcd_server:grpc_requests:rate5m[30m]) > 0.006
-              and on («cluster:», job, via«keep:, LABEL»)
-              sum_over_time(etcd_server:grpc_errors:rate5m[6h]) / on («cluster:», job, via«keep:, LABEL») sum_over_time(etcd_server:grpc_requests:rate5m[6h]) > 0.006
-              and on («cluster:», job, via«keep:, LABEL») last_over_time(etcd_server:grpc_requests:rate5m[10m] offset 6h)
-              or on («cluster:», job, via«keep:, LABEL»)
-              sum_over_time(etcd_server:grpc_errors:rate5m[2h]) / on («cluster:», job, via«keep:, LABEL») sum_over_time(etcd_server:grpc_requests:rate5m[2h]) > 0.003
-              and on («cluster:», job, via«keep:, LABEL»)
-              sum_over_time(etcd_server:grpc_errors:rate5m[1d]) / on («cluster:», job, via«keep:, LABEL») sum_over_time(etcd_server:grpc_requests:rate5m[1d]) > 0.003
-              and on («cluster:», job, via«keep:, LABEL») last_over_time(etcd_server:grpc_requests:rate5m[10m] offset 1d)
-            )
+            etcd_server:grpc_errors:slow_burn
             and on («cluster:», job, via«keep:, LABEL») etcd_server:grpc_requests:rate5m > 1
           , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")) unless on («cluster:», via«keep:, LABEL») last_over_time(ALERTS{origin="native",kind=~"quorum_lost|cluster_unreachable|alarm_active",severity!="none",alertstate="firing"}[5m]) unless on («cluster:», via«keep:, LABEL») (
             label_replace(label_join(
@@ -738,15 +808,21 @@ groups:
           status_url: /
       - alert: EtcdServerDatabaseNearQuota
         expr: |-
+          # starts
           max by («cluster:», via, instance, pod, member«keep:, LABEL») (label_replace(label_join(
             last_over_time(etcd_mvcc_db_total_size_in_bytes«selector:{SELECTOR}»[3m]) / (last_over_time(etcd_server_quota_backend_bytes«selector:{SELECTOR}»[3m]) > 0) > «limit:db_quota_ratio_critical=0.95»
-          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")) or 0 * group by («cluster:», via, instance, pod, member«keep:, LABEL») (ALERTS{alertname="EtcdServerDatabaseNearQuota",alertstate="firing",severity="critical"}) and on («cluster:», via«keep:, LABEL») (
-            last_over_time(ALERTS{alertname=~"EtcdServer(MemberDown|MemberNoLeader|QuorumLost|ClusterUnreachable)"}[5m])
-            or last_over_time(ALERTS_FOR_STATE{alertname="EtcdServerMemberMissing"}[5m]) > time() - 86400
-            or ALERTS{alertname="EtcdServerDatabaseNearQuota",alertstate="pending",severity="critical"}
-          ) unless on («cluster:», via, instance, pod, member«keep:, LABEL») label_replace(label_join(
-            etcd_mvcc_db_total_size_in_bytes«selector:{SELECTOR}»
-          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
+          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)"))
+          or (
+            # holds
+            0 * group by («cluster:», via, instance, pod, member«keep:, LABEL») (ALERTS{alertname="EtcdServerDatabaseNearQuota",alertstate="firing",severity="critical"})
+            and on («cluster:», via«keep:, LABEL») label_replace(label_join(
+              etcd_server:partly_unseen or ALERTS{alertname="EtcdServerDatabaseNearQuota",alertstate="pending",severity="critical"}
+            , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
+            # clears
+            unless on («cluster:», via, instance, pod, member«keep:, LABEL») label_replace(label_join(
+              etcd_mvcc_db_total_size_in_bytes«selector:{SELECTOR}»
+            , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
+          )
         for: 5m
         labels: {severity: critical, origin: native, kind: database_near_quota, type: disk_usage}
         annotations:
@@ -757,70 +833,6 @@ groups:
           command: etcd-monitor diagnose
           run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
-          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
-          status_url: /
-      - record: etcd_server:db_file_ratio
-        expr: |-
-          max by («cluster:», job, via, instance, pod, member«keep:, LABEL») (label_replace(label_join(
-            last_over_time(etcd_mvcc_db_total_size_in_bytes«selector:{SELECTOR}»[5m]) / (last_over_time(etcd_server_quota_backend_bytes«selector:{SELECTOR}»[5m]) > 0)
-          , "was", "", "job"), "job", "", "«cluster:»", ".+"))
-      - record: etcd_server:db_data_ratio
-        expr: |-
-          max by («cluster:», job, via, instance, pod, member«keep:, LABEL») (label_replace(label_join(
-            last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes«selector:{SELECTOR}»[5m]) / (last_over_time(etcd_server_quota_backend_bytes«selector:{SELECTOR}»[5m]) > 0)
-          , "was", "", "job"), "job", "", "«cluster:»", ".+"))
-      - record: etcd_server:db_file_burst_ratio
-        expr: |-
-          etcd_server:db_file_ratio - min_over_time(etcd_server:db_file_ratio[8m])
-      - record: etcd_server:db_data_burst_ratio
-        expr: |-
-          etcd_server:db_data_ratio - min_over_time(etcd_server:db_data_ratio[8m])
-      - record: etcd_server:db_overflow_ratio
-        expr: |-
-          max by («cluster:», job, via, instance, pod, member«keep:, LABEL») (label_replace(label_join(
-            predict_linear(etcd_mvcc_db_total_size_in_use_in_bytes«selector:{SELECTOR}»[2h], 86400) / (last_over_time(etcd_server_quota_backend_bytes«selector:{SELECTOR}»[5m]) > 0) > 1
-            and predict_linear(etcd_mvcc_db_total_size_in_use_in_bytes«selector:{SELECTOR}»[6h], 86400) > last_over_time(etcd_server_quota_backend_bytes«selector:{SELECTOR}»[5m])
-            and last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes«selector:{SELECTOR}»[10m] offset 3h)
-            unless last_over_time(etcd_mvcc_db_total_size_in_bytes«selector:{SELECTOR}»[5m]) < 0.9 * max_over_time(etcd_mvcc_db_total_size_in_use_in_bytes«selector:{SELECTOR}»[2h])
-          , "was", "", "job"), "job", "", "«cluster:»", ".+")) and etcd_server:db_data_ratio > 0.3 or 0 * etcd_server:db_data_ratio
-      - record: etcd_server:db_fast_fill_seconds
-        expr: |-
-          420 * (1 - etcd_server:db_file_ratio) / (etcd_server:db_file_burst_ratio > 0) < 40 * 60 and etcd_server:db_file_ratio - min_over_time(etcd_server:db_file_ratio[20m]) - max_over_time(etcd_server:db_file_burst_ratio[13m]) > (1 - etcd_server:db_file_ratio) / 10 or 420 * (1 - etcd_server:db_file_ratio) / (etcd_server:db_file_burst_ratio > 0) < 2 * 3600 and etcd_server:db_file_ratio - min_over_time(etcd_server:db_file_ratio[2h]) - max_over_time(etcd_server:db_file_burst_ratio[113m]) > 1 - etcd_server:db_file_ratio or 420 * (1 - etcd_server:db_data_ratio) / (etcd_server:db_data_ratio - max_over_time(etcd_server:db_data_ratio[10m] offset 7m) > 0) < 18 * 60 and etcd_server:db_data_ratio - min_over_time(etcd_server:db_data_ratio[20m]) - max_over_time(etcd_server:db_data_burst_ratio[13m]) > (1 - etcd_server:db_data_ratio) / 8
-      - record: etcd_server:db_filling_seconds
-        expr: |-
-          (
-            0 * (etcd_server:db_file_ratio >= 1)
-            or etcd_server:db_fast_fill_seconds
-            or 3900 * (1 - etcd_server:db_file_ratio)
-            / (etcd_server:db_file_ratio - min_over_time(etcd_server:db_file_ratio[65m]) > 0) < 2 * 86400
-            or 86400 * (1 - etcd_server:db_data_ratio) / ((etcd_server:db_overflow_ratio > 0) - etcd_server:db_data_ratio)
-            or (1 - etcd_server:db_data_ratio) / (deriv(etcd_server:db_data_ratio[30m]) > 0) < 6 * 3600
-          ) and (
-            (
-              etcd_server:db_fast_fill_seconds
-              or min_over_time(etcd_server:db_overflow_ratio[30m1s]) > 0
-              unless max_over_time(etcd_server:db_data_burst_ratio[2h])
-              > 0.9 * (max_over_time(etcd_server:db_data_ratio[2h]) - min_over_time(etcd_server:db_data_ratio[6h]))
-              unless (max_over_time(etcd_server:db_data_burst_ratio[2h]) > 0.03 and etcd_server:db_data_ratio < 0.5)
-            )
-            unless etcd_server:db_file_ratio > 0.98
-            or
-            etcd_server:db_filling_seconds unless etcd_server:db_file_ratio < 0.9 * max_over_time(etcd_server:db_file_ratio[8m])
-          )
-      - alert: EtcdServerDatabaseFillingUp
-        expr: |-
-          min by («cluster:», via, instance, pod, member«keep:, LABEL») (label_replace(label_join(
-            round(etcd_server:db_filling_seconds, 60)
-          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)"))
-        labels: {severity: warning, origin: native, kind: database_filling_up, type: disk_usage}
-        annotations:
-          summary: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} is filling up.'
-          description: >-
-            At its recent growth rate, the database of {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.«cluster:» }} reaches its quota in about {{ $value | humanizeDuration }}. Then etcd rejects writes.
-          resolved: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} was filling up.'
-          command: etcd-monitor ctl --local census --live=30s
-          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
       - alert: EtcdServerDatabaseFragmented
@@ -851,8 +863,8 @@ groups:
               sum by («cluster:», job, instance«keep:, LABEL») (etcd_debugging_server_alarms«selector:{SELECTOR}»)
               <= max by («cluster:», job, instance«keep:, LABEL») (last_over_time(etcd_server:alarms[1h]))
             )
-            or max by («cluster:», job, instance«keep:, LABEL») (etcd_mvcc_put_total«selector:{SELECTOR}») < last_over_time(etcd_server:puts_at_alarm[1h])
-            or last_over_time(etcd_server:puts_at_alarm[1h])
+            or max by («cluster:», job, instance«keep:, LABEL») (etcd_mvcc_put_total«selector:{SELECTOR}») < on («cluster:», job, instance«keep:, LABEL») last_over_time(etcd_server:puts_at_alarm[1h])
+            or max by («cluster:», job, instance«keep:, LABEL») (last_over_time(etcd_server:puts_at_alarm[1h]))
             or max by («cluster:», job, instance«keep:, LABEL») (etcd_mvcc_put_total«selector:{SELECTOR}»)
           ) and on («cluster:», job, instance«keep:, LABEL») sum by («cluster:», job, instance«keep:, LABEL») (etcd_debugging_server_alarms«selector:{SELECTOR}») > 0
       - record: etcd_server:alarms
@@ -862,18 +874,31 @@ groups:
         expr: |-
           (
             max by («cluster:», job, instance, server_id, alarm_type«keep:, LABEL») (etcd_debugging_server_alarms«selector:{SELECTOR}» < max_over_time(etcd_debugging_server_alarms«selector:{SELECTOR}»[20m]))
-            or max by («cluster:», job, instance, server_id, alarm_type«keep:, LABEL») (etcd_debugging_server_alarms«selector:{SELECTOR}») == last_over_time(etcd_server:alarm_disarmed[15m])
+            or max by («cluster:», job, instance, server_id, alarm_type«keep:, LABEL») (etcd_debugging_server_alarms«selector:{SELECTOR}»)
+            == on («cluster:», job, instance, server_id, alarm_type«keep:, LABEL») last_over_time(etcd_server:alarm_disarmed[15m])
           ) unless on («cluster:», job, instance«keep:, LABEL») (resets(process_cpu_seconds_total«selector:{SELECTOR}»[20m]) > 0 or resets(etcd_mvcc_put_total«selector:{SELECTOR}»[20m]) > 0)
-      - alert: EtcdServerAlarmActive
+      - record: etcd_server:alarm_active
         expr: |-
-          group by («cluster:», via, server_id, alarm«keep:, LABEL») (label_replace(label_replace(label_join(
+          group by («cluster:», job, via, server_id, alarm«keep:, LABEL») (label_replace(label_replace(label_join(
             etcd_debugging_server_alarms«selector:{SELECTOR}» > 0
             unless on («cluster:», job, instance«keep:, LABEL»)
-            max by («cluster:», job, instance«keep:, LABEL») (etcd_mvcc_put_total«selector:{SELECTOR}») > etcd_server:puts_at_alarm
+            max by («cluster:», job, instance«keep:, LABEL») (etcd_mvcc_put_total«selector:{SELECTOR}») > on («cluster:», job, instance«keep:, LABEL») etcd_server:puts_at_alarm
             unless on («cluster:», job, instance, server_id, alarm_type«keep:, LABEL») etcd_server:alarm_disarmed
-          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)"), "alarm", "$1", "alarm_type", "(.*)")) unless on («cluster:», alarm«keep:, LABEL») max by («cluster:», alarm«keep:, LABEL») (last_over_time(etcd_monitor_member_alarm_active[3m])) == 0 or group by («cluster:», via, server_id, alarm«keep:, LABEL») (ALERTS{alertname="EtcdServerAlarmActive",alertstate="firing"}) and on («cluster:», via«keep:, LABEL») label_replace(label_join(
-            etcd_server:cluster_unseen
-          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
+          , "was", "", "job"), "job", "", "«cluster:»", ".+"), "alarm", "$1", "alarm_type", "(.*)"))
+      - alert: EtcdServerAlarmActive
+        expr: |-
+          # starts
+          group by («cluster:», via, server_id, alarm«keep:, LABEL») (label_replace(label_join(
+            etcd_server:alarm_active
+          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)"))
+          unless on («cluster:», alarm«keep:, LABEL») max by («cluster:», alarm«keep:, LABEL») (last_over_time(etcd_monitor_member_alarm_active[3m])) == 0
+          or (
+            # holds
+            group by («cluster:», via, server_id, alarm«keep:, LABEL») (ALERTS{alertname="EtcdServerAlarmActive",alertstate="firing"})
+            and on («cluster:», via«keep:, LABEL») label_replace(label_join(
+              etcd_server:cluster_unseen
+            , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
+          )
         keep_firing_for: 3m
         labels: {severity: critical, origin: native, kind: alarm_active, type: system_alarm}
         annotations:
@@ -932,6 +957,104 @@ groups:
           description: >-
             {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.«cluster:» }} does not respond until its defragmentation is finished.
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDefragRunning.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /
+  - name: etcd-native-growth
+    rules:
+      - record: etcd_server:db_file_ratio
+        expr: |-
+          max by («cluster:», job, via, instance, pod, member«keep:, LABEL») (label_replace(label_join(
+            last_over_time(etcd_mvcc_db_total_size_in_bytes«selector:{SELECTOR}»[5m]) / (last_over_time(etcd_server_quota_backend_bytes«selector:{SELECTOR}»[5m]) > 0)
+          , "was", "", "job"), "job", "", "«cluster:»", ".+"))
+      - record: etcd_server:db_data_ratio
+        expr: |-
+          max by («cluster:», job, via, instance, pod, member«keep:, LABEL») (label_replace(label_join(
+            last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes«selector:{SELECTOR}»[5m]) / (last_over_time(etcd_server_quota_backend_bytes«selector:{SELECTOR}»[5m]) > 0)
+          , "was", "", "job"), "job", "", "«cluster:»", ".+"))
+      - record: etcd_server:db_file_burst_ratio
+        expr: |-
+          etcd_server:db_file_ratio - min_over_time(etcd_server:db_file_ratio[8m])
+      - record: etcd_server:db_data_burst_ratio
+        expr: |-
+          etcd_server:db_data_ratio - min_over_time(etcd_server:db_data_ratio[8m])
+      - record: etcd_server:db_overflow_ratio
+        expr: |-
+          max by («cluster:», job, via, instance, pod, member«keep:, LABEL») (label_replace(label_join(
+            predict_linear(etcd_mvcc_db_total_size_in_use_in_bytes«selector:{SELECTOR}»[2h], 86400) / (last_over_time(etcd_server_quota_backend_bytes«selector:{SELECTOR}»[5m]) > 0) > 1
+            and predict_linear(etcd_mvcc_db_total_size_in_use_in_bytes«selector:{SELECTOR}»[6h], 86400) > last_over_time(etcd_server_quota_backend_bytes«selector:{SELECTOR}»[5m])
+            and last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes«selector:{SELECTOR}»[10m] offset 3h)
+            unless last_over_time(etcd_mvcc_db_total_size_in_bytes«selector:{SELECTOR}»[5m]) < 0.9 * max_over_time(etcd_mvcc_db_total_size_in_use_in_bytes«selector:{SELECTOR}»[2h])
+          , "was", "", "job"), "job", "", "«cluster:»", ".+")) and on («cluster:», job, via, instance, pod, member«keep:, LABEL») etcd_server:db_data_ratio > 0.3 or on («cluster:», job, via, instance, pod, member«keep:, LABEL») 0 * etcd_server:db_data_ratio
+      - record: etcd_server:db_fast_fill_seconds
+        expr: |-
+          420 * (1 - etcd_server:db_file_ratio) / (etcd_server:db_file_burst_ratio > 0) < 40 * 60 and etcd_server:db_file_ratio - min_over_time(etcd_server:db_file_ratio[20m]) - max_over_time(etcd_server:db_file_burst_ratio[13m]) > (1 - etcd_server:db_file_ratio) / 10 or 420 * (1 - etcd_server:db_file_ratio) / (etcd_server:db_file_burst_ratio > 0) < 2 * 3600 and etcd_server:db_file_ratio - min_over_time(etcd_server:db_file_ratio[2h]) - max_over_time(etcd_server:db_file_burst_ratio[113m]) > 1 - etcd_server:db_file_ratio or 420 * (1 - etcd_server:db_data_ratio) / (etcd_server:db_data_ratio - max_over_time(etcd_server:db_data_ratio[10m] offset 7m) > 0) < 18 * 60 and etcd_server:db_data_ratio - min_over_time(etcd_server:db_data_ratio[20m]) - max_over_time(etcd_server:db_data_burst_ratio[13m]) > (1 - etcd_server:db_data_ratio) / 8
+      - record: etcd_server:db_filling_seconds
+        expr: |-
+          (
+            0 * (etcd_server:db_file_ratio >= 1)
+            or etcd_server:db_fast_fill_seconds
+            or 3900 * (1 - etcd_server:db_file_ratio)
+            / (etcd_server:db_file_ratio - min_over_time(etcd_server:db_file_ratio[65m]) > 0) < 2 * 86400
+            or 86400 * (1 - etcd_server:db_data_ratio) / ((etcd_server:db_overflow_ratio > 0) - etcd_server:db_data_ratio)
+            or (1 - etcd_server:db_data_ratio) / (deriv(etcd_server:db_data_ratio[30m]) > 0) < 6 * 3600
+          ) and (
+            (
+              etcd_server:db_fast_fill_seconds
+              or min_over_time(etcd_server:db_overflow_ratio[30m1s]) > 0
+              unless max_over_time(etcd_server:db_data_burst_ratio[2h])
+              > 0.9 * (max_over_time(etcd_server:db_data_ratio[2h]) - min_over_time(etcd_server:db_data_ratio[6h]))
+              unless (max_over_time(etcd_server:db_data_burst_ratio[2h]) > 0.03 and etcd_server:db_data_ratio < 0.5)
+            )
+            unless etcd_server:db_file_ratio > 0.98
+            or
+            etcd_server:db_filling_seconds unless etcd_server:db_file_ratio < 0.9 * max_over_time(etcd_server:db_file_ratio[8m])
+          )
+      - alert: EtcdServerDatabaseFillingUp
+        expr: |-
+          min by («cluster:», via, instance, pod, member«keep:, LABEL») (label_replace(label_join(
+            round(etcd_server:db_filling_seconds, 60)
+          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)"))
+        labels: {severity: warning, origin: native, kind: database_filling_up, type: disk_usage}
+        annotations:
+          summary: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} is filling up.'
+          description: >-
+            At its recent growth rate, the database of {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.«cluster:» }} reaches its quota in about {{ $value | humanizeDuration }}. Then etcd rejects writes.
+          resolved: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} was filling up.'
+          command: etcd-monitor ctl --local census --live=30s
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /
+      - record: etcd_server:db_seconds_left
+        expr: |-
+          clamp_min(round(etcd_server:db_filling_seconds < 15 * 60, 60), 60) and etcd_server:db_file_ratio > 0.5 and etcd_server:db_file_ratio > etcd_server:db_file_ratio offset 3m
+      - alert: EtcdServerDatabaseFillingUp
+        expr: |-
+          # starts
+          min by («cluster:», via, instance, pod, member«keep:, LABEL») (label_replace(label_join(
+            etcd_server:db_seconds_left
+          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)"))
+          or (
+            # holds
+            0 * group by («cluster:», via, instance, pod, member«keep:, LABEL») (ALERTS{alertname="EtcdServerDatabaseFillingUp",alertstate="firing",severity="critical"})
+            and on («cluster:», via«keep:, LABEL») label_replace(label_join(
+              etcd_server:partly_unseen or etcd_server:db_file_ratio > 0.95
+            , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
+            # clears
+            unless on («cluster:», via, instance, pod, member«keep:, LABEL») label_replace(label_join(
+              etcd_server:db_file_ratio <= 0.95
+            , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
+          )
+        keep_firing_for: 5m
+        labels: {severity: critical, origin: native, kind: database_filling_up, type: disk_usage}
+        annotations:
+          summary: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} is about to reach its quota.'
+          description: >-
+            The database of {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.«cluster:» }} {{ if $value }}will reach its quota in about {{ $value | humanizeDuration }} at its recent growth rate {{- else }}was about to reach its quota, and no repair has been seen{{ end }}. At the quota, etcd rejects writes.
+          resolved: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} was about to reach its quota.'
+          command: etcd-monitor ctl --local census --live=30s
+          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
   - name: etcd-native-resources
@@ -1060,7 +1183,7 @@ groups:
                 )
               )
             ) >= «limit:keys_fall_min=100»
-            and (
+            and on («cluster:», job, via, instance«keep:, LABEL») (
               (min_over_time(etcd_debugging_mvcc_keys_total«selector:{SELECTOR}»[65m] offset 5m) - etcd_debugging_mvcc_keys_total«selector:{SELECTOR}») / min_over_time(etcd_debugging_mvcc_keys_total«selector:{SELECTOR}»[65m] offset 5m)
               or (last_over_time(etcd_server:keys[12h] offset 5m) - etcd_server:keys) / last_over_time(etcd_server:keys[12h] offset 5m)
             ) >= «limit:keys_fall_ratio=0.1»
@@ -1103,20 +1226,31 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdRevisionWentBack.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
+      - record: etcd_server:data_differs
+        expr: |-
+          group by («cluster:», job, via, instance, pod, member«keep:, LABEL») (
+            last_over_time(etcd_server:revision[3m])
+            < on («cluster:», job, via, server_id«keep:, LABEL») group_left () last_over_time(etcd_server:peer_revision[3m] offset 3m)
+            and last_over_time(etcd_server:applied[3m])
+            >= on («cluster:», job, via, server_id«keep:, LABEL») group_left () last_over_time(etcd_server:peer_applied[3m] offset 3m)
+          )
       - alert: EtcdServerMemberDataDiffers
         expr: |-
+          # starts
           group by («cluster:», via, instance, pod, member«keep:, LABEL») (label_replace(label_join(
-            last_over_time(etcd_server:revision[3m]) < on («cluster:», job, via, server_id«keep:, LABEL») group_left ()
-            last_over_time(etcd_server:peer_revision[3m] offset 3m)
-            and
-            last_over_time(etcd_server:applied[3m]) >= on («cluster:», job, via, server_id«keep:, LABEL») group_left ()
-            last_over_time(etcd_server:peer_applied[3m] offset 3m)
-          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")) or group by («cluster:», via, instance, pod, member«keep:, LABEL») (ALERTS{alertname="EtcdServerMemberDataDiffers",alertstate="firing"}) and on («cluster:», via«keep:, LABEL») (
-            last_over_time(ALERTS{alertname=~"EtcdServer(MemberDown|MemberNoLeader|QuorumLost|ClusterUnreachable)"}[5m])
-            or last_over_time(ALERTS_FOR_STATE{alertname="EtcdServerMemberMissing"}[5m]) > time() - 86400
-          ) unless on («cluster:», via, instance, pod, member«keep:, LABEL») label_replace(label_join(
-            etcd_server:revision
-          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
+            etcd_server:data_differs
+          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)"))
+          or (
+            # holds
+            group by («cluster:», via, instance, pod, member«keep:, LABEL») (ALERTS{alertname="EtcdServerMemberDataDiffers",alertstate="firing"})
+            and on («cluster:», via«keep:, LABEL») label_replace(label_join(
+              etcd_server:partly_unseen
+            , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
+            # clears
+            unless on («cluster:», via, instance, pod, member«keep:, LABEL») label_replace(label_join(
+              etcd_server:revision
+            , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
+          )
         for: 10m
         keep_firing_for: 5m
         labels: {severity: critical, origin: native, kind: member_data_differs, type: data_consistency}
