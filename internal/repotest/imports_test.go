@@ -53,7 +53,7 @@ var layers = []struct {
 	{"cmd", []string{"cmd/etcd-monitor", "cmd/etcd-monitor-operator"}},
 	{"module root", []string{"."}},
 	{testSide, []string{"internal/testsupport/suite"}},
-	{testSide, []string{"internal/testsupport/buildtest", "internal/testsupport/freeport", "internal/testsupport/simulated", "internal/testsupport/promise"}},
+	{testSide, []string{"internal/testsupport/buildtest", "internal/testsupport/freeport", "internal/testsupport/limits", "internal/testsupport/simulated", "internal/testsupport/promise"}},
 	{testSide, []string{"internal/testsupport/etcdtest", "internal/testsupport/etcdtest/fake", "internal/testsupport/alerttest", "internal/testsupport/grafanatest", "internal/testsupport/oracle", "internal/testsupport/witness"}},
 	{testSide, []string{"internal/testsupport/staging"}},
 	{testSide, []string{"internal/testsupport/s3test", "internal/testsupport/drill", "internal/testsupport/incident", "internal/testsupport/checktest", "internal/testsupport/hosttest"}},

@@ -1,0 +1,33 @@
+package limits
+
+import (
+	"strconv"
+	"strings"
+)
+
+// The worst case that must fit within every limit.
+const (
+	Members    = 5
+	Clusters   = 100
+	NameLength = 63
+)
+
+// ClusterLabel names the etcd cluster at a site that keeps its own cluster label.
+const ClusterLabel = "etcd_cluster"
+
+// KeptLabels returns the value of prometheus.keep_labels in the worst case.
+func KeptLabels() []string {
+	return []string{"cluster", "team", "environment"}
+}
+
+// Names returns count different names of NameLength characters. They start
+// with prefix and differ only at the end, as generated names do.
+func Names(prefix string, count int) []string {
+	names := make([]string, count)
+	for i := range names {
+		suffix := "-" + strconv.Itoa(i)
+		names[i] = prefix + strings.Repeat("x", NameLength-len(prefix)-len(suffix)) + suffix
+	}
+
+	return names
+}
