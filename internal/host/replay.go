@@ -3,6 +3,7 @@ package host
 import (
 	"cmp"
 	"fmt"
+	"path"
 	"slices"
 	"strings"
 
@@ -51,30 +52,43 @@ func (r *Replay) String() string {
 	return fmt.Sprintf("The commands %s. etcd then replays its write-ahead log from raft entry %d to %d.", strings.Join(does, ", then "), r.From, r.To)
 }
 
-// Commands stop the member of a site, repair its data, and start it. A second run ends before it stops anything.
+// Commands stop the member of a site, repair its data, and start it. They are one block.
 func (r *Replay) Commands(site platform.Site) []string {
-	return slices.Concat([]string{r.unchanged(site)}, site.Stop(), []string{platform.Unused(site.Data())}, r.Repair(site), site.Start())
+	return platform.Script(ReplayLines(r, site, nil)...)
 }
 
-// Repair returns the commands that copy and change the data, which no process may use.
+// Repair returns the block that copies and changes the data, which no process may use.
 func (r *Replay) Repair(site platform.Site) []string {
-	quoted := display.ShellQuote
-	beside := func(name string) string { return `"$(mktemp -d ` + quoted(site.Data()+"."+name+".XXXX") + `)"` }
-	db, log := quoted(site.Data()+"/member/snap/db"), quoted(logDir(site)+r.LastLog)
+	return platform.Script(slices.Concat(r.requireRoom(site), RepairLines(r, site))...)
+}
 
-	commands := []string{r.unchanged(site), "cp -a -L " + quoted(site.Data()+"/member") + " " + beside("before-replay")}
+// ReplayLines returns the lines of [Replay.Commands], with a guard before the member stops. A second run ends before
+// it stops anything.
+func ReplayLines(r *Replay, site platform.Site, guard []string) []string {
+	unused := []string{platform.Call("require_unused", site.Data())}
+	return slices.Concat(r.requireUnchanged(site), r.requireRoom(site), guard, site.Stop(), unused, RepairLines(r, site), site.Start())
+}
+
+// RepairLines returns the lines of [Replay.Repair], for a [platform.Script] that has checked the room.
+func RepairLines(r *Replay, site platform.Site) []string {
+	data := site.Data()
+	db := data + "/member/snap/db"
+	log := display.ShellQuote(logDir(site) + r.LastLog)
+
+	commands := slices.Concat(r.requireUnchanged(site), platform.KeepCopy(data+"/member", data+".before-replay"))
 	if site.WALDir != "" {
-		commands = append(commands, "cp -a -L "+quoted(site.WALDir)+" "+beside("log-before-replay"))
+		commands = append(commands, platform.KeepCopy(site.WALDir, data+".log-before-replay")...)
 	}
 
 	if r.DropsDatabase { // A start that fails can create or delete it.
-		commands = append(commands, "[ ! -e "+db+" ] || mv "+db+" "+beside("aside"))
+		commands = append(commands, platform.MoveToNew(db, data+".aside")...)
 	}
 	if r.Backup != "" {
-		commands = append(commands, "install -m 600 "+quoted(r.Backup)+" "+db, "chown --reference="+log+" "+db)
+		install := platform.Call("install -m 600", r.Backup, db)
+		commands = append(commands, platform.Writing(display.ShellQuote(db), install, platform.Call("chown --reference="+log, db))...)
 	}
 	if files := r.aside(site); len(files) > 0 {
-		commands = append(commands, "mv "+strings.Join(files, " ")+" "+beside("aside"))
+		commands = append(commands, "mv "+strings.Join(files, " ")+" "+platform.NewDirectory(data+".aside"))
 	}
 
 	if r.Cuts || r.Record != nil {
@@ -90,17 +104,42 @@ func (r *Replay) Repair(site platform.Site) []string {
 	return commands
 }
 
-// unchanged returns a command that fails unless the machine has the files for which the repair was worked out.
-func (r *Replay) unchanged(site platform.Site) string {
-	log := display.ShellQuote(logDir(site) + r.LastLog)
-	conditions := []string{fmt.Sprintf("head -c %d %s | sha256sum | grep -q %s", r.Hashed(), log, r.SHA256)}
+// requireRoom returns the lines that end a block unless the copies of the repair fit.
+func (r *Replay) requireRoom(site platform.Site) []string {
+	sizeOf := func(file string) string { return "$(" + platform.Call("size_of", file) + ")" }
+	data, above := site.Data(), path.Dir(site.Data())
+
+	lines := []string{"needed=" + sizeOf(data+"/member")}
+	if site.WALDir != "" {
+		lines = append(lines, "needed=$((needed + "+sizeOf(site.WALDir)+"))")
+	}
+	if r.DropsDatabase { // It is copied a second time if it leaves its disk.
+		db := platform.Call("used_bytes", data+"/member/snap/db")
+		lines = append(lines, platform.Call("same_disk", data, above)+" || needed=$((needed + $("+db+")))")
+	}
+
+	if r.Backup == "" {
+		return append(lines, platform.Call("require_room", above)+` "$needed"`)
+	}
+	return append(lines, platform.Call("require_room_around", data)+` "`+sizeOf(r.Backup)+`" "$needed"`)
+}
+
+// requireUnchanged returns the lines that end a block unless the machine has the files for which the repair was worked out.
+func (r *Replay) requireUnchanged(site platform.Site) []string {
+	var tests []string
 	if files := r.aside(site); len(files) > 0 {
-		conditions = append(conditions, "[ -e "+files[0]+" ]")
+		tests = append(tests, "[ -e "+files[0]+" ] || return 1")
 	}
 	if r.Backup != "" {
-		conditions = append(conditions, "ls "+display.ShellQuote(r.Backup)+" >/dev/null")
+		tests = append(tests, platform.Call("ls", r.Backup)+" >/dev/null || return 1")
 	}
-	return display.Require(display.All(conditions...), "These are not the files that were examined. Check the machine, or print new steps.")
+
+	log := display.ShellQuote(logDir(site) + r.LastLog)
+	tests = append(tests, fmt.Sprintf("head -c %d %s | sha256sum |", r.Hashed(), log), "  grep -q "+r.SHA256)
+	return []string{
+		display.Function("is_unchanged", tests...),
+		display.Require("is_unchanged", "These are not the files that were examined. Check the machine, or print new steps."),
+	}
 }
 
 // aside returns the paths of the files to move, quoted for a shell.

@@ -13,6 +13,9 @@ const blockHead = " -eu /dev/fd/3 3<<"
 // escaped matches what [ShellQuote] makes of a control character. dash does not understand that kind of quotation.
 var escaped = regexp.MustCompile(`\\(u[0-9a-f]{4}|x[0-9a-f]{2})`)
 
+// defineFail is the first line of every block.
+const defineFail = `fail() { printf '%s\n' "$*" >&2; exit 1; }`
+
 // Block returns one command that runs these lines in a shell of their own, until one fails. That shell ignores
 // a failure of "! x", and of x in "x && y". The block must be printed without indentation.
 func Block(lines ...string) string {
@@ -28,25 +31,31 @@ func Block(lines ...string) string {
 	if escaped.MatchString(body) {
 		shell = "bash"
 	}
-	return shell + blockHead + "'" + end + "'\n" + body + "\n" + end
+	return shell + blockHead + "'" + end + "'\n" + defineFail + "\n" + body + "\n" + end
 }
 
-// IsBlock reports whether a command is a result of [Block].
+// IsBlock reports whether a command is a result of [Block] or [Following].
 func IsBlock(command string) bool {
+	command = strings.TrimPrefix(command, passStatus)
 	return strings.HasPrefix(command, "sh"+blockHead) || strings.HasPrefix(command, "bash"+blockHead)
 }
 
-// skipAfterFailure has a message, because the command that failed may be one that the operator has typed in between.
-const skipAfterFailure = `if [ "$LAST_STATUS" != 0 ]; then
-  echo 'Skipped, because the last command failed. To run this step anyway, first enter: true' >&2
-  exit 1
-fi`
+const passStatus = "LAST_STATUS=$? "
 
-// Following returns a block that passes on a failure of the command before it instead of running.
-func Following(block string) string {
-	head, rest, _ := strings.Cut(block, "\n")
-	return "LAST_STATUS=$? " + head + "\n" + skipAfterFailure + "\n" + rest
+// skipAfterFailure has a message, because the command that failed may be one that the operator has typed in between.
+const skipAfterFailure = `[ "$LAST_STATUS" = 0 ] || fail 'Skipped, because the last command failed. To run this step anyway, first enter: true'`
+
+// Following makes a block pass on a failure of the command before it instead of running. It still runs by itself,
+// because a new shell begins with the status 0. Anything but a result of [Block] stays as it is.
+func Following(command string) string {
+	if !IsBlock(command) || strings.HasPrefix(command, passStatus) {
+		return command
+	}
+	return passStatus + strings.Replace(command, defineFail, defineFail+"\n"+skipAfterFailure, 1)
 }
+
+// Require returns the line that ends a block with a message unless the condition holds.
+func Require(condition, message string) string { return condition + " || fail " + ShellQuote(message) }
 
 // If returns the lines that run commands under a condition.
 func If(condition string, commands ...string) []string {

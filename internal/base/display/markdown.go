@@ -35,6 +35,10 @@ func (it Item) writeMarkdown(b *strings.Builder) {
 
 	fmt.Fprintf(b, "* %s%s\n", it.Word, listItem(it.Text))
 	for _, detail := range it.Details {
+		if IsBlock(detail) {
+			b.WriteString(fenced(detail))
+			continue
+		}
 		fmt.Fprintf(b, "  * %s\n", listItem(detail))
 	}
 	if len(it.Commands) > 0 {

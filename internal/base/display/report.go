@@ -3,6 +3,7 @@ package display
 import (
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
@@ -74,11 +75,11 @@ func (it Item) writeText(b *strings.Builder, paint func(string) string) {
 	}
 
 	fmt.Fprintf(b, "  %s%s\n", word, it.Text)
-	for _, detail := range it.Details {
-		fmt.Fprintf(b, "%s%s\n", indent, detail)
-	}
-	for _, command := range it.Commands {
-		fmt.Fprintf(b, "%s%s\n", indent, command)
+	for _, line := range slices.Concat(it.Details, it.Commands) {
+		if !IsBlock(line) {
+			line = indent + line
+		}
+		fmt.Fprintln(b, line)
 	}
 	if it.Runbook != "" {
 		fmt.Fprintf(b, "%sRunbook: %s\n", indent, it.Runbook)

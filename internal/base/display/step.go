@@ -1,6 +1,7 @@
 package display
 
 import (
+	"slices"
 	"strings"
 )
 
@@ -16,15 +17,22 @@ type Step struct {
 // Do returns a step with that text and these commands.
 func Do(text string, commands ...string) Step { return Step{Text: text, Commands: commands} }
 
-// String returns the step as one paragraph.
+// InWords reports whether a command is only a description of what to do.
+func InWords(command string) bool { return strings.HasPrefix(command, "#") }
+
+// String returns the step as one paragraph. A step with a block keeps its lines, and ends with a line break.
 func (s Step) String() string {
+	if slices.ContainsFunc(s.Commands, IsBlock) {
+		return s.Text + "\n" + strings.Join(s.Commands, "\n") + "\n"
+	}
+
 	text, between := s.Text, " "
 	for _, command := range s.Commands {
 		words, inWords := strings.CutPrefix(command, "# ")
 		if inWords {
 			command = strings.ToLower(words[:1]) + strings.TrimRight(words[1:], ".:")
 		} else {
-			command = "`" + strings.TrimPrefix(command, afterSuccess) + "`"
+			command = "`" + command + "`"
 		}
 
 		text, between = text+between+command, ", then "

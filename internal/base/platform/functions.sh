@@ -1,32 +1,28 @@
 #!/bin/sh
 # The functions of printed steps. A step gets those that it calls, with their comments.
-# Each is one paragraph, and calls only those above it or those that the step defines.
-
-fail() {
-  printf '%s\n' "$*" >&2
-  exit 1
-}
-
-require_first_run() {
-  [ ! -e "$1" ] || fail 'This plan has already changed this machine. To begin again, print a new one.'
-}
+# Each is one paragraph, and calls only fail, those above it, or those that the step defines.
+#
+# is_unused has two tests. etcd locks its database with flock(2) (bolt_unix.go in etcd-io/bbolt), which shows from any
+# container. Open files also show other programs, and an etcd whose database was deleted. They count only if their
+# process sees the same directory, because a container may have another one at that path. find refuses -execdir
+# if PATH has a relative entry.
+#
+# A running etcd holds an empty file of 64 MB, 0.tmp or 1.tmp, as the next one of its write-ahead log, and removes it
+# when it stops (file_pipeline.go in etcd).
 
 # Each file of the write-ahead log begins with the encoded ID of its member.
 holds_member() {
   head -qc64 "$1"/member/wal/*.wal 2>/dev/null | od -vAn -tx1 | tr -d ' \n' | grep -q "$2"
 }
 
-# Succeeds if the database is not locked, and no process has a file of the data open.
-is_unused() {
+is_unused() { # The database is not locked, and no process has a file of the data open.
   dir=$(realpath -m "$1") || return 1
   [ ! -e "$dir/member/snap/db" ] || flock -n "$dir/member/snap/db" true || return 1
   [ -z "$(PATH=/usr/bin:/bin find /proc/[0-9]*/fd -lname "$dir/member/*" \
     -execdir test "../root$dir" -ef "$dir" \; -print 2>/dev/null)" ]
 }
 
-require_unused() {
-  is_unused "$1" || fail 'The data is in use. Stop etcd first.'
-}
+require_unused() { is_unused "$1" || fail 'The data is in use. Stop etcd first.'; }
 
 # Asks the member with the ID $1 at the URLs that follow. Any other answer than its own is unknown.
 state_of() {
@@ -75,6 +71,23 @@ require_no_leader() {
   done
 }
 
+# No majority is left if $2 voting members are stopped or have no leader. One answer could fall into an election.
+require_no_majority() {
+  for pause in 0 1 1 1 1 1; do
+    sleep "$pause"
+    if [ "$(idle_voters | wc -l)" -lt "$2" ]; then
+      require_confirmation "$1"
+      return
+    fi
+  done
+}
+
+# Asks Talos whether etcd is stopped on the node $1, or runs there as the member $2 without a leader.
+is_idle_on_talos() {
+  timeout 5 talosctl -n "$1" service etcd | grep -Eq '^STATE +(Waiting|Preparing|Finished|Failed) *$' && return
+  timeout 5 talosctl -n "$1" etcd status | grep -q "$2 .*etcdserver: no leader"
+}
+
 # Prints the path, or the nearest directory above it that exists.
 existing_path() {
   if [ -e "$1" ]; then
@@ -84,79 +97,53 @@ existing_path() {
   fi
 }
 
-free_bytes() {
-  df -B1 --output=avail "$(existing_path "$1")" | tail -n 1 | tr -d ' '
+free_bytes() { df -B1 --output=avail "$1" | tail -n 1 | tr -d ' '; }
+
+used_bytes() { if [ -e "$1" ]; then du -sB1 "$@" | cut -f 1; else echo 0; fi; }
+
+size_of() { du -sLB1 "$1" | cut -f 1; }
+
+same_disk() { [ "$(stat -Lc %d "$1")" = "$(stat -Lc %d "$2")" ]; }
+
+spare_bytes() { # etcd releases a spare log file when it stops.
+  if is_unused "$1"; then
+    echo 0
+  else
+    echo $(($(used_bytes "$1/member") - $(used_bytes "$1/member" --exclude='[01].tmp')))
+  fi
 }
 
-same_disk() {
-  [ "$(stat -Lc %d "$(existing_path "$1")")" = "$(stat -Lc %d "$(existing_path "$2")")" ]
-}
-
-size_of() {
-  du -sLB1 "$1" | cut -f 1
-}
-
-# etcdutl writes the database and one file of the write-ahead log.
-restored_size() {
-  bytes=$(stat -Lc %s "$1") || return 1
-  echo $((bytes + 65000000))
-}
-
-# Moving the data out of the data directory takes room only if it leaves its mount.
-size_to_move() {
+size_to_move() { # The data takes room only if it leaves its mount.
   if [ -e "$1/member" ] && [ "$(df --output=target "$1")" != "$(df --output=target "$(dirname "$1")")" ]; then
-    du -sB1 "$1/member" | cut -f 1
+    echo $(($(used_bytes "$1/member") - $(spare_bytes "$1")))
   else
     echo 0
   fi
 }
 
-require_room() {
-  free=$(free_bytes "$1")
-  [ "$free" -ge "$2" ] || fail "Not enough room in $1: $2 bytes are needed, and $free are free."
-}
+require_room() { [ "$(free_bytes "$1")" -ge "$2" ] || fail "No room in $1: $2 bytes are needed, $(free_bytes "$1") are free."; }
 
-require_room_to_move() {
-  require_room "$(dirname "$1")" "$(size_to_move "$1")"
-}
+require_room_to_move() { [ ! -e "$1/member" ] || require_room "$(dirname "$1")" "$(size_to_move "$1")"; }
 
-# Needs $2 bytes in the data directory $1, and $3 bytes beside it.
-require_room_around() {
-  if same_disk "$1" "$(dirname "$1")"; then
-    require_room "$1" $(($2 + $3))
+require_room_around() { # Needs $2 bytes in the data directory $1, and $3 bytes beside it.
+  own=$(existing_path "$1")
+  above=$(existing_path "$(dirname "$1")")
+  if same_disk "$own" "$above"; then
+    require_room "$own" $(($2 + $3))
   else
-    require_room "$1" "$2"
-    require_room "$(dirname "$1")" "$3"
+    require_room "$own" "$2"
+    require_room "$above" "$3"
   fi
 }
 
-# Old data that moves to another disk makes room for the new.
-require_room_to_restore() {
-  require_room_to_move "$1"
-  freed=0
-  same_disk "$1" "$(dirname "$1")" || freed=$(size_to_move "$1")
-  require_room "$1" $(($2 - freed))
+require_room_to_replace() { # The old data moves out of $1, and $2 bytes take its place.
+  above=$(dirname "$1")
+  old=$(used_bytes "$1/member" --exclude='[01].tmp')
+  [ "$(df --output=target "$1")" = "$(df --output=target "$above")" ] || require_room "$above" "$old"
+  [ "$(stat -Lc %d "$1")" = "$(stat -Lc %d "$above")" ] || old=0 # It leaves this disk.
+  require_room "$1" $(($2 + old - $(used_bytes "$1/member")))
 }
 
-# A backup ends with the SHA-256 of what comes before.
-require_intact() {
-  hash=$(tail -c 32 "$1" | od -vAn -tx1 | tr -d ' \n')
-  [ "$(head -c -32 "$1" | sha256sum)" = "$hash  -" ] || fail "$1 is damaged. Copy it again."
-}
+is_intact() { [ "$(head -c -32 "$1" | sha256sum)" = "$(tail -c 32 "$1" | od -vAn -tx1 | tr -d ' \n')  -" ]; }
 
-# Removes the partial copy if the step ends before end_copy.
-begin_copy() {
-  partial=$1
-  trap 'rm -rf "$partial"' EXIT
-  trap 'exit 1' HUP INT TERM
-}
-end_copy() {
-  trap - EXIT
-}
-
-keep_copy() {
-  copy=$(mktemp -d "$2")
-  begin_copy "$copy"
-  cp -a -L "$1" "$copy"
-  end_copy
-}
+remove_on_failure() { copy=${1:?}; trap 'rm -rf "$copy"; exit 1' EXIT HUP INT TERM; }

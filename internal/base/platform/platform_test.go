@@ -80,12 +80,12 @@ func stepsOf(name Name) string {
 	line("Settings", display.Do(s.Configure()))
 	line("Expired certificates", display.Do("", s.Renew()...))
 
-	restore, own := s.Restore("FILE")
-	if !own {
+	restore := outline(s, name.row().Restore)
+	if restore.Text == "" {
 		return text + "* **Restore, lost quorum, members:** as `ctl` prints them; see [Recovery](recovery.md) and [Operations](operations.md#members).\n"
 	}
-	recovery, _ := s.Recover()
-	replace, _ := s.Replace()
+	recovery := outline(s, name.row().Recover)
+	replace := outline(s, name.row().Replace)
 	if recovery.Text == restore.Text {
 		line("Restore, lost quorum", restore)
 	} else {
@@ -94,6 +94,20 @@ func stepsOf(name Name) string {
 	}
 	line("Replace a member", replace)
 	return text
+}
+
+// outline leaves out the checks of a step, and the command that must not run without them.
+func outline(s Site, step display.Step) display.Step {
+	var commands []string
+	for _, command := range step.Commands {
+		switch {
+		case command == moveDB:
+			commands = append(commands, "# Move `"+s.rancherRoot()+"/server/db` aside as `ctl` or `diagnose` prints it.")
+		case !strings.HasPrefix(command, "{"):
+			commands = append(commands, s.ownLines(command, ownInput{file: "FILE"})...)
+		}
+	}
+	return display.Do(step.Text, commands...)
 }
 
 func TestInfer(t *testing.T) {
@@ -167,7 +181,7 @@ func TestAPastedResetOfK3sRunsOnce(t *testing.T) {
 	}
 	t.Setenv("PATH", bin+":"+os.Getenv("PATH"))
 
-	step, _ := OwnRestore(Site{Name: K3s, DataDir: t.TempDir() + inRancher, PlanID: "1"}, "FILE", nil)
+	step, _ := OwnRestore(Site{Name: K3s, DataDir: t.TempDir() + inRancher, PlanID: "1"}, "FILE", 0, nil)
 	text := strings.Join(step.Commands, "\n") + "\n"
 
 	out, err := exec.CommandContext(t.Context(), "sh", "-c", text+text).Output()
@@ -177,11 +191,33 @@ func TestAPastedResetOfK3sRunsOnce(t *testing.T) {
 }
 
 func TestAFailedStartTakesTheFlagAway(t *testing.T) {
-	commands := display.InOrder(Site{Name: Systemd}.ForceNewCluster("true")...)
+	commands := Site{Name: Systemd}.ForceNewCluster("true")
 	const standIn = "systemctl() { echo $1; [ $1 != start ]; }\n"
 
 	out, err := exec.CommandContext(t.Context(), "sh", "-ec", standIn+strings.Join(commands, "\n")).Output()
 	if string(out) != "set-environment\nstart\nunset-environment\n" || err == nil {
 		t.Errorf("%s: %v", out, err)
+	}
+}
+
+func TestAnOwnRestoreChecksRoomFirst(t *testing.T) {
+	bin := t.TempDir()
+	for _, name := range []string{"systemctl", "k3s", "rke2", "rke2-killall.sh", "k0s", "sudo"} {
+		if err := os.WriteFile(bin+"/"+name, []byte("#!/bin/sh\necho changed"), 0o700); err != nil {
+			t.Fatal(err)
+		}
+	}
+	t.Setenv("PATH", bin+":"+os.Getenv("PATH"))
+
+	for _, name := range []Name{K3s, RKE2, K0s, OpenShift} {
+		for size, fits := range map[int64]bool{1: true, 1 << 60: false} {
+			step, _ := OwnRestore(Site{Name: name, DataDir: t.TempDir() + inRancher}, "FILE", size, nil)
+			out, err := exec.CommandContext(t.Context(), "sh", "-c", strings.Join(step.Commands, "\n")).CombinedOutput()
+
+			changed, refused := strings.Contains(string(out), "changed"), strings.Contains(string(out), "bytes are needed")
+			if changed != fits || refused == fits {
+				t.Errorf("%s with %d bytes: %v\n%s", name, size, err, out)
+			}
+		}
 	}
 }

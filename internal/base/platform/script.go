@@ -13,7 +13,7 @@ import (
 var functions string
 
 var (
-	definedName  = regexp.MustCompile(`(?m)^(\w+)\(\) \{$`)
+	definedName  = regexp.MustCompile(`(?m)^(\w+)\(\) \{`)
 	isDefinition = regexp.MustCompile(`^\w+\(\) \{\n`)
 )
 
@@ -26,15 +26,11 @@ func Script(commands ...string) []string {
 
 	var definitions, lines []string
 	for _, command := range commands {
-		switch condition, message, isGuard := display.Required(command); {
-		case isDefinition.MatchString(command):
-			definitions = append(definitions, command)
-		case isGuard && strings.Contains(condition, " && "):
-			lines = append(lines, display.If("! { "+condition+"; }", "fail "+message)...)
-		case isGuard:
-			lines = append(lines, condition+" ||", "  fail "+message)
-		default:
+		switch {
+		case !isDefinition.MatchString(command):
 			lines = append(lines, command)
+		case !slices.Contains(definitions, command):
+			definitions = append(definitions, command)
 		}
 	}
 
@@ -60,47 +56,6 @@ func Call(name string, args ...string) string {
 	return strings.Join(words, " ")
 }
 
-// OwnRestore is [Site.Restore] in blocks, each of which first runs the guard.
-func OwnRestore(s Site, file string, guard []string) (_ display.Step, ok bool) {
-	return s.ownBlocks(s.Name.row().Restore, file, guard)
-}
-
-// OwnRecovery is [Site.Recover] in blocks, each of which first runs the guard.
-func OwnRecovery(s Site, guard []string) (_ display.Step, ok bool) {
-	return s.ownBlocks(s.Name.row().Recover, "", guard)
-}
-
-// ownBlocks begins a new block wherever a step names other machines.
-func (s Site) ownBlocks(step display.Step, file string, guard []string) (display.Step, bool) {
-	var commands, block []string
-	endBlock := func() {
-		if len(block) > 0 {
-			commands = append(commands, Script(slices.Concat(guard, s.replace(block, "{file}", quoted(file)))...)...)
-		}
-		block = nil
-	}
-
-	for _, command := range step.Commands {
-		switch {
-		case display.InWords(command):
-			endBlock()
-			commands = append(commands, command)
-		case command == moveUnusedDB:
-			block = append(block, "require_unused {db}/etcd", moveDB)
-		default:
-			block = append(block, command)
-		}
-	}
-	endBlock()
-	return display.Do(step.Text, commands...), step.Text != ""
-}
-
-// RecoversRemotely reports whether the platform's own recovery runs on a machine that cannot see whether a member is stopped.
-func RecoversRemotely(s Site) bool {
-	p := s.Name.row()
-	return p.Recover.Text != "" && p.Unit == "" && p.Manifest == ""
-}
-
 // DefineIsStopped returns the shell function is_stopped. It also asks the platform, because the member that
 // [Site.Stop] would stop may have another data directory than the plan assumes.
 func DefineIsStopped(s Site, dataDir string) string {
@@ -110,6 +65,8 @@ func DefineIsStopped(s Site, dataDir string) string {
 		ask = []string{"! crictl ps -q --name '^etcd$' | grep -q ."}
 	case p.Unit != "":
 		ask = []string{"! systemctl show -p ActiveState {unit} | grep -qw active"}
+	case s.Name == RKE1:
+		ask = []string{"! docker ps -q --filter 'name=^etcd$' | grep -q ."}
 	case s.Name == Compose:
 		ask = []string{"! docker compose ps -q --status running SERVICE | grep -q ."}
 	}

@@ -166,20 +166,14 @@ func Await(command string) string {
 
 // Restore returns how the platform restores a backup; ok is false if etcd's own commands do that.
 func (s Site) Restore(file string) (_ display.Step, ok bool) {
-	return s.own(s.Name.row().Restore, file)
+	return OwnRestore(s, file, 0, nil)
 }
 
 // Recover is like Restore, for going on from the data of one member after the quorum is lost.
-func (s Site) Recover() (_ display.Step, ok bool) { return s.own(s.Name.row().Recover, "") }
+func (s Site) Recover() (_ display.Step, ok bool) { return OwnRecovery(s, 0, nil) }
 
 // Replace is like Restore, for replacing a member while the others have a quorum.
-func (s Site) Replace() (_ display.Step, ok bool) { return s.own(s.Name.row().Replace, "") }
-
-func (s Site) own(step display.Step, file string) (display.Step, bool) {
-	commands := slices.DeleteFunc(slices.Clone(step.Commands), func(c string) bool { return s.PlanID == "" && (c == once || c == done) })
-	commands = s.replace(commands, "{file}", quoted(file))
-	return display.Do(step.Text, display.InOrder(commands...)...), step.Text != ""
-}
+func (s Site) Replace() (_ display.Step, ok bool) { return s.own(s.Name.row().Replace, ownInput{}) }
 
 // Do returns a step with the commands for this site. If its platform is unknown, the released
 // fields of JSON keep those for systemd.
@@ -199,21 +193,25 @@ func (s Site) fill(commands []string) []string {
 
 // replace fills in all names in one pass, so that a path with braces stays what it is.
 func (s Site) replace(commands []string, more ...string) (filled []string) {
-	// k3s and RKE2 have the data of etcd within their own. Any other path must not lead to moving what is above it.
-	usual := strings.TrimSuffix(s.Name.row().DataDir, inRancher)
-	root, ok := strings.CutSuffix(s.Data(), inRancher)
-	rootFlag := " --data-dir=" + quoted(root)
-	if !ok || root == usual {
-		root, rootFlag = usual, ""
+	rootFlag := ""
+	if root := s.rancherRoot(); root+inRancher != s.Name.row().DataDir {
+		rootFlag = " --data-dir=" + quoted(root)
 	}
 
-	mark := MarkOf(root+"/server/db", s.PlanID)
-	names := strings.NewReplacer(append(more, "{unit}", quoted(cmp.Or(s.Unit, s.Name.row().Unit)), "{root}", rootFlag,
-		"{db}", quoted(root+"/server/db"), "{unused}", display.All(Unused(root+inRancher)), once, mark.Absent(), done, mark.Set())...)
+	names := strings.NewReplacer(append(more, "{unit}", quoted(cmp.Or(s.Unit, s.Name.row().Unit)), "{root}", rootFlag)...)
 	for _, command := range commands {
 		filled = append(filled, names.Replace(command))
 	}
 	return filled
+}
+
+// rancherRoot returns the data directory of k3s or RKE2, which has that of etcd within it. Any other path must not
+// lead to moving what is above it.
+func (s Site) rancherRoot() string {
+	if root, ok := strings.CutSuffix(s.Data(), inRancher); ok {
+		return root
+	}
+	return strings.TrimSuffix(s.Name.row().DataDir, inRancher)
 }
 
 func quoted(word string) string { return display.ShellQuote(word) }

@@ -2,6 +2,7 @@ package platform
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
@@ -19,8 +20,15 @@ const (
 	unpark = "mv {parked} {manifests}"
 )
 
-// These stand for the commands that check and set the [Mark] of a plan.
-const once, done = "{once}", "{done}"
+// These stand for lines of a platform's own steps.
+const (
+	once        = "{once}"         // checks the [Mark] of a plan
+	done        = "{done}"         // sets it
+	moveDB      = "{move db}"      // moves the data of k3s or RKE2 aside
+	roomBeside  = "{room beside}"  // checks that a restore fits beside the old data
+	roomInstead = "{room instead}" // checks that it fits once the old data has left the data directory
+	roomHere    = "{room here}"    // checks that the database fits into the current directory
+)
 
 const usualManifest = "/etc/kubernetes/manifests/etcd.yaml"
 
@@ -115,7 +123,7 @@ var table = []Platform{
 			"etcd-monitor ctl snapshot status {file}", talosReset, "talosctl -n NODE service etcd", "talosctl -n ONE_NODE bootstrap --recover-from={file}"),
 		Recover: display.Do("Copy the database of a member that is left. Reset every control-plane node, which erases all of its /var, "+
 			"with its local volumes. When the service etcd is Preparing on all of them, restore on one:",
-			"talosctl -n NODE cp /var/lib/etcd/member/snap/db .", talosReset,
+			roomHere, "talosctl -n NODE cp /var/lib/etcd/member/snap/db .", talosReset,
 			"talosctl -n ONE_NODE bootstrap --recover-from=db --recover-skip-hash-check"),
 		Replace: display.Do("Remove it, and reset its node, which erases all of its /var. It then joins as a learner:",
 			"talosctl -n HEALTHY_NODE etcd remove-member ID", talosReset),
@@ -127,7 +135,7 @@ var table = []Platform{
 		Log:        []string{"etcd-monitor explain /var/log/pods/openshift-etcd_etcd-*/etcd/*.log"},
 		Configure:  "The etcd operator writes the manifest. Only what oc edit etcd cluster offers can be set.",
 		Restore: display.Do(`Follow "Restoring to a previous cluster state" in OpenShift's manual. It needs both files of cluster-backup.sh, `+
-			"of the same cluster and patch release, in one directory:", "sudo -E /usr/local/bin/cluster-restore.sh DIR"),
+			"of the same cluster and patch release, in one directory:", roomInstead, "sudo -E /usr/local/bin/cluster-restore.sh DIR"),
 		Recover: display.Do("Before 4.18, restore a backup. From then on, run this on the node with the latest data:",
 			"sudo -E /usr/local/bin/quorum-restore.sh"),
 		Replace: display.Do(`Follow "Replacing an unhealthy etcd member" in OpenShift's manual.`),
@@ -158,7 +166,7 @@ var (
 		"etcd-manager-ctl --backup-store=s3://BUCKET/CLUSTER/backups/etcd/main restore-backup NAME")
 	rke1Restore = display.Do("Restore a backup that is in /opt/rke/etcd-snapshots:", "rke etcd snapshot-restore --name NAME")
 	k0sRestore  = display.Do("k0s restores only an archive of k0s backup. Run this on a controller without data, start it, "+
-		"and join the others as new controllers:", "k0s restore ARCHIVE")
+		"and join the others as new controllers:", roomBeside, "k0s restore ARCHIVE")
 )
 
 // underSystemd completes a platform whose etcd starts and stops with a unit.
@@ -183,11 +191,6 @@ func underKubelet(p Platform) Platform {
 
 const inRancher = "/server/db/etcd"
 
-const (
-	moveDB       = `[ ! -e {db} ] || mv {db} "$(mktemp -d {db}.old.XXXX)"`
-	moveUnusedDB = "{unused} && { " + moveDB + "; }"
-)
-
 // rancher completes k3s and RKE2, which share their code for etcd (pkg/etcd in k3s-io/k3s).
 func rancher(own Platform) Platform {
 	name := string(own.Name)
@@ -198,20 +201,21 @@ func rancher(own Platform) Platform {
 
 	p.Renew = []string{"systemctl stop {unit}", name + " certificate rotate{root}", "systemctl start {unit}"}
 
-	reset := func(text, flags string) display.Step {
-		commands := append([]string{"# On every server:", once}, p.Stop...)
-		return display.Do(text, append(commands,
-			"# On one, whose configuration must not have the key server:",
-			once, strings.TrimSpace(name+" server{root} --cluster-reset "+flags), done, "systemctl start {unit}",
-			"# On the others:", once, moveUnusedDB, done, "systemctl start {unit}")...)
+	reset := func(text, flags string, checks ...string) display.Step {
+		command := strings.TrimSpace(name + " server{root} --cluster-reset " + flags)
+		return display.Do(text, slices.Concat(
+			[]string{"# On every server:"}, checks, p.Stop,
+			[]string{"# On one, whose configuration must not have the key server:"}, checks, []string{command, done, "systemctl start {unit}"},
+			[]string{"# On the others:", once, moveDB, done, "systemctl start {unit}"},
+		)...)
 	}
 
 	// With S3 in its configuration, the server would look for the file in the bucket.
 	p.Restore = reset("Reset the cluster to the backup. If the reset fails because the old data is damaged, move db/etcd away, and repeat it:",
-		"--cluster-reset-restore-path={file} --etcd-s3=false")
-	p.Recover = reset("Reset the cluster on the server with the latest data, which it keeps:", "")
+		"--cluster-reset-restore-path={file} --etcd-s3=false", once, roomBeside)
+	p.Recover = reset("Reset the cluster on the server with the latest data, which it keeps:", "", once)
 	p.Replace = display.Do("Delete its node on a server that works. Then move its data away and start it, with the address of another server "+
 		"in its configuration:", append(append([]string{"kubectl delete node NODE"}, p.Stop...),
-		moveUnusedDB, "systemctl start {unit}")...)
+		moveDB, "systemctl start {unit}")...)
 	return p
 }

@@ -225,7 +225,7 @@ func (f *Facts) adviceToFree(survey space.Survey, d space.Database, r RepairNoSp
 	case cause == space.SmallQuota:
 		return survey.RaiseQuota(d, f.Connection.SiteOf()).String()
 	case cause == space.FreePages && d.Learner:
-		return space.ShrinkLearner(d, f.Connection.SiteOf()).String() + " Or remove it instead: " + f.quoted("member remove", display.ShellQuote(reference(d.Member))) + "."
+		return space.ShrinkLearner(d, f.Connection.SiteOf()).String() + "Or remove it instead: " + f.quoted("member remove", display.ShellQuote(reference(d.Member))) + "."
 	case cause == space.FreePages && f.divergence() != "":
 		return d.Usage() + ", and " + f.checkSameRevisions().Error() + "."
 	case cause == space.FreePages && unhealthyReason(d.Member) == "" && float64(d.Status.DBInUse.Or(0)) > space.Full*d.Quota:

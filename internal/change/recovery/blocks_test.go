@@ -1,18 +1,14 @@
 package recovery
 
 import (
-	"fmt"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops/snapshot"
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/shelltest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
@@ -49,41 +45,11 @@ func stepsOn(t *testing.T, site platform.Site) []display.Step {
 
 func TestBlocksPassShellcheck(t *testing.T) {
 	suite.Rules(t)
-	if _, err := exec.LookPath("shellcheck"); err != nil {
-		t.Skip("*** NOT TESTED: shellcheck is not installed ***")
-	}
 
 	steps := stepsOn(t, platform.Site{Name: platform.Systemd, ConfigFile: "/etc/etcd.yml", WALDir: "/wal", PlanID: "1"})
 	for _, name := range append(platform.Names(), "") {
 		steps = append(steps, stepsOn(t, platform.Site{Name: platform.Name(name), PlanID: "1"})...)
 	}
 
-	blocks := map[string]bool{}
-	for _, step := range steps {
-		for _, command := range step.Commands {
-			if display.IsBlock(command) {
-				blocks[display.Following(command)] = true
-			}
-		}
-	}
-
-	dir := t.TempDir()
-	args := []string{"--shell=sh"}
-	for block := range blocks {
-		lines := strings.Split(block, "\n")
-		if slices.Contains(lines, "") {
-			t.Errorf("a block has a blank line:\n%s", block)
-		}
-
-		// shellcheck does not look into a here-document.
-		file := filepath.Join(dir, fmt.Sprint(len(args)))
-		if err := os.WriteFile(file, []byte(strings.Join(lines[1:len(lines)-1], "\n")), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		args = append(args, file)
-	}
-
-	if out, err := suite.Command(t, "shellcheck", args...).CombinedOutput(); err != nil {
-		t.Errorf("%v\n%s", err, out)
-	}
+	shelltest.Check(t, steps)
 }

@@ -16,11 +16,16 @@ import (
 //   - The member's own, repeated answer that it has no leader lets it continue.
 //   - Anything else is unknown, and needs the operator's confirmation.
 
-// guard returns the commands that end a step if the member of its machine may belong to a working majority.
+// guard returns the commands that end a step of a restore, or a platform's own, if it may stop a working majority.
 func (p *planner) guard(site platform.Site) []string {
 	if platform.RecoversRemotely(site) {
-		return []string{p.defineStatusAt(), p.defineNoQuorum(), "require_no_quorum", platform.Call("require_confirmation", p.Site.PlanID)}
+		return p.clusterGuard(site)
 	}
+	return p.memberGuard(site)
+}
+
+// memberGuard returns the commands that end a step if the member of its machine may belong to a working majority.
+func (p *planner) memberGuard(site platform.Site) []string {
 	return append(p.definitions(site), display.If("! is_stopped", "require_no_quorum", p.requireNoLeader())...)
 }
 

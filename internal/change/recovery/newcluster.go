@@ -28,7 +28,9 @@ func (p *planner) forceNewCluster(check ops.ManualStep) {
 		"and needs the line force-new-cluster: true in that file for this one start, unless the commands add it. " +
 		"If the start fails, the flag must go all the same: at a later start, it would split the cluster."
 
-	start := func(site platform.Site) []string { return site.ForceNewCluster(check.Commands[0]) }
+	// The second test is for a machine without etcd-monitor.
+	answers := "{ " + check.Commands[0] + ` || [ "$(own_state)" = has-leader ]; }`
+	start := func(site platform.Site) []string { return site.ForceNewCluster(answers) }
 	p.Steps = append(p.Steps, p.onSurvivor(text, place, start), check)
 }
 
@@ -61,7 +63,7 @@ func (p *planner) onOthers() ops.ManualStep {
 	hasRoom := platform.Call("require_room_to_move", p.DataDir)
 
 	return ops.OnPlatform(text, func(site platform.Site) []string {
-		return slices.Concat(site.LogInPlace(), []string{p.mark().FirstRun(), isOther, hasRoom}, p.guard(site), site.Stop(),
+		return slices.Concat(platform.RequireLogInPlace(site), []string{p.mark().Absent(), isOther, hasRoom}, p.memberGuard(site), site.Stop(),
 			platform.MoveAside(p.DataDir), []string{p.mark().Set()})
 	})
 }
@@ -76,7 +78,7 @@ func (p *planner) onSurvivor(text string, change []string, start func(platform.S
 	isHere = display.Require(isHere, "The data of "+p.chosen.Member+" is not here. Check the machine, and --member-data-dir.")
 
 	return ops.OnPlatform(text, func(site platform.Site) []string {
-		return slices.Concat(site.LogInPlace(), []string{p.mark().FirstRun(), isHere}, p.survivorRoom(), p.survivorGuard(site), site.Stop(),
+		return slices.Concat(platform.RequireLogInPlace(site), []string{p.mark().Absent(), isHere}, p.survivorRoom(), p.survivorGuard(site), site.Stop(),
 			[]string{platform.Call("require_unused", p.DataDir)}, change, []string{p.mark().Set()}, start(site))
 	})
 }
@@ -106,14 +108,12 @@ func (p *planner) placeDirectory() (note string, commands []string) {
 
 	// The copy is complete before the old data moves, because the source may lie within it.
 	from, dir, member, copied := display.ShellQuote(p.chosen.dir.Path), p.at(""), p.at("/member"), p.at("/member.copying")
-	chain := []string{
-		"rm -rf " + copied,
-		"begin_copy " + copied,
-		"cp -a -L " + from + " " + copied,
-		"chown -R --reference=" + dir + " " + copied,
-		"end_copy",
-	}
-	chain = slices.Concat(chain, platform.MoveAside(p.DataDir), []string{"mv -T " + copied + " " + member})
+	chain := slices.Concat(
+		[]string{"rm -rf " + copied},
+		platform.Writing(copied, "cp -a -L "+from+" "+copied, "chown -R --reference="+dir+" "+copied),
+		platform.MoveAside(p.DataDir),
+		[]string{"mv -T " + copied + " " + member},
+	)
 	commands = slices.Concat(
 		display.If("[ ! -d "+dir+" ]", "install -d -m 700 "+dir, "chown --reference="+from+" "+dir),
 		display.If(p.hasOtherDirectory(), chain...),
@@ -121,11 +121,6 @@ func (p *planner) placeDirectory() (note string, commands []string) {
 
 	return fmt.Sprintf(" If that machine has %[2]s, the commands put it in place of %[1]s, which they move aside even if it is later. "+
 		"If it has not, copy it to that path, unless %[1]s there is its original.", member, from), commands
-}
-
-// keepCopy returns the command that copies the data, and not just a link that leads to it.
-func (p *planner) keepCopy() string {
-	return platform.Call("keep_copy", p.DataDir+"/member", p.DataDir+".before-recovery.XXXX")
 }
 
 // at returns a path in or beside the data directory, quoted for a shell.

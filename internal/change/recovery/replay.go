@@ -2,7 +2,6 @@ package recovery
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 
 	"github.com/dustin/go-humanize/english"
@@ -134,22 +133,8 @@ func (p *planner) replayOn(s *Source) ops.ManualStep {
 
 	return ops.OnPlatform(text, func(site platform.Site) []string {
 		site.DataDir, site.WALDir = p.DataDir, p.Site.WALDir
-		repair := repairCommands(s.replay, site)
-		isExamined := repair[:1] // A second run must end before it stops anything.
-		return slices.Concat(isExamined, p.replayRoom(s.replay), p.guard(site), site.Stop(),
-			[]string{platform.Call("require_unused", p.DataDir)}, repair, site.Start())
+		return host.ReplayLines(s.replay, site, p.memberGuard(site))
 	})
-}
-
-var plainCopy = regexp.MustCompile(`(?s)^cp -a -L (.*) "\$\(mktemp -d (.*)\)"$`)
-
-// repairCommands returns those of a replay for a block, where a copy that fails can be removed.
-func repairCommands(r *host.Replay, site platform.Site) []string {
-	commands := r.Repair(site)
-	for i, command := range commands {
-		commands[i] = plainCopy.ReplaceAllString(command, "keep_copy $1 $2")
-	}
-	return commands
 }
 
 // adviseReplay names the replays that the steps for a new cluster make, or that could take their place.
@@ -173,7 +158,7 @@ func (p *planner) adviseReplay() {
 func (p *planner) prepare() (note string, commands []string) {
 	note, commands = p.placeDirectory()
 	if r := p.chosen.replay; r != nil {
-		return note + " " + r.String(), append(commands, repairCommands(r, platform.Site{DataDir: p.DataDir})...)
+		return note + " " + r.String(), append(commands, host.RepairLines(r, platform.Site{DataDir: p.DataDir})...)
 	}
-	return note, append(commands, p.keepCopy())
+	return note, append(commands, platform.KeepCopy(p.DataDir+"/member", p.DataDir+".before-recovery")...)
 }

@@ -5,7 +5,6 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
-	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
 // The steps add up the bytes that they will write inside and beside the data directory, before they stop the member.
@@ -13,33 +12,30 @@ import (
 // survivorRoom returns the commands that end the survivor's step unless all its copies fit.
 func (p *planner) survivorRoom() []string {
 	moved := add("beside", platform.Call("size_to_move", p.DataDir))
-	sums := []string{"data=" + p.at("/member")}
+	lines := []string{"data=" + p.at("/member"), "inside=-$(" + platform.Call("spare_bytes", p.DataDir) + ")", "beside=0"}
 	if p.comparedElsewhere() {
 		source := "data=" + display.ShellQuote(p.chosen.dir.Path)
-		sums = append(sums, display.If(p.hasOtherDirectory(), source, add("inside", `size_of "$data"`), moved)...)
+		lines = append(lines, display.If(p.hasOtherDirectory(), source, add("inside", `size_of "$data"`), moved)...)
 	}
 
 	if p.chosen.method == restoreOwn {
-		return p.requireRoom(append(sums, add("inside", `restored_size "$data/snap/db"`), moved), nil)
+		restored := fmt.Sprintf(`inside=$((inside + %d + $(stat -Lc %%s "$data/snap/db")))`, platform.RestoreOverhead)
+		lines = append(lines, restored, moved)
+	} else {
+		lines = append(lines, `beside=$((beside - $(spare_bytes "$(dirname "$data")") + $(size_of "$data")))`)
 	}
-	return p.requireRoom(append(sums, add("beside", `size_of "$data"`)), p.chosen.replay)
-}
-
-// replayRoom is like survivorRoom for a repair in place.
-func (p *planner) replayRoom(r *host.Replay) []string {
-	sums := []string{add("beside", "size_of "+p.at("/member"))}
-	if p.Site.WALDir != "" {
-		sums = append(sums, add("beside", platform.Call("size_of", p.Site.WALDir)))
-	}
-	return p.requireRoom(sums, r)
-}
-
-func (p *planner) requireRoom(sums []string, r *host.Replay) []string {
-	lines := append([]string{"inside=0", "beside=0"}, sums...)
-	if r != nil && r.Backup != "" {
+	if r := p.chosen.replay; r != nil && r.Backup != "" {
 		lines = append(lines, add("inside", platform.Call("size_of", r.Backup)))
 	}
 	return append(lines, "require_room_around "+p.at("")+` "$inside" "$beside"`)
+}
+
+// leastSize returns a lower bound for the size of the chosen database, in bytes.
+func (p *planner) leastSize() int64 {
+	if m := p.Facts.Member(p.chosen.id); m != nil {
+		return m.DBSize().Or(0)
+	}
+	return 0
 }
 
 // add returns the command that adds the output of another to a variable. It fails if there is no output.

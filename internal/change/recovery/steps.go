@@ -51,7 +51,7 @@ func (p *planner) addSteps() {
 	for _, step := range p.Steps {
 		p.SiteSteps = append(p.SiteSteps, step.At(p.Site))
 	}
-	if own, ok := platform.OwnRecovery(p.Site, p.guard(p.Site)); ok && p.Restore == nil {
+	if own, ok := platform.OwnRecovery(p.Site, p.leastSize(), p.guard(p.Site)); ok && p.Restore == nil {
 		own.Text = fmt.Sprintf("Go on from %v, on the machine of %s. If that is a copy, first put it in place of %s/member there. %s",
 			p.chosen, p.chosen.Member, p.DataDir, own.Text)
 		p.SiteSteps = p.SiteSteps[:warnings]

@@ -77,7 +77,7 @@ func (s *Situation) keepData(m *host.Member, f Finding) []display.Step {
 	s.usedSite = true
 	count := s.ctl(`get "" --prefix --count-only -w fields`)
 	return []display.Step{
-		display.Do("Repair the data of "+f.Member+", which loses no write. "+replay.String(), display.InOrder(replay.Commands(m.Site)...)...),
+		display.Do("Repair the data of "+f.Member+", which loses no write. "+replay.String(), replay.Commands(m.Site)...),
 		display.Do("When a majority of the members runs, count the keys. Keep the copy beside the data directory until you know that all are there:",
 			platform.Await(count), count),
 	}

@@ -186,19 +186,22 @@ func (s *Situation) setAside(label, add string) []string {
 	}
 
 	s.usedSite = true
-	checks := m.Site.LogInPlace()
+	checks := platform.RequireLogInPlace(m.Site)
 	if m.Process == nil { // Where etcd runs, this is another machine, or the member was replaced already.
 		checks = append(checks, display.Require(platform.Unlocked(m.Site.DataDir), "etcd runs here. If this is the member to replace, stop it first."))
 	}
 
-	return display.InOrder(slices.Concat(
+	commands := platform.Script(slices.Concat(
 		checks,
+		[]string{platform.Call("require_room_to_move", m.Site.DataDir)},
 		m.Site.Stop(),
 		[]string{add + " --dry-run"}, // It fails unless the others have a quorum without this machine.
-		[]string{platform.MoveAway(m.Site.DataDir), add},
-		[]string{`# When that says "waiting for you", give etcd the flags that it has printed, and in another terminal:`},
-		m.Site.Start(),
+		platform.MoveAside(m.Site.DataDir),
+		[]string{add},
 	)...)
+
+	const meanwhile = `# When that says "waiting for you", give etcd the flags that it has printed, and in another terminal:`
+	return append(commands, meanwhile, display.Following(platform.Script(m.Site.Start()...)[0]))
 }
 
 func (s *Situation) peerURLsOf(label string) string {

@@ -38,15 +38,19 @@ func (d Database) Usage() string {
 }
 
 // ShrinkLearner says how to defragment a learner, which rejects that request. etcdutl writes a
-// new file, which etcd could not open if it stayed root's.
+// new file, which etcd could not open if it stayed root's. It removes that file itself if it fails.
 func ShrinkLearner(d Database, site platform.Site) display.Step {
 	text := d.Usage() + ", and etcd cannot defragment a learner while it runs. The cluster works without it. " +
 		"On its host, with its data directory in place of " + site.Data() + ":"
 
+	needed := d.Status.DBInUse.Or(int64(d.Size))
 	return site.Do(text, func(site platform.Site) []string {
-		dir := display.ShellQuote(site.Data())
-		shrink := []string{platform.Unused(site.Data()), "etcdutl defrag --data-dir=" + dir, "chown -R --reference=" + dir + " " + dir}
-		return display.InOrder(slices.Concat(site.Stop(), shrink, site.StartAndWait())...)
+		return platform.Script(slices.Concat(
+			[]string{"data=" + display.ShellQuote(site.Data()), fmt.Sprintf(`require_room "$data" %d`, needed)},
+			site.Stop(),
+			[]string{`require_unused "$data"`, `etcdutl defrag --data-dir="$data"`, `chown -R --reference="$data" "$data/"`},
+			site.StartAndWait(),
+		)...)
 	})
 }
 

@@ -123,7 +123,10 @@ func (r Report) remarkSection(remarks []check.Finding) display.Section {
 
 func indented(commands []string) (lines []string) {
 	for _, command := range commands {
-		lines = append(lines, "  "+command)
+		if !display.IsBlock(command) {
+			command = "  " + command
+		}
+		lines = append(lines, command)
 	}
 	return lines
 }

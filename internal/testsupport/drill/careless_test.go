@@ -17,20 +17,27 @@ var runnable = []platform.Name{platform.Systemd, "", platform.Kubeadm, platform.
 
 var planID = regexp.MustCompile(`\d{8}T\d{6}\.\d{3}Z`)
 
+// reprinted returns the plan with an ID that no machine knows.
+func reprinted(plan string) string { return planID.ReplaceAllString(plan, "${0}-again") }
+
 // recoverCarelessly pastes the whole plan on each machine, without what is only in words. Unless that was enough, it
 // then follows a new print of the plan. It returns the one that has worked.
 func (d *disaster) recoverCarelessly(plan string) string {
 	machines := d.newMembers(plan)
 	d.random.Shuffle(len(machines), func(i, j int) { machines[i], machines[j] = machines[j], machines[i] })
 
+	text := plan
+	if len(machines) > 1 { // The only machine is the one that has printed the plan.
+		text = d.hindered(plan)
+	}
 	for _, m := range machines {
-		d.paste(m, plan)
+		d.paste(m, text)
 	}
 	if len(machines) == 1 && machines[0].Running() {
 		return plan
 	}
 
-	plan = planID.ReplaceAllString(plan, "${0}-again")
+	plan = reprinted(plan)
 	carryOut(d.Site, plan)
 	return plan
 }
@@ -56,6 +63,11 @@ func (d *disaster) pasteAgain(plan string) {
 	for _, m := range machines {
 		m.Run("systemctl start --no-block etcd")
 	}
+	d.stillWorks(machines)
+}
+
+// stillWorks requires that all members serve, and have the write of [disaster.pasteAgain].
+func (d *disaster) stillWorks(machines []*Machine) {
 	d.Recovered(len(machines))
 	for _, m := range machines {
 		d.Shows(m.Repeat("ETCDCTL_ENDPOINTS="+m.ClientURL()+" etcdctl get /afterwards"), "acknowledged")

@@ -25,6 +25,7 @@ type disaster struct {
 	*Site
 	random   *rand.Rand
 	platform platform.Name
+	obstacle obstacle
 
 	writes  []change // those that etcd has acknowledged, in order
 	backups []string

@@ -147,15 +147,15 @@ func diagnosedRepair(m *Machine, flags ...string) string {
 	return commands[0]
 }
 
-var backticks = regexp.MustCompile("`([^`]+)`")
+var inSentence = regexp.MustCompile("`([^`]+)`|(" + printedBlock + ")")
 
 // quoted returns the commands in the sentences of an output that match the expression.
 func quoted(s *Site, output, expression string) []string {
 	s.T.Helper()
 	var commands []string
-	for _, match := range backticks.FindAllStringSubmatch(output, -1) {
-		if regexp.MustCompile(expression).MatchString(match[1]) {
-			commands = append(commands, match[1])
+	for _, match := range inSentence.FindAllStringSubmatch(output, -1) {
+		if command := match[1] + match[2]; regexp.MustCompile(expression).MatchString(command) {
+			commands = append(commands, command)
 		}
 	}
 	if len(commands) == 0 {

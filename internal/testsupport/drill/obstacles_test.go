@@ -12,10 +12,10 @@ import (
 )
 
 // In these drills, the careless operator meets what keeps a step from asking a member, or from writing.
+// Those that are not quick vary what [TestRecoveries] covers.
 var obstacleDrills = []Drill{{
 	Name:    "obstacle: a plan from behind a partition is pasted on the majority",
 	Options: etcdtest.Options{Proxied: true, ClientProxied: true},
-	Quick:   true,
 	Run: func(s *Site) {
 		m1, m2 := s.Machine(1), s.Machine(2)
 		m1.Run("export ETCDCTL_ENDPOINTS="+m1.ClientURL(), "etcdctl snapshot save b.db")
@@ -63,7 +63,6 @@ var obstacleDrills = []Drill{{
 }, {
 	Name:    "obstacle: a machine lacks etcd-monitor",
 	Options: etcdtest.Options{Members: 2, TLS: etcdtest.TLS{Client: true, ClientAuth: true}},
-	Quick:   true,
 	Run: func(s *Site) {
 		m1, m2 := s.Machine(1), s.Machine(2)
 		m2.Crash()
@@ -95,6 +94,14 @@ var obstacleDrills = []Drill{{
 		m1.Run("etcdctl put still works", `[ "$(ls /var/lib/etcd)" = member ]`)
 
 		m1.Run("mv intact.db b.db", plan, "ls /var/lib/etcd.old.*/member/snap/db")
+		s.Recovered(1)
+
+		// If the old data stays on the disk, the restore fits only into the spare log file that etcd releases.
+		m1.Run("systemctl stop etcd", "mkdir -m 700 /var/lib/etcd/inner", "mv /var/lib/etcd/member /var/lib/etcd/inner")
+		m1.Configure("--data-dir=" + m1.DataDir() + "/inner")
+		m1.Run("systemctl start etcd", "etcdctl del --prefix "+Prefix)
+		steps := Steps(m1.Run("etcd-monitor ctl snapshot restore b.db --data-dir=/var/lib/etcd/inner"))
+		m1.Run(steps[0].Commands[0], steps[1].Commands[0], "mv /var/lib/etcd/inner.old.* .", "systemctl start etcd")
 		s.Recovered(1)
 	},
 }}

@@ -20,6 +20,7 @@ import (
 
 // TestRecoveries gives repair quorum what a random disaster has left, and runs its steps, mostly
 // without care. Every write that a source held must be back, or the plan must have named it.
+// Each case also meets an [obstacle].
 func TestRecoveries(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
@@ -36,17 +37,19 @@ func recoveries(t *testing.T, cases int) {
 	for n := range cases {
 		release := releases[n%len(releases)]
 		on := runnable[(n+n/len(releases))%len(runnable)]
-		t.Run(fmt.Sprintf("%d on %s with %s", n, release, cmp.Or(on, "no platform")), func(t *testing.T) {
+		meets := obstacles[(n+n/len(releases)/len(runnable))%len(obstacles)]
+		t.Run(fmt.Sprintf("%d on %s with %s and %s", n, release, cmp.Or(on, "no platform"), meets), func(t *testing.T) {
 			t.Parallel()
 			random := rand.New(rand.NewPCG(suite.Seed(t), uint64(n)))
 
 			Drill{
-				Options: etcdtest.Options{
+				Options: meets.adapt(etcdtest.Options{
 					Members: oneOf(random, 1, 3, 3), Learners: random.IntN(2),
 					ExtraFlags: oneOf(random, nil, []string{"--snapshot-count=10"}),
-				},
+				}),
 				Run: func(s *Site) {
-					d := &disaster{Site: s, random: random, fates: map[int]fate{}, platform: on}
+					d := &disaster{Site: s, random: random, fates: map[int]fate{}, platform: on, obstacle: meets}
+					d.meetBefore()
 					d.live()
 					d.loseQuorum()
 					d.salvage()
@@ -63,6 +66,7 @@ func recoveries(t *testing.T, cases int) {
 					}
 					d.judge(plan, originOf(s, plan))
 					d.pasteAgain(plan)
+					d.meetAfter(plan)
 				},
 			}.Perform(t, release)
 		})

@@ -142,7 +142,7 @@ var noSpaceAsPrinted = []Drill{{
 		refusal = m1.Refused(quoted(s, refusal, "repair nospace")[0])
 		lacks(s, refusal, "current keys", "del --prefix")
 
-		learner.Run(quoted(s, refusal, "^(systemctl|etcdutl|chown)")...)
+		learner.Run(quoted(s, refusal, "etcdutl defrag")...)
 		m1.Run(quoted(s, refusal, "repair nospace")...)
 		relieved(s, 1)
 	},
@@ -211,7 +211,7 @@ var noSpaceAsPrinted = []Drill{{
 
 		refusal := m1.Refused(diagnosedRepair(m1))
 		refusal = m1.Refused(quoted(s, refusal, "repair nospace")[0])
-		learner.Run(quoted(s, refusal, "^(systemctl|etcdutl|chown)|repair nospace")...)
+		learner.Run(quoted(s, refusal, "etcdutl defrag|repair nospace")...)
 		relieved(s, 1)
 	},
 }, {

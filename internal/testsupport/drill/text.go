@@ -82,9 +82,12 @@ func split(script string) []string {
 	return commands
 }
 
-var printedCommand = regexp.MustCompile(`(?m)^\s*(?:\$ )?((?:\[ |export |[A-Z_]+=|(?:etcd-monitor|etcdctl|etcdutl|systemctl|journalctl|crictl|openssl|iostat|vmstat|ping|df|mv|cp|chown|mkdir) ).*)$`)
+const printedBlock = `(?ms:^(?:LAST_STATUS=\S+ )?sh -eu .*?^STEP$)`
 
-// Printed returns the lines of an output that are commands, in their order.
+var printedCommand = regexp.MustCompile(`(?m)^\s*(?:\$ )?(` + printedBlock +
+	`|(?:\[ |export |[A-Z_]+=|(?:etcd-monitor|etcdctl|etcdutl|systemctl|journalctl|crictl|openssl|iostat|vmstat|ping|df|mv|cp|chown|mkdir) ).*)$`)
+
+// Printed returns the lines and blocks of an output that are commands, in their order.
 func Printed(output string) []string {
 	var commands []string
 	for _, m := range printedCommand.FindAllStringSubmatch(output, -1) {

@@ -2,6 +2,7 @@ package hosttest
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -29,11 +30,13 @@ func TestAMemberKeepsItsData(t *testing.T) {
 	if len(steps) == 0 || strings.Contains(fmt.Sprint(steps), "member replace") {
 		t.Fatalf("with a damaged database: %s", steps)
 	}
-	for _, command := range steps[0].Commands {
-		if !strings.Contains(command, "systemctl") {
-			m.Run(command)
-		}
-	}
+
+	// The block is cut out of the text, as an operator would do it. The test itself starts etcd.
+	m.Run("ln -s /bin/true /usr/local/sbin/systemctl")
+	m.Write("/run/repair", regexp.MustCompile(`(?ms)^sh -eu .*?^STEP\n`).FindString(m.Run(diagnose+" || true")))
+	m.expect("unshare --mount sh -c 'mkdir /run/data; mount --bind "+dataDir+" /run/data; mount -t tmpfs -o size=1m none /var/lib; "+
+		"mkdir "+dataDir+"; mount --bind /run/data "+dataDir+"; sh /run/repair'", 1, "bytes are needed")
+	m.Run("sh /run/repair")
 	m.comesUp()
 	m.Run(m.client(time.Minute) + "get a | grep kept")
 }

@@ -70,13 +70,7 @@ func TestARestoreWaitsForALogElsewhere(t *testing.T) {
 func TestDataInUse(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
-	t.Run("in a line", func(t *testing.T) { dataInUse(t, platform.Unused) })
-	t.Run("in a block", func(t *testing.T) {
-		dataInUse(t, func(dir string) string { return platform.Script(platform.Call("require_unused", dir))[0] + "\n" })
-	})
-}
-
-func dataInUse(t *testing.T, guard func(dir string) string) {
+	guard := func(dir string) string { return platform.Script(platform.Call("require_unused", dir))[0] + "\n" }
 	m := usual(t, variables)
 	m.Write("/run/unused", guard(dataDir))
 	m.Write("/run/by-link", guard("/run/it's a link"))

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
-	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -79,7 +78,7 @@ func (r Restore) Steps() ([]ops.ManualStep, error) {
 
 // OwnSteps returns the steps of a platform that restores by itself, or none. The path of file is absolute.
 func (r Restore) OwnSteps(site platform.Site, file string) []display.Step {
-	switch own, ok := platform.OwnRestore(site, file, r.guard(site)); {
+	switch own, ok := platform.OwnRestore(site, file, r.Size, r.guard(site)); {
 	case !ok:
 		return nil
 	case r.Unpack != "":
@@ -111,21 +110,26 @@ func (r Restore) prepare(i int) ops.ManualStep {
 	}
 
 	return ops.OnPlatform(text, func(site platform.Site) []string {
-		commands := append(site.LogInPlace(), r.mark().FirstRun())
+		commands := append(platform.RequireLogInPlace(site), r.mark().Absent())
 		if site.StopsInWords() { // The volume of a pod can only be reached afterwards.
 			commands = slices.Concat(r.guard(site), site.Stop(), commands, []string{platform.Call("require_unused", r.DataDir)})
 		}
 
 		// If a machine gets the steps of two members, it is unknown which of them it runs.
 		if len(r.Members) > 1 {
-			isForOther := r.isPrepared() + " && ! grep -qx " + r.ticket(i) + " " + r.prepared()
+			isForOther := platform.Call("grep -sF", r.PlanID+":") + " " + r.prepared() + " | grep -qvx " + r.ticket(i)
 			commands = append(commands, display.If(isForOther, r.discard(), "fail 'This machine got the steps of two members. Run only its own.'")...)
 		}
 
-		now := append(r.staging(r.command(m, r.DataDir+stageDir)), "touch "+r.ready())
-		later := append(r.verify(), "echo 'There is little room, so the backup will be restored after the old data has moved.'")
-		return slices.Concat(commands, []string{r.discard()}, r.requireRoom(), display.IfElse(r.fitsBesideMember(), now, later),
-			[]string{"mkdir -p " + display.ShellQuote(path.Dir(r.DataDir)), "echo " + r.ticket(i) + " > " + r.prepared()})
+		now := append(r.staging(identity(m)), "touch "+r.ready())
+		later := slices.Concat([]string{r.requireIntact()}, r.tryEtcdutl(), []string{platform.Call("echo", littleRoom)})
+		create := platform.Call("test -d", r.DataDir) + " || " + platform.Call("install -d -m 700", r.DataDir)
+		return slices.Concat(
+			commands,
+			[]string{r.measure(), r.discard(), create, r.requireRoom()},
+			display.IfElse(r.fitsBesideMember(), now, later),
+			[]string{"echo " + r.ticket(i) + " > " + r.prepared()},
+		)
 	})
 }
 
@@ -153,22 +157,23 @@ func (r Restore) switchOver() []ops.ManualStep {
 
 // swap returns the commands that stop a member, and give it the restored data.
 func (r Restore) swap(site platform.Site, pods []string) []string {
-	restore := []string{"case $(cat " + r.prepared() + ") in"}
+	identify := []string{"case $(grep -s . " + r.prepared() + ") in"}
 	for i, m := range r.Members {
-		restore = append(restore, "  "+r.ticket(i)+") "+r.command(m, r.DataDir+stageDir)+" ;;")
+		name, peers := identity(m)
+		identify = append(identify, fmt.Sprintf("  %s) name=%s peers=%s ;;", r.ticket(i), name, peers))
 	}
-	restore = append(restore, "esac")
+	identify = append(identify, "  *) fail 'No restored data is waiting on this machine.' ;;", "esac")
 
 	postponed := "[ ! -e " + r.ready() + " ]"
 	return slices.Concat(
-		[]string{display.Require(r.isPrepared(), "No restored data is waiting on this machine.")},
+		identify,
 		display.IfElse(postponed,
-			slices.Concat([]string{"rm -rf " + r.stage("")}, r.requireRoom(), r.verify()),
-			[]string{platform.Call("require_room_to_move", r.DataDir)}),
+			[]string{"rm -rf " + r.stage(""), r.measure(), r.requireIntact(), r.requireRoom()},
+			[]string{r.requireRoomFor("0")}),
 		r.guard(site),
 		site.Stop(pods...),
-		platform.MoveAside(r.DataDir),
-		display.If(postponed, r.staging(restore...)...),
+		platform.MoveAside(r.DataDir, r.releaseSpare()),
+		display.If(postponed, r.staging(`"$name"`, `"$peers"`)...),
 		[]string{r.putInPlace(), r.discard(), r.mark().Set()},
 	)
 }
@@ -187,7 +192,7 @@ func (r Restore) retire() ops.ManualStep {
 // Replacing returns the commands that restore one member while its old data is still in place.
 // That moves only if the restore has succeeded.
 func (r Restore) Replacing(m backup.Member) []string {
-	return slices.Concat([]string{r.discard()}, r.staging(r.command(m, r.DataDir+stageDir)),
+	return slices.Concat([]string{r.discard()}, r.staging(identity(m)),
 		platform.MoveAside(r.DataDir), []string{r.putInPlace(), r.discard()})
 }
 
@@ -209,16 +214,20 @@ func (r Restore) prepared() string { return display.ShellQuote(r.DataDir + ".pre
 // ticket says for which plan and member a machine was prepared.
 func (r Restore) ticket(i int) string { return display.ShellQuote(fmt.Sprintf("%s:%d", r.PlanID, i+1)) }
 
-func (r Restore) isPrepared() string {
-	return platform.Call("grep -qsF", r.PlanID+":") + " " + r.prepared()
-}
-
 func (r Restore) discard() string { return "rm -rf " + r.prepared() + " " + r.stage("") }
 
-// staging surrounds the commands that restore to stageDir.
-func (r Restore) staging(restore ...string) []string {
-	chown := "chown -R --reference=" + display.ShellQuote(r.DataDir) + " " + r.stage("")
-	return slices.Concat([]string{"begin_copy " + r.stage("")}, restore, []string{chown, "end_copy"})
+// staging returns the lines that restore a member to stageDir. Its name and peer URLs are quoted for a shell.
+func (r Restore) staging(name, peers string) []string {
+	return platform.Writing(r.stage(""),
+		platform.Call("etcdutl", "snapshot", "restore", r.File)+" --name "+name+" --initial-advertise-peer-urls "+peers+` \`,
+		platform.Call("  --initial-cluster", r.initialCluster())+` \`,
+		platform.Call("  --initial-cluster-token", r.Token)+" --data-dir "+r.stage("")+r.options(),
+		"chown -R --reference="+display.ShellQuote(r.DataDir)+" "+r.stage(""))
+}
+
+// identity returns the name and the peer URLs of a member, quoted for a shell.
+func identity(m backup.Member) (name, peers string) {
+	return display.ShellQuote(m.Name), display.ShellQuote(strings.Join(m.PeerURLs, ","))
 }
 
 func (r Restore) putInPlace() string {
@@ -234,7 +243,7 @@ func (r Restore) Commands() ([]string, error) {
 
 	commands := make([]string, len(r.Members))
 	for i, m := range r.Members {
-		commands[i] = r.command(m, r.DataDir)
+		commands[i] = r.command(m)
 	}
 	return commands, nil
 }
@@ -251,30 +260,31 @@ func (r Restore) checkMembers() error {
 	return nil
 }
 
-// command returns the etcdutl command that restores one member to a directory.
-func (r Restore) command(m backup.Member, dir string) string {
+// command returns the etcdutl command that restores one member to its data directory.
+func (r Restore) command(m backup.Member) string {
+	return platform.Call("etcdutl", "snapshot", "restore", r.File, "--name", m.Name, "--initial-cluster", r.initialCluster(),
+		"--initial-cluster-token", r.Token, "--initial-advertise-peer-urls", strings.Join(m.PeerURLs, ","), "--data-dir", r.DataDir) + r.options()
+}
+
+func (r Restore) initialCluster() string {
 	var initial []string
 	for _, member := range r.Members {
 		for _, peer := range member.PeerURLs {
 			initial = append(initial, member.Name+"="+peer)
 		}
 	}
+	return strings.Join(initial, ",")
+}
 
-	args := []string{
-		"etcdutl", "snapshot", "restore", r.File, "--name", m.Name, "--initial-cluster", strings.Join(initial, ","),
-		"--initial-cluster-token", r.Token, "--initial-advertise-peer-urls", strings.Join(m.PeerURLs, ","), "--data-dir", dir,
-	}
+// options returns the optional flags of etcdutl, each after a space.
+func (r Restore) options() (flags string) {
 	if r.Copied {
-		args = append(args, "--skip-hash-check")
+		flags += " --skip-hash-check"
 	}
 	if r.Bump {
-		args = append(args, "--bump-revision", fmt.Sprint(revisionBump), "--mark-compacted")
+		flags += fmt.Sprintf(" --bump-revision %d --mark-compacted", revisionBump)
 	}
-
-	for i, arg := range args {
-		args[i] = display.ShellQuote(arg)
-	}
-	return strings.Join(args, " ")
+	return flags
 }
 
 // unpackers are the commands that write a packed file to standard output.

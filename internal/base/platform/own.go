@@ -1,0 +1,89 @@
+package platform
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+)
+
+// OwnRestore is [Site.Restore] for a backup of that many bytes. Each block first runs the guard.
+func OwnRestore(s Site, file string, size int64, guard []string) (_ display.Step, ok bool) {
+	return s.own(s.Name.row().Restore, ownInput{file: file, size: size, guard: guard})
+}
+
+// OwnRecovery is [Site.Recover] for a database of that many bytes. Each block first runs the guard.
+func OwnRecovery(s Site, size int64, guard []string) (_ display.Step, ok bool) {
+	return s.own(s.Name.row().Recover, ownInput{size: size, guard: guard})
+}
+
+// RecoversRemotely reports whether the platform's own recovery changes all members from one machine.
+func RecoversRemotely(s Site) bool {
+	p := s.Name.row()
+	return p.Recover.Text != "" && p.Unit == "" && p.Manifest == ""
+}
+
+// ownInput is what a plan adds to a platform's own step.
+type ownInput struct {
+	file  string
+	size  int64 // a lower bound for the database, in bytes
+	guard []string
+}
+
+// own begins a new block wherever a step names other machines.
+func (s Site) own(step display.Step, in ownInput) (display.Step, bool) {
+	if len(step.Commands) == 1 && len(in.guard) == 0 {
+		return display.Do(step.Text, s.ownLines(step.Commands[0], in)...), true
+	}
+
+	var commands, lines []string
+	endBlock := func() {
+		if len(lines) == 0 {
+			return
+		}
+		block := Script(slices.Concat(in.guard, lines)...)[0]
+		if slices.ContainsFunc(commands, display.IsBlock) {
+			block = display.Following(block)
+		}
+		commands = append(commands, block)
+		lines = nil
+	}
+
+	for _, command := range step.Commands {
+		if display.InWords(command) {
+			endBlock()
+			commands = append(commands, command)
+		} else {
+			lines = append(lines, s.ownLines(command, in)...)
+		}
+	}
+	endBlock()
+	return display.Do(step.Text, commands...), step.Text != ""
+}
+
+// ownLines returns what a command of the table stands for.
+func (s Site) ownLines(command string, in ownInput) []string {
+	if s.PlanID == "" && (command == once || command == done) {
+		return nil
+	}
+
+	db := s.rancherRoot() + "/server/db"
+	data := `"$(` + Call("existing_path", s.Data()) + `)"`
+	needed := in.size + RestoreOverhead
+
+	switch command {
+	case once:
+		return []string{MarkOf(db, s.PlanID).Absent()}
+	case done:
+		return []string{MarkOf(db, s.PlanID).Set()}
+	case moveDB:
+		return append([]string{Call("require_unused", db+"/etcd")}, MoveToNew(db, db+".old")...)
+	case roomBeside:
+		return []string{fmt.Sprintf("require_room %s $((%d - $(%s)))", data, needed, Call("spare_bytes", s.Data()))}
+	case roomInstead:
+		return []string{fmt.Sprintf("require_room_to_replace %s %d", data, needed)}
+	case roomHere:
+		return []string{fmt.Sprintf("require_room . %d", in.size)}
+	}
+	return s.replace([]string{command}, "{file}", quoted(in.file))
+}

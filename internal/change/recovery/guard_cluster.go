@@ -1,0 +1,60 @@
+package recovery
+
+import (
+	"fmt"
+	"net/url"
+	"slices"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+)
+
+// clusterGuard is for a step that replaces all members from one machine. One member's answer is not enough for that:
+// those that do not answer may be a majority behind a partition.
+func (p *planner) clusterGuard(site platform.Site) []string {
+	lines := []string{p.defineStatusAt(), p.defineNoQuorum(), "require_no_quorum"}
+	voters, needed := p.votersToAsk()
+	if len(voters) == 0 {
+		return append(lines, platform.Call("require_confirmation", p.Site.PlanID))
+	}
+
+	if site.Name != platform.Talos {
+		lines = append(lines, platform.DefineIsStopped(site, p.DataDir))
+	}
+
+	var asks []string
+	for _, m := range voters {
+		asks = append(asks, display.If(p.isIdle(site, m), "echo "+m.ID.String())...)
+	}
+	return append(lines, display.Function("idle_voters", asks...), platform.Call("require_no_majority", p.Site.PlanID, fmt.Sprint(needed)))
+}
+
+// votersToAsk returns the voting members, and how many of them must be idle to rule out a majority. That is all of them
+// unless a running member has listed them, because the list in a file may be old.
+func (p *planner) votersToAsk() (voters []cluster.ListedMember, needed int) {
+	isLearner := func(m cluster.ListedMember) bool { return m.IsLearner }
+	if len(p.Facts.List) == 0 {
+		voters = slices.DeleteFunc(p.knownMembers(), isLearner)
+		return voters, len(voters)
+	}
+
+	voters = slices.DeleteFunc(slices.Clone(p.Facts.List), isLearner)
+	return voters, len(voters) - cluster.QuorumSize(len(voters)) + 1
+}
+
+// isIdle returns the condition that a member has no leader, or is stopped. Only Talos reports the latter to another
+// machine. A refused connection is no proof of it, because a firewall refuses too.
+func (p *planner) isIdle(site platform.Site, m cluster.ListedMember) string {
+	leaderless := `[ "$(` + p.stateOf(m) + `)" = no-leader ]`
+	if site.Name != platform.Talos {
+		return leaderless + " || { " + platform.BelongsTo(p.DataDir, uint64(m.ID)) + " && is_stopped; }"
+	}
+
+	for _, peer := range m.PeerURLs {
+		if u, err := url.Parse(peer); err == nil && u.Hostname() != "" {
+			return leaderless + " || " + platform.Call("is_idle_on_talos", u.Hostname(), fmt.Sprintf("%016x", uint64(m.ID)))
+		}
+	}
+	return leaderless
+}
