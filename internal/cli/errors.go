@@ -20,6 +20,12 @@ const (
 	ExitTerminated  = 143 // by SIGTERM
 )
 
+// adviceError may contain a block of commands, which could not be pasted with a prefix on each line.
+type adviceError interface {
+	error
+	Advises()
+}
+
 // Fail prints an error, one line per problem, and returns the exit code. It masks
 // credentials, because errors from libraries may quote the command line or URLs.
 func Fail(stderr io.Writer, err error) int {
@@ -37,6 +43,8 @@ func Fail(stderr io.Writer, err error) int {
 			}
 			fmt.Fprintln(stderr, p.Error())
 		}
+	} else if _, ok := errors.AsType[adviceError](err); ok {
+		fmt.Fprintf(stderr, "etcd-monitor: %s\n", logging.Masked(err.Error()))
 	} else {
 		for line := range strings.Lines(logging.Masked(err.Error())) {
 			fmt.Fprintf(stderr, "etcd-monitor: %s\n", strings.TrimRight(line, "\n"))

@@ -149,6 +149,9 @@ type finalError struct{ error }
 
 func (e finalError) Unwrap() error { return e.error }
 
+// Advises makes the command line print the lines of the error as they are.
+func (finalError) Advises() {}
+
 // checkSpace returns an error if the alarm NOSPACE would soon be raised again after the repair r, or if
 // that is not known. The error says how to go on. A member that is down does not keep the cluster
 // from accepting writes: the plan says what happens when it is back.
