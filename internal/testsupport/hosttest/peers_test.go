@@ -49,16 +49,10 @@ func TestAMemberOfThreeComesBack(t *testing.T) {
 		t.Fatal(d)
 	}
 
-	for _, command := range d.first().Steps[0].Commands {
-		switch {
-		case strings.Contains(command, "systemctl start"):
-			m.joins()
-		case strings.Contains(command, "&& etcd-monitor") && !strings.HasSuffix(command, "--dry-run"):
-			m.Run("(" + command + " --yes) >/run/replace 2>&1 &")
-		case !strings.Contains(command, "systemctl"):
-			m.Run(command)
-		}
-	}
+	// The test has no terminal, and starts etcd itself.
+	m.Write("/run/step", strings.Replace(d.first().Steps[0].Commands[0], "\nSTEP", " --yes\nSTEP", 1))
+	m.Run("mkdir /run/bin; ln -s /bin/true /run/bin/systemctl; PATH=/run/bin:$PATH sh /run/step >/run/replace 2>&1 &")
+	m.joins()
 	etcdtest.Eventually(t, time.Minute, "all three work", func() bool { return m.diagnose().Health == "healthy" })
 
 	// From here, a peer at whose address nothing listens is down.
