@@ -77,7 +77,7 @@ func (d *disaster) meetAfter(plan string) {
 	case fullDisk:
 		m.Run("ETCDCTL_ENDPOINTS=" + m.ClientURL() + " etcdctl snapshot save latest.db")
 		moveToDisk(m, "$(( ($(du -sb moving | cut -f 1) + 64000000) * 5 / 4 ))") // etcd adds a spare log file.
-		carryOut(d.Site, m.Run("etcd-monitor ctl snapshot restore latest.db"))
+		carryOut(d.Site, m.Run("etcd-monitor ctl --platform=systemd snapshot restore latest.db"))
 	case noMonitor, noCredentials:
 		for _, step := range Steps(reprinted(plan)) {
 			isForOther := namedMachine.MatchString(step.Text) && !strings.Contains(step.Text, " "+m.Name())
@@ -92,8 +92,11 @@ func (d *disaster) meetAfter(plan string) {
 // pasteOnWorking pastes steps of a recovery on a member of a working majority, which they must leave alone.
 func (d *disaster) pasteOnWorking(m *Machine, text string) {
 	before := m.PID()
-	d.paste(m, d.hindered(text))
-	if !m.Running() || m.PID() != before {
+	output := m.Try(d.hindered(text))
+
+	// This refusal comes after the command to stop, which misses a member that the drill has started by hand.
+	triedToStop := strings.Contains(output, "The data is in use")
+	if triedToStop || !m.Running() || m.PID() != before {
 		d.T.Fatalf("with %s, the steps have stopped %s in a working cluster", d.obstacle, m.Name())
 	}
 }
