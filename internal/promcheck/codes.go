@@ -44,6 +44,7 @@ const (
 	codeAlertsNotArriving Code = "alerts_not_arriving"
 
 	codeAlertsReachNobody        Code = "alerts_reach_nobody"
+	codeAlertsTurnedOff          Code = "alerts_turned_off"
 	codePagesMutedAtTimes        Code = "pages_muted_at_times"
 	codeHelperAlertsSent         Code = "helper_alerts_sent"
 	codeWatchdogLost             Code = "watchdog_lost"

@@ -93,6 +93,18 @@ func TestJudgeRoutes(t *testing.T) {
 	judgeAll(t, []judgeCase{
 		{name: "warnings", codes: nobody, says: "warning: Warnings reach nobody", change: lost("severity=warning")},
 		{name: "info", says: "info: Info alerts reach nobody", change: lost("severity=info")},
+		{name: "a warning by name", says: "turned off by name", change: lost("alertname=EtcdSlowApplies")},
+		{name: "several by name", says: "turned off by name", change: lost("alertname=~EtcdBackup.+|EtcdWALFsyncSlow")},
+		{name: "by name in one cluster", change: inTurn(addBilling, lost("alertname=EtcdSlowApplies, cluster=billing"))},
+		{name: "muted by name", change: routedFirst("{match: {alertname: EtcdSlowApplies}, mute_time_intervals: [ever]}")},
+		{name: "dropped by name", change: relabelled("{source_labels: [alertname], regex: EtcdSlowApplies, action: drop}")},
+		{name: "an outage by name", codes: nobody, says: "nobody: EtcdQuorumLost.", change: lost("alertname=~EtcdQuorumLost|EtcdLatencySLOBurn")},
+		{name: "any name", codes: nobody, change: lost("alertname=~Etcd.+, severity=warning")},
+		{name: "every name", codes: nobody, change: lost("alertname!=" + unheardOf + ", severity=warning")},
+		{
+			name: "by name, and its severity too", codes: nobody, says: "Warnings reach nobody",
+			change: routedFirst("{receiver: nobody, match: {alertname: EtcdSlowApplies}}, {receiver: nobody, match: {severity: warning}}"),
+		},
 		{name: "the last member", codes: nobody, change: lost("instance=a2")},
 		{name: "one alarm", codes: nobody, says: "nobody: EtcdAlarmActive,", change: lost("alarm=CORRUPT")},
 		{name: "one operation", codes: nobody, says: "nobody: EtcdLatencySLOBurn.", change: lost("op=write")},

@@ -27,6 +27,8 @@ type judgement struct {
 	destination *promql.Relabelling
 	// alerts are all that can fire, and delivered those for people whose route has a channel.
 	alerts, delivered []possibleAlert
+	// coverages is the cache of coverageOf.
+	coverages map[string]coverage
 }
 
 // judge returns what follows from the facts. It makes no request and reads no clock.

@@ -34,6 +34,7 @@ func (j *judgement) judgeDelivery() {
 	default:
 		j.destination = j.relabellingOfDestination()
 		j.alerts = j.possibleAlerts()
+		j.coverages = map[string]coverage{}
 
 		j.judgeTransit()
 		if slices.ContainsFunc(j.alerts, j.goesElsewhere) {
@@ -129,11 +130,8 @@ func (j *judgement) judgeRoutes() {
 			}
 
 			ends := j.endsOf(a)
-			var key []byte
-			for _, end := range ends {
-				key = fmt.Appendf(key, "%q%q%q", end.Receiver, end.Muted, end.Active)
-			}
-			ways[string(key)] = way{ends: ends, alerts: append(ways[string(key)].alerts, a)}
+			key := keyOf(ends)
+			ways[key] = way{ends: ends, alerts: append(ways[key].alerts, a)}
 		}
 
 		for _, w := range sortedValues(ways) {
@@ -149,27 +147,56 @@ func (j *judgement) endsOf(a possibleAlert) []route {
 	return j.routing.value.Route.ends(a.labels, "")
 }
 
-func (j *judgement) judgeWay(severity cluster.Severity, w way) {
+// keyOf is the same for routes that have the same receivers at the same times.
+func keyOf(ends []route) string {
+	var key []byte
+	for _, end := range ends {
+		key = fmt.Appendf(key, "%q%q%q", end.Receiver, end.Muted, end.Active)
+	}
+	return string(key)
+}
+
+// coverageOf returns when routes lead to a channel. The result is cached, because it can take a year of time intervals.
+func (j *judgement) coverageOf(ends []route) coverage {
+	key := keyOf(ends)
+	if when, known := j.coverages[key]; known {
+		return when
+	}
+
+	when, err := j.routing.value.coverage(ends, j.now)
+	if err != nil {
+		j.skip(subjectRoutes, "%v", err)
+	}
+	j.coverages[key] = when
+	return when
+}
+
+func (j *judgement) routeOf(severity cluster.Severity, w way) Route {
 	r := Route{Severity: severity, Receivers: j.routing.value.receivers(w.ends), Alerts: namesOf(w.alerts), Example: w.alerts[0].labels}
 	for _, a := range w.alerts {
 		r.Clusters = append(r.Clusters, a.cluster)
 	}
 	r.Clusters = unique(r.Clusters)
+	return r
+}
 
+func (j *judgement) judgeWay(severity cluster.Severity, w way) {
+	r := j.routeOf(severity, w)
 	if severity == cluster.Critical {
 		j.report.Routes = append(j.report.Routes, r)
 	} else {
 		j.report.OtherRoutes = append(j.report.OtherRoutes, r)
 	}
 
-	when, err := j.routing.value.coverage(w.ends, j.now)
-	if err != nil {
-		j.skip(subjectRoutes, "%v", err)
-	}
-
 	subject := map[cluster.Severity]string{cluster.Critical: "Critical alerts", cluster.Warning: "Warnings", Info: "Info alerts"}
-	switch {
+	switch when := j.coverageOf(w.ends); {
 	case when == never:
+		w.alerts = j.judgeTurnedOff(w.alerts)
+		if len(w.alerts) == 0 {
+			return
+		}
+
+		r = j.routeOf(severity, w)
 		j.find(Finding{
 			Code: codeAlertsReachNobody, Severity: severity,
 			Text:   fmt.Sprintf("%s reach nobody: %s. They go to %s.", subject[severity], some(r.Alerts), describe(r.Receivers)),

@@ -1,0 +1,49 @@
+package promcheck
+
+import "slices"
+
+// outageKinds are the pages that must reach somebody. Other alerts stay quiet while one of them fires, so
+// turning one off can hide an outage.
+var outageKinds = []string{"alarm_active", "cluster_unreachable", "monitor_down", "quorum_lost", "quorum_unknown", "split_brain"}
+
+// judgeTurnedOff takes alerts of one severity that reach nobody. It notes those that a site has turned off
+// by name, and returns the others.
+func (j *judgement) judgeTurnedOff(undelivered []possibleAlert) (lost []possibleAlert) {
+	// A list of all names loses the whole severity, just as a route for that severity would.
+	notified := map[string]bool{}
+	for _, a := range j.alerts {
+		sameSeverity := a.rule.severity() == undelivered[0].rule.severity()
+		if sameSeverity && !notified[a.cluster] {
+			notified[a.cluster] = j.reachesSomebody(a)
+		}
+	}
+
+	var off []possibleAlert
+	for _, a := range undelivered {
+		required := a.rule.pages() && slices.Contains(outageKinds, a.rule.Labels["kind"])
+		if !required && notified[a.cluster] && j.reachesSomebody(j.renamed(a)) {
+			off = append(off, a)
+		} else {
+			lost = append(lost, a)
+		}
+	}
+
+	if len(off) > 0 {
+		j.find(Finding{
+			Code: codeAlertsTurnedOff, Severity: Info, Text: "Some alerts are turned off by name.",
+			Advice: "If that is not intended, route them to a receiver with a channel.",
+		}, namesOf(off)...)
+	}
+	return lost
+}
+
+// renamed returns an alert as it would be sent under a name that no route or relabelling mentions.
+func (j *judgement) renamed(a possibleAlert) possibleAlert {
+	a.labels, a.dropped = j.send(with(a.own, labels{"alertname": unheardOf}))
+	return a
+}
+
+// reachesSomebody reports whether an alert gets to a channel at any time.
+func (j *judgement) reachesSomebody(a possibleAlert) bool {
+	return j.coverageOf(j.endsOf(a)) != never
+}
