@@ -35,11 +35,11 @@ func withoutCommands(groups ...any) []any {
 
 // commandsOfAlerts returns what alerts about the cluster "default" run in a pod, without those that need a
 // fault or half a minute.
-func commandsOfAlerts(t *testing.T, made map[string]object) (commands [][]string) {
+func commandsOfAlerts(t *testing.T, manifest []byte) (commands [][]string) {
 	t.Helper()
 	inPod, name := regexp.MustCompile(` -- ([^>|]+)`), regexp.MustCompile(`--cluster='.*\}\}'`)
 	slow := regexp.MustCompile(`diagnose|repair|--live`)
-	for _, annotations := range annotationsIn(in[[]any](t, made["PrometheusRule"], "spec", "groups")) {
+	for _, annotations := range annotationsIn(groupsIn(t, documents(t, manifest))) {
 		line := name.ReplaceAllString(fmt.Sprint(annotations["command"]), "--cluster=default")
 		if m := inPod.FindStringSubmatch(line); m != nil && !slow.MatchString(line) {
 			commands = append(commands, strings.Fields(m[1]))
@@ -56,12 +56,12 @@ func TestChartRunsCommandsOfAlertsInItsPods(t *testing.T) {
 	suite.Kubernetes(t)
 	ofAServer := regexp.MustCompile(`/etc/|/var/|journalctl|exporter's host`)
 	for kind, values := range map[string]string{"DaemonSet": "preset=kubeadm", "Deployment": "endpoints={127.0.0.1:1}"} {
-		made := objects(t, template(t, "", values, "prometheusOperator.enabled=true"))
-		workload := in[object](t, made[kind], "metadata")
+		manifest := template(t, "", values, "prometheusOperator.enabled=true")
+		workload := in[object](t, objects(t, manifest)[kind], "metadata")
 		start := fmt.Sprintf("kubectl -n %s exec %s/%s -- etcd-monitor ", workload["namespace"], strings.ToLower(kind), workload["name"])
 
 		inPods := 0
-		for _, annotations := range annotationsIn(in[[]any](t, made["PrometheusRule"], "spec", "groups")) {
+		for _, annotations := range annotationsIn(groupsIn(t, documents(t, manifest))) {
 			text := fmt.Sprint(annotations["command"], " on ", annotations["run_on"])
 			if ofAServer.MatchString(text) {
 				t.Errorf("%s: %s", kind, text)

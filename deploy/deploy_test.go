@@ -92,10 +92,9 @@ func in[T any](t *testing.T, o object, path ...any) T {
 	return value
 }
 
-// objects returns the objects of a manifest, by kind.
-func objects(t *testing.T, text []byte) map[string]object {
+// documents returns the objects of a manifest.
+func documents(t *testing.T, text []byte) (all []object) {
 	t.Helper()
-	all := map[string]object{}
 	for d := yaml.NewDecoder(bytes.NewReader(text)); ; {
 		var o object
 		switch err := d.Decode(&o); {
@@ -104,7 +103,39 @@ func objects(t *testing.T, text []byte) map[string]object {
 		case err != nil:
 			t.Fatal(err)
 		case o != nil:
-			all[in[string](t, o, "kind")] = o
+			all = append(all, o)
+		}
+	}
+}
+
+// objects returns the last object of each kind in a manifest.
+func objects(t *testing.T, text []byte) map[string]object {
+	t.Helper()
+	all := map[string]object{}
+	for _, o := range documents(t, text) {
+		all[in[string](t, o, "kind")] = o
+	}
+	return all
+}
+
+// groupsIn returns the rule groups of all PrometheusRules among some objects.
+func groupsIn(t *testing.T, all []object) (groups []any) {
+	t.Helper()
+	for _, o := range ofKind(all, "PrometheusRule") {
+		groups = append(groups, in[[]any](t, o, "spec", "groups")...)
+	}
+	return groups
+}
+
+// sameGroups compares rule groups in any order.
+func sameGroups(t *testing.T, got, want []any) {
+	t.Helper()
+	if len(got) != len(want) {
+		t.Errorf("%d groups, want %d", len(got), len(want))
+	}
+	for _, group := range want {
+		if !slices.ContainsFunc(got, func(other any) bool { return reflect.DeepEqual(group, other) }) {
+			t.Errorf("the group %s is missing or differs", group.(object)["name"])
 		}
 	}
 }
@@ -129,7 +160,9 @@ const chart = "helm/etcd-monitor"
 
 // A chart cannot read files outside its directory, so it contains copies.
 func TestChartHoldsWhatIsShipped(t *testing.T) {
-	kept := map[string]bool{"presets.yaml": true, "crds/etcd.clay.io_etcdclusters.yaml": true, "crds/etcd.clay.io_etcdinspections.yaml": true} // its own
+	kept := map[string]bool{ // its own
+		"presets.yaml": true, "slack.yaml": true, "crds/etcd.clay.io_etcdclusters.yaml": true, "crds/etcd.clay.io_etcdinspections.yaml": true,
+	}
 	for name, text := range forms(t) {
 		kept[name] = true
 		golden(t, filepath.Join(chart, "files", name), text)

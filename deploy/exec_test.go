@@ -110,7 +110,8 @@ func TestChartPodsRunCommands(t *testing.T) {
 	endpoints := "endpoints={" + etcdtest.New(t, etcdtest.Options{}).Member(0).ClientURL() + "}"
 	commands := append(advised(t), strings.Fields("etcd-monitor ctl snapshot save before.db"), strings.Fields("etcd-monitor check config"))
 	for _, values := range []string{"operator.enabled=true", "backup.enabled=true,backup.volume.nfs.server=nas"} {
-		made := objects(t, template(t, "", openShift, endpoints, values, "prometheusOperator.enabled=true"))
+		manifest := template(t, "", openShift, endpoints, values, "prometheusOperator.enabled=true")
+		made := objects(t, manifest)
 		pod := podOf(t, made["Deployment"])
 		s := newSandbox(t, pod, in[string](t, made["ConfigMap"], "data", "etcd-monitor.yml"))
 		exporter := in[object](t, pod, "containers", 0)
@@ -133,7 +134,7 @@ func TestChartPodsRunCommands(t *testing.T) {
 			}
 		}
 
-		for _, command := range append(commandsOfAlerts(t, made), commands...) {
+		for _, command := range append(commandsOfAlerts(t, manifest), commands...) {
 			if stdout, stderr := s.run(t, exporter, command...); stdout == "" || strings.Contains(stderr, "warning") {
 				t.Errorf("%s: %s printed %d bytes, and %s", values, command, len(stdout), stderr)
 			}

@@ -69,7 +69,7 @@ func TestGuideOnOperator(t *testing.T) {
 	etcdtest.OK(t, billing.etcd.Member(4).Kill())
 	prod.receives(t, "EtcdQuorumLost")
 	search.receives(t, "EtcdMonitorDown")
-	billing.receives(t, "EtcdMemberDown", "Member m3", "Member m4")
+	billing.receives(t, "EtcdMemberDown", "m3", "m4")
 
 	var pages []string
 	for _, s := range p.query(t, `last_over_time(ALERTS{severity="critical",alertstate="firing"}[1h])`) {
@@ -111,12 +111,12 @@ func (p *prometheus) hasOurRules(t *testing.T, alertmanager *alerttest.Alertmana
 	}
 }
 
-// receives waits for a message with the alert and the cluster in its title.
+// receives waits for a message that names the alert, and has the cluster in its title.
 func (m *team) receives(t *testing.T, alert string, words ...string) {
 	t.Helper()
 	m.slack.Await(t, 12*time.Minute, alert+" of "+m.cluster, func(n alerttest.Note) bool {
-		lacks := slices.ContainsFunc(words, func(w string) bool { return !strings.Contains(n.Text, w) })
-		return strings.Contains(n.Title, alert) && strings.Contains(n.Title, m.cluster) && !lacks
+		lacks := slices.ContainsFunc(words, func(w string) bool { return !strings.Contains(n.Title+n.Text, w) })
+		return strings.Contains(n.Text, alert) && strings.Contains(n.Title, m.cluster) && !lacks
 	})
 }
 
@@ -142,7 +142,7 @@ func sendTestAlert(t *testing.T, alertmanager *alerttest.Alertmanager, to *team)
 		t.Fatalf("%s: %v: %s", command, err, out)
 	}
 
-	note := to.slack.Await(t, 3*startLimit, "the test alert", func(n alerttest.Note) bool { return strings.Contains(n.Title, "EtcdTest") })
+	note := to.slack.Await(t, 3*startLimit, "the test alert", func(n alerttest.Note) bool { return strings.Contains(n.Text, "EtcdTest") })
 	if n := strings.Count(note.Text, "!channel"); n == 0 || n != strings.Count(note.Text, "lt;!channel") {
 		t.Errorf("the markup is not escaped: %s", note.Text)
 	}
@@ -217,6 +217,7 @@ func (k *controlPlane) addRelease(t *testing.T, m *team) {
 	k.write(t, "values.yaml", strings.ReplaceAll(values, "name: slack", "name: "+m.cluster))
 
 	notes := k.helm(t, "install", m.release, chart, "--namespace="+m.namespace, "--values="+k.file("values.yaml"),
+		"--set=prometheusOperator.checkOtherRules=true",
 		"--set=dashboards.enabled=false,tls.secretName=tls,clusterName="+m.cluster, "--set=endpoints={"+m.etcd.Member(0).ClientURL()+"}")
 	if strings.Contains(notes, "WARNING") {
 		t.Errorf("a warning after the guide: %s", notes)

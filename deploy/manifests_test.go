@@ -107,7 +107,7 @@ func TestManifestsAreTheChart(t *testing.T) {
 // The chart's rules equal the output of "etcd-monitor render".
 func TestChartRulesAreRendered(t *testing.T) {
 	suite.Kubernetes(t)
-	made := objects(t, template(t, "prometheusrule.yaml", "preset=kubeadm", "prometheusOperator.enabled=true", "prometheusOperator.nativeRules=true",
+	made := documents(t, template(t, "prometheusrule.yaml", "preset=kubeadm", "prometheusOperator.enabled=true", "prometheusOperator.nativeRules=true",
 		"prometheusOperator.runbooks=https://runbooks.example.com/etcd", "prometheusOperator.grafana=https://grafana.example.com"))
 	var want []any
 	for _, name := range []string{rules.Exporter, rules.Native} {
@@ -117,9 +117,7 @@ func TestChartRulesAreRendered(t *testing.T) {
 		}
 		want = append(want, in[[]any](t, objects(t, text)["PrometheusRule"], "spec", "groups")...)
 	}
-	if got := in[[]any](t, made["PrometheusRule"], "spec", "groups"); !reflect.DeepEqual(withoutCommands(got...), withoutCommands(want...)) {
-		t.Error("the chart's PrometheusRule differs from the output of \"etcd-monitor render\"")
-	}
+	sameGroups(t, withoutCommands(groupsIn(t, made)...), withoutCommands(want...))
 }
 
 // If receivers are configured, the operator selects alerts by the label
@@ -130,7 +128,7 @@ func TestChartDeliversByOperator(t *testing.T) {
 		"preset=kubeadm", "prometheusOperator.enabled=true",
 		"alertmanager.receivers.critical.slackConfigs[0].channel=etcd", "alertmanager.receivers.critical.slackConfigs[0].apiURL.name=slack",
 	}
-	groups := in[[]any](t, objects(t, template(t, "prometheusrule.yaml", values...))["PrometheusRule"], "spec", "groups")
+	groups := groupsIn(t, documents(t, template(t, "prometheusrule.yaml", values...)))
 	alerts := 0
 	for _, g := range groups {
 		for _, r := range in[[]any](t, g.(object), "rules") {

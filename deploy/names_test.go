@@ -2,16 +2,12 @@ package deploy_test
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
-	"io"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
-
-	"go.yaml.in/yaml/v4"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
@@ -55,22 +51,11 @@ func rendered(t *testing.T, release, dir string, flags ...string) (string, error
 }
 
 // render returns all objects of a release in the namespace "team".
-func render(t *testing.T, release, dir string, flags ...string) (all []object) {
+func render(t *testing.T, release, dir string, flags ...string) []object {
 	t.Helper()
 	text, err := rendered(t, release, dir, flags...)
 	etcdtest.OK(t, err)
-
-	for d := yaml.NewDecoder(strings.NewReader(text)); ; {
-		var o object
-		err := d.Decode(&o)
-		if errors.Is(err, io.EOF) {
-			return all
-		}
-		etcdtest.OK(t, err)
-		if o != nil {
-			all = append(all, o)
-		}
-	}
+	return documents(t, []byte(text))
 }
 
 func ofKind(all []object, kind string) []object {

@@ -25,7 +25,7 @@ const (
 func groupsOf(t *testing.T, release string, flags ...string) []any {
 	t.Helper()
 	flags = append(flags, "--set=dashboards.enabled=false,prometheusOperator.enabled=true,fullnameOverride="+release)
-	return in[[]any](t, ofKind(render(t, release, chart, flags...), "PrometheusRule")[0], "spec", "groups")
+	return groupsIn(t, render(t, release, chart, flags...))
 }
 
 func writeJSON(t *testing.T, file string, value any) {
@@ -159,7 +159,7 @@ func TestChartAlertsForItsOwnClusters(t *testing.T) {
 func TestChartRefusesAScopeThatFindsNothing(t *testing.T) {
 	suite.Kubernetes(t)
 	var many []string
-	for i := range 60 {
+	for i := range 100 {
 		many = append(many, fmt.Sprint("some-team-", i))
 	}
 
@@ -187,6 +187,7 @@ func (k *controlPlane) warns(t *testing.T) {
 	}
 	expect := func(flags []string, warnings ...string) {
 		t.Helper()
+		flags = append(flags, "--set=prometheusOperator.checkOtherRules=true")
 		_, notes, _ := strings.Cut(k.helm(t, append([]string{"install", "new", chart, "--dry-run=server", values}, flags...)...), "\nNOTES:")
 		lacks := slices.ContainsFunc(warnings, func(w string) bool { return !strings.Contains(notes, w) })
 		if lacks || strings.Count(notes, "WARNING") != len(warnings) {
@@ -201,4 +202,22 @@ func (k *controlPlane) warns(t *testing.T) {
 	add("stack", stackChart, "--show-only=templates/rules.yaml")
 	k.apply(t, string(read(t, "kubernetes/prometheusrule.yaml")), "--namespace=others")
 	expect([]string{ownOnly}, "covers the cluster default", "in the other release", "rules.etcd=false", "InfoInhibitor=true")
+}
+
+// installsWithFewRights: the installer lists only Prometheus and Alertmanager objects, even in its own namespace.
+func (k *controlPlane) installsWithFewRights(t *testing.T) {
+	k.kubectl(t, "create", "namespace", "pipeline")
+	k.apply(t, `{apiVersion: rbac.authorization.k8s.io/v1, kind: Role, metadata: {name: installer, namespace: pipeline}, rules: [
+		{apiGroups: ["*"], resources: ["*"], verbs: [get, create, update, patch, delete]}, {apiGroups: [""], resources: [secrets], verbs: [list]}]}`)
+	k.kubectl(t, "create", "rolebinding", "installer", "--namespace=pipeline", "--role=installer", "--user=pipeline")
+	k.kubectl(t, "create", "clusterrole", "finder", "--verb=list", "--resource=prometheuses.monitoring.coreos.com,alertmanagers.monitoring.coreos.com")
+	k.kubectl(t, "create", "clusterrolebinding", "finder", "--clusterrole=finder", "--user=pipeline")
+	etcdtest.Eventually(t, startLimit, "the rights apply", func() bool {
+		_, err := k.run(t, "", "kubectl", "get", "prometheuses,secrets", "--namespace=pipeline", "--as=pipeline")
+		return err == nil
+	})
+
+	k.helm(t, "install", "few", chart, "--namespace=pipeline", "--kube-as-user=pipeline", "--set=endpoints={http://127.0.0.1:1}", ownOnly,
+		"--set="+formatSlack, "--set=alertmanager.receivers.critical.slackConfigs[0].channel=a")
+	k.helm(t, "uninstall", "few", "--namespace=pipeline")
 }

@@ -82,13 +82,7 @@ func TestChartFollowsTheSite(t *testing.T) {
 
 func sameRules(t *testing.T, made []object, c *config.File) {
 	t.Helper()
-	got := map[any]any{}
-	for _, o := range ofKind(made, "PrometheusRule") {
-		for _, group := range in[[]any](t, o, "spec", "groups") {
-			got[group.(object)["name"]] = group
-		}
-	}
-
+	var printed []object
 	for _, name := range rules.Names {
 		options := rules.Options{Site: c.Prometheus(), StatusPage: c.ExternalURL().String(), NoHelpers: !c.HelperAlerts()}
 		if name == rules.APIServer {
@@ -96,15 +90,18 @@ func sameRules(t *testing.T, made []object, c *config.File) {
 		}
 		text, err := rules.Manifest{}.Render(name, options)
 		etcdtest.OK(t, err)
-		for _, want := range in[[]any](t, objects(t, text)["PrometheusRule"], "spec", "groups") {
-			if got := got[want.(object)["name"]]; !reflect.DeepEqual(withoutCommands(got), withoutCommands(want)) {
-				t.Errorf("the chart has\n%v\nand the program\n%v", got, want)
-			}
-			delete(got, want.(object)["name"])
-		}
+		printed = append(printed, documents(t, text)...)
 	}
-	if len(got) > 0 {
-		t.Errorf("only the chart has %v", got)
+	sameGroups(t, withoutCommands(groupsIn(t, made)...), withoutCommands(groupsIn(t, printed)...))
+
+	// With kept labels, both split the rules in the same way.
+	if len(c.Prometheus().Keep) == 0 {
+		return
+	}
+	for _, want := range printed {
+		name := "PrometheusRule a-" + in[string](t, want, "metadata", "name")
+		got := slices.DeleteFunc(slices.Clone(made), func(o object) bool { return identity(t, o) != name })
+		sameGroups(t, groupsIn(t, got), in[[]any](t, want, "spec", "groups"))
 	}
 }
 

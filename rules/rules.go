@@ -69,7 +69,8 @@ func PrometheusRule(name string, l Links, m Manifest) ([]byte, error) {
 	return m.Render(name, Options{Links: l})
 }
 
-// Render is PrometheusRule with all settings.
+// Render is PrometheusRule with all settings. If the site keeps labels, the
+// exporter's rules are two objects, so that each fits kubectl apply.
 func (m Manifest) Render(name string, o Options) ([]byte, error) {
 	return rulefile.Manifest(m).Render(files, name, o)
 }

@@ -148,7 +148,7 @@ tolerations: []
 # For nodes where SELinux does not let containers read the key, such as {type: spc_t}.
 seLinuxOptions: {}
 
-# ServiceMonitor and PrometheusRule. "auto" creates them if the Prometheus Operator
+# ServiceMonitor and PrometheusRules. "auto" creates them if the Prometheus Operator
 # is installed.
 prometheusOperator:
   enabled: auto
@@ -164,6 +164,9 @@ prometheusOperator:
   # Alert only for the clusters and pods of this release. By default, its rules cover all
   # that Prometheus scrapes, so a second release makes every alert fire twice.
   ownClustersOnly: false
+  # Let Helm warn about rules in the cluster that duplicate or mute ours. It then needs
+  # the right to list PrometheusRules in all namespaces.
+  checkOtherRules: false
   # Also install the rules for etcd's own metrics, if your Prometheus scrapes them.
   nativeRules: false
   # Base URLs for the links in alerts: your copy of the runbooks, and Grafana.
@@ -179,6 +182,9 @@ alertmanager:
   # "watchdog" is for the dead man's switch. Severities without a receiver are not
   # delivered. The routes follow config.alerts.dedup_window.
   receivers: {}
+  # Give the slackConfigs of these receivers a message with the cause, a command and links,
+  # and send resolutions. Fields that you set yourself are kept.
+  formatSlack: false
   # Further labels of the AlertmanagerConfig, by which your Alertmanager selects it.
   # By default, helm install takes them from the Alertmanager objects in the cluster.
   labels: {}

@@ -77,9 +77,9 @@ internal/base/promql/scope.go knows the added matchers by their form.
 {{- $scraped := `^(up|etcd_monitor_(build_info|config_\w+|storage_\w+))$` }}
 {{- $recorded := list "etcd_monitor:exporter_audience" "etcd_monitor:exporter_replaced" }}
 
-{{- /* A token is a string, a list of labels, the start of a call, a word with its matchers, or what lies between. */}}
+{{- /* A token is a comment, a string, a list of labels, the start of a call, a word with its matchers, or what lies between. */}}
 {{- $string := `"(\\.|[^"\\])*"|'(\\.|[^'\\])*'` }}
-{{- $token := printf `%s|(by|without|on|ignoring|group_left|group_right)\s*\([^)]*\)|\w+\(|[\w:]+(\{(%s|[^}])*\})?|[^\w:"']+` $string $string }}
+{{- $token := printf `#.*|%s|(by|without|on|ignoring|group_left|group_right)\s*\([^)]*\)|\w+\(|[\w:]+(\{(%s|[^}])*\})?|[^\w:"'#]+` $string $string }}
 
 {{- range .groups }}{{ range .rules }}
 {{- $expr := "" }}

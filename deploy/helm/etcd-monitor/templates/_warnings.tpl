@@ -1,15 +1,13 @@
 {{/* Warnings for NOTES.txt about the other rules in the cluster. */}}
 {{- define "etcd-monitor.warnings" -}}
-{{- $values := .Values.prometheusOperator }}
-{{- if and (not $values.labels) (or .Release.IsInstall $values.ownClustersOnly) }}
+{{- /* Helm cannot ask whether it may list them, and a lookup that is forbidden fails the installation. */}}
+{{- if .Values.prometheusOperator.checkOtherRules }}
 {{- range (lookup "monitoring.coreos.com/v1" "PrometheusRule" "" "").items | default list }}
 {{- if not (include "etcd-monitor.ours" (list $ .)) }}{{ include "etcd-monitor.warnings.about" (list $ .) }}{{ end }}
 {{- end }}
-
-{{- /* Without the right to read the rules of other namespaces, lookup would fail an upgrade that used to work. */}}
 {{- else if include "etcd-monitor.exporter" . }}
 
-The chart has not looked for other rules. Check these yourself:
+The chart has not looked for other rules. Set prometheusOperator.checkOtherRules=true, or check these yourself:
 * Beside another release, alerts fire twice unless both set prometheusOperator.ownClustersOnly=true.
 * kube-prometheus-stack takes the exporter for an etcd unless it has defaultRules.rules.etcd=false.
 {{- end }}
@@ -29,7 +27,8 @@ The chart has not looked for other rules. Check these yourself:
 {{- if hasPrefix "Etcd" .alert }}{{ $_ := set $has (dig "labels" "origin" "" .) true }}{{ end }}
 {{- end }}{{ end }}{{ end }}
 
-{{- if and $exporter $has.exporter }}
+{{- /* A release has several objects. Only the one with this page is reported. */}}
+{{- if and $exporter $has.exporter $has.EtcdQuorumLost }}
 {{- $theirs := dig "metadata" "annotations" "etcd.clay.io/clusters" "[]" $other | fromJsonArray }}
 {{- if not (and $theirs $values.ownClustersOnly) }}
 

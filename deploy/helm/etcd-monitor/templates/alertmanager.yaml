@@ -83,7 +83,15 @@ spec:
     {{- end }}
   receivers:
     - name: nobody
-    {{- range $name, $channels := . }}
+    {{- range $name, $channels := deepCopy . }}
+    {{- if and $.Values.alertmanager.formatSlack $channels }}
+    {{- range $channel := $channels.slackConfigs }}
+    {{- range $key, $value := include "etcd-monitor.fill" (dict "root" $ "file" "files/slack.yaml") | fromYaml }}
+    {{- /* merge would overwrite sendResolved: false. */}}
+    {{- if not (hasKey $channel $key) }}{{ $_ := set $channel $key $value }}{{ end }}
+    {{- end }}
+    {{- end }}
+    {{- end }}
     - name: {{ $name }}
       {{- toYaml $channels | nindent 6 }}
     {{- end }}

@@ -1,31 +1,45 @@
 {{- include "etcd-monitor.defaults" . -}}
 {{- if and (include "etcd-monitor.operator" .) (include "etcd-monitor.exporter" .) }}
-{{- $groups := include "etcd-monitor.groups" (dict "root" . "file" "files/etcd-monitor.rules.yml") }}
+{{- $scoped := .Values.prometheusOperator.ownClustersOnly }}
+{{- if $scoped }}{{ include "etcd-monitor.scope.check" . }}{{ end }}
+
+{{- /*
+One object would be too large for kubectl apply. The split is fixed, because a group that moves loses the state
+of its alerts. internal/alerting/rulefile/prometheusrule.go has the same list, and a test compares the two.
+*/}}
+{{- $additional := list "backups" "benchmark" "causes" "duties" "growth" "input" "keys" "members" "raft" "resources" }}
+{{- $bySuffix := dict "" list "-additional" list }}
+{{- range include "etcd-monitor.groups" (dict "root" . "file" "files/etcd-monitor.rules.yml") | fromYamlArray }}
+{{- $suffix := ternary "-additional" "" (has (trimPrefix "etcd-monitor-" .name) $additional) }}
+{{- $_ := set $bySuffix $suffix (append (get $bySuffix $suffix) .) }}
+{{- end }}
 {{- if .Values.prometheusOperator.nativeRules }}
-{{- $groups = print $groups "\n" (include "etcd-monitor.groups" (dict "root" . "file" "files/etcd-native.rules.yml")) }}
+{{- $_ := set $bySuffix "-native" (include "etcd-monitor.groups" (dict "root" . "file" "files/etcd-native.rules.yml") | fromYamlArray) }}
 {{- end }}
 
-{{- $scoped := .Values.prometheusOperator.ownClustersOnly }}
-{{- if $scoped }}
-{{- include "etcd-monitor.scope.check" . }}
+{{- $metadata := include "etcd-monitor.selected" (dict "root" . "kind" "Prometheus" "selector" "ruleSelector") | fromYaml }}
+{{- $unselected := include "etcd-monitor.unselected" (dict "root" . "kind" "Prometheus" "value" "prometheusOperator.labels") }}
+{{- range $suffix, $groups := $bySuffix }}
+{{- $text := toYaml $groups }}
 {{- /* The operator ignores an object whose rules exceed 512 KiB. */}}
-{{- if gt (len $groups) 500000 }}
+{{- if and $scoped (gt (len $text) 500000) }}
 {{- fail "\n\nWith prometheusOperator.ownClustersOnly, the names of so many clusters or namespaces make the rules too large for the Prometheus Operator.\nDivide them among several releases, or turn that value off.\n" }}
 {{- end }}
-{{- end }}
+---
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
-{{- with include "etcd-monitor.unselected" (dict "root" . "kind" "Prometheus" "value" "prometheusOperator.labels") }}{{ . | nindent 0 }}{{ end }}
+{{- with $unselected }}{{ . | nindent 0 }}{{ end }}
 metadata:
-  {{- include "etcd-monitor.selected" (dict "root" . "kind" "Prometheus" "selector" "ruleSelector") | nindent 2 }}
+  {{- merge (dict "name" (print $metadata.name $suffix)) $metadata | toYaml | nindent 2 }}
   {{- if $scoped }}
   annotations:
-    etcd.clay.io/clusters: {{ include "etcd-monitor.clusters" . | quote }}
+    etcd.clay.io/clusters: {{ include "etcd-monitor.clusters" $ | quote }}
   {{- end }}
 spec:
   {{- if not $scoped }}
   # These cover all clusters. Beside another release or alias, alerts fire twice: set prometheusOperator.ownClustersOnly.
   {{- end }}
   groups:
-    {{- $groups | nindent 4 }}
+    {{- $text | nindent 4 }}
+{{- end }}
 {{- end }}
