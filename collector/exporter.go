@@ -99,7 +99,12 @@ func (e *Exporter) Reloaded(ok bool, at time.Time) {
 
 // ShowProbes switches the probes collector, unless it is permanently off.
 func (e *Exporter) ShowProbes(on bool) {
-	e.probing.Store(on && slices.ContainsFunc(e.rows, func(r row) bool { return r.name == probesName }))
+	e.probing.Store(on && e.has(probesName))
+}
+
+// has reports whether a collector is switched on.
+func (e *Exporter) has(name string) bool {
+	return slices.ContainsFunc(e.rows, func(r row) bool { return r.name == name })
 }
 
 // Gather returns the families for the views and for the exporter itself,
@@ -124,6 +129,7 @@ func (e *Exporter) clusters(views []fleet.View) []*dto.MetricFamily {
 // cluster adds the series of one cluster.
 func (e *Exporter) cluster(s *sink, v *fleet.View) {
 	s.cluster = identify(e.site, v.Verdict.Cluster, v.Labels)
+	s.prose = e.has(proseName)
 	for _, r := range e.rows {
 		if r.name == probesName && !e.probing.Load() {
 			continue

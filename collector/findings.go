@@ -16,7 +16,7 @@ var finding = gauge("etcd_monitor_cluster_finding",
 var (
 	findingRank = gauge("etcd_monitor_cluster_finding_rank",
 		"Place of a present finding in the order of diagnose, from 1 to at most 20. The label status is fault, symptom or remark, "+
-			"cause is the code that explains it, and reason is a text for people.",
+			"cause is the code that explains it, and reason is a text for people, or empty without the collector prose.",
 		"cluster", "code", "member", "severity", "status", "cause", "reason")
 	alertCause = gauge("etcd_monitor_cluster_cause",
 		"The deepest cause for the alert of this kind, member and subject, whether or not it fires. The label cause is the text for its "+
@@ -58,7 +58,12 @@ func collectRanks(s *sink, view *fleet.View) {
 		} else if f.ExplainedBy != "" {
 			status = "symptom"
 		}
-		s.add(findingRank, float64(len(ranked)), string(f.ID), f.Holder(), string(f.Severity), status, string(f.ExplainedBy), f.Words())
+
+		var reason string
+		if s.prose {
+			reason = f.Words()
+		}
+		s.add(findingRank, float64(len(ranked)), string(f.ID), f.Holder(), string(f.Severity), status, string(f.ExplainedBy), reason)
 	}
 }
 

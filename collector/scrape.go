@@ -24,7 +24,7 @@ var (
 
 var scrapeFamilies = []*family{
 	scrapeDuration, snapshotAge, scrapeRounds, scrapeRPCs, answersRejected, collectorSuccess, collectorDuration, blindSpot,
-	finding, findingRank, alertCause,
+	finding, findingRank,
 }
 
 func collectScrape(s *sink, view *fleet.View) {
@@ -38,7 +38,6 @@ func collectScrape(s *sink, view *fleet.View) {
 	collectBlindSpots(s, view)
 	collectFindings(s, view)
 	collectRanks(s, view)
-	collectCauses(s, view)
 }
 
 // collectRejected adds a counter for each field of each member, starting at 0:

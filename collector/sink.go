@@ -15,12 +15,13 @@ import (
 
 // sink collects the series of a scrape. It is the last safeguard, because a
 // single invalid series would make Prometheus reject the whole scrape. It drops
-// NaN values, repairs labels that are not valid UTF-8, and keeps only one of
-// several series with equal labels.
+// NaN values, repairs labels that are too long or not valid UTF-8, and keeps
+// only one of several series with equal labels.
 type sink struct {
 	families map[*family]*dto.MetricFamily
 	cluster  identity // of the series that are added next
 	info     *family  // family with the labels of the clusters; nil if there are none
+	prose    bool     // whether labels may hold sentences
 
 	// A scrape of a hundred members has thousands of series, each with many
 	// small parts. They are allocated in blocks.
@@ -106,6 +107,9 @@ func (s *sink) put(f *family, m *dto.Metric, labels []string) {
 	pairs, values := s.pairs.take(n-1), s.values.take(n-1)
 	for i := range pairs {
 		values[i] = valid(labels[i])
+		if f != s.info { // The site has chosen those values, and joins on them.
+			values[i] = cluster.FitLabel(values[i])
+		}
 		pairs[i].Name, pairs[i].Value = &f.labels[i+1], &values[i]
 		m.Label[i+1] = &pairs[i]
 	}

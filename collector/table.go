@@ -20,6 +20,9 @@ type row struct {
 // probesName is the collector that can be switched at run time.
 const probesName = "probes"
 
+// proseName is the collector that also decides whether findings have a text.
+const proseName = "prose"
+
 // table is every collector, in the order of the documentation.
 var table = []row{
 	{
@@ -69,6 +72,10 @@ var table = []row{
 	{
 		name: "thresholds", onByDefault: true, families: thresholdFamilies, collect: collectThresholds,
 		help: "the thresholds that the alerting rules use",
+	},
+	{
+		name: proseName, onByDefault: true, families: []*family{alertCause}, collect: collectCauses,
+		help: "sentences in labels, which explain causes in alerts and dashboards; alerts fire the same without them",
 	},
 	{
 		name: "scrape", onByDefault: true, alwaysOn: true, families: scrapeFamilies, collect: collectScrape,

@@ -3,6 +3,7 @@ package cluster
 import (
 	"cmp"
 	"fmt"
+	"hash/crc32"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -15,6 +16,22 @@ const (
 	// bytes, and shortening two endpoints must not make them equal.
 	maxEndpoint = 280
 )
+
+// MaxLabelValue is the maximum length of a label value that we compose, in bytes. Many sites set
+// label_value_length_limit to 200, and a single longer value then fails the whole scrape.
+const MaxLabelValue = 190
+
+// FitLabel shortens valid UTF-8 to MaxLabelValue bytes. A shortened value ends with a checksum,
+// so that values with the same beginning remain different series.
+func FitLabel(s string) string {
+	if len(s) <= MaxLabelValue {
+		return s
+	}
+
+	suffix := fmt.Sprintf("...%08x", crc32.ChecksumIEEE([]byte(s)))
+
+	return cut(s, MaxLabelValue-len(suffix)) + suffix
+}
 
 // SafeLabel makes untrusted text safe for a label value: valid UTF-8, no control
 // characters, at most 64 bytes. Real etcd accepts any bytes as a member's name.

@@ -20,6 +20,10 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/rules"
 )
 
+// withoutProseQuery finds the exporters that run without the collector prose.
+const withoutProseQuery = `group by (job, instance) (etcd_monitor_scrape_collector_success{collector="scrape"})` +
+	` unless on (job, instance) etcd_monitor_scrape_collector_success{collector="prose"}`
+
 // Options say what to check.
 type Options struct {
 	Prometheus   Server
@@ -91,6 +95,7 @@ func (f *facts) collect(ctx context.Context, o Options) error {
 		set.err = p.series(ctx, set, slices.ContainsFunc(f.rules.value, set.owns))
 	}
 	f.up = answerOf(p.up(ctx, f.sets))
+	f.withoutProse = answerOf(p.query(ctx, withoutProseQuery))
 
 	if o.Alertmanager.URL != "" {
 		f.collectAlertmanager(ctx, alertmanager, p)

@@ -237,9 +237,12 @@ scrape_configs: [{job_name: %s, label_value_length_limit: %d}]`, global, job, ow
 		{name: "too often", codes: "scrape_interval", says: "DEGRADED", change: scraped("1s", "1s")},
 		{name: "too seldom", codes: "scrape_interval", says: "UNHEALTHY", change: scraped("5m", "10s")},
 		{name: "impatient", codes: "scrape_timeout", change: scraped("15s", "5s")},
-		{name: "short labels", codes: "scrape_limit", change: limited(0, "ours", 200)},
-		{name: "short labels everywhere", codes: "scrape_limit", change: limited(200, "theirs", 1000)},
-		{name: "short labels for others", change: limited(200, "ours", 1000)},
+		{name: "short labels", codes: "scrape_limit", change: limited(0, "ours", 189)},
+		{name: "short labels everywhere", codes: "scrape_limit", change: limited(128, "theirs", 1000)},
+		{name: "short labels for others", change: limited(128, "ours", 190)},
+		{name: "short labels without prose", change: inTurn(limited(0, "ours", 128), func(f *facts) {
+			f.withoutProse.value = f.sets[ofExporter].witnesses
+		})},
 		{name: "one slow group", codes: "evaluation_interval", change: func(f *facts) {
 			f.loaded("EtcdQuorumLost").interval = model.Duration(3 * time.Minute)
 		}},

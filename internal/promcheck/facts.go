@@ -30,6 +30,8 @@ type facts struct {
 	alertmanagers answer[[]string]
 	up            answer[upSeries]
 	targets       answer[[]target]
+	// withoutProse has a sample for each exporter whose labels hold no sentences.
+	withoutProse answer[[]sample]
 
 	// routing is nil if no Alertmanager is given. inhibitions are the bundled ones.
 	routing     *answer[routing]

@@ -11,7 +11,6 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
-	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	"github.com/etcd-monitor/etcd-monitor/rules"
 )
 
@@ -150,11 +149,20 @@ func (j *judgement) judgeScrapes(t target, isExporter bool) {
 
 // judgeLabelLimit finds a limit that a healthy cluster stays within, but the text of a cause does not.
 func (j *judgement) judgeLabelLimit(exporter target) {
-	if limit := j.settings.value.labelLimit(exporter.ScrapePool); limit > 0 && limit < check.MaxText {
+	limit := j.settings.value.labelLimit(exporter.ScrapePool)
+	if limit <= 0 || limit >= cluster.MaxLabelValue {
+		return
+	}
+
+	switch {
+	case j.withoutProse.err != nil:
+		j.skip(subjectServers, "whether the exporter's labels fit label_value_length_limit: %v", j.withoutProse.err)
+	case !addresses(j.withoutProse.value)[exporter.Labels.address()]:
 		j.find(Finding{
 			Code: codeScrapeLimit, Severity: cluster.Critical,
-			Text:   fmt.Sprintf("These jobs accept labels of only %d bytes, so their scrapes can fail when the exporter reports a cause.", limit),
-			Advice: fmt.Sprintf("Set `label_value_length_limit` to at least %d.", check.MaxText),
+			Text: fmt.Sprintf("These jobs accept labels of only %d bytes, so their scrapes can fail when the exporter reports a cause.", limit),
+			Advice: fmt.Sprintf("Set `label_value_length_limit` to at least %d, or start the exporter with `--no-collector.prose`.",
+				cluster.MaxLabelValue),
 		}, exporter.Labels.only("job").String())
 	}
 }

@@ -86,7 +86,7 @@ func TestEveryNativeFamilyIsMissed(t *testing.T) {
 func TestEveryCollectorIsMissed(t *testing.T) {
 	suite.Rules(t)
 	t.Parallel()
-	mayBeEmpty := []string{"hash", "certificates", "backups"}
+	mayBeEmpty := []string{"hash", "certificates", "backups", "prose"}
 	metrics, row := scrapedBy(t, exporterRules), regexp.MustCompile("(?m)^\\| `(etcd_monitor_\\w+)`")
 	var inputs string
 	var warned []string

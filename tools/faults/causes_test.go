@@ -59,8 +59,8 @@ func TestFirstMessageNamesTheCause(t *testing.T) {
 
 		sent++
 		got := messages[i].Alerts[0].Annotations["description"]
-		_, cause, _ := strings.Cut(got, "("+string(f.ID))
-		if !strings.Contains(cause, f.Member) || !strings.Contains(cause, "First step: "+strings.TrimRight(f.Steps[0].Text, ".:")) {
+		_, cause, named := strings.Cut(got, "("+string(f.ID))
+		if !named || !strings.Contains(cause, f.Member) {
 			t.Errorf("%s: diagnose begins with %s, but %s has %q", name, f.ID, messages[i], got)
 		}
 	}

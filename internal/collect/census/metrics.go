@@ -4,6 +4,8 @@ import (
 	"strings"
 
 	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
 // maxResources limits the series of a cluster: the others are pushed as one, other.
@@ -86,7 +88,7 @@ func (c *Census) perResource(of func(Size) int64) map[string]float64 {
 func limited(groups []Group, n int, of func(Size) int64) map[string]float64 {
 	values := map[string]float64{}
 	for i, g := range groups {
-		name := strings.ToValidUTF8(g.Name, "\ufffd")
+		name := cluster.FitLabel(strings.ToValidUTF8(g.Name, "\ufffd"))
 		if i >= n || name == rest {
 			name = "other"
 		}

@@ -113,6 +113,7 @@ func CauseFindings(v *cause.Verdict, now time.Time) []Finding {
 
 		if c.FromMonitor {
 			f.Detail = FromMonitor
+			f.briefs = []string{"The network from the host of etcd-monitor is slow."}
 		}
 		if now.Sub(v.At) >= causeLasts || (c.OfRound && now.After(v.At)) {
 			f.Ended = v.At

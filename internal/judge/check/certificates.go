@@ -144,9 +144,23 @@ func findExpiry(s *search) {
 			continue
 		}
 		f.Detail, f.presenter, f.forClients = c.Subject+" of "+where, s.presenterOf(c), c.Kind == "server"
+		f.briefs = expiryBriefs(f.ID, c)
 		f.sparesPeers = s.sparesPeers(c)
 		f.onlyPeers = strings.HasPrefix(c.Kind, "peer")
 	}
+}
+
+// expiryBriefs names the certificate as precisely as there is room for.
+func expiryBriefs(id ID, c cluster.Certificate) []string {
+	state := " expires soon."
+	if id == CertificateExpired {
+		state = " has expired."
+	}
+
+	kind := strings.NewReplacer("_chain", " CA", "ca", "CA").Replace(c.Kind)
+	which := "The " + kind + " certificate"
+
+	return []string{which + " " + cmp.Or(c.File, c.Subject) + state, which + state}
 }
 
 // sparesPeers reports whether a fault of the certificate is known not to concern the connections between members.
@@ -237,7 +251,16 @@ func addMismatch(s *search, id ID, c cluster.Certificate, what string) *Finding 
 	f := s.add(id, cluster.Warning, "", "The %s certificate %s at %s %s", c.Kind, c.Subject, cluster.SafeEndpoint(c.Endpoint), what)
 	f.presenter, f.forClients, f.sparesPeers = s.presenterOf(c), c.Kind == "server", s.sparesPeers(c)
 	f.onlyPeers = c.Kind == "peer"
+
+	which := "The " + c.Kind + " certificate "
+	f.briefs = []string{which + what, which + mismatchBriefs[id]}
 	return f
+}
+
+var mismatchBriefs = map[ID]string{
+	CertificateWrongName:  "does not name the member's address.",
+	CertificateWrongUsage: "lacks an extended key usage.",
+	CertificateOtherCA:    "is from a different CA.",
 }
 
 // presenterOf returns the member at whose address a certificate was seen; "" unless there is exactly one.

@@ -3,9 +3,7 @@ package check
 import (
 	"cmp"
 	"slices"
-	"strings"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
@@ -16,20 +14,12 @@ type Explanation struct {
 
 	Cause  ID
 	Deeper bool   // otherwise, Cause only reports the fault of the alert itself
-	Text   string // at most MaxText bytes, without measurements; it contains untrusted remote input
+	Text   string // fits a label, and has no measurements; it contains untrusted remote input
 }
-
-// The limits of a text and its parts, in bytes. It becomes a label, and some stores take only 1024.
-const (
-	MaxText  = 1000
-	maxNames = 120
-	maxWords = 300
-	maxStep  = 400
-)
 
 // Explain returns the deepest cause for each alert on which the concluded findings bear.
 func Explain(findings []Finding, s Situation) []Explanation {
-	s.findings, s.site = findings, s.Config.SiteOf(s.clues()...)
+	s.findings = findings
 	nodes := link(findings)
 
 	var all []Explanation
@@ -39,7 +29,7 @@ func Explain(findings []Finding, s Situation) []Explanation {
 	for _, n := range nodes {
 		same := func(e Explanation) bool { return e.Subject == string(n.ID) && e.Member == n.Member }
 		if n.caught() && !slices.ContainsFunc(all, same) {
-			all = append(all, s.explain(Explanation{Kind: CatchAllKind, Member: n.Member, Subject: string(n.ID)}, []*node{n}, nil))
+			all = append(all, explainAlert(Explanation{Kind: CatchAllKind, Member: n.Member, Subject: string(n.ID)}, []*node{n}, nil))
 		}
 	}
 	return all
@@ -80,14 +70,14 @@ func (k *alertKind) explain(s *Situation, nodes []*node) (all []Explanation) {
 	for _, alert := range alerts {
 		direct := slices.DeleteFunc(slices.Clone(nodes), func(n *node) bool { return !k.causes(s, &n.Finding, alert.Member) })
 		if len(own[alert]) > 0 || len(direct) > 0 && k.ofMember == (alert.Member != "") {
-			all = append(all, s.explain(alert, own[alert], direct))
+			all = append(all, explainAlert(alert, own[alert], direct))
 		}
 	}
 	return all
 }
 
-// explain completes the explanation of an alert from its own findings and its direct causes.
-func (s *Situation) explain(e Explanation, own, direct []*node) Explanation {
+// explainAlert completes the explanation of an alert from its own findings and its direct causes.
+func explainAlert(e Explanation, own, direct []*node) Explanation {
 	var roots []*node
 	for _, n := range own {
 		roots = append(roots, n.deepestCauses(n.Member)...)
@@ -114,14 +104,7 @@ func (s *Situation) explain(e Explanation, own, direct []*node) Explanation {
 	}
 
 	e.Cause = first.ID
-	e.Text = first.heading(e.Deeper) + " (" + named(first.ID, roots) + "): " + first.Words()
-	if i := slices.IndexFunc(roots, func(n *node) bool { return n.ID != first.ID && !n.over() }); i >= 0 {
-		e.Text += " Also found: " + named(roots[i].ID, roots) + "."
-	}
-	if step := s.firstStep(first.Finding); step != "" {
-		e.Text += " First step: " + shorten(step, maxStep)
-	}
-	e.Text = shorten(e.Text, MaxText)
+	e.Text = causeText(first.heading(e.Deeper), first, roots)
 	return e
 }
 
@@ -161,70 +144,5 @@ func (f Finding) heading(deeper bool) string {
 	return "Cause"
 }
 
-// named returns an ID with the members on which it was found.
-func named(id ID, nodes []*node) string {
-	var labels []string
-	for _, n := range nodes {
-		if n.ID == id && n.Holder() != "" {
-			labels = append(labels, n.Holder())
-		}
-	}
-	if len(labels) == 0 {
-		return string(id)
-	}
-
-	slices.Sort(labels)
-	return shorten(string(id)+" on "+display.List(slices.Compact(labels)), maxNames)
-}
-
 // Holder returns the member of the finding, or the one that presents its certificate; "" if there is none.
 func (f Finding) Holder() string { return cmp.Or(f.Member, f.presenter) }
-
-// Words describes the finding without measurements, so that as a label it does not create a series
-// with each scrape. It contains untrusted remote input.
-func (f Finding) Words() string {
-	words := f.ID.Check().Meaning
-	if f.ID.Has(Steady) {
-		words = f.Text
-	}
-
-	switch {
-	case f.ID.Has(Connection) && len(f.Figures) > 0: // These are addresses and the reasons of their failures.
-		words += " Seen at " + strings.Join(f.Figures, "; ") + "."
-	case f.ID.Check().Subject == Certificates && f.Detail != "":
-		words += " It is " + f.Detail + "."
-	}
-	return shorten(words, maxWords)
-}
-
-// firstStep leaves out commands. They have revisions and paths in them, and hold only with the
-// environment that diagnose prints. A channel may also cut them short.
-func (s *Situation) firstStep(f Finding) string {
-	advise := f.ID.Check().Steps
-	if advise == nil {
-		return "Follow the runbook."
-	}
-
-	s.beginsWithSize = false
-	steps := advise(s, f)
-	if len(steps) == 0 {
-		return ""
-	}
-
-	if s.beginsWithSize {
-		return "Run diagnose, which has the steps for this member."
-	}
-	if len(steps[0].Commands) > 0 {
-		return strings.TrimRight(steps[0].Text, ".:") + ": see diagnose for the command."
-	}
-	return steps[0].Text
-}
-
-// shorten returns one line of valid UTF-8, of at most that many bytes.
-func shorten(text string, limit int) string {
-	text = strings.Join(strings.Fields(strings.ToValidUTF8(text, "\uFFFD")), " ")
-	if len(text) <= limit {
-		return text
-	}
-	return strings.ToValidUTF8(text[:limit-len("…")], "") + "…"
-}

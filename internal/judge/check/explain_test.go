@@ -12,6 +12,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/cause"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	. "github.com/etcd-monitor/etcd-monitor/internal/testsupport/checktest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/limits"
 )
 
 func explanationsOf(c Cluster) []check.Explanation {
@@ -61,10 +62,11 @@ func TestAlertsGetTheCauseOfTheirOwnFault(t *testing.T) {
 			alert:   "member_down m3", want: "Probable cause (certificate_wrong_usage on m3)",
 		},
 		{cluster: latent, alert: "quorum_lost", want: "member_down on m2 and m3"},
-		{cluster: Of(Leaderless, Killed, Killed), alert: "quorum_lost", want: "First step: Do not remove members."},
+		{cluster: Of(Leaderless, Killed, Killed), alert: "quorum_lost", want: "on m2 and m3): Nothing listens at the client URL."},
+		{cluster: Of(Leaderless, Killed, hangs), alert: "quorum_lost", want: "on m2 and m3): Our requests fail."},
 		{cluster: alarms, alert: "alarm_active m1 NOSPACE", want: "was at its space quota"},
 
-		{cluster: slow(cause.Disk, "m2"), alert: "wal_fsync_slow m2", want: "First step: On the host of m2"},
+		{cluster: slow(cause.Disk, "m2"), alert: "wal_fsync_slow m2", want: "Probable cause (slow_disk on m2)"},
 		{cluster: slow(cause.Disk, "m2"), alert: "latency_high m3"},
 		{cluster: slow(cause.Disk, "m2"), alert: "latency_slo_burn"},
 		{cluster: slow(cause.Disk, "m1"), alert: "latency_high m3", want: "Probable cause (slow_disk on m1)"},
@@ -72,7 +74,7 @@ func TestAlertsGetTheCauseOfTheirOwnFault(t *testing.T) {
 		{cluster: slow(cause.Disk, "m1"), alert: "wal_fsync_slow m3"},
 		{cluster: slow(cause.Unknown, ""), alert: "latency_slo_burn"},
 		{cluster: Three().SlowFor(time.Hour, cause.Disk, "m1", ""), alert: "latency_slo_burn"},
-		{cluster: farAway, alert: "latency_high m1", want: "From the host of etcd-monitor"},
+		{cluster: farAway, alert: "latency_high m1", want: "from the host of etcd-monitor"},
 		{cluster: farAway, alert: "latency_high m2"},
 		{cluster: farAway, alert: "peer_round_trip_slow m1"},
 	} {
@@ -117,9 +119,17 @@ func TestExplanationsFitALabel(t *testing.T) {
 	c := Of(append(slices.Repeat([]Member{renamed}, 20), Leaderless, Unstarted)...)
 
 	for _, e := range explanationsOf(c.Presents(cluster.Certificate{Kind: "peer", Subject: long, MissingName: "m", Names: long})) {
-		if len(e.Text) > 1000 || !utf8.ValidString(e.Text) || strings.Contains(e.Text, "\n") || !strings.Contains(e.Text, "First step") {
+		if len(e.Text) > limits.Label.Max || !utf8.ValidString(e.Text) || strings.Contains(e.Text, "\n") || !strings.HasSuffix(e.Text, ".") {
 			t.Errorf("%s has %d bytes: %q", e.Kind, len(e.Text), e.Text)
 		}
+	}
+}
+
+// The meaning is the last resort of a cause, so it must fit beside the longest heading.
+func TestMeaningsFitALabel(t *testing.T) {
+	for _, e := range Examples {
+		text := fmt.Sprintf("Probable cause, no longer seen (%s on 100 members): %s", e.ID, e.ID.Check().Meaning)
+		limits.Label.Check(t, string(e.ID), text)
 	}
 }
 

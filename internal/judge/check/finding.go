@@ -41,6 +41,10 @@ type Finding struct {
 	// Detail is what the steps of the entry need to know, such as the type of an alarm.
 	Detail string `json:"-"`
 
+	// briefs are short statements for alerts, the most specific first. They have no measurements, and
+	// do not name the member, so that one of them can stand for several members.
+	briefs []string
+
 	// These rule out links that the catalogue allows.
 	notRunning bool // no process listens, and only its log can say why
 	runs       bool // its process exists, so it may vote although it does not answer us

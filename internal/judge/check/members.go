@@ -74,25 +74,30 @@ func findMemberState(s *search, m *cluster.Member) {
 		f := s.add(MemberUnstarted, cluster.Warning, m.Label,
 			"Member %s was added and has not finished joining. Its peer port accepts connections.", m.Label)
 		f.Figures, f.runs = s.peerPortFigures(m), true
+		f.briefs = []string{"A new member has not finished joining, although its peer port is open."}
 	case !m.Started:
 		s.add(MemberUnstarted, cluster.Warning, m.Label, "Member %s was added and has never started, or has failed before it joined.", m.Label).Figures = s.peerPortFigures(m)
 	case cluster.IsFalse(m.Up):
 		addDown(s, m)
 	case cluster.IsTrue(m.Partition) && !hasQuorum: // No read shows which of the two it is.
-		s.add(PartitionSuspected, cluster.Warning, m.Label,
+		f := s.add(PartitionSuspected, cluster.Warning, m.Label,
 			"Member %s answers, but appears to be cut off from its peers, unless their disks stand still.", m.Label)
+		f.briefs = []string{"Peers seem unreachable, or their disks stand still."}
 	case cluster.IsTrue(m.Partition):
-		s.add(PartitionSuspected, cluster.Warning, m.Label, "Member %s answers, but appears to be cut off from its peers.", m.Label)
+		f := s.add(PartitionSuspected, cluster.Warning, m.Label, "Member %s answers, but appears to be cut off from its peers.", m.Label)
+		f.briefs = []string{"The client URL answers, but peers seem unreachable."}
 	case !m.Up.OK && !cluster.IsTrue(m.Confirmed):
 		f := s.add(MemberUnknown, cluster.SeverityUnknown, m.Label, "It is not known whether member %s is up: %s.", m.Label, s.whyUnknown(m))
 		f.Figures = slices.Concat(failures(s.failedAt(m)), s.peerPortFigures(m))
+		f.briefs = withReasons("A member's state is unknown: "+s.whyUnknown(m), s.failedAt(m)...)
 	case m.Alarms == nil && m.Failure != nil && m.Failure.Reason == cluster.ReasonTimeout: // Any member's status has all alarms.
 		s.add(MemberUnknown, cluster.SeverityUnknown, m.Label,
 			"Member %s runs, but its status did not arrive in time, so it is not known whether an alarm is active.", m.Label)
 	case m.Learner || !hasQuorum: // It cannot serve linearizable reads, or the quorum is the reason.
 	case !m.Confirmed.OK:
-		s.add(MemberUnconfirmed, cluster.SeverityUnknown, m.Label,
+		f := s.add(MemberUnconfirmed, cluster.SeverityUnknown, m.Label,
 			"Member %s answers, but it is not known whether it can serve linearizable reads.", m.Label)
+		f.briefs = []string{"It is unknown whether linearizable reads work."}
 	case cluster.IsFalse(m.Confirmed):
 		s.add(MemberUnconfirmed, cluster.Warning, m.Label, "Member %s answers, but cannot serve linearizable reads.", m.Label)
 	}
@@ -136,21 +141,28 @@ func addDown(s *search, m *cluster.Member) {
 	leads := s.Verdict.Leader.Leader == m.ID
 
 	var claim, seen string
+	briefs := withReasons("Our requests fail", failed...)
 	switch {
 	case leads:
 		claim = StillLeads
+		briefs = slices.Insert(briefs, 0, "It still leads, but we do not reach its client port.")
 	case refused && peerPortOpen:
 		seen = " Nothing listens at its client URL, although its peer port is open."
+		briefs = slices.Insert(briefs, 0, "Nothing listens at the client URL, but the peer port is open.")
 	case refused:
 		claim = NothingListens
+		briefs = slices.Insert(briefs, 0, "Nothing listens at the client URL.")
 	case peerPortOpen:
 		seen = " Its peer port accepts connections."
+		briefs = slices.Insert(briefs, 0, "Our requests fail, but the peer port is open.")
 	case allFailWith(failed, cluster.ReasonTimeout):
 		seen = " Our requests to it time out."
+		briefs = slices.Insert(briefs, 0, "Our requests time out.")
 	}
 
 	f := s.add(MemberDown, cluster.Warning, m.Label, "Member %s does not answer.%s", m.Label, claimWords[claim]+seen)
 	f.Claim = claim
+	f.briefs = briefs
 	f.notRunning = claim == NothingListens
 	f.runs = peerPortOpen || leads
 	if s.Verdict.Up { // Otherwise, the finding about the whole cluster has the same figures.
@@ -184,7 +196,7 @@ func findOutWhyItIsDown(s *Situation, f Finding) []display.Step {
 	if len(down) > 1 {
 		caution, hosts = "While members are down and not removed, etcd may refuse new members.", "the hosts of "+display.List(down)
 	}
-	if s.has(QuorumLost) { // This is the only step that the page has.
+	if s.has(QuorumLost) {
 		caution = "Do not remove members. Bring back " + display.List(down) + "."
 	}
 	steps := []display.Step{s.lookAtMember(caution+" On "+hosts+", check whether the process has stopped, and why:", "df -h")}

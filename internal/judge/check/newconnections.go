@@ -45,6 +45,7 @@ func findFailingConnections(s *search, m *cluster.Member) {
 
 	f := s.add(ConnectionsFailing, cluster.Warning, m.Label, "New connections to member %s fail.", m.Label)
 	f.Figures = failures([]cluster.EndpointFailure{*failed})
+	f.briefs = withReasons("Connecting fails", *failed)
 	f.silent = !failed.Failure.Reason.TLS()
 	f.learner = m.Learner
 }

@@ -111,6 +111,7 @@ func findClosedPeerPort(s *search, m *cluster.Member) {
 	f := s.add(PeerPortClosed, cluster.Warning, m.Label, "Member %s %s %s %s, as seen from here.",
 		m.Label, state, cmp.Or(whyClosed[port.Failure.Reason], "nothing answers at its peer URL"), cluster.SafeEndpoint(port.URL))
 	f.Figures, f.Detail = []string{cluster.SafeEndpoint(port.Failure.Text)}, string(port.Failure.Reason)
+	f.briefs = withReasons("We cannot connect to the peer URL", cluster.EndpointFailure{Failure: *port.Failure})
 }
 
 func findLocalURLs(s *search, m *cluster.Member) {

@@ -115,8 +115,9 @@ const (
 func findSplit(s *search) {
 	v := &s.Verdict
 	if cluster.IsTrue(v.SplitBrain.Leaders) {
-		s.add(SplitBrain, cluster.Critical, "",
+		f := s.add(SplitBrain, cluster.Critical, "",
 			"Two leaders are serving at the same time: the cluster has split in two, and the data of the halves is diverging.")
+		f.briefs = []string{SplitBrain.Check().Meaning}
 	}
 	if cluster.IsTrue(v.SplitBrain.ClusterID) {
 		f := s.add(ClusterIDMismatch, cluster.Critical, "", "The endpoints belong to %d different clusters.", len(v.ClusterIDs))
@@ -133,11 +134,13 @@ func findQuorum(s *search) {
 	case !v.Up && v.QuorumUnknown != cluster.UnknownDeadlineTooShort:
 		f := s.add(Unreachable, cluster.Critical, "", "%s", whyUnreachable(v.Failed))
 		f.Figures, f.notRunning = failures(v.Failed), allFailWith(v.Failed, cluster.ReasonRefused)
+		f.briefs = withReasons("Every endpoint fails", v.Failed...)
 	case !v.HasQuorum.OK:
 		s.add(QuorumUnknown, cluster.SeverityUnknown, "",
 			"It is not known whether the cluster has a quorum: %s.", cmp.Or(whyQuorumUnknown[v.QuorumUnknown], string(v.QuorumUnknown)))
 	case cluster.IsFalse(v.HasQuorum):
 		f := s.add(QuorumLost, cluster.Critical, "", "The quorum is lost: no voting member can serve a linearizable read, as seen from here.")
+		f.briefs = []string{"Members answer, but our linearizable reads fail."}
 		voters, known := v.Voters.Get()
 		f.byOutage = known && 2*len(votersDown(v)) >= voters
 	}

@@ -90,8 +90,15 @@ var spaces = subject{name: Space, detectors: []func(*search){findAlarms, eachMem
 
 func findAlarms(s *search) {
 	for alarm, label := range s.Verdict.ActiveAlarms {
-		s.add(AlarmActive, cluster.Critical, label, "%s", describeAlarm(alarm, label, s.Verdict.Member(alarm.Member) != nil)).Detail = alarm.Type
+		f := s.add(AlarmActive, cluster.Critical, label, "%s", describeAlarm(alarm, label, s.Verdict.Member(alarm.Member) != nil))
+		f.Detail = alarm.Type
+		f.briefs = alarmBriefs[alarm.Type]
 	}
+}
+
+var alarmBriefs = map[string][]string{
+	cluster.NoSpace: {"A database was at its space quota."},
+	cluster.Corrupt: {"etcd reports corrupt data."},
 }
 
 // describeAlarm also describes an alarm that names no member, or one that is no longer listed.

@@ -79,7 +79,6 @@ func shrinkBeforeAlarm(s *Situation, survey space.Survey, voters []cluster.ID) [
 	if !onlyFreePages {
 		steps = append(compaction(s, first), steps...)
 	}
-	s.beginsWithSize = len(own) > 0 && len(own) == len(steps)
 
 	if onlyFreePages {
 		return steps

@@ -28,8 +28,6 @@ type Situation struct {
 	findings []Finding
 	site     platform.Site
 	usedSite bool // by the steps of the current finding
-	// beginsWithSize is set if those steps begin with the size of a database, which changes too often for a label.
-	beginsWithSize bool
 }
 
 // Advise returns the findings with their steps and runbooks.

@@ -1,0 +1,21 @@
+package census
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/limits"
+)
+
+func TestPushedLabelsFitAndStayDistinct(t *testing.T) {
+	long := strings.Repeat("/长\xff", 100)
+
+	values := limited([]Group{{Name: long + "a"}, {Name: long + "b"}}, maxResources, Size.Stored)
+
+	if len(values) != 2 {
+		t.Errorf("got %d series, want 2", len(values))
+	}
+	for label := range values {
+		limits.Label.Check(t, label, label)
+	}
+}

@@ -1,0 +1,122 @@
+package check
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+)
+
+// Words describes the finding in whole sentences that fit a label. It has no measurements, which
+// would create a series with each scrape. It contains untrusted remote input.
+func (f Finding) Words() string {
+	var texts []string
+	if f.ID.Has(Steady) {
+		if f.ID.Has(Connection) && len(f.Figures) > 0 { // These are addresses and the reasons of their failures.
+			texts = append(texts, f.Text+" Seen at "+strings.Join(f.Figures, "; ")+".")
+		}
+		texts = append(texts, f.Text)
+	}
+
+	return firstThatFits(append(texts, f.statements()...))
+}
+
+// statements returns the ways to describe the finding in an alert, from the most specific to the most general.
+func (f Finding) statements() []string {
+	all := slices.Clone(f.briefs)
+	if f.ID.Has(Steady) {
+		all = append(all, f.Text)
+	}
+
+	return append(all, f.ID.Check().Meaning)
+}
+
+// causeText describes first, which is one of roots, within the length of a label:
+//
+//	Cause (member_down on m2 and m3): Nothing listens at the client URL. Also found: member_unstarted on 4.
+//
+// Nothing is cut off. If the text is too long, members are counted instead of named, and then the
+// statement becomes more general.
+func causeText(heading string, first *node, roots []*node) string {
+	names, count := subjectOf(first.ID, roots)
+
+	var otherNames, otherCount string
+	if i := slices.IndexFunc(roots, func(n *node) bool { return n.ID != first.ID && !n.over() }); i >= 0 {
+		otherNames, otherCount = subjectOf(roots[i].ID, roots)
+		otherNames = " Also found: " + otherNames + "."
+		otherCount = " Also found: " + otherCount + "."
+	}
+
+	var texts, withoutOther []string
+	for _, statement := range sharedStatements(first, roots) {
+		named := heading + " (" + names + "): " + statement
+		counted := heading + " (" + count + "): " + statement
+		texts = append(texts, named+otherNames, named+otherCount, counted+otherCount)
+		withoutOther = append(withoutOther, named, counted)
+	}
+
+	return firstThatFits(append(texts, withoutOther...))
+}
+
+// sharedStatements returns the statements of first that also hold for every other member with the same finding.
+func sharedStatements(first *node, roots []*node) []string {
+	ofOthers := map[string][]string{}
+	for _, n := range roots {
+		if n.ID == first.ID && n.Holder() != "" {
+			ofOthers[n.Holder()] = append(ofOthers[n.Holder()], n.statements()...)
+		}
+	}
+
+	shared := first.statements()
+	for _, statements := range ofOthers {
+		shared = slices.DeleteFunc(shared, func(s string) bool { return !slices.Contains(statements, s) })
+	}
+
+	return shared
+}
+
+// subjectOf returns an ID with the names of the members on which it was found, and with their number.
+func subjectOf(id ID, nodes []*node) (names, count string) {
+	var labels []string
+	for _, n := range nodes {
+		if n.ID == id && n.Holder() != "" {
+			labels = append(labels, n.Holder())
+		}
+	}
+	if len(labels) == 0 {
+		return string(id), string(id)
+	}
+
+	slices.Sort(labels)
+	labels = slices.Compact(labels)
+
+	return string(id) + " on " + display.List(labels), string(id) + " on " + display.Count(len(labels), "member")
+}
+
+// firstThatFits returns the first text that fits a label, as one line of valid UTF-8; "" if none does.
+func firstThatFits(texts []string) string {
+	for _, text := range texts {
+		line := strings.Join(strings.Fields(strings.ToValidUTF8(text, "\uFFFD")), " ")
+		if len(line) <= cluster.MaxLabelValue {
+			return line
+		}
+	}
+
+	return ""
+}
+
+// withReasons returns the briefs for something that fails at these endpoints: with the reasons, and without.
+func withReasons(what string, failed ...cluster.EndpointFailure) []string {
+	var reasons []string
+	for _, f := range failed {
+		reasons = append(reasons, f.Failure.Short())
+	}
+	if len(reasons) == 0 {
+		return []string{what + "."}
+	}
+
+	slices.Sort(reasons)
+
+	return []string{what + " (" + strings.Join(slices.Compact(reasons), "; ") + ").", what + "."}
+}
