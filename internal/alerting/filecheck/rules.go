@@ -165,7 +165,8 @@ func (c *ruleChecker) checkRule(r *yaml.Node, path string) {
 	}
 
 	// The native rules consult the exporter's records if those are loaded too, and work without.
-	native := yamlnode.Text(yamlnode.Get(r, "labels"), "origin") == rulefile.Native
+	native := yamlnode.Text(yamlnode.Get(r, "labels"), "origin") == rulefile.Native ||
+		strings.HasPrefix(yamlnode.Text(r, "record"), "etcd_server:")
 	for _, name := range ownMetricName.FindAllString(quoted.ReplaceAllString(expr.Value, `""`), -1) {
 		base := histogramSuffix.ReplaceAllString(name, "")
 		if !c.recorded[name] && !c.metric(name) && !c.metric(base) && !strings.Contains(name, ":") {
