@@ -98,7 +98,7 @@ func (s debianServer) followGuide(hurry func()) {
 	s.awaitSeries(`etcd_monitor_benchmark_last_run_success{job="etcd-monitor-benchmark", cluster="main"} == 1`)
 
 	s.awaitTestAlerts("slack", "ours")
-	s.awaitTitle("slack", "[WARNING] EtcdMemberDown in main")
+	s.awaitTitle("slack", "[WARNING] EtcdMemberDown", "etcd cluster main")
 	s.sh("! journalctl --unit='prometheus*' | grep -E 'unexpected status code|error (parsing|executing) template'")
 	if len(blocks) > 0 {
 		s.t.Errorf("these blocks were not run: %q", blocks)

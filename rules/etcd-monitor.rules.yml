@@ -20,7 +20,8 @@
 # * People paste the annotation `command` into a shell on the machine that `run_on` names.
 #   Its only label is the cluster, in quotes. `resolved` is in the past tense, and has no
 #   figure: Prometheus expands it while the alert fires.
-# * A description ends with the cause and the first step, if the exporter knows them. The
+# * A description gives the cause, if the exporter knows it, then the effect, and warns of
+#   harmful steps. It must be true if `query` returns nothing, as in Grafana. The cause
 #   query is the same everywhere: topk picks the exporter that sees most, and the range
 #   bridges a lost scrape. No expression reads the cause, and the rest of a text claims none.
 # * A lost scrape must not restart `for`, or an exporter that often answers late would
@@ -192,13 +193,13 @@ groups:
         annotations:
           summary: 'etcd cluster {{ $labels.cluster }} has lost its quorum.'
           description: >-
-            No voting member of {{ $labels.cluster }} can serve a linearizable read, so writes fail
-            too{{ range printf "max by (cluster) (last_over_time(etcd_monitor_cluster_voters_up{cluster=%q}[3m]))" $labels.cluster | query }}.
-            Voting members up:
-            {{ .Value | humanize }}{{ end }}{{ range printf "max by (cluster) (last_over_time(etcd_monitor_cluster_quorum_size{cluster=%q}[3m]))" $labels.cluster | query }},
-            needed for a quorum: {{ .Value | humanize }}{{ end }}.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='quorum_lost'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='quorum_lost'}[2m]))"
-            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='quorum_lost'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='quorum_lost'}[2m]))"
+            $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
+            Writes to {{ $labels.cluster }} fail {{- range printf
+            "max by (cluster) (last_over_time(etcd_monitor_cluster_voters_up{cluster=%q}[3m]))" $labels.cluster | query }}.
+            Voting members up: {{ .Value | humanize }} {{- range printf
+            "max by (cluster) (last_over_time(etcd_monitor_cluster_quorum_size{cluster=%q}[3m]))" $labels.cluster | query }},
+            needed: {{ .Value | humanize }}{{ end }}{{ end }}. Do not remove members or use --force-new-cluster.
           resolved: 'etcd cluster {{ $labels.cluster }} had lost its quorum.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -227,10 +228,9 @@ groups:
         annotations:
           summary: 'No member of etcd cluster {{ $labels.cluster }} responds.'
           description: >-
-            etcd-monitor cannot reach any endpoint of
-            {{ $labels.cluster }}. It is unknown whether clients can.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='cluster_unreachable'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='cluster_unreachable'}[2m]))"
-            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='cluster_unreachable'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='cluster_unreachable'}[2m]))"
+            $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
+            etcd-monitor cannot reach {{ $labels.cluster }}. It is unknown whether clients can.
           resolved: 'etcd cluster {{ $labels.cluster }} was unreachable.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -291,12 +291,14 @@ groups:
         annotations:
           summary: 'Too few voting members of etcd cluster {{ $labels.cluster }} are working.'
           description: >-
-            Only
-            {{ $value | humanize }}{{ range printf "max by (cluster) (last_over_time(etcd_monitor_cluster_voters{cluster=%q}[3m]))" $labels.cluster | query }}
-            of {{ .Value | humanize }}{{ end }} voting members of {{ $labels.cluster }} serve linearizable reads.
-            {{ if printf "max by (cluster) (last_over_time(etcd_monitor_cluster_failure_tolerance{cluster=%q}[3m])) == 0" $labels.cluster | query }}One more failure would cost the cluster its quorum{{ else }}Fewer members are up than min_available_nodes requires{{ end }}.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='no_fault_tolerance'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='no_fault_tolerance'}[2m]))"
-            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='no_fault_tolerance'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='no_fault_tolerance'}[2m]))"
+            $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
+            Voting members of {{ $labels.cluster }} that serve linearizable reads: {{ $value | humanize }} {{- range printf
+            "max by (cluster) (last_over_time(etcd_monitor_cluster_voters{cluster=%q}[3m]))" $labels.cluster | query }} of
+            {{ .Value | humanize }}{{ end }}. {{- range printf
+            "max by (cluster) (last_over_time(etcd_monitor_cluster_failure_tolerance{cluster=%q}[3m])) >= 0" $labels.cluster
+            | query }} {{ if value . }}Fewer members are up than min_available_nodes requires{{ else }}One more failure would
+            cost the cluster its quorum{{ end }}.{{ end }} Do not restart or defragment one that works.
           resolved: 'Too few voting members of etcd cluster {{ $labels.cluster }} were working.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -319,15 +321,13 @@ groups:
         annotations:
           summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is cut off from its peers.'
           description: >-
-            {{ $labels.member }} of {{ $labels.cluster }} responds to etcd-monitor but cannot serve linearizable reads:
-            it sees no leader, or follows an outdated one. Clients connected to it cannot write.
-            {{ range printf "max by (cluster) (last_over_time(etcd_monitor_cluster_failure_tolerance{cluster=%q}[3m]))" $labels.cluster | query -}}
-            {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure
-            {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum
-            {{- else }}The cluster has lost its quorum{{ end }}
-            {{- else }}One more failure may cost the cluster its quorum{{ end }}.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='network_partition',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='network_partition',member=%q}[2m]))"
-            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='network_partition',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='network_partition',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
+            {{ $labels.member }} of {{ $labels.cluster }} has no current leader, so its clients cannot write. {{ range printf
+            "max by (cluster) (last_over_time(etcd_monitor_cluster_failure_tolerance{cluster=%q}[3m]))" $labels.cluster |
+            query -}} {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure
+            {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum {{- else }}The cluster has lost
+            its quorum. Do not remove members{{ end }} {{- else }}One more failure may cost the cluster its quorum{{ end }}.
           resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was cut off from its peers.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -344,12 +344,11 @@ groups:
         keep_firing_for: 5m
         labels: {severity: critical, origin: exporter, kind: network_partition, type: network_partition}
         annotations:
-          summary: 'etcd cluster {{ $labels.cluster }} has no quorum, and {{ $labels.member }} appears to be cut off from its peers.'
+          summary: 'etcd cluster {{ $labels.cluster }} has no quorum, and {{ $labels.member }} seems cut off.'
           description: >-
-            Enough members of {{ $labels.cluster }} are up, but {{ $labels.member }} and others form no quorum,
-            so all writes fail. Do not restart members before you know why.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='network_partition',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='network_partition',member=%q}[2m]))"
-            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='network_partition',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='network_partition',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
+            Writes to {{ $labels.cluster }} fail, although enough members are up. Do not restart or remove members yet.
           resolved: 'etcd cluster {{ $labels.cluster }} had no quorum, and members appeared to be cut off from their peers.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -375,10 +374,9 @@ groups:
         annotations:
           summary: 'New connections to etcd cluster {{ $labels.cluster }} fail.'
           description: >-
-            etcd-monitor cannot open a new connection to any voting member of {{ $labels.cluster }}.
-            Other clients may fail too when they reconnect, so do not restart them.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='clients_locked_out'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='clients_locked_out'}[2m]))"
-            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='clients_locked_out'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='clients_locked_out'}[2m]))"
+            $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
+            Clients of {{ $labels.cluster }} may fail when they reconnect, as etcd-monitor does. Do not restart them.
           resolved: 'New connections to etcd cluster {{ $labels.cluster }} were failing.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -394,10 +392,9 @@ groups:
         annotations:
           summary: 'New connections to member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} fail.'
           description: >-
-            etcd-monitor cannot open a new connection to {{ $labels.member }} of {{ $labels.cluster }}.
-            Other clients may fail too when they reconnect.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='connections_failing',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='connections_failing',member=%q}[2m]))"
-            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='connections_failing',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='connections_failing',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
+            Clients of {{ $labels.member }} of {{ $labels.cluster }} may fail when they reconnect, as etcd-monitor does.
           resolved: 'New connections to member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} were failing.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -452,10 +449,9 @@ groups:
         annotations:
           summary: 'Split brain: etcd cluster {{ $labels.cluster }} has two active leaders.'
           description: >-
-            Two leaders of {{ $labels.cluster }} serve linearizable reads at the same time. Both accept writes, so their
-            data diverge with every write.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='split_brain'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='split_brain'}[2m]))"
-            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='split_brain'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='split_brain'}[2m]))"
+            $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
+            The data of {{ $labels.cluster }} diverges with every write. Stop all writes to both halves.
           resolved: 'etcd cluster {{ $labels.cluster }} had more than one leader.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -479,12 +475,11 @@ groups:
         annotations:
           summary: 'The endpoints of etcd cluster {{ $labels.cluster }} belong to {{ if $value }}{{ $value | humanize }} {{ end }}different clusters.'
           description: >-
-            {{ if $value -}}
-            The endpoints configured as {{ $labels.cluster }} report {{ $value | humanize }} different cluster IDs.
-            Either a member was bootstrapped as a new cluster, or the configuration mixes endpoints of several clusters
-            {{- else }}Not all endpoints of {{ $labels.cluster }} can be checked now. The alert stays until a repair is seen{{ end }}.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='cluster_id_mismatch'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='cluster_id_mismatch'}[2m]))"
-            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='cluster_id_mismatch'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='cluster_id_mismatch'}[2m]))"
+            $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
+            {{ if $value }}A member of {{ $labels.cluster }} was started as a new cluster, or the configuration mixes
+            clusters. Clients may see different data{{ else }}Not all endpoints of {{ $labels.cluster }} can be checked now.
+            The alert stays until a repair is seen{{ end }}.
           resolved: 'The endpoints of etcd cluster {{ $labels.cluster }} belonged to different clusters.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -538,10 +533,10 @@ groups:
         annotations:
           summary: 'The leader of etcd cluster {{ $labels.cluster }} keeps changing.'
           description: >-
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='leader_flapping'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='leader_flapping'}[2m]))"
+            $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
             The leader of {{ $labels.cluster }} changed {{ $value | printf "%.0f" }} times within an hour. Each change stops
             writes for seconds.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='leader_flapping'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='leader_flapping'}[2m]))"
-            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
           resolved: 'The leader of etcd cluster {{ $labels.cluster }} changed too often.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -579,15 +574,13 @@ groups:
         annotations:
           summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is down.'
           description: >-
-            {{ $labels.member }} of {{ $labels.cluster }} has not responded for more than three
-            minutes.
-            {{ range printf "max by (cluster) (last_over_time(etcd_monitor_cluster_failure_tolerance{cluster=%q}[3m]))" $labels.cluster | query -}}
-            {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure
-            {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum
-            {{- else }}The cluster has lost its quorum{{ end }}
-            {{- else }}One more failure may cost the cluster its quorum{{ end }}.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='member_down',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='member_down',member=%q}[2m]))"
-            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='member_down',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='member_down',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
+            {{ $labels.member }} of {{ $labels.cluster }} has not responded for more than three minutes. {{ range printf
+            "max by (cluster) (last_over_time(etcd_monitor_cluster_failure_tolerance{cluster=%q}[3m]))" $labels.cluster |
+            query -}} {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure
+            {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum {{- else }}The cluster has lost
+            its quorum. Do not remove members{{ end }} {{- else }}One more failure may cost the cluster its quorum{{ end }}.
           resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was down.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -619,18 +612,17 @@ groups:
         annotations:
           summary: 'The endpoint {{ $labels.endpoint }} of etcd cluster {{ $labels.cluster }} does not respond.'
           description: >-
-            {{ $labels.endpoint }} has not responded since etcd-monitor was
-            started{{ with printf "group by (reason) (last_over_time(etcd_monitor_member_unreachable{cluster=%q,endpoint=%q}[3m]) or last_over_time(etcd_monitor_member_unreachable{cluster=%q,exported_endpoint=%q}[3m]))" $labels.cluster $labels.endpoint $labels.cluster $labels.endpoint | query | sortByLabel "reason" }}
-            ({{ range $i, $e := . }}{{ if $i }}, {{ end }}{{ .Labels.reason }}{{ end }}){{ end }}, so it is not known
-            which member of {{ $labels.cluster }} it belongs to. Either that member is down or never joined, or the address in the
-            configuration is out of date.
-            {{ range printf "max by (cluster) (last_over_time(etcd_monitor_cluster_failure_tolerance{cluster=%q}[3m]))" $labels.cluster | query -}}
-            {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure
-            {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum
-            {{- else }}The cluster has lost its quorum{{ end }}
-            {{- else }}One more failure may cost the cluster its quorum{{ end }}.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='endpoint_down'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='endpoint_down'}[2m]))"
-            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='endpoint_down'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='endpoint_down'}[2m]))"
+            $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
+            {{ $labels.endpoint }} has not responded since etcd-monitor was started{{ with printf
+            "group by (reason) (last_over_time(etcd_monitor_member_unreachable{cluster=%q,endpoint=%q}[3m]) or last_over_time(etcd_monitor_member_unreachable{cluster=%q,exported_endpoint=%q}[3m]))"
+            $labels.cluster $labels.endpoint $labels.cluster $labels.endpoint | query | sortByLabel "reason" }}
+            ({{ range $i, $e := . }}{{ if $i }}, {{ end }}{{ .Labels.reason }}{{ end }}){{ end }}. A member of
+            {{ $labels.cluster }} is down or never joined, or the address is out of date. {{ range printf
+            "max by (cluster) (last_over_time(etcd_monitor_cluster_failure_tolerance{cluster=%q}[3m]))" $labels.cluster |
+            query -}} {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure
+            {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum {{- else }}The cluster has lost
+            its quorum. Do not remove members{{ end }} {{- else }}One more failure may cost the cluster its quorum{{ end }}.
           resolved: 'The endpoint {{ $labels.endpoint }} of etcd cluster {{ $labels.cluster }} did not respond.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -645,7 +637,7 @@ groups:
         annotations:
           summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} keeps restarting.'
           description: >-
-            {{ $labels.member }} of {{ $labels.cluster }} restarted {{ $value | humanize }} times within an hour.
+            {{ $labels.member }} of {{ $labels.cluster }} restarted {{ $value | printf "%.0f" }} times within an hour.
           resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} restarted repeatedly.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -661,15 +653,14 @@ groups:
         annotations:
           summary: 'etcd cluster {{ $labels.cluster }} has a member that was added but never started.'
           description: >-
-            The member list of {{ $labels.cluster }} has members that have never started: {{ $value | humanize }}.
-            If they are voting members, they raise the quorum size.
-            {{ range printf "max by (cluster) (last_over_time(etcd_monitor_cluster_failure_tolerance{cluster=%q}[3m]))" $labels.cluster | query -}}
-            {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure
-            {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum
-            {{- else }}The cluster has lost its quorum{{ end }}
-            {{- else }}One more failure may cost the cluster its quorum{{ end }}.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='member_unstarted'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='member_unstarted'}[2m]))"
-            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='member_unstarted'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='member_unstarted'}[2m]))"
+            $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
+            The member list of {{ $labels.cluster }} has members that have never started: {{ $value | humanize }}. If they
+            are voting members, they raise the quorum size. {{ range printf
+            "max by (cluster) (last_over_time(etcd_monitor_cluster_failure_tolerance{cluster=%q}[3m]))" $labels.cluster |
+            query -}} {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure
+            {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum {{- else }}The cluster has lost
+            its quorum. Do not remove members{{ end }} {{- else }}One more failure may cost the cluster its quorum{{ end }}.
           resolved: 'etcd cluster {{ $labels.cluster }} had a member that was added but not started.'
           command: etcd-monitor ctl --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}' member list -w table
           run_on: the exporter's host, as root
@@ -702,9 +693,10 @@ groups:
         annotations:
           summary: 'etcd cluster {{ $labels.cluster }} has been running {{ $value | humanize }} different versions for a day.'
           description: >-
-            {{ $labels.cluster }} runs these versions (number of
-            members):{{ range printf "count by (version) (group by (member, version) (last_over_time(etcd_monitor_member_info{cluster=%q,version!=\"\"}[3m])))" $labels.cluster | query | sortByLabel "version" }}
-            {{ .Labels.version }} ({{ .Value | humanize }}){{ end }}. An upgrade was probably left unfinished.
+            An upgrade of {{ $labels.cluster }} was probably left unfinished {{- range $i, $v := printf
+            "count by (version) (group by (member, version) (last_over_time(etcd_monitor_member_info{cluster=%q,version!=\"\"}[3m])))"
+            $labels.cluster | query | sortByLabel "version" }}{{ if $i }},{{ else }}. Members by version:{{ end }}
+            {{ .Labels.version }} ({{ .Value | humanize }}){{ end }}.
           resolved: 'The members of etcd cluster {{ $labels.cluster }} were running different versions.'
           command: etcd-monitor ctl --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}' endpoint status --cluster -w table
           run_on: the exporter's host, as root
@@ -757,10 +749,10 @@ groups:
         annotations:
           summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is falling behind.'
           description: >-
-            {{ $labels.member }} of {{ $labels.cluster }} is {{ $value | humanize }} revisions behind the other members.
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='revision_lag',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='revision_lag',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
+            {{ $labels.member }} of {{ $labels.cluster }} is {{ $value | printf "%.0f" }} revisions behind the other members.
             Serializable reads from it return stale data, and it cannot take over if another member fails.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='revision_lag',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='revision_lag',member=%q}[2m]))"
-            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
           resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was behind the others.'
           command: etcd-monitor ctl --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}' endpoint status --cluster -w table
           run_on: the exporter's host, as root
@@ -793,17 +785,15 @@ groups:
         annotations:
           summary: '{{ if eq $labels.alarm "NOSPACE" }}The database of etcd cluster {{ $labels.cluster }} is full{{ else }}The alarm {{ $labels.alarm }} is active in etcd cluster {{ $labels.cluster }}{{ end }}.'
           description: >-
-            The alarm {{ $labels.alarm }} is raised for {{ with $labels.member }}member {{ . }}{{ else }}all members{{ end }}
-            of {{ $labels.cluster }}.
-            {{- if eq $labels.alarm "NOSPACE" }} The database is full
-            {{- range printf "max(etcd_monitor_member_db_size_bytes{cluster=%q,member=%q}) or max(last_over_time(etcd_monitor_member_db_size_bytes{cluster=%q}[1h]))" $labels.cluster $labels.member $labels.cluster | query }}:
-            its size is {{ .Value | humanize1024 }}B
-            {{- range printf "min(etcd_monitor_member_db_quota_bytes{cluster=%q,member=%q}) or min(last_over_time(etcd_monitor_member_db_quota_bytes{cluster=%q}[1h]))" $labels.cluster $labels.member $labels.cluster | query }},
-            and its quota {{ .Value | humanize1024 }}B{{ end }}{{ end }}.
-            {{- else if eq $labels.alarm "CORRUPT" }} The members hold different data.{{ end }}
-            The whole cluster rejects writes until the cause is fixed and the alarm is disarmed.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='alarm_active',member=%q,subject=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='alarm_active',member=%q,subject=%q}[2m]))"
-            $labels.cluster $labels.member $labels.alarm $labels.cluster $labels.member $labels.alarm | query }} {{ .Labels.cause }}{{ end }}
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='alarm_active',member=%q,subject=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='alarm_active',member=%q,subject=%q}[2m]))"
+            $labels.cluster $labels.member $labels.alarm $labels.cluster $labels.member $labels.alarm | query }}{{ .Labels.cause }} {{ end -}}
+            {{ $labels.cluster }} rejects writes until the alarm {{ $labels.alarm }}{{ with $labels.member }} on
+            {{ . }}{{ end }} is disarmed. {{- if eq $labels.alarm "NOSPACE" }} {{- range printf
+            "max(etcd_monitor_member_db_size_bytes{cluster=%q,member=%q}) or max(last_over_time(etcd_monitor_member_db_size_bytes{cluster=%q}[1h]))"
+            $labels.cluster $labels.member $labels.cluster | query }} Size: {{ .Value | humanize1024 }}B {{- range printf
+            "min(etcd_monitor_member_db_quota_bytes{cluster=%q,member=%q}) or min(last_over_time(etcd_monitor_member_db_quota_bytes{cluster=%q}[1h]))"
+            $labels.cluster $labels.member $labels.cluster | query }}, quota: {{ .Value | humanize1024 }}B{{ end }}.{{ end }}
+            Free space first {{- else }} Do not disarm it before the cause is fixed{{ end }}.
           resolved: '{{ if eq $labels.alarm "NOSPACE" }}The database of etcd cluster {{ $labels.cluster }} was full{{ else }}The alarm {{ $labels.alarm }} was active in etcd cluster {{ $labels.cluster }}{{ end }}.'
           command: etcd-monitor {{ if eq $labels.alarm "NOSPACE" }}ctl repair nospace{{ else }}diagnose{{ end }} --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -826,10 +816,9 @@ groups:
         annotations:
           summary: 'The members of etcd cluster {{ $labels.cluster }} hold different data.'
           description: >-
-            At the same revision, members of {{ $labels.cluster }} have different hashes of their keys and values. What
-            a client reads depends on the member it is connected to.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='data_inconsistent'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='data_inconsistent'}[2m]))"
-            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='data_inconsistent'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='data_inconsistent'}[2m]))"
+            $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
+            What a client of {{ $labels.cluster }} reads depends on the member it is connected to.
           resolved: 'The members of etcd cluster {{ $labels.cluster }} held different data.'
           command: etcd-monitor ctl repair corrupt --dry-run --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -865,10 +854,10 @@ groups:
         annotations:
           summary: 'The revision of etcd cluster {{ $labels.cluster }} went back.'
           description: >-
-            Within the last hour, {{ $labels.cluster }} returned a lower revision than before: it was restored from a
-            backup, or has lost its data. Clients that were watching miss changes until they are restarted.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='revision_went_back'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='revision_went_back'}[2m]))"
-            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='revision_went_back'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='revision_went_back'}[2m]))"
+            $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
+            Within the last hour, {{ $labels.cluster }} was restored or lost data. Watching clients miss changes until they
+            are restarted.
           resolved: 'The revision of etcd cluster {{ $labels.cluster }} went back, and the alert has expired without checking the clients.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -891,10 +880,9 @@ groups:
         annotations:
           summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} has other data than the rest.'
           description: >-
-            The revision of {{ $labels.member }} contradicts that of the other members of {{ $labels.cluster }}, although
-            it has caught up with them. What a client reads depends on the member it is connected to.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='member_data_differs',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='member_data_differs',member=%q}[2m]))"
-            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='member_data_differs',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='member_data_differs',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
+            Clients of {{ $labels.member }} may read different data than other clients of {{ $labels.cluster }}.
           resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} had other data than its peers.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -912,7 +900,7 @@ groups:
         annotations:
           summary: 'The number of keys in etcd cluster {{ $labels.cluster }} fell sharply.'
           description: >-
-            {{ $labels.cluster }} lost {{ $value | humanize }} keys within minutes. If that may be a mistake, save a
+            {{ $labels.cluster }} lost {{ $value | printf "%.0f" }} keys within minutes. If that may be a mistake, save a
             snapshot now: deleted keys stay in the history only until the next compaction.
           resolved: 'The number of keys in etcd cluster {{ $labels.cluster }} fell sharply, and the alert has expired whether or not they are back.'
           command: etcd-monitor ctl snapshot save now.db --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
@@ -962,10 +950,10 @@ groups:
         annotations:
           summary: 'The database of {{ $labels.member }} in etcd cluster {{ $labels.cluster }} is close to its quota.'
           description: >-
-            The database of {{ $labels.member }} in {{ $labels.cluster }} has used {{ $value | humanizePercentage }} of
-            its quota. At 100 % etcd raises the alarm NOSPACE and rejects writes.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='database_near_quota',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='database_near_quota',member=%q}[2m]))"
-            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='database_near_quota',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='database_near_quota',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
+            {{ $labels.member }} is at {{ $value | printf "%.3g" | humanizePercentage }} of its quota. At 100%,
+            {{ $labels.cluster }} rejects writes.
           resolved: 'The database of member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was close to its quota.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -1000,12 +988,11 @@ groups:
         annotations:
           summary: 'The database of {{ $labels.member }} in etcd cluster {{ $labels.cluster }} has almost reached its quota.'
           description: >-
-            {{ if $value -}}
-            The database of {{ $labels.member }} in {{ $labels.cluster }} has used {{ $value | humanizePercentage }} of
-            its quota. At 100 % etcd raises the alarm NOSPACE and rejects writes. Act now
-            {{- else }}{{ $labels.member }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='database_near_quota',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='database_near_quota',member=%q}[2m]))"
-            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='database_near_quota',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='database_near_quota',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
+            {{ if $value }}{{ $labels.member }} is at {{ $value | printf "%.3g" | humanizePercentage }} of its quota. At
+            100%, {{ $labels.cluster }} rejects writes{{ else }}{{ $labels.member }} of {{ $labels.cluster }} cannot be
+            measured now. The alert stays until a repair is seen{{ end }}.
           resolved: 'The database of member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} had almost reached its quota.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -1022,11 +1009,11 @@ groups:
         annotations:
           summary: 'The database of {{ $labels.member }} in etcd cluster {{ $labels.cluster }} is larger than the configured limit.'
           description: >-
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='database_too_large',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='database_too_large',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
             The database of {{ $labels.member }} in {{ $labels.cluster }} is {{ $value | humanize1024 }}B, above the
             configured limit. etcd recommends at most 8 GiB: the larger the database, the longer starts, snapshots and
             defragmentations take.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='database_too_large',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='database_too_large',member=%q}[2m]))"
-            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
           resolved: 'The database of member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was larger than the configured limit.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -1048,7 +1035,7 @@ groups:
           summary: 'The database of etcd cluster {{ $labels.cluster }} is filled by {{ $labels.resource }}.'
           description: >-
             In the last backup of {{ $labels.cluster }}, {{ $labels.resource }} and its old revisions took
-            {{ $value | humanizePercentage }} of the database quota.
+            {{ $value | printf "%.3g" | humanizePercentage }} of the database quota.
           resolved: 'The database of etcd cluster {{ $labels.cluster }} was filled by {{ $labels.resource }}.'
           command: etcd-monitor ctl census --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -1088,10 +1075,10 @@ groups:
         annotations:
           summary: 'etcd cluster {{ $labels.cluster }} is no longer being compacted.'
           description: >-
-            {{ $labels.cluster }} added {{ $value | humanize }} revisions within two hours, and none were compacted.
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='compaction_stalled'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='compaction_stalled'}[2m]))"
+            $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
+            {{ $labels.cluster }} added {{ $value | printf "%.0f" }} revisions within two hours, and none were compacted.
             Compaction worked before, so whatever ran it has stopped. Old revisions will fill the database.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='compaction_stalled'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='compaction_stalled'}[2m]))"
-            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
           resolved: 'etcd cluster {{ $labels.cluster }} was not being compacted.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -1196,10 +1183,10 @@ groups:
         annotations:
           summary: 'The database of {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is filling up.'
           description: >-
-            At its recent growth rate, the database of {{ $labels.member }} in {{ $labels.cluster }}
-            reaches its quota in about {{ $value | humanizeDuration }}. Then etcd rejects writes.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='database_filling_up',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='database_filling_up',member=%q}[2m]))"
-            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='database_filling_up',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='database_filling_up',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
+            At this rate, {{ $labels.member }} reaches its quota in about
+            {{ $value | humanizeDuration | reReplaceAll "( .+?) .*" "$1" }}. Then {{ $labels.cluster }} rejects writes.
           resolved: 'The database of member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was filling up.'
           command: etcd-monitor ctl census --live=30s --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -1235,12 +1222,11 @@ groups:
         annotations:
           summary: 'The database of {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is about to reach its quota.'
           description: >-
-            The database of {{ $labels.member }} in {{ $labels.cluster }}
-            {{ if $value }}will reach its quota in about {{ $value | humanizeDuration }} at its recent growth rate
-            {{- else }}was about to reach its quota, and no repair has been seen{{ end }}.
-            At the quota, etcd rejects writes.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='database_filling_up',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='database_filling_up',member=%q}[2m]))"
-            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='database_filling_up',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='database_filling_up',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
+            {{ if $value }}At this rate, {{ $labels.member }} is full in about
+            {{ $value | humanizeDuration | reReplaceAll "( .+?) .*" "$1" }}{{ else }}No repair of {{ $labels.member }} has
+            been seen{{ end }}. At the quota, {{ $labels.cluster }} rejects writes.
           resolved: 'The database of member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was about to reach its quota.'
           command: etcd-monitor ctl census --live=30s --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -1260,13 +1246,11 @@ groups:
         for: 1h
         labels: {severity: warning, origin: exporter, kind: certificate_expiring, type: certificate}
         annotations:
-          summary: 'A certificate of etcd cluster {{ $labels.cluster }} {{ if lt $value 0.0 }}has expired{{ else }}expires in {{ $value | humanizeDuration }}{{ end }}.'
+          summary: 'A certificate of etcd cluster {{ $labels.cluster }} {{ if lt $value 0.0 }}has expired{{ else }}expires in {{ $value | humanizeDuration | reReplaceAll "( .+?) .*" "$1" }}{{ end }}.'
           description: >-
-            The certificate {{ $labels.subject }} ({{ or $labels.file $labels.endpoint }}) of {{ $labels.cluster }}
-            {{ if lt $value 0.0 }}has expired{{ else }}expires in {{ $value | humanizeDuration }}{{ end }}.
-            It should have been renewed by now.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='certificate_expiring',subject=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='certificate_expiring',subject=%q}[2m]))"
-            $labels.cluster (print $labels.subject " of " (or $labels.file $labels.endpoint)) $labels.cluster (print $labels.subject " of " (or $labels.file $labels.endpoint)) | query }} {{ .Labels.cause }}{{ end }}
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='certificate_expiring',subject=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='certificate_expiring',subject=%q}[2m]))"
+            $labels.cluster (print $labels.subject " of " (or $labels.file $labels.endpoint)) $labels.cluster (print $labels.subject " of " (or $labels.file $labels.endpoint)) | query }}{{ .Labels.cause }} {{ end -}}
+            Renew {{ $labels.subject }} ({{ or $labels.file $labels.endpoint }}) of {{ $labels.cluster }}.
           resolved: 'A certificate of etcd cluster {{ $labels.cluster }} was about to expire, or had expired.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -1295,13 +1279,12 @@ groups:
         for: 10m
         labels: {severity: critical, origin: exporter, kind: certificate_expiring, type: certificate}
         annotations:
-          summary: 'A certificate of etcd cluster {{ $labels.cluster }} {{ if lt $value 0.0 }}has expired{{ else if $value }}expires in {{ $value | humanizeDuration }}{{ else }}was about to expire when it was last seen{{ end }}.'
+          summary: 'A certificate of etcd cluster {{ $labels.cluster }} {{ if lt $value 0.0 }}has expired{{ else if $value }}expires in {{ $value | humanizeDuration | reReplaceAll "( .+?) .*" "$1" }}{{ else }}was about to expire when it was last seen{{ end }}.'
           description: >-
-            The certificate {{ $labels.subject }} ({{ or $labels.file $labels.endpoint }}) of {{ $labels.cluster }}
-            {{ if lt $value 0.0 }}has expired{{ else if $value }}expires in {{ $value | humanizeDuration }}{{ else }}was about to expire when it was last seen{{ end }}.
-            TLS connections fail with an expired certificate.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='certificate_expiring',subject=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='certificate_expiring',subject=%q}[2m]))"
-            $labels.cluster (print $labels.subject " of " (or $labels.file $labels.endpoint)) $labels.cluster (print $labels.subject " of " (or $labels.file $labels.endpoint)) | query }} {{ .Labels.cause }}{{ end }}
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='certificate_expiring',subject=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='certificate_expiring',subject=%q}[2m]))"
+            $labels.cluster (print $labels.subject " of " (or $labels.file $labels.endpoint)) $labels.cluster (print $labels.subject " of " (or $labels.file $labels.endpoint)) | query }}{{ .Labels.cause }} {{ end -}}
+            TLS connections fail with an expired certificate. Renew {{ $labels.subject }}
+            ({{ or $labels.file $labels.endpoint }}) of {{ $labels.cluster }}.
           resolved: 'A certificate of etcd cluster {{ $labels.cluster }} was about to expire, or had expired.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -1320,12 +1303,11 @@ groups:
         for: 10m
         labels: {severity: warning, origin: exporter, kind: snapshot_too_old, type: backup}
         annotations:
-          summary: 'The last backup of etcd cluster {{ $labels.cluster }} is {{ $value | humanizeDuration }} old.'
+          summary: 'The last backup of etcd cluster {{ $labels.cluster }} is {{ $value | humanizeDuration | reReplaceAll "( .+?) .*" "$1" }} old.'
           description: >-
-            The newest backup of {{ $labels.cluster }} was taken {{ $value | humanizeDuration }} ago, longer than the
-            configuration allows. Whatever takes them has stopped, or fails.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='snapshot_too_old'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='snapshot_too_old'}[2m]))"
-            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='snapshot_too_old'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='snapshot_too_old'}[2m]))"
+            $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
+            The backups of {{ $labels.cluster }} have stopped or are failing. A restore would lose all later changes.
           resolved: 'The last backup of etcd cluster {{ $labels.cluster }} was too old.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -1343,9 +1325,9 @@ groups:
         annotations:
           summary: 'No backup was found for etcd cluster {{ $labels.cluster }}.'
           description: >-
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='snapshot_never_taken'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='snapshot_never_taken'}[2m]))"
+            $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
             The configured location for backups of {{ $labels.cluster }} is empty or cannot be read.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='snapshot_never_taken'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='snapshot_never_taken'}[2m]))"
-            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
           resolved: 'etcd cluster {{ $labels.cluster }} had no known backup.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -1526,12 +1508,12 @@ groups:
         annotations:
           summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is slow ({{ $labels.op }}).'
           description: >-
-            The 99th percentile latency of {{ $labels.op }} probes through {{ $labels.member }} of {{ $labels.cluster }}
-            is
-            {{ $value | humanizeDuration }}{{ range printf "etcd_monitor:threshold{cluster=%q,name=\"max_latency_seconds\"}" $labels.cluster | query }};
-            the limit is {{ .Value | humanizeDuration }}{{ end }}.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='latency_high',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='latency_high',member=%q}[2m]))"
-            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='latency_high',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='latency_high',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
+            The 99th percentile latency of {{ $labels.op }} probes through {{ $labels.member }} of {{ $labels.cluster }} is
+            {{ $value | printf "%.3g" | humanizeDuration }}{{ range printf
+            "etcd_monitor:threshold{cluster=%q,name=\"max_latency_seconds\"}" $labels.cluster | query }}; the limit is
+            {{ .Value | humanizeDuration }}{{ end }}.
           resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was slow ({{ $labels.op }}).'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -1572,12 +1554,11 @@ groups:
         annotations:
           summary: 'etcd cluster {{ $labels.cluster }} is slow or fails for many requests ({{ $labels.op }}).'
           description: >-
-            {{ if $value -}}
-            Within the last hour, {{ $value | humanizePercentage }} of the {{ $labels.op }} probes of
-            {{ $labels.cluster }} failed or were too slow, on at least half of the members. The objective allows 0.1 %
-            {{- else }}{{ $labels.cluster }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='latency_slo_burn'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='latency_slo_burn'}[2m]))"
-            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='latency_slo_burn'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='latency_slo_burn'}[2m]))"
+            $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
+            {{ if $value }}In the last hour, {{ $value | printf "%.3g" | humanizePercentage }} of the probes of
+            {{ $labels.cluster }} failed or were slow. The objective allows 0.1%{{ else }}{{ $labels.cluster }} cannot be
+            measured now. The alert stays until a repair is seen{{ end }}.
           resolved: 'Too many {{ $labels.op }} probes of etcd cluster {{ $labels.cluster }} were slow or failed.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -1601,10 +1582,10 @@ groups:
         annotations:
           summary: 'Over hours, etcd cluster {{ $labels.cluster }} has been slow or failed too often ({{ $labels.op }}).'
           description: >-
-            Within the last six hours, {{ $value | humanizePercentage }} of the {{ $labels.op }} probes of
-            {{ $labels.cluster }} failed or were too slow, on at least half of the members. The objective allows 0.1 %.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='latency_slo_burn'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='latency_slo_burn'}[2m]))"
-            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='latency_slo_burn'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='latency_slo_burn'}[2m]))"
+            $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
+            In the last six hours, {{ $value | printf "%.3g" | humanizePercentage }} of the probes of {{ $labels.cluster }}
+            failed or were slow. The objective allows 0.1%.
           resolved: 'Too many {{ $labels.op }} probes of etcd cluster {{ $labels.cluster }} were slow or failed.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -1681,10 +1662,10 @@ groups:
         annotations:
           summary: 'Syncs to the disk of {{ $labels.member }} of etcd cluster {{ $labels.cluster }} are slow.'
           description: >-
-            The 99th percentile latency of WAL syncs on {{ $labels.member }} of {{ $labels.cluster }} is
-            above {{ $value | humanizeDuration }}. Below 10ms is healthy; the heartbeat interval is 100ms.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='wal_fsync_slow',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='wal_fsync_slow',member=%q}[2m]))"
-            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='wal_fsync_slow',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='wal_fsync_slow',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
+            WAL syncs on {{ $labels.member }} of {{ $labels.cluster }} take over {{ $value | humanizeDuration }} (p99). Below
+            10ms is healthy. Every write waits for a sync.
           resolved: 'Syncs to the disk of member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} were slow.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -1736,14 +1717,13 @@ groups:
         for: 1m
         labels: {severity: critical, origin: exporter, kind: wal_fsync_slow, type: high_latency}
         annotations:
-          summary: 'Syncs to the disk of {{ $labels.member }} of etcd cluster {{ $labels.cluster }} are so slow that the cluster may lose its leader.'
+          summary: 'Syncs to the disk of {{ $labels.member }} of etcd cluster {{ $labels.cluster }} are very slow.'
           description: >-
-            {{ if $value -}}
-            The 99th percentile latency of WAL syncs on {{ $labels.member }} of {{ $labels.cluster }} is
-            above {{ $value | humanizeDuration }}. The election timeout is 1s: expect leader elections and failed writes
-            {{- else }}{{ $labels.member }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='wal_fsync_slow',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='wal_fsync_slow',member=%q}[2m]))"
-            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='wal_fsync_slow',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='wal_fsync_slow',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
+            {{ if $value }}WAL syncs on {{ $labels.member }} of {{ $labels.cluster }} take over
+            {{ $value | humanizeDuration }} (p99). Expect elections and failed writes{{ else }}{{ $labels.member }} of
+            {{ $labels.cluster }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
           resolved: 'Syncs to the disk of member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} were slow enough to cause elections.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -1766,10 +1746,10 @@ groups:
         annotations:
           summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} stalls repeatedly.'
           description: >-
-            {{ $labels.member }} of {{ $labels.cluster }} stood still for seconds, {{ $value | printf "%.0f" }} times in
-            the last hour. Each stall can expire leases and cause an election.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='member_stalling',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='member_stalling',member=%q}[2m]))"
-            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='member_stalling',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='member_stalling',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
+            {{ $labels.member }} of {{ $labels.cluster }} stood still for seconds, {{ $value | printf "%.0f" }} times in the
+            last hour. Each stall can expire leases and cause an election.
           resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} stalled repeatedly.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -1788,10 +1768,10 @@ groups:
         annotations:
           summary: 'Database commits on {{ $labels.member }} of etcd cluster {{ $labels.cluster }} are slow.'
           description: >-
-            The 99th percentile latency of database commits on {{ $labels.member }} of {{ $labels.cluster }} is
-            above {{ $value | humanizeDuration }}. Below 25ms is healthy.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='backend_commit_slow',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='backend_commit_slow',member=%q}[2m]))"
-            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='backend_commit_slow',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='backend_commit_slow',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
+            Commits on {{ $labels.member }} of {{ $labels.cluster }} take over {{ $value | humanizeDuration }} (p99). Below
+            25ms is healthy.
           resolved: 'Database commits on member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} were slow.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -1817,11 +1797,11 @@ groups:
         annotations:
           summary: 'The network from {{ $labels.member }} to {{ $labels.peer }} in etcd cluster {{ $labels.cluster }} is slow.'
           description: >-
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='peer_round_trip_slow',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='peer_round_trip_slow',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
             Most round trips from {{ $labels.member }} to {{ $labels.peer }} in {{ $labels.cluster }} take more than
-            {{ $value | humanizeDuration }}, with the time in which the peer responds. The heartbeat interval is 100ms by
-            default and must not be shorter than a round trip.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='peer_round_trip_slow',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='peer_round_trip_slow',member=%q}[2m]))"
-            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+            {{ $value | humanizeDuration }}, including the peer's response time. They must fit the heartbeat interval (100ms
+            by default).
           resolved: 'The network from member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} to its peer {{ $labels.peer }} was slow.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -1853,10 +1833,10 @@ groups:
         annotations:
           summary: 'Writes are queuing up on member {{ $labels.member }} of etcd cluster {{ $labels.cluster }}.'
           description: >-
-            At least {{ $value | humanize }} writes have been pending on {{ $labels.member }} of {{ $labels.cluster }}
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='proposals_pending',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='proposals_pending',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
+            At least {{ $value | printf "%.0f" }} writes have been pending on {{ $labels.member }} of {{ $labels.cluster }}
             for minutes.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='proposals_pending',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='proposals_pending',member=%q}[2m]))"
-            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
           resolved: 'Writes were queuing up on member {{ $labels.member }} of etcd cluster {{ $labels.cluster }}.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -1877,10 +1857,10 @@ groups:
         annotations:
           summary: 'Writes through {{ $labels.member }} of etcd cluster {{ $labels.cluster }} are failing.'
           description: >-
-            {{ $value | humanize }} proposals through {{ $labels.member }} of {{ $labels.cluster }} failed within five
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='proposals_failing',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='proposals_failing',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
+            {{ $value | printf "%.0f" }} proposals through {{ $labels.member }} of {{ $labels.cluster }} failed within five
             minutes, although the cluster has a quorum.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='proposals_failing',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='proposals_failing',member=%q}[2m]))"
-            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
           resolved: 'Writes through member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} were failing.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -1900,10 +1880,10 @@ groups:
         annotations:
           summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} cannot apply writes fast enough.'
           description: >-
-            {{ $labels.member }} of {{ $labels.cluster }} has a backlog of {{ $value | humanize }} committed entries
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='apply_lag',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='apply_lag',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
+            {{ $labels.member }} of {{ $labels.cluster }} has a backlog of {{ $value | printf "%.0f" }} committed entries
             that it has not applied. At 5000 etcd rejects further proposals.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='apply_lag',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='apply_lag',member=%q}[2m]))"
-            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
           resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} did not apply writes fast enough.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -1918,10 +1898,10 @@ groups:
         annotations:
           summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is slow to apply requests.'
           description: >-
-            On {{ $labels.member }} of {{ $labels.cluster }}, {{ $value | printf "%.2f" }} requests per second take more
-            than 100ms to apply. The member's log shows them.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='slow_applies',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='slow_applies',member=%q}[2m]))"
-            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='slow_applies',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='slow_applies',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
+            On {{ $labels.member }} of {{ $labels.cluster }}, {{ $value | printf "%.2f" }} requests per second take more than
+            100ms to apply. The member's log shows them.
           resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was slow to apply requests.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -2000,14 +1980,13 @@ groups:
         for: 2m
         labels: {severity: critical, origin: exporter, kind: grpc_error_budget_burn, type: errors}
         annotations:
-          summary: 'Requests to etcd cluster {{ $labels.cluster }} are failing: the error budget is burning fast.'
+          summary: 'Requests to etcd cluster {{ $labels.cluster }} are failing.'
           description: >-
-            {{ if $value -}}
-            Within the last hour, {{ $value | humanizePercentage }} of the requests to {{ $labels.cluster }} failed. The
-            objective allows 0.1 %
-            {{- else }}{{ $labels.cluster }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='grpc_error_budget_burn'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='grpc_error_budget_burn'}[2m]))"
-            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='grpc_error_budget_burn'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='grpc_error_budget_burn'}[2m]))"
+            $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
+            {{ if $value }}In the last hour, {{ $value | printf "%.3g" | humanizePercentage }} of the requests to
+            {{ $labels.cluster }} failed. The objective allows 0.1%{{ else }}{{ $labels.cluster }} cannot be measured now.
+            The alert stays until a repair is seen{{ end }}.
           resolved: 'Too many requests to etcd cluster {{ $labels.cluster }} were failing.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -2024,11 +2003,11 @@ groups:
         annotations:
           summary: 'Too many requests to etcd cluster {{ $labels.cluster }} are failing.'
           description: >-
-            Within the last five minutes, {{ $value | humanizePercentage }} of the requests to {{ $labels.cluster }}
-            failed{{ range printf "etcd_monitor:threshold{cluster=%q,name=\"max_error_ratio\"}" $labels.cluster | query }};
-            the limit is {{ .Value | humanizePercentage }}{{ end }}.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='grpc_error_budget_burn'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='grpc_error_budget_burn'}[2m]))"
-            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='grpc_error_budget_burn'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='grpc_error_budget_burn'}[2m]))"
+            $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
+            Within the last five minutes, {{ $value | printf "%.3g" | humanizePercentage }} of the requests to
+            {{ $labels.cluster }} failed{{ range printf "etcd_monitor:threshold{cluster=%q,name=\"max_error_ratio\"}"
+            $labels.cluster | query }}; the limit is {{ .Value | humanizePercentage }}{{ end }}.
           resolved: 'Too many requests to etcd cluster {{ $labels.cluster }} were failing.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -2057,8 +2036,8 @@ groups:
         annotations:
           summary: 'Too many requests to etcd cluster {{ $labels.cluster }} have failed: the error budget is burning.'
           description: >-
-            Within the last hours, {{ $value | humanizePercentage }} of the requests to {{ $labels.cluster }} failed. The
-            objective allows 0.1 %.
+            Within the last hours, {{ $value | printf "%.3g" | humanizePercentage }} of the requests to {{ $labels.cluster }}
+            failed. The objective allows 0.1%.
           resolved: 'Over hours, too many requests to etcd cluster {{ $labels.cluster }} failed.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -2081,8 +2060,8 @@ groups:
         annotations:
           summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is running out of file descriptors.'
           description: >-
-            {{ $labels.member }} of {{ $labels.cluster }} has used {{ $value | humanizePercentage }} of its file
-            descriptors. At 100 % it rejects connections and cannot open its write-ahead log.
+            {{ $labels.member }} of {{ $labels.cluster }} has used {{ $value | printf "%.3g" | humanizePercentage }} of its
+            file descriptors. At 100%, it rejects connections and cannot open its write-ahead log.
           resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was running out of file descriptors.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -2118,10 +2097,10 @@ groups:
         annotations:
           summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is short of CPU.'
           description: >-
-            {{ $labels.member }} of {{ $labels.cluster }} uses {{ $value | humanizePercentage }} of the CPUs available
-            to it. Heartbeats will soon be late, and the cluster may lose its leader.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='cpu_high',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='cpu_high',member=%q}[2m]))"
-            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='cpu_high',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='cpu_high',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
+            {{ $labels.member }} of {{ $labels.cluster }} uses {{ $value | printf "%.3g" | humanizePercentage }} of the CPUs
+            available to it. Heartbeats will soon be late, and the cluster may lose its leader.
           resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was short of CPU.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -2135,11 +2114,10 @@ groups:
         annotations:
           summary: 'Watchers on {{ $labels.member }} of etcd cluster {{ $labels.cluster }} cannot keep up.'
           description: >-
-            At least {{ $value | humanize }} watchers on {{ $labels.member }} of {{ $labels.cluster }} have been behind
-            for more than ten minutes. Their clients act on stale data, and the member keeps the pending events in
-            memory.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='slow_watchers',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='slow_watchers',member=%q}[2m]))"
-            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='slow_watchers',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='slow_watchers',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
+            At least {{ $value | printf "%.0f" }} watchers on {{ $labels.member }} of {{ $labels.cluster }} have been behind
+            for more than ten minutes. Their clients act on stale data, and the member keeps the pending events in memory.
           resolved: 'Watchers on member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} did not keep up.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -2162,7 +2140,7 @@ groups:
         annotations:
           summary: 'The number of watchers on {{ $labels.member }} of etcd cluster {{ $labels.cluster }} has doubled within a day.'
           description: >-
-            {{ $labels.member }} of {{ $labels.cluster }} has {{ $value | humanize }} watchers, more than twice as many
+            {{ $labels.member }} of {{ $labels.cluster }} has {{ $value | printf "%.0f" }} watchers, more than twice as many
             as a day ago. Either a client leaks watchers, or there are many new clients.
           resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} had many more watchers than a day before.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
@@ -2185,7 +2163,7 @@ groups:
         annotations:
           summary: 'etcd cluster {{ $labels.cluster }} has too many leases.'
           description: >-
-            {{ $labels.cluster }} has at least {{ $value | humanize }} leases. The leader has to renew and checkpoint
+            {{ $labels.cluster }} has at least {{ $value | printf "%.0f" }} leases. The leader has to renew and checkpoint
             every one of them, and a new leader has to take them all over.
           resolved: 'Leases were piling up in etcd cluster {{ $labels.cluster }}.'
           command: etcd-monitor ctl --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}' lease list | head -1
@@ -2227,8 +2205,11 @@ groups:
           summary: 'The benchmark {{ $labels.benchmark }} of etcd cluster {{ $labels.cluster }} missed its objective {{ $labels.slo }}.'
           description: >-
             When last measured, the benchmark {{ $labels.benchmark }} against {{ $labels.cluster }} missed the objective
-            {{ $labels.slo }}{{ range printf "max by (slo) (etcd_monitor_benchmark_slo_target{cluster=%q,type=%q,slo=%q})" $labels.cluster $labels.benchmark $labels.slo | query }};
-            the target is {{ .Value | humanize }}{{ end }}.
+            {{ $labels.slo }}{{ range printf "max by (slo) (etcd_monitor_benchmark_slo_target{cluster=%q,type=%q,slo=%q})"
+            $labels.cluster $labels.benchmark $labels.slo | query }}; the target is
+            {{ if match "latency" $labels.slo }}{{ .Value | humanizeDuration }}
+            {{- else if eq $labels.slo "error_rate" }}{{ .Value | humanizePercentage }}
+            {{- else }}{{ .Value | printf "%.0f" }} operations per second{{ end }}{{ end }}.
           resolved: 'The benchmark {{ $labels.benchmark }} of etcd cluster {{ $labels.cluster }} missed its objective {{ $labels.slo }}.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -2271,8 +2252,9 @@ groups:
         annotations:
           summary: 'The benchmark {{ $labels.benchmark }} of etcd cluster {{ $labels.cluster }} has stopped running.'
           description: >-
-            The benchmark {{ $labels.benchmark }} of {{ $labels.cluster }} last ran {{ $value | humanizeDuration }} ago,
-            more than twice its interval. A drop in performance would go unnoticed.
+            The benchmark {{ $labels.benchmark }} of {{ $labels.cluster }} last ran
+            {{ $value | humanizeDuration | reReplaceAll "( .+?) .*" "$1" }} ago, more than twice its interval. A drop in
+            performance would go unnoticed.
           resolved: 'The benchmark {{ $labels.benchmark }} of etcd cluster {{ $labels.cluster }} was overdue.'
           command: kubectl get cronjobs,jobs -A | grep benchmark
           run_on: a machine whose kubectl reaches the benchmark of {{ $labels.cluster }}
@@ -2570,10 +2552,10 @@ groups:
         annotations:
           summary: 'It is unknown whether etcd cluster {{ $labels.cluster }} has a quorum ({{ $labels.reason }}).'
           description: >-
-            Members of {{ $labels.cluster }} respond, but etcd-monitor cannot confirm a quorum: {{ $labels.reason }}. If
-            the cluster loses its quorum, EtcdQuorumLost will not fire.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='quorum_unknown'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='quorum_unknown'}[2m]))"
-            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='quorum_unknown'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='quorum_unknown'}[2m]))"
+            $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
+            Members of {{ $labels.cluster }} respond, but etcd-monitor cannot confirm a quorum: {{ $labels.reason }}. If the
+            cluster loses its quorum, EtcdQuorumLost will not fire.
           resolved: 'It was unknown whether etcd cluster {{ $labels.cluster }} had a quorum.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -2601,10 +2583,9 @@ groups:
         annotations:
           summary: 'It is no longer known whether etcd cluster {{ $labels.cluster }} has a quorum.'
           description: >-
-            etcd-monitor could confirm the quorum of {{ $labels.cluster }} before, and has not been able to for
-            minutes. Clients may be unable to write, and EtcdQuorumLost would not fire.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='quorum_unknown'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='quorum_unknown'}[2m]))"
-            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='quorum_unknown'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='quorum_unknown'}[2m]))"
+            $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
+            Clients of {{ $labels.cluster }} may be unable to write, and EtcdQuorumLost would not fire.
           resolved: 'It was unknown whether etcd cluster {{ $labels.cluster }} had a quorum.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -2689,8 +2670,8 @@ groups:
         annotations:
           summary: 'etcd-monitor {{ $labels.instance }} is losing history.'
           description: >-
-            etcd-monitor {{ $labels.instance }} (job {{ $labels.job }}) dropped {{ if $value }}{{ $value | humanize }} {{ end }}rows of history in
-            the last 15 minutes: its database takes them too slowly, or not at all.
+            etcd-monitor {{ $labels.instance }} (job {{ $labels.job }}) dropped {{ if $value }}{{ $value | printf "%.0f" }}
+            {{ end }}rows of history in the last 15 minutes: its database takes them too slowly, or not at all.
           resolved: 'etcd-monitor {{ $labels.instance }} was losing history.'
           command: journalctl -u etcd-monitor | grep history | tail -3
           run_on: the exporter's host, as root
@@ -2874,11 +2855,11 @@ groups:
         for: 15m
         labels: {severity: info, origin: exporter, kind: scrape_slow, type: monitoring}
         annotations:
-          summary: 'Checking etcd cluster {{ $labels.cluster }} takes {{ $value | humanizeDuration }}.'
+          summary: 'Checking etcd cluster {{ $labels.cluster }} takes {{ $value | printf "%.3g" | humanizeDuration }}.'
           description: >-
             For at least 15 minutes, every round of checks of {{ $labels.cluster }} has taken
-            {{ $value | humanizeDuration }} or longer. A member that hangs delays each round until the timeout, and
-            alerts are delayed by as much.
+            {{ $value | printf "%.3g" | humanizeDuration }} or longer. A member that hangs delays each round until the
+            timeout, and alerts are delayed by as much.
           resolved: 'The checks of etcd cluster {{ $labels.cluster }} were slow.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -2935,10 +2916,10 @@ groups:
         annotations:
           summary: 'etcd cluster {{ $labels.cluster }} has the finding {{ $labels.code }}.'
           description: >-
-            etcd-monitor has found {{ $labels.code }}{{ with $labels.member }} on member {{ . }}{{ end }} in {{ $labels.cluster }}
-            for more than ten minutes.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='finding_persists',member=%q,subject=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='finding_persists',member=%q,subject=%q}[2m]))"
-            $labels.cluster $labels.member $labels.code $labels.cluster $labels.member $labels.code | query }} {{ .Labels.cause }}{{ end }}
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='finding_persists',member=%q,subject=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='finding_persists',member=%q,subject=%q}[2m]))"
+            $labels.cluster $labels.member $labels.code $labels.cluster $labels.member $labels.code | query }}{{ .Labels.cause }} {{ end -}}
+            {{ $labels.code }} has lasted for ten minutes{{ with $labels.member }} on {{ . }}{{ end }} in
+            {{ $labels.cluster }}.
           resolved: 'etcd cluster {{ $labels.cluster }} had the finding {{ $labels.code }}.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root

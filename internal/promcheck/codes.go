@@ -46,6 +46,7 @@ const (
 	codeAlertsReachNobody        Code = "alerts_reach_nobody"
 	codeAlertsTurnedOff          Code = "alerts_turned_off"
 	codePagesMutedAtTimes        Code = "pages_muted_at_times"
+	codeTelegramDefaultMessage   Code = "telegram_default_message"
 	codeHelperAlertsSent         Code = "helper_alerts_sent"
 	codeWatchdogLost             Code = "watchdog_lost"
 	codeInhibitionsMutePages     Code = "inhibitions_mute_pages"

@@ -43,6 +43,7 @@ func (j *judgement) judgeDelivery() {
 		}
 		j.judgeMerged()
 		j.judgeRoutes()
+		j.judgeTelegram()
 		j.judgeHelpers()
 		j.judgeWatchdog()
 		j.judgeMuting(j.judgeMutedPages())

@@ -18,7 +18,7 @@ var causeSubjects = map[string]string{
 	check.CatchAllKind:     "$labels.code",
 }
 
-// causeQuery returns the end of the description of an alert; "" if no finding bears on it.
+// causeQuery returns the beginning of the description of an alert; "" if no finding bears on it.
 func causeQuery(r rule) string {
 	kind := r.Labels["kind"]
 	ofMember, explained := check.ExplainedKinds()[kind]
@@ -34,18 +34,18 @@ func causeQuery(r rule) string {
 	if subject := causeSubjects[kind]; subject != "" {
 		series, values = series+",subject=%q", values+" "+subject
 	}
-	return fmt.Sprintf(` {{- range printf "topk(1, %[1]s} or on () last_over_time(%[1]s}[2m]))" %[2]s %[2]s | query }}`+
-		` {{ .Labels.cause }}{{ end }}`, series, values)
+	return fmt.Sprintf(`{{ range printf "topk(1, %[1]s} or on () last_over_time(%[1]s}[2m]))" %[2]s %[2]s | query }}`+
+		`{{ .Labels.cause }} {{ end -}} `, series, values)
 }
 
 // Rule files cannot share a template, so this keeps the copies equal.
-func TestDescriptionsEndWithTheCause(t *testing.T) {
+func TestDescriptionsBeginWithTheCause(t *testing.T) {
 	unused := check.ExplainedKinds()
 	for _, r := range rulesOf(t, exporterRules) {
 		delete(unused, r.Labels["kind"])
-		rest, ends := strings.CutSuffix(r.Annotations["description"], causeQuery(r))
-		if !ends {
-			t.Errorf("the description of %s must end with\n%s", r.Alert, causeQuery(r))
+		rest, begins := strings.CutPrefix(r.Annotations["description"], causeQuery(r))
+		if !begins {
+			t.Errorf("the description of %s must begin with\n%s", r.Alert, causeQuery(r))
 		}
 		if strings.Contains(rest+r.Expr, "_cluster_cause") || strings.Contains(r.Expr, "_finding_rank") {
 			t.Errorf("%s%s reads the cause elsewhere", r.Alert, r.Record)

@@ -102,7 +102,7 @@ var (
 	looked = regexp.MustCompile(`\{\{ with printf .*\{\{ end \}\}`)
 	first  = regexp.MustCompile(`\{\{ or \$labels\.(\w+)(?: \$labels\.\w+)+ \}\}`)
 	label  = regexp.MustCompile(`\{\{ \$labels\.(\w+)(?: \| \w+)? \}\}`)
-	value  = regexp.MustCompile(`\{\{ \$value(?: \| \w+)? \}\}`)
+	value  = regexp.MustCompile(`\{\{ \$value(?: \| [^{}]+)? \}\}`)
 )
 
 // summaryOf returns the summary, with names in place of the template actions.

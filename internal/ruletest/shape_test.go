@@ -236,7 +236,8 @@ const runbooks = "https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/ru
 // people. Rates may be below one, which humanize would write in thousandths.
 var (
 	valued = regexp.MustCompile(`\{\{[^}]*(?:\$value|\.Value)\b[^}]*\}\}`)
-	humane = regexp.MustCompile(`^\{\{[- ]*(?:\$value|\.Value) \| (?:humanize(?:1024|Duration|Percentage|Timestamp)?|printf "%\.[02]f")[- ]*\}\}$`)
+	humane = regexp.MustCompile(`^\{\{[- ]*(?:\$value|\.Value) \| (?:printf "%\.3g" \| )?` +
+		`(?:humanize(?:1024|Duration|Percentage|Timestamp)?|printf "%\.[02]f")(?: \| reReplaceAll .+)?[- ]*\}\}$`)
 )
 
 // condition matches an action that prints nothing.
@@ -270,7 +271,7 @@ func TestAnnotations(t *testing.T) {
 				t.Errorf("%s: dashboard_url %q, want %q", r.Alert, got, want)
 			}
 			for _, a := range []string{"summary", "description"} {
-				text := strings.TrimSuffix(r.Annotations[a], causeQuery(r))
+				text := strings.TrimPrefix(r.Annotations[a], causeQuery(r))
 				for _, v := range valued.FindAllString(condition.ReplaceAllString(text, ""), -1) {
 					if !humane.MatchString(v) {
 						t.Errorf("%s: the %s has a number that is not formatted for people: %s", r.Alert, a, v)

@@ -45,10 +45,10 @@ func TestWhatMessagesSay(t *testing.T) {
 			}
 			am.Post(alerts...)
 			expectMessages(t, sinks, map[string][]string{
-				"One":     {"[CRITICAL] One in prod (payments): Member m0 of etcd cluster prod is down."},
-				"Two":     {"[CRITICAL] Two in prod (payments): Member m", "is down. (1 of 2)"},
+				"One":     {"[CRITICAL] One (payments): Member m0 of etcd cluster prod is down."},
+				"Two":     {"[CRITICAL] Two (payments): Member m", "is down. (2 alerts)"},
 				"Long":    {"[CRITICAL] Long in prod-long", "-7 (payments): Member m0", "is down."},
-				"Wide":    {"[CRITICAL] Wide in prod倉", "-7 (payments): Member m0", "is down."},
+				"Wide":    {"[CRITICAL] Wide (payments): Member m0", "cluster prod倉", "-7 is down."},
 				"Foreign": {"[CRITICAL] Foreign"},
 			})
 
@@ -57,7 +57,7 @@ func TestWhatMessagesSay(t *testing.T) {
 			}
 			am.Post(alerts...)
 			expectMessages(t, sinks, map[string][]string{
-				"One":     {"[RESOLVED] One in prod (payments): Member m0 of etcd cluster prod was down."},
+				"One":     {"[RESOLVED] One (payments): Member m0 of etcd cluster prod was down."},
 				"Long":    {"[RESOLVED] Long in prod-long", "was down."},
 				"Foreign": {"[RESOLVED] Foreign"},
 			})

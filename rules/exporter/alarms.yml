@@ -25,17 +25,15 @@ groups:
         annotations:
           summary: '{{ if eq $labels.alarm "NOSPACE" }}The database of etcd cluster {{ $labels.cluster }} is full{{ else }}The alarm {{ $labels.alarm }} is active in etcd cluster {{ $labels.cluster }}{{ end }}.'
           description: >-
-            The alarm {{ $labels.alarm }} is raised for {{ with $labels.member }}member {{ . }}{{ else }}all members{{ end }}
-            of {{ $labels.cluster }}.
-            {{- if eq $labels.alarm "NOSPACE" }} The database is full
-            {{- range printf "max(etcd_monitor_member_db_size_bytes{cluster=%q,member=%q}) or max(last_over_time(etcd_monitor_member_db_size_bytes{cluster=%q}[1h]))" $labels.cluster $labels.member $labels.cluster | query }}:
-            its size is {{ .Value | humanize1024 }}B
-            {{- range printf "min(etcd_monitor_member_db_quota_bytes{cluster=%q,member=%q}) or min(last_over_time(etcd_monitor_member_db_quota_bytes{cluster=%q}[1h]))" $labels.cluster $labels.member $labels.cluster | query }},
-            and its quota {{ .Value | humanize1024 }}B{{ end }}{{ end }}.
-            {{- else if eq $labels.alarm "CORRUPT" }} The members hold different data.{{ end }}
-            The whole cluster rejects writes until the cause is fixed and the alarm is disarmed.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='alarm_active',member=%q,subject=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='alarm_active',member=%q,subject=%q}[2m]))"
-            $labels.cluster $labels.member $labels.alarm $labels.cluster $labels.member $labels.alarm | query }} {{ .Labels.cause }}{{ end }}
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='alarm_active',member=%q,subject=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='alarm_active',member=%q,subject=%q}[2m]))"
+            $labels.cluster $labels.member $labels.alarm $labels.cluster $labels.member $labels.alarm | query }}{{ .Labels.cause }} {{ end -}}
+            {{ $labels.cluster }} rejects writes until the alarm {{ $labels.alarm }}{{ with $labels.member }} on
+            {{ . }}{{ end }} is disarmed. {{- if eq $labels.alarm "NOSPACE" }} {{- range printf
+            "max(etcd_monitor_member_db_size_bytes{cluster=%q,member=%q}) or max(last_over_time(etcd_monitor_member_db_size_bytes{cluster=%q}[1h]))"
+            $labels.cluster $labels.member $labels.cluster | query }} Size: {{ .Value | humanize1024 }}B {{- range printf
+            "min(etcd_monitor_member_db_quota_bytes{cluster=%q,member=%q}) or min(last_over_time(etcd_monitor_member_db_quota_bytes{cluster=%q}[1h]))"
+            $labels.cluster $labels.member $labels.cluster | query }}, quota: {{ .Value | humanize1024 }}B{{ end }}.{{ end }}
+            Free space first {{- else }} Do not disarm it before the cause is fixed{{ end }}.
           resolved: '{{ if eq $labels.alarm "NOSPACE" }}The database of etcd cluster {{ $labels.cluster }} was full{{ else }}The alarm {{ $labels.alarm }} was active in etcd cluster {{ $labels.cluster }}{{ end }}.'
           command: etcd-monitor {{ if eq $labels.alarm "NOSPACE" }}ctl repair nospace{{ else }}diagnose{{ end }} --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -58,10 +56,9 @@ groups:
         annotations:
           summary: 'The members of etcd cluster {{ $labels.cluster }} hold different data.'
           description: >-
-            At the same revision, members of {{ $labels.cluster }} have different hashes of their keys and values. What
-            a client reads depends on the member it is connected to.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='data_inconsistent'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='data_inconsistent'}[2m]))"
-            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='data_inconsistent'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='data_inconsistent'}[2m]))"
+            $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
+            What a client of {{ $labels.cluster }} reads depends on the member it is connected to.
           resolved: 'The members of etcd cluster {{ $labels.cluster }} held different data.'
           command: etcd-monitor ctl repair corrupt --dry-run --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root

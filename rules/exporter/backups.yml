@@ -11,12 +11,11 @@ groups:
         for: 10m
         labels: {severity: warning, origin: exporter, kind: snapshot_too_old, type: backup}
         annotations:
-          summary: 'The last backup of etcd cluster {{ $labels.cluster }} is {{ $value | humanizeDuration }} old.'
+          summary: 'The last backup of etcd cluster {{ $labels.cluster }} is {{ $value | humanizeDuration | reReplaceAll "( .+?) .*" "$1" }} old.'
           description: >-
-            The newest backup of {{ $labels.cluster }} was taken {{ $value | humanizeDuration }} ago, longer than the
-            configuration allows. Whatever takes them has stopped, or fails.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='snapshot_too_old'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='snapshot_too_old'}[2m]))"
-            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='snapshot_too_old'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='snapshot_too_old'}[2m]))"
+            $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
+            The backups of {{ $labels.cluster }} have stopped or are failing. A restore would lose all later changes.
           resolved: 'The last backup of etcd cluster {{ $labels.cluster }} was too old.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -34,9 +33,9 @@ groups:
         annotations:
           summary: 'No backup was found for etcd cluster {{ $labels.cluster }}.'
           description: >-
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='snapshot_never_taken'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='snapshot_never_taken'}[2m]))"
+            $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
             The configured location for backups of {{ $labels.cluster }} is empty or cannot be read.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='snapshot_never_taken'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='snapshot_never_taken'}[2m]))"
-            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
           resolved: 'etcd cluster {{ $labels.cluster }} had no known backup.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root

@@ -33,8 +33,11 @@ groups:
           summary: 'The benchmark {{ $labels.benchmark }} of etcd cluster {{ $labels.cluster }} missed its objective {{ $labels.slo }}.'
           description: >-
             When last measured, the benchmark {{ $labels.benchmark }} against {{ $labels.cluster }} missed the objective
-            {{ $labels.slo }}{{ range printf "max by (slo) (etcd_monitor_benchmark_slo_target{cluster=%q,type=%q,slo=%q})" $labels.cluster $labels.benchmark $labels.slo | query }};
-            the target is {{ .Value | humanize }}{{ end }}.
+            {{ $labels.slo }}{{ range printf "max by (slo) (etcd_monitor_benchmark_slo_target{cluster=%q,type=%q,slo=%q})"
+            $labels.cluster $labels.benchmark $labels.slo | query }}; the target is
+            {{ if match "latency" $labels.slo }}{{ .Value | humanizeDuration }}
+            {{- else if eq $labels.slo "error_rate" }}{{ .Value | humanizePercentage }}
+            {{- else }}{{ .Value | printf "%.0f" }} operations per second{{ end }}{{ end }}.
           resolved: 'The benchmark {{ $labels.benchmark }} of etcd cluster {{ $labels.cluster }} missed its objective {{ $labels.slo }}.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -77,8 +80,9 @@ groups:
         annotations:
           summary: 'The benchmark {{ $labels.benchmark }} of etcd cluster {{ $labels.cluster }} has stopped running.'
           description: >-
-            The benchmark {{ $labels.benchmark }} of {{ $labels.cluster }} last ran {{ $value | humanizeDuration }} ago,
-            more than twice its interval. A drop in performance would go unnoticed.
+            The benchmark {{ $labels.benchmark }} of {{ $labels.cluster }} last ran
+            {{ $value | humanizeDuration | reReplaceAll "( .+?) .*" "$1" }} ago, more than twice its interval. A drop in
+            performance would go unnoticed.
           resolved: 'The benchmark {{ $labels.benchmark }} of etcd cluster {{ $labels.cluster }} was overdue.'
           command: kubectl get cronjobs,jobs -A | grep benchmark
           run_on: a machine whose kubectl reaches the benchmark of {{ $labels.cluster }}

@@ -36,10 +36,10 @@ groups:
         annotations:
           summary: 'etcd cluster {{ $labels.cluster }} has the finding {{ $labels.code }}.'
           description: >-
-            etcd-monitor has found {{ $labels.code }}{{ with $labels.member }} on member {{ . }}{{ end }} in {{ $labels.cluster }}
-            for more than ten minutes.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='finding_persists',member=%q,subject=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='finding_persists',member=%q,subject=%q}[2m]))"
-            $labels.cluster $labels.member $labels.code $labels.cluster $labels.member $labels.code | query }} {{ .Labels.cause }}{{ end }}
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='finding_persists',member=%q,subject=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='finding_persists',member=%q,subject=%q}[2m]))"
+            $labels.cluster $labels.member $labels.code $labels.cluster $labels.member $labels.code | query }}{{ .Labels.cause }} {{ end -}}
+            {{ $labels.code }} has lasted for ten minutes{{ with $labels.member }} on {{ . }}{{ end }} in
+            {{ $labels.cluster }}.
           resolved: 'etcd cluster {{ $labels.cluster }} had the finding {{ $labels.code }}.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root

@@ -12,13 +12,11 @@ groups:
         for: 1h
         labels: {severity: warning, origin: exporter, kind: certificate_expiring, type: certificate}
         annotations:
-          summary: 'A certificate of etcd cluster {{ $labels.cluster }} {{ if lt $value 0.0 }}has expired{{ else }}expires in {{ $value | humanizeDuration }}{{ end }}.'
+          summary: 'A certificate of etcd cluster {{ $labels.cluster }} {{ if lt $value 0.0 }}has expired{{ else }}expires in {{ $value | humanizeDuration | reReplaceAll "( .+?) .*" "$1" }}{{ end }}.'
           description: >-
-            The certificate {{ $labels.subject }} ({{ or $labels.file $labels.endpoint }}) of {{ $labels.cluster }}
-            {{ if lt $value 0.0 }}has expired{{ else }}expires in {{ $value | humanizeDuration }}{{ end }}.
-            It should have been renewed by now.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='certificate_expiring',subject=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='certificate_expiring',subject=%q}[2m]))"
-            $labels.cluster (print $labels.subject " of " (or $labels.file $labels.endpoint)) $labels.cluster (print $labels.subject " of " (or $labels.file $labels.endpoint)) | query }} {{ .Labels.cause }}{{ end }}
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='certificate_expiring',subject=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='certificate_expiring',subject=%q}[2m]))"
+            $labels.cluster (print $labels.subject " of " (or $labels.file $labels.endpoint)) $labels.cluster (print $labels.subject " of " (or $labels.file $labels.endpoint)) | query }}{{ .Labels.cause }} {{ end -}}
+            Renew {{ $labels.subject }} ({{ or $labels.file $labels.endpoint }}) of {{ $labels.cluster }}.
           resolved: 'A certificate of etcd cluster {{ $labels.cluster }} was about to expire, or had expired.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -47,13 +45,12 @@ groups:
         for: 10m
         labels: {severity: critical, origin: exporter, kind: certificate_expiring, type: certificate}
         annotations:
-          summary: 'A certificate of etcd cluster {{ $labels.cluster }} {{ if lt $value 0.0 }}has expired{{ else if $value }}expires in {{ $value | humanizeDuration }}{{ else }}was about to expire when it was last seen{{ end }}.'
+          summary: 'A certificate of etcd cluster {{ $labels.cluster }} {{ if lt $value 0.0 }}has expired{{ else if $value }}expires in {{ $value | humanizeDuration | reReplaceAll "( .+?) .*" "$1" }}{{ else }}was about to expire when it was last seen{{ end }}.'
           description: >-
-            The certificate {{ $labels.subject }} ({{ or $labels.file $labels.endpoint }}) of {{ $labels.cluster }}
-            {{ if lt $value 0.0 }}has expired{{ else if $value }}expires in {{ $value | humanizeDuration }}{{ else }}was about to expire when it was last seen{{ end }}.
-            TLS connections fail with an expired certificate.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='certificate_expiring',subject=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='certificate_expiring',subject=%q}[2m]))"
-            $labels.cluster (print $labels.subject " of " (or $labels.file $labels.endpoint)) $labels.cluster (print $labels.subject " of " (or $labels.file $labels.endpoint)) | query }} {{ .Labels.cause }}{{ end }}
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='certificate_expiring',subject=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='certificate_expiring',subject=%q}[2m]))"
+            $labels.cluster (print $labels.subject " of " (or $labels.file $labels.endpoint)) $labels.cluster (print $labels.subject " of " (or $labels.file $labels.endpoint)) | query }}{{ .Labels.cause }} {{ end -}}
+            TLS connections fail with an expired certificate. Renew {{ $labels.subject }}
+            ({{ or $labels.file $labels.endpoint }}) of {{ $labels.cluster }}.
           resolved: 'A certificate of etcd cluster {{ $labels.cluster }} was about to expire, or had expired.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root

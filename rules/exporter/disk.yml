@@ -69,10 +69,10 @@ groups:
         annotations:
           summary: 'Syncs to the disk of {{ $labels.member }} of etcd cluster {{ $labels.cluster }} are slow.'
           description: >-
-            The 99th percentile latency of WAL syncs on {{ $labels.member }} of {{ $labels.cluster }} is
-            above {{ $value | humanizeDuration }}. Below 10ms is healthy; the heartbeat interval is 100ms.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='wal_fsync_slow',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='wal_fsync_slow',member=%q}[2m]))"
-            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='wal_fsync_slow',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='wal_fsync_slow',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
+            WAL syncs on {{ $labels.member }} of {{ $labels.cluster }} take over {{ $value | humanizeDuration }} (p99). Below
+            10ms is healthy. Every write waits for a sync.
           resolved: 'Syncs to the disk of member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} were slow.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -124,14 +124,13 @@ groups:
         for: 1m
         labels: {severity: critical, origin: exporter, kind: wal_fsync_slow, type: high_latency}
         annotations:
-          summary: 'Syncs to the disk of {{ $labels.member }} of etcd cluster {{ $labels.cluster }} are so slow that the cluster may lose its leader.'
+          summary: 'Syncs to the disk of {{ $labels.member }} of etcd cluster {{ $labels.cluster }} are very slow.'
           description: >-
-            {{ if $value -}}
-            The 99th percentile latency of WAL syncs on {{ $labels.member }} of {{ $labels.cluster }} is
-            above {{ $value | humanizeDuration }}. The election timeout is 1s: expect leader elections and failed writes
-            {{- else }}{{ $labels.member }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='wal_fsync_slow',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='wal_fsync_slow',member=%q}[2m]))"
-            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='wal_fsync_slow',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='wal_fsync_slow',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
+            {{ if $value }}WAL syncs on {{ $labels.member }} of {{ $labels.cluster }} take over
+            {{ $value | humanizeDuration }} (p99). Expect elections and failed writes{{ else }}{{ $labels.member }} of
+            {{ $labels.cluster }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
           resolved: 'Syncs to the disk of member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} were slow enough to cause elections.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -154,10 +153,10 @@ groups:
         annotations:
           summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} stalls repeatedly.'
           description: >-
-            {{ $labels.member }} of {{ $labels.cluster }} stood still for seconds, {{ $value | printf "%.0f" }} times in
-            the last hour. Each stall can expire leases and cause an election.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='member_stalling',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='member_stalling',member=%q}[2m]))"
-            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='member_stalling',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='member_stalling',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
+            {{ $labels.member }} of {{ $labels.cluster }} stood still for seconds, {{ $value | printf "%.0f" }} times in the
+            last hour. Each stall can expire leases and cause an election.
           resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} stalled repeatedly.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -176,10 +175,10 @@ groups:
         annotations:
           summary: 'Database commits on {{ $labels.member }} of etcd cluster {{ $labels.cluster }} are slow.'
           description: >-
-            The 99th percentile latency of database commits on {{ $labels.member }} of {{ $labels.cluster }} is
-            above {{ $value | humanizeDuration }}. Below 25ms is healthy.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='backend_commit_slow',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='backend_commit_slow',member=%q}[2m]))"
-            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='backend_commit_slow',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='backend_commit_slow',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
+            Commits on {{ $labels.member }} of {{ $labels.cluster }} take over {{ $value | humanizeDuration }} (p99). Below
+            25ms is healthy.
           resolved: 'Database commits on member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} were slow.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -205,11 +204,11 @@ groups:
         annotations:
           summary: 'The network from {{ $labels.member }} to {{ $labels.peer }} in etcd cluster {{ $labels.cluster }} is slow.'
           description: >-
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='peer_round_trip_slow',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='peer_round_trip_slow',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
             Most round trips from {{ $labels.member }} to {{ $labels.peer }} in {{ $labels.cluster }} take more than
-            {{ $value | humanizeDuration }}, with the time in which the peer responds. The heartbeat interval is 100ms by
-            default and must not be shorter than a round trip.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='peer_round_trip_slow',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='peer_round_trip_slow',member=%q}[2m]))"
-            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+            {{ $value | humanizeDuration }}, including the peer's response time. They must fit the heartbeat interval (100ms
+            by default).
           resolved: 'The network from member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} to its peer {{ $labels.peer }} was slow.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root

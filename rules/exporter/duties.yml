@@ -30,8 +30,8 @@ groups:
         annotations:
           summary: 'etcd-monitor {{ $labels.instance }} is losing history.'
           description: >-
-            etcd-monitor {{ $labels.instance }} (job {{ $labels.job }}) dropped {{ if $value }}{{ $value | humanize }} {{ end }}rows of history in
-            the last 15 minutes: its database takes them too slowly, or not at all.
+            etcd-monitor {{ $labels.instance }} (job {{ $labels.job }}) dropped {{ if $value }}{{ $value | printf "%.0f" }}
+            {{ end }}rows of history in the last 15 minutes: its database takes them too slowly, or not at all.
           resolved: 'etcd-monitor {{ $labels.instance }} was losing history.'
           command: journalctl -u etcd-monitor | grep history | tail -3
           run_on: the exporter's host, as root

@@ -97,10 +97,10 @@ groups:
         annotations:
           summary: 'The database of {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is filling up.'
           description: >-
-            At its recent growth rate, the database of {{ $labels.member }} in {{ $labels.cluster }}
-            reaches its quota in about {{ $value | humanizeDuration }}. Then etcd rejects writes.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='database_filling_up',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='database_filling_up',member=%q}[2m]))"
-            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='database_filling_up',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='database_filling_up',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
+            At this rate, {{ $labels.member }} reaches its quota in about
+            {{ $value | humanizeDuration | reReplaceAll "( .+?) .*" "$1" }}. Then {{ $labels.cluster }} rejects writes.
           resolved: 'The database of member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was filling up.'
           command: etcd-monitor ctl census --live=30s --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -136,12 +136,11 @@ groups:
         annotations:
           summary: 'The database of {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is about to reach its quota.'
           description: >-
-            The database of {{ $labels.member }} in {{ $labels.cluster }}
-            {{ if $value }}will reach its quota in about {{ $value | humanizeDuration }} at its recent growth rate
-            {{- else }}was about to reach its quota, and no repair has been seen{{ end }}.
-            At the quota, etcd rejects writes.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='database_filling_up',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='database_filling_up',member=%q}[2m]))"
-            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='database_filling_up',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='database_filling_up',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
+            {{ if $value }}At this rate, {{ $labels.member }} is full in about
+            {{ $value | humanizeDuration | reReplaceAll "( .+?) .*" "$1" }}{{ else }}No repair of {{ $labels.member }} has
+            been seen{{ end }}. At the quota, {{ $labels.cluster }} rejects writes.
           resolved: 'The database of member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was about to reach its quota.'
           command: etcd-monitor ctl census --live=30s --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root

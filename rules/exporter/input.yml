@@ -106,11 +106,11 @@ groups:
         for: 15m
         labels: {severity: info, origin: exporter, kind: scrape_slow, type: monitoring}
         annotations:
-          summary: 'Checking etcd cluster {{ $labels.cluster }} takes {{ $value | humanizeDuration }}.'
+          summary: 'Checking etcd cluster {{ $labels.cluster }} takes {{ $value | printf "%.3g" | humanizeDuration }}.'
           description: >-
             For at least 15 minutes, every round of checks of {{ $labels.cluster }} has taken
-            {{ $value | humanizeDuration }} or longer. A member that hangs delays each round until the timeout, and
-            alerts are delayed by as much.
+            {{ $value | printf "%.3g" | humanizeDuration }} or longer. A member that hangs delays each round until the
+            timeout, and alerts are delayed by as much.
           resolved: 'The checks of etcd cluster {{ $labels.cluster }} were slow.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root

@@ -10,7 +10,7 @@ groups:
         annotations:
           summary: 'The number of keys in etcd cluster {{ $labels.cluster }} fell sharply.'
           description: >-
-            {{ $labels.cluster }} lost {{ $value | humanize }} keys within minutes. If that may be a mistake, save a
+            {{ $labels.cluster }} lost {{ $value | printf "%.0f" }} keys within minutes. If that may be a mistake, save a
             snapshot now: deleted keys stay in the history only until the next compaction.
           resolved: 'The number of keys in etcd cluster {{ $labels.cluster }} fell sharply, and the alert has expired whether or not they are back.'
           command: etcd-monitor ctl snapshot save now.db --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'

@@ -145,12 +145,12 @@ groups:
         annotations:
           summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is slow ({{ $labels.op }}).'
           description: >-
-            The 99th percentile latency of {{ $labels.op }} probes through {{ $labels.member }} of {{ $labels.cluster }}
-            is
-            {{ $value | humanizeDuration }}{{ range printf "etcd_monitor:threshold{cluster=%q,name=\"max_latency_seconds\"}" $labels.cluster | query }};
-            the limit is {{ .Value | humanizeDuration }}{{ end }}.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='latency_high',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='latency_high',member=%q}[2m]))"
-            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='latency_high',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='latency_high',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
+            The 99th percentile latency of {{ $labels.op }} probes through {{ $labels.member }} of {{ $labels.cluster }} is
+            {{ $value | printf "%.3g" | humanizeDuration }}{{ range printf
+            "etcd_monitor:threshold{cluster=%q,name=\"max_latency_seconds\"}" $labels.cluster | query }}; the limit is
+            {{ .Value | humanizeDuration }}{{ end }}.
           resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was slow ({{ $labels.op }}).'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -191,12 +191,11 @@ groups:
         annotations:
           summary: 'etcd cluster {{ $labels.cluster }} is slow or fails for many requests ({{ $labels.op }}).'
           description: >-
-            {{ if $value -}}
-            Within the last hour, {{ $value | humanizePercentage }} of the {{ $labels.op }} probes of
-            {{ $labels.cluster }} failed or were too slow, on at least half of the members. The objective allows 0.1 %
-            {{- else }}{{ $labels.cluster }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='latency_slo_burn'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='latency_slo_burn'}[2m]))"
-            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='latency_slo_burn'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='latency_slo_burn'}[2m]))"
+            $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
+            {{ if $value }}In the last hour, {{ $value | printf "%.3g" | humanizePercentage }} of the probes of
+            {{ $labels.cluster }} failed or were slow. The objective allows 0.1%{{ else }}{{ $labels.cluster }} cannot be
+            measured now. The alert stays until a repair is seen{{ end }}.
           resolved: 'Too many {{ $labels.op }} probes of etcd cluster {{ $labels.cluster }} were slow or failed.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -220,10 +219,10 @@ groups:
         annotations:
           summary: 'Over hours, etcd cluster {{ $labels.cluster }} has been slow or failed too often ({{ $labels.op }}).'
           description: >-
-            Within the last six hours, {{ $value | humanizePercentage }} of the {{ $labels.op }} probes of
-            {{ $labels.cluster }} failed or were too slow, on at least half of the members. The objective allows 0.1 %.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='latency_slo_burn'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='latency_slo_burn'}[2m]))"
-            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='latency_slo_burn'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='latency_slo_burn'}[2m]))"
+            $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
+            In the last six hours, {{ $value | printf "%.3g" | humanizePercentage }} of the probes of {{ $labels.cluster }}
+            failed or were slow. The objective allows 0.1%.
           resolved: 'Too many {{ $labels.op }} probes of etcd cluster {{ $labels.cluster }} were slow or failed.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root

@@ -30,15 +30,13 @@ groups:
         annotations:
           summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is down.'
           description: >-
-            {{ $labels.member }} of {{ $labels.cluster }} has not responded for more than three
-            minutes.
-            {{ range printf "max by (cluster) (last_over_time(etcd_monitor_cluster_failure_tolerance{cluster=%q}[3m]))" $labels.cluster | query -}}
-            {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure
-            {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum
-            {{- else }}The cluster has lost its quorum{{ end }}
-            {{- else }}One more failure may cost the cluster its quorum{{ end }}.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='member_down',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='member_down',member=%q}[2m]))"
-            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='member_down',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='member_down',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
+            {{ $labels.member }} of {{ $labels.cluster }} has not responded for more than three minutes. {{ range printf
+            "max by (cluster) (last_over_time(etcd_monitor_cluster_failure_tolerance{cluster=%q}[3m]))" $labels.cluster |
+            query -}} {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure
+            {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum {{- else }}The cluster has lost
+            its quorum. Do not remove members{{ end }} {{- else }}One more failure may cost the cluster its quorum{{ end }}.
           resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was down.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -70,18 +68,17 @@ groups:
         annotations:
           summary: 'The endpoint {{ $labels.endpoint }} of etcd cluster {{ $labels.cluster }} does not respond.'
           description: >-
-            {{ $labels.endpoint }} has not responded since etcd-monitor was
-            started{{ with printf "group by (reason) (last_over_time(etcd_monitor_member_unreachable{cluster=%q,endpoint=%q}[3m]) or last_over_time(etcd_monitor_member_unreachable{cluster=%q,exported_endpoint=%q}[3m]))" $labels.cluster $labels.endpoint $labels.cluster $labels.endpoint | query | sortByLabel "reason" }}
-            ({{ range $i, $e := . }}{{ if $i }}, {{ end }}{{ .Labels.reason }}{{ end }}){{ end }}, so it is not known
-            which member of {{ $labels.cluster }} it belongs to. Either that member is down or never joined, or the address in the
-            configuration is out of date.
-            {{ range printf "max by (cluster) (last_over_time(etcd_monitor_cluster_failure_tolerance{cluster=%q}[3m]))" $labels.cluster | query -}}
-            {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure
-            {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum
-            {{- else }}The cluster has lost its quorum{{ end }}
-            {{- else }}One more failure may cost the cluster its quorum{{ end }}.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='endpoint_down'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='endpoint_down'}[2m]))"
-            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='endpoint_down'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='endpoint_down'}[2m]))"
+            $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
+            {{ $labels.endpoint }} has not responded since etcd-monitor was started{{ with printf
+            "group by (reason) (last_over_time(etcd_monitor_member_unreachable{cluster=%q,endpoint=%q}[3m]) or last_over_time(etcd_monitor_member_unreachable{cluster=%q,exported_endpoint=%q}[3m]))"
+            $labels.cluster $labels.endpoint $labels.cluster $labels.endpoint | query | sortByLabel "reason" }}
+            ({{ range $i, $e := . }}{{ if $i }}, {{ end }}{{ .Labels.reason }}{{ end }}){{ end }}. A member of
+            {{ $labels.cluster }} is down or never joined, or the address is out of date. {{ range printf
+            "max by (cluster) (last_over_time(etcd_monitor_cluster_failure_tolerance{cluster=%q}[3m]))" $labels.cluster |
+            query -}} {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure
+            {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum {{- else }}The cluster has lost
+            its quorum. Do not remove members{{ end }} {{- else }}One more failure may cost the cluster its quorum{{ end }}.
           resolved: 'The endpoint {{ $labels.endpoint }} of etcd cluster {{ $labels.cluster }} did not respond.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -96,7 +93,7 @@ groups:
         annotations:
           summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} keeps restarting.'
           description: >-
-            {{ $labels.member }} of {{ $labels.cluster }} restarted {{ $value | humanize }} times within an hour.
+            {{ $labels.member }} of {{ $labels.cluster }} restarted {{ $value | printf "%.0f" }} times within an hour.
           resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} restarted repeatedly.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -112,15 +109,14 @@ groups:
         annotations:
           summary: 'etcd cluster {{ $labels.cluster }} has a member that was added but never started.'
           description: >-
-            The member list of {{ $labels.cluster }} has members that have never started: {{ $value | humanize }}.
-            If they are voting members, they raise the quorum size.
-            {{ range printf "max by (cluster) (last_over_time(etcd_monitor_cluster_failure_tolerance{cluster=%q}[3m]))" $labels.cluster | query -}}
-            {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure
-            {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum
-            {{- else }}The cluster has lost its quorum{{ end }}
-            {{- else }}One more failure may cost the cluster its quorum{{ end }}.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='member_unstarted'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='member_unstarted'}[2m]))"
-            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='member_unstarted'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='member_unstarted'}[2m]))"
+            $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
+            The member list of {{ $labels.cluster }} has members that have never started: {{ $value | humanize }}. If they
+            are voting members, they raise the quorum size. {{ range printf
+            "max by (cluster) (last_over_time(etcd_monitor_cluster_failure_tolerance{cluster=%q}[3m]))" $labels.cluster |
+            query -}} {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure
+            {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum {{- else }}The cluster has lost
+            its quorum. Do not remove members{{ end }} {{- else }}One more failure may cost the cluster its quorum{{ end }}.
           resolved: 'etcd cluster {{ $labels.cluster }} had a member that was added but not started.'
           command: etcd-monitor ctl --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}' member list -w table
           run_on: the exporter's host, as root
@@ -153,9 +149,10 @@ groups:
         annotations:
           summary: 'etcd cluster {{ $labels.cluster }} has been running {{ $value | humanize }} different versions for a day.'
           description: >-
-            {{ $labels.cluster }} runs these versions (number of
-            members):{{ range printf "count by (version) (group by (member, version) (last_over_time(etcd_monitor_member_info{cluster=%q,version!=\"\"}[3m])))" $labels.cluster | query | sortByLabel "version" }}
-            {{ .Labels.version }} ({{ .Value | humanize }}){{ end }}. An upgrade was probably left unfinished.
+            An upgrade of {{ $labels.cluster }} was probably left unfinished {{- range $i, $v := printf
+            "count by (version) (group by (member, version) (last_over_time(etcd_monitor_member_info{cluster=%q,version!=\"\"}[3m])))"
+            $labels.cluster | query | sortByLabel "version" }}{{ if $i }},{{ else }}. Members by version:{{ end }}
+            {{ .Labels.version }} ({{ .Value | humanize }}){{ end }}.
           resolved: 'The members of etcd cluster {{ $labels.cluster }} were running different versions.'
           command: etcd-monitor ctl --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}' endpoint status --cluster -w table
           run_on: the exporter's host, as root
@@ -208,10 +205,10 @@ groups:
         annotations:
           summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is falling behind.'
           description: >-
-            {{ $labels.member }} of {{ $labels.cluster }} is {{ $value | humanize }} revisions behind the other members.
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='revision_lag',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='revision_lag',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
+            {{ $labels.member }} of {{ $labels.cluster }} is {{ $value | printf "%.0f" }} revisions behind the other members.
             Serializable reads from it return stale data, and it cannot take over if another member fails.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='revision_lag',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='revision_lag',member=%q}[2m]))"
-            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
           resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was behind the others.'
           command: etcd-monitor ctl --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}' endpoint status --cluster -w table
           run_on: the exporter's host, as root

@@ -268,10 +268,10 @@ groups:
         annotations:
           summary: 'It is unknown whether etcd cluster {{ $labels.cluster }} has a quorum ({{ $labels.reason }}).'
           description: >-
-            Members of {{ $labels.cluster }} respond, but etcd-monitor cannot confirm a quorum: {{ $labels.reason }}. If
-            the cluster loses its quorum, EtcdQuorumLost will not fire.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='quorum_unknown'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='quorum_unknown'}[2m]))"
-            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='quorum_unknown'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='quorum_unknown'}[2m]))"
+            $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
+            Members of {{ $labels.cluster }} respond, but etcd-monitor cannot confirm a quorum: {{ $labels.reason }}. If the
+            cluster loses its quorum, EtcdQuorumLost will not fire.
           resolved: 'It was unknown whether etcd cluster {{ $labels.cluster }} had a quorum.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -299,10 +299,9 @@ groups:
         annotations:
           summary: 'It is no longer known whether etcd cluster {{ $labels.cluster }} has a quorum.'
           description: >-
-            etcd-monitor could confirm the quorum of {{ $labels.cluster }} before, and has not been able to for
-            minutes. Clients may be unable to write, and EtcdQuorumLost would not fire.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='quorum_unknown'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='quorum_unknown'}[2m]))"
-            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='quorum_unknown'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='quorum_unknown'}[2m]))"
+            $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
+            Clients of {{ $labels.cluster }} may be unable to write, and EtcdQuorumLost would not fire.
           resolved: 'It was unknown whether etcd cluster {{ $labels.cluster }} had a quorum.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root

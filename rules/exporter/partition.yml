@@ -47,10 +47,9 @@ groups:
         annotations:
           summary: 'Split brain: etcd cluster {{ $labels.cluster }} has two active leaders.'
           description: >-
-            Two leaders of {{ $labels.cluster }} serve linearizable reads at the same time. Both accept writes, so their
-            data diverge with every write.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='split_brain'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='split_brain'}[2m]))"
-            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='split_brain'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='split_brain'}[2m]))"
+            $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
+            The data of {{ $labels.cluster }} diverges with every write. Stop all writes to both halves.
           resolved: 'etcd cluster {{ $labels.cluster }} had more than one leader.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -74,12 +73,11 @@ groups:
         annotations:
           summary: 'The endpoints of etcd cluster {{ $labels.cluster }} belong to {{ if $value }}{{ $value | humanize }} {{ end }}different clusters.'
           description: >-
-            {{ if $value -}}
-            The endpoints configured as {{ $labels.cluster }} report {{ $value | humanize }} different cluster IDs.
-            Either a member was bootstrapped as a new cluster, or the configuration mixes endpoints of several clusters
-            {{- else }}Not all endpoints of {{ $labels.cluster }} can be checked now. The alert stays until a repair is seen{{ end }}.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='cluster_id_mismatch'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='cluster_id_mismatch'}[2m]))"
-            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='cluster_id_mismatch'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='cluster_id_mismatch'}[2m]))"
+            $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
+            {{ if $value }}A member of {{ $labels.cluster }} was started as a new cluster, or the configuration mixes
+            clusters. Clients may see different data{{ else }}Not all endpoints of {{ $labels.cluster }} can be checked now.
+            The alert stays until a repair is seen{{ end }}.
           resolved: 'The endpoints of etcd cluster {{ $labels.cluster }} belonged to different clusters.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -133,10 +131,10 @@ groups:
         annotations:
           summary: 'The leader of etcd cluster {{ $labels.cluster }} keeps changing.'
           description: >-
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='leader_flapping'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='leader_flapping'}[2m]))"
+            $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
             The leader of {{ $labels.cluster }} changed {{ $value | printf "%.0f" }} times within an hour. Each change stops
             writes for seconds.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='leader_flapping'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='leader_flapping'}[2m]))"
-            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
           resolved: 'The leader of etcd cluster {{ $labels.cluster }} changed too often.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root

@@ -37,13 +37,13 @@ groups:
         annotations:
           summary: 'etcd cluster {{ $labels.cluster }} has lost its quorum.'
           description: >-
-            No voting member of {{ $labels.cluster }} can serve a linearizable read, so writes fail
-            too{{ range printf "max by (cluster) (last_over_time(etcd_monitor_cluster_voters_up{cluster=%q}[3m]))" $labels.cluster | query }}.
-            Voting members up:
-            {{ .Value | humanize }}{{ end }}{{ range printf "max by (cluster) (last_over_time(etcd_monitor_cluster_quorum_size{cluster=%q}[3m]))" $labels.cluster | query }},
-            needed for a quorum: {{ .Value | humanize }}{{ end }}.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='quorum_lost'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='quorum_lost'}[2m]))"
-            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='quorum_lost'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='quorum_lost'}[2m]))"
+            $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
+            Writes to {{ $labels.cluster }} fail {{- range printf
+            "max by (cluster) (last_over_time(etcd_monitor_cluster_voters_up{cluster=%q}[3m]))" $labels.cluster | query }}.
+            Voting members up: {{ .Value | humanize }} {{- range printf
+            "max by (cluster) (last_over_time(etcd_monitor_cluster_quorum_size{cluster=%q}[3m]))" $labels.cluster | query }},
+            needed: {{ .Value | humanize }}{{ end }}{{ end }}. Do not remove members or use --force-new-cluster.
           resolved: 'etcd cluster {{ $labels.cluster }} had lost its quorum.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -72,10 +72,9 @@ groups:
         annotations:
           summary: 'No member of etcd cluster {{ $labels.cluster }} responds.'
           description: >-
-            etcd-monitor cannot reach any endpoint of
-            {{ $labels.cluster }}. It is unknown whether clients can.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='cluster_unreachable'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='cluster_unreachable'}[2m]))"
-            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='cluster_unreachable'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='cluster_unreachable'}[2m]))"
+            $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
+            etcd-monitor cannot reach {{ $labels.cluster }}. It is unknown whether clients can.
           resolved: 'etcd cluster {{ $labels.cluster }} was unreachable.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -136,12 +135,14 @@ groups:
         annotations:
           summary: 'Too few voting members of etcd cluster {{ $labels.cluster }} are working.'
           description: >-
-            Only
-            {{ $value | humanize }}{{ range printf "max by (cluster) (last_over_time(etcd_monitor_cluster_voters{cluster=%q}[3m]))" $labels.cluster | query }}
-            of {{ .Value | humanize }}{{ end }} voting members of {{ $labels.cluster }} serve linearizable reads.
-            {{ if printf "max by (cluster) (last_over_time(etcd_monitor_cluster_failure_tolerance{cluster=%q}[3m])) == 0" $labels.cluster | query }}One more failure would cost the cluster its quorum{{ else }}Fewer members are up than min_available_nodes requires{{ end }}.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='no_fault_tolerance'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='no_fault_tolerance'}[2m]))"
-            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='no_fault_tolerance'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='no_fault_tolerance'}[2m]))"
+            $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
+            Voting members of {{ $labels.cluster }} that serve linearizable reads: {{ $value | humanize }} {{- range printf
+            "max by (cluster) (last_over_time(etcd_monitor_cluster_voters{cluster=%q}[3m]))" $labels.cluster | query }} of
+            {{ .Value | humanize }}{{ end }}. {{- range printf
+            "max by (cluster) (last_over_time(etcd_monitor_cluster_failure_tolerance{cluster=%q}[3m])) >= 0" $labels.cluster
+            | query }} {{ if value . }}Fewer members are up than min_available_nodes requires{{ else }}One more failure would
+            cost the cluster its quorum{{ end }}.{{ end }} Do not restart or defragment one that works.
           resolved: 'Too few voting members of etcd cluster {{ $labels.cluster }} were working.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -164,15 +165,13 @@ groups:
         annotations:
           summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is cut off from its peers.'
           description: >-
-            {{ $labels.member }} of {{ $labels.cluster }} responds to etcd-monitor but cannot serve linearizable reads:
-            it sees no leader, or follows an outdated one. Clients connected to it cannot write.
-            {{ range printf "max by (cluster) (last_over_time(etcd_monitor_cluster_failure_tolerance{cluster=%q}[3m]))" $labels.cluster | query -}}
-            {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure
-            {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum
-            {{- else }}The cluster has lost its quorum{{ end }}
-            {{- else }}One more failure may cost the cluster its quorum{{ end }}.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='network_partition',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='network_partition',member=%q}[2m]))"
-            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='network_partition',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='network_partition',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
+            {{ $labels.member }} of {{ $labels.cluster }} has no current leader, so its clients cannot write. {{ range printf
+            "max by (cluster) (last_over_time(etcd_monitor_cluster_failure_tolerance{cluster=%q}[3m]))" $labels.cluster |
+            query -}} {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure
+            {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum {{- else }}The cluster has lost
+            its quorum. Do not remove members{{ end }} {{- else }}One more failure may cost the cluster its quorum{{ end }}.
           resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was cut off from its peers.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -189,12 +188,11 @@ groups:
         keep_firing_for: 5m
         labels: {severity: critical, origin: exporter, kind: network_partition, type: network_partition}
         annotations:
-          summary: 'etcd cluster {{ $labels.cluster }} has no quorum, and {{ $labels.member }} appears to be cut off from its peers.'
+          summary: 'etcd cluster {{ $labels.cluster }} has no quorum, and {{ $labels.member }} seems cut off.'
           description: >-
-            Enough members of {{ $labels.cluster }} are up, but {{ $labels.member }} and others form no quorum,
-            so all writes fail. Do not restart members before you know why.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='network_partition',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='network_partition',member=%q}[2m]))"
-            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='network_partition',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='network_partition',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
+            Writes to {{ $labels.cluster }} fail, although enough members are up. Do not restart or remove members yet.
           resolved: 'etcd cluster {{ $labels.cluster }} had no quorum, and members appeared to be cut off from their peers.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -220,10 +218,9 @@ groups:
         annotations:
           summary: 'New connections to etcd cluster {{ $labels.cluster }} fail.'
           description: >-
-            etcd-monitor cannot open a new connection to any voting member of {{ $labels.cluster }}.
-            Other clients may fail too when they reconnect, so do not restart them.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='clients_locked_out'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='clients_locked_out'}[2m]))"
-            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='clients_locked_out'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='clients_locked_out'}[2m]))"
+            $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
+            Clients of {{ $labels.cluster }} may fail when they reconnect, as etcd-monitor does. Do not restart them.
           resolved: 'New connections to etcd cluster {{ $labels.cluster }} were failing.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -239,10 +236,9 @@ groups:
         annotations:
           summary: 'New connections to member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} fail.'
           description: >-
-            etcd-monitor cannot open a new connection to {{ $labels.member }} of {{ $labels.cluster }}.
-            Other clients may fail too when they reconnect.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='connections_failing',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='connections_failing',member=%q}[2m]))"
-            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='connections_failing',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='connections_failing',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
+            Clients of {{ $labels.member }} of {{ $labels.cluster }} may fail when they reconnect, as etcd-monitor does.
           resolved: 'New connections to member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} were failing.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root

@@ -12,10 +12,10 @@ groups:
         annotations:
           summary: 'Writes are queuing up on member {{ $labels.member }} of etcd cluster {{ $labels.cluster }}.'
           description: >-
-            At least {{ $value | humanize }} writes have been pending on {{ $labels.member }} of {{ $labels.cluster }}
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='proposals_pending',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='proposals_pending',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
+            At least {{ $value | printf "%.0f" }} writes have been pending on {{ $labels.member }} of {{ $labels.cluster }}
             for minutes.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='proposals_pending',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='proposals_pending',member=%q}[2m]))"
-            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
           resolved: 'Writes were queuing up on member {{ $labels.member }} of etcd cluster {{ $labels.cluster }}.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -36,10 +36,10 @@ groups:
         annotations:
           summary: 'Writes through {{ $labels.member }} of etcd cluster {{ $labels.cluster }} are failing.'
           description: >-
-            {{ $value | humanize }} proposals through {{ $labels.member }} of {{ $labels.cluster }} failed within five
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='proposals_failing',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='proposals_failing',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
+            {{ $value | printf "%.0f" }} proposals through {{ $labels.member }} of {{ $labels.cluster }} failed within five
             minutes, although the cluster has a quorum.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='proposals_failing',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='proposals_failing',member=%q}[2m]))"
-            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
           resolved: 'Writes through member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} were failing.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -59,10 +59,10 @@ groups:
         annotations:
           summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} cannot apply writes fast enough.'
           description: >-
-            {{ $labels.member }} of {{ $labels.cluster }} has a backlog of {{ $value | humanize }} committed entries
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='apply_lag',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='apply_lag',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
+            {{ $labels.member }} of {{ $labels.cluster }} has a backlog of {{ $value | printf "%.0f" }} committed entries
             that it has not applied. At 5000 etcd rejects further proposals.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='apply_lag',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='apply_lag',member=%q}[2m]))"
-            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
           resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} did not apply writes fast enough.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -77,10 +77,10 @@ groups:
         annotations:
           summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is slow to apply requests.'
           description: >-
-            On {{ $labels.member }} of {{ $labels.cluster }}, {{ $value | printf "%.2f" }} requests per second take more
-            than 100ms to apply. The member's log shows them.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='slow_applies',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='slow_applies',member=%q}[2m]))"
-            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='slow_applies',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='slow_applies',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
+            On {{ $labels.member }} of {{ $labels.cluster }}, {{ $value | printf "%.2f" }} requests per second take more than
+            100ms to apply. The member's log shows them.
           resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was slow to apply requests.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root

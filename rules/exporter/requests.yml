@@ -71,14 +71,13 @@ groups:
         for: 2m
         labels: {severity: critical, origin: exporter, kind: grpc_error_budget_burn, type: errors}
         annotations:
-          summary: 'Requests to etcd cluster {{ $labels.cluster }} are failing: the error budget is burning fast.'
+          summary: 'Requests to etcd cluster {{ $labels.cluster }} are failing.'
           description: >-
-            {{ if $value -}}
-            Within the last hour, {{ $value | humanizePercentage }} of the requests to {{ $labels.cluster }} failed. The
-            objective allows 0.1 %
-            {{- else }}{{ $labels.cluster }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='grpc_error_budget_burn'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='grpc_error_budget_burn'}[2m]))"
-            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='grpc_error_budget_burn'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='grpc_error_budget_burn'}[2m]))"
+            $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
+            {{ if $value }}In the last hour, {{ $value | printf "%.3g" | humanizePercentage }} of the requests to
+            {{ $labels.cluster }} failed. The objective allows 0.1%{{ else }}{{ $labels.cluster }} cannot be measured now.
+            The alert stays until a repair is seen{{ end }}.
           resolved: 'Too many requests to etcd cluster {{ $labels.cluster }} were failing.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -95,11 +94,11 @@ groups:
         annotations:
           summary: 'Too many requests to etcd cluster {{ $labels.cluster }} are failing.'
           description: >-
-            Within the last five minutes, {{ $value | humanizePercentage }} of the requests to {{ $labels.cluster }}
-            failed{{ range printf "etcd_monitor:threshold{cluster=%q,name=\"max_error_ratio\"}" $labels.cluster | query }};
-            the limit is {{ .Value | humanizePercentage }}{{ end }}.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='grpc_error_budget_burn'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='grpc_error_budget_burn'}[2m]))"
-            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='grpc_error_budget_burn'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='grpc_error_budget_burn'}[2m]))"
+            $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
+            Within the last five minutes, {{ $value | printf "%.3g" | humanizePercentage }} of the requests to
+            {{ $labels.cluster }} failed{{ range printf "etcd_monitor:threshold{cluster=%q,name=\"max_error_ratio\"}"
+            $labels.cluster | query }}; the limit is {{ .Value | humanizePercentage }}{{ end }}.
           resolved: 'Too many requests to etcd cluster {{ $labels.cluster }} were failing.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -128,8 +127,8 @@ groups:
         annotations:
           summary: 'Too many requests to etcd cluster {{ $labels.cluster }} have failed: the error budget is burning.'
           description: >-
-            Within the last hours, {{ $value | humanizePercentage }} of the requests to {{ $labels.cluster }} failed. The
-            objective allows 0.1 %.
+            Within the last hours, {{ $value | printf "%.3g" | humanizePercentage }} of the requests to {{ $labels.cluster }}
+            failed. The objective allows 0.1%.
           resolved: 'Over hours, too many requests to etcd cluster {{ $labels.cluster }} failed.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root

@@ -15,8 +15,8 @@ groups:
         annotations:
           summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is running out of file descriptors.'
           description: >-
-            {{ $labels.member }} of {{ $labels.cluster }} has used {{ $value | humanizePercentage }} of its file
-            descriptors. At 100 % it rejects connections and cannot open its write-ahead log.
+            {{ $labels.member }} of {{ $labels.cluster }} has used {{ $value | printf "%.3g" | humanizePercentage }} of its
+            file descriptors. At 100%, it rejects connections and cannot open its write-ahead log.
           resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was running out of file descriptors.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -52,10 +52,10 @@ groups:
         annotations:
           summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is short of CPU.'
           description: >-
-            {{ $labels.member }} of {{ $labels.cluster }} uses {{ $value | humanizePercentage }} of the CPUs available
-            to it. Heartbeats will soon be late, and the cluster may lose its leader.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='cpu_high',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='cpu_high',member=%q}[2m]))"
-            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='cpu_high',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='cpu_high',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
+            {{ $labels.member }} of {{ $labels.cluster }} uses {{ $value | printf "%.3g" | humanizePercentage }} of the CPUs
+            available to it. Heartbeats will soon be late, and the cluster may lose its leader.
           resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was short of CPU.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -69,11 +69,10 @@ groups:
         annotations:
           summary: 'Watchers on {{ $labels.member }} of etcd cluster {{ $labels.cluster }} cannot keep up.'
           description: >-
-            At least {{ $value | humanize }} watchers on {{ $labels.member }} of {{ $labels.cluster }} have been behind
-            for more than ten minutes. Their clients act on stale data, and the member keeps the pending events in
-            memory.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='slow_watchers',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='slow_watchers',member=%q}[2m]))"
-            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='slow_watchers',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='slow_watchers',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
+            At least {{ $value | printf "%.0f" }} watchers on {{ $labels.member }} of {{ $labels.cluster }} have been behind
+            for more than ten minutes. Their clients act on stale data, and the member keeps the pending events in memory.
           resolved: 'Watchers on member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} did not keep up.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -96,7 +95,7 @@ groups:
         annotations:
           summary: 'The number of watchers on {{ $labels.member }} of etcd cluster {{ $labels.cluster }} has doubled within a day.'
           description: >-
-            {{ $labels.member }} of {{ $labels.cluster }} has {{ $value | humanize }} watchers, more than twice as many
+            {{ $labels.member }} of {{ $labels.cluster }} has {{ $value | printf "%.0f" }} watchers, more than twice as many
             as a day ago. Either a client leaks watchers, or there are many new clients.
           resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} had many more watchers than a day before.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
@@ -119,7 +118,7 @@ groups:
         annotations:
           summary: 'etcd cluster {{ $labels.cluster }} has too many leases.'
           description: >-
-            {{ $labels.cluster }} has at least {{ $value | humanize }} leases. The leader has to renew and checkpoint
+            {{ $labels.cluster }} has at least {{ $value | printf "%.0f" }} leases. The leader has to renew and checkpoint
             every one of them, and a new leader has to take them all over.
           resolved: 'Leases were piling up in etcd cluster {{ $labels.cluster }}.'
           command: etcd-monitor ctl --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}' lease list | head -1

@@ -28,10 +28,10 @@ groups:
         annotations:
           summary: 'The revision of etcd cluster {{ $labels.cluster }} went back.'
           description: >-
-            Within the last hour, {{ $labels.cluster }} returned a lower revision than before: it was restored from a
-            backup, or has lost its data. Clients that were watching miss changes until they are restarted.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='revision_went_back'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='revision_went_back'}[2m]))"
-            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='revision_went_back'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='revision_went_back'}[2m]))"
+            $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
+            Within the last hour, {{ $labels.cluster }} was restored or lost data. Watching clients miss changes until they
+            are restarted.
           resolved: 'The revision of etcd cluster {{ $labels.cluster }} went back, and the alert has expired without checking the clients.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -54,10 +54,9 @@ groups:
         annotations:
           summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} has other data than the rest.'
           description: >-
-            The revision of {{ $labels.member }} contradicts that of the other members of {{ $labels.cluster }}, although
-            it has caught up with them. What a client reads depends on the member it is connected to.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='member_data_differs',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='member_data_differs',member=%q}[2m]))"
-            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='member_data_differs',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='member_data_differs',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
+            Clients of {{ $labels.member }} may read different data than other clients of {{ $labels.cluster }}.
           resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} had other data than its peers.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root

@@ -41,10 +41,10 @@ groups:
         annotations:
           summary: 'The database of {{ $labels.member }} in etcd cluster {{ $labels.cluster }} is close to its quota.'
           description: >-
-            The database of {{ $labels.member }} in {{ $labels.cluster }} has used {{ $value | humanizePercentage }} of
-            its quota. At 100 % etcd raises the alarm NOSPACE and rejects writes.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='database_near_quota',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='database_near_quota',member=%q}[2m]))"
-            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='database_near_quota',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='database_near_quota',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
+            {{ $labels.member }} is at {{ $value | printf "%.3g" | humanizePercentage }} of its quota. At 100%,
+            {{ $labels.cluster }} rejects writes.
           resolved: 'The database of member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was close to its quota.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -79,12 +79,11 @@ groups:
         annotations:
           summary: 'The database of {{ $labels.member }} in etcd cluster {{ $labels.cluster }} has almost reached its quota.'
           description: >-
-            {{ if $value -}}
-            The database of {{ $labels.member }} in {{ $labels.cluster }} has used {{ $value | humanizePercentage }} of
-            its quota. At 100 % etcd raises the alarm NOSPACE and rejects writes. Act now
-            {{- else }}{{ $labels.member }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='database_near_quota',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='database_near_quota',member=%q}[2m]))"
-            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='database_near_quota',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='database_near_quota',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
+            {{ if $value }}{{ $labels.member }} is at {{ $value | printf "%.3g" | humanizePercentage }} of its quota. At
+            100%, {{ $labels.cluster }} rejects writes{{ else }}{{ $labels.member }} of {{ $labels.cluster }} cannot be
+            measured now. The alert stays until a repair is seen{{ end }}.
           resolved: 'The database of member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} had almost reached its quota.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -101,11 +100,11 @@ groups:
         annotations:
           summary: 'The database of {{ $labels.member }} in etcd cluster {{ $labels.cluster }} is larger than the configured limit.'
           description: >-
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='database_too_large',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='database_too_large',member=%q}[2m]))"
+            $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
             The database of {{ $labels.member }} in {{ $labels.cluster }} is {{ $value | humanize1024 }}B, above the
             configured limit. etcd recommends at most 8 GiB: the larger the database, the longer starts, snapshots and
             defragmentations take.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='database_too_large',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='database_too_large',member=%q}[2m]))"
-            $labels.cluster $labels.member $labels.cluster $labels.member | query }} {{ .Labels.cause }}{{ end }}
           resolved: 'The database of member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was larger than the configured limit.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -127,7 +126,7 @@ groups:
           summary: 'The database of etcd cluster {{ $labels.cluster }} is filled by {{ $labels.resource }}.'
           description: >-
             In the last backup of {{ $labels.cluster }}, {{ $labels.resource }} and its old revisions took
-            {{ $value | humanizePercentage }} of the database quota.
+            {{ $value | printf "%.3g" | humanizePercentage }} of the database quota.
           resolved: 'The database of etcd cluster {{ $labels.cluster }} was filled by {{ $labels.resource }}.'
           command: etcd-monitor ctl census --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -167,10 +166,10 @@ groups:
         annotations:
           summary: 'etcd cluster {{ $labels.cluster }} is no longer being compacted.'
           description: >-
-            {{ $labels.cluster }} added {{ $value | humanize }} revisions within two hours, and none were compacted.
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='compaction_stalled'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='compaction_stalled'}[2m]))"
+            $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
+            {{ $labels.cluster }} added {{ $value | printf "%.0f" }} revisions within two hours, and none were compacted.
             Compaction worked before, so whatever ran it has stopped. Old revisions will fill the database.
-            {{- range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='compaction_stalled'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='compaction_stalled'}[2m]))"
-            $labels.cluster $labels.cluster | query }} {{ .Labels.cause }}{{ end }}
           resolved: 'etcd cluster {{ $labels.cluster }} was not being compacted.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root

@@ -80,8 +80,8 @@ groups:
         annotations:
           summary: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is filling up.'
           description: >-
-            At its recent growth rate, the database of {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }}
-            reaches its quota in about {{ $value | humanizeDuration }}. Then etcd rejects writes.
+            At this rate, {{ or $labels.member $labels.pod $labels.instance }} reaches its quota in about
+            {{ $value | humanizeDuration | reReplaceAll "( .+?) .*" "$1" }}. Then {{ $labels.cluster }} rejects writes.
           resolved: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was filling up.'
           command: etcd-monitor ctl --local census --live=30s
           run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
@@ -117,10 +117,10 @@ groups:
         annotations:
           summary: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is about to reach its quota.'
           description: >-
-            The database of {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }}
-            {{ if $value }}will reach its quota in about {{ $value | humanizeDuration }} at its recent growth rate
-            {{- else }}was about to reach its quota, and no repair has been seen{{ end }}.
-            At the quota, etcd rejects writes.
+            {{ if $value }}At this rate, {{ or $labels.member $labels.pod $labels.instance }} is full in about
+            {{ $value | humanizeDuration | reReplaceAll "( .+?) .*" "$1" }}{{ else }}No repair of
+            {{ or $labels.member $labels.pod $labels.instance }} has been seen{{ end }}. At the quota, {{ $labels.cluster }}
+            rejects writes.
           resolved: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was about to reach its quota.'
           command: etcd-monitor ctl --local census --live=30s
           run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root

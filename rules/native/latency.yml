@@ -33,9 +33,8 @@ groups:
         annotations:
           summary: 'Syncs to the disk of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} are slow.'
           description: >-
-            The 99th percentile latency of WAL syncs on {{ or $labels.member $labels.pod $labels.instance }} of
-            {{ $labels.cluster }} is above {{ $value | humanizeDuration }}. Below 10ms is healthy. Every write waits for a
-            sync.
+            WAL syncs on {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} take over
+            {{ $value | humanizeDuration }} (p99). Below 10ms is healthy. Every write waits for a sync.
           resolved: 'Syncs to the disk of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} were slow.'
           command: etcd-monitor diagnose
           run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
@@ -87,13 +86,12 @@ groups:
         for: 5m
         labels: {severity: critical, origin: native, kind: wal_fsync_slow, type: high_latency}
         annotations:
-          summary: 'Syncs to the disk of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} are so slow that the cluster may lose its leader.'
+          summary: 'Syncs to the disk of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} are very slow.'
           description: >-
-            {{ if $value -}}
-            The 99th percentile latency of WAL syncs on {{ or $labels.member $labels.pod $labels.instance }} of
-            {{ $labels.cluster }} is above {{ $value | humanizeDuration }}. A leader that is blocked for that long gets
-            replaced. Expect leader elections and failed writes
-            {{- else }}The member cannot be measured now. The alert stays until a repair is seen{{ end }}.
+            {{ if $value }}WAL syncs on {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} take
+            over {{ $value | humanizeDuration }} (p99). Expect elections and failed
+            writes{{ else }}{{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} cannot be measured
+            now. The alert stays until a repair is seen{{ end }}.
           resolved: 'Syncs to the disk of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} were slow enough to cause elections.'
           command: etcd-monitor diagnose
           run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
@@ -173,8 +171,8 @@ groups:
         annotations:
           summary: 'Database commits on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} are slow.'
           description: >-
-            The 99th percentile latency of database commits on {{ or $labels.member $labels.pod $labels.instance }} of
-            {{ $labels.cluster }} is above {{ $value | humanizeDuration }}. Below 25ms is healthy.
+            Commits on {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} take over
+            {{ $value | humanizeDuration }} (p99). Below 25ms is healthy.
           resolved: 'Database commits on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} were slow.'
           command: journalctl -u etcd --since=-30min | etcd-monitor explain
           run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
@@ -202,9 +200,9 @@ groups:
         annotations:
           summary: 'The network from member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} to its peer {{ $labels.peer }} is slow.'
           description: >-
-            Most round trips from {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} to the
-            member with the ID {{ $labels.peer }} take more than {{ $value | humanizeDuration }}, with the time in which
-            the peer responds. The heartbeat interval is 100ms by default and must not be shorter than a round trip.
+            Most round trips from {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} to the member
+            with the ID {{ $labels.peer }} take more than {{ $value | humanizeDuration }}, including the peer's response
+            time. They must fit the heartbeat interval (100ms by default).
           resolved: 'The network from member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} to its peer {{ $labels.peer }} was slow.'
           command: etcd-monitor diagnose
           run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
@@ -224,7 +222,7 @@ groups:
         annotations:
           summary: 'Leader {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} sends heartbeats too late.'
           description: >-
-            {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} sent {{ $value | humanize }}
+            {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} sent {{ $value | printf "%.0f" }}
             heartbeats too late within five minutes: its disk or CPU cannot keep up. Followers may elect a new leader.
           resolved: 'Leader {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was sending heartbeats too late.'
           command: journalctl -u etcd --since=-30min | etcd-monitor explain

@@ -95,8 +95,8 @@ groups:
         annotations:
           summary: 'etcd cluster {{ $labels.cluster }} has no leader.'
           description: >-
-            None of the voting members of {{ $labels.cluster }} that can be scraped sees a leader, so there is no
-            quorum. Writes and linearizable reads fail.
+            No scraped voting member of {{ $labels.cluster }} sees a leader, so writes and linearizable reads fail. Do not
+            remove members or use --force-new-cluster.
           resolved: 'etcd cluster {{ $labels.cluster }} had lost its quorum.'
           command: etcd-monitor diagnose
           run_on: the host of a member of {{ $labels.cluster }}, as root
@@ -141,8 +141,7 @@ groups:
         annotations:
           summary: 'No voting member of etcd cluster {{ $labels.cluster }} can be scraped.'
           description: >-
-            Prometheus scraped voting members of {{ $labels.cluster }} within the last day, or still has them as
-            targets, but none of them responds now. It is unknown whether clients reach them.
+            Prometheus cannot reach the voting members of {{ $labels.cluster }}. It is unknown whether clients can.
           resolved: 'etcd cluster {{ $labels.cluster }} was unreachable.'
           command: etcd-monitor diagnose
           run_on: the host of a member of {{ $labels.cluster }}, as root
@@ -260,10 +259,8 @@ groups:
         annotations:
           summary: 'etcd cluster {{ $labels.cluster }} has {{ if $value }}{{ $value | humanize }}{{ else }}several{{ end }} leaders.'
           description: >-
-            {{ if $value -}}
-            {{ $value | humanize }} members of {{ $labels.cluster }} have been leaders at the same time for more than a
-            minute. If both accept writes, their data diverge
-            {{- else }}{{ $labels.cluster }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
+            {{ if $value }}If more than one leader accepts writes, the data of {{ $labels.cluster }}
+            diverges{{ else }}{{ $labels.cluster }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
           resolved: 'etcd cluster {{ $labels.cluster }} had more than one leader.'
           command: etcd-monitor diagnose
           run_on: the host of a member of {{ $labels.cluster }}, as root

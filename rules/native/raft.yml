@@ -16,7 +16,7 @@ groups:
         annotations:
           summary: 'Writes are queuing up on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }}.'
           description: >-
-            At least {{ $value | humanize }} writes have been pending on
+            At least {{ $value | printf "%.0f" }} writes have been pending on
             {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} for minutes: the leader cannot
             commit them as fast as they arrive.
           resolved: 'Writes were queuing up on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }}.'
@@ -40,7 +40,7 @@ groups:
         annotations:
           summary: 'Writes through member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} are failing.'
           description: >-
-            {{ $value | humanize }} proposals through {{ or $labels.member $labels.pod $labels.instance }} of
+            {{ $value | printf "%.0f" }} proposals through {{ or $labels.member $labels.pod $labels.instance }} of
             {{ $labels.cluster }} failed within five minutes, although the member has a leader.
           resolved: 'Writes through member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} were failing.'
           command: journalctl -u etcd --since=-15min | etcd-monitor explain
@@ -63,7 +63,7 @@ groups:
           summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} cannot apply writes fast enough.'
           description: >-
             {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} has a backlog of
-            {{ $value | humanize }} committed entries that it has not applied. At 5000 it rejects writes.
+            {{ $value | printf "%.0f" }} committed entries that it has not applied. At 5000 it rejects writes.
           resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} did not apply writes fast enough.'
           command: journalctl -u etcd --since=-15min | etcd-monitor explain
           run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root

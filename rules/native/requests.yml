@@ -82,7 +82,7 @@ groups:
           summary: '{{ $labels.method }} requests to etcd cluster {{ $labels.cluster }} are slow.'
           description: >-
             The 99th percentile latency of {{ $labels.method }} requests to {{ $labels.cluster }} is
-            {{ $value | humanizeDuration }}.
+            {{ $value | printf "%.3g" | humanizeDuration }}.
           resolved: '{{ $labels.method }} requests to etcd cluster {{ $labels.cluster }} were slow.'
           command: etcd-monitor diagnose
           run_on: the host of a member of {{ $labels.cluster }}, as root
@@ -141,12 +141,11 @@ groups:
         for: 2m
         labels: {severity: critical, origin: native, kind: grpc_error_budget_burn, type: errors}
         annotations:
-          summary: 'etcd cluster {{ $labels.cluster }} is failing {{ if $value }}{{ $value | humanizePercentage }}{{ else }}many{{ end }} of its requests.'
+          summary: 'etcd cluster {{ $labels.cluster }} is failing {{ if $value }}{{ $value | printf "%.3g" | humanizePercentage }}{{ else }}many{{ end }} of its requests.'
           description: >-
-            {{ if $value -}}
-            {{ $value | humanizePercentage }} of the requests to {{ $labels.cluster }} are failing, and have been for
-            long enough to use up 2 % of the month's error budget (0.1 % of requests) within an hour
-            {{- else }}{{ $labels.cluster }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
+            {{ if $value }}Clients of {{ $labels.cluster }} get errors. That has used at least 2% of the month's error budget
+            within an hour{{ else }}{{ $labels.cluster }} cannot be measured now. The alert stays until a repair is
+            seen{{ end }}.
           resolved: 'Too many requests to etcd cluster {{ $labels.cluster }} were failing.'
           command: etcd-monitor diagnose
           run_on: the host of a member of {{ $labels.cluster }}, as root
@@ -187,8 +186,8 @@ groups:
         annotations:
           summary: 'Too many requests to etcd cluster {{ $labels.cluster }} have failed: the error budget is burning.'
           description: >-
-            Within the last hours, {{ $value | humanizePercentage }} of the requests to {{ $labels.cluster }} failed. At this
-            rate, the month's error budget (0.1 % of requests) is used up within days.
+            Within the last hours, {{ $value | printf "%.3g" | humanizePercentage }} of the requests to {{ $labels.cluster }}
+            failed. At this rate, the month's error budget (0.1% of requests) is used up within days.
           resolved: 'Over hours, too many requests to etcd cluster {{ $labels.cluster }} failed.'
           command: etcd-monitor diagnose
           run_on: the host of a member of {{ $labels.cluster }}, as root

@@ -13,7 +13,7 @@ groups:
           summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is running out of file descriptors.'
           description: >-
             {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} has used
-            {{ $value | humanizePercentage }} of its file descriptors. At 100 % it rejects connections.
+            {{ $value | printf "%.3g" | humanizePercentage }} of its file descriptors. At 100%, it rejects connections.
           resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was running out of file descriptors.'
           command: etcd-monitor diagnose
           run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
@@ -34,8 +34,8 @@ groups:
           summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is short of CPU.'
           description: >-
             {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} uses
-            {{ $value | humanizePercentage }} of the CPUs available to it. Heartbeats will soon be late, and the cluster
-            may lose its leader.
+            {{ $value | printf "%.3g" | humanizePercentage }} of the CPUs available to it. Heartbeats will soon be late, and
+            the cluster may lose its leader.
           resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was short of CPU.'
           command: etcd-monitor diagnose
           run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
@@ -54,7 +54,7 @@ groups:
         annotations:
           summary: 'Watchers on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} cannot keep up.'
           description: >-
-            At least {{ $value | humanize }} watchers on {{ or $labels.member $labels.pod $labels.instance }} of
+            At least {{ $value | printf "%.0f" }} watchers on {{ or $labels.member $labels.pod $labels.instance }} of
             {{ $labels.cluster }} have been behind for minutes. The member keeps their pending events in memory.
           resolved: 'Watchers on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} did not keep up.'
           command: etcd-monitor diagnose
@@ -78,7 +78,7 @@ groups:
         annotations:
           summary: 'The number of watchers on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} has doubled within a day.'
           description: >-
-            {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} has {{ $value | humanize }}
+            {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} has {{ $value | printf "%.0f" }}
             watchers, more than twice as many as a day ago.
           resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} had many more watchers than a day before.'
           command: etcd-monitor diagnose

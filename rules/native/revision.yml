@@ -76,7 +76,7 @@ groups:
         annotations:
           summary: 'The number of keys in etcd cluster {{ $labels.cluster }} fell sharply.'
           description: >-
-            {{ $labels.cluster }} lost at least {{ $value | humanize }} keys within minutes. If that may be a mistake,
+            {{ $labels.cluster }} lost at least {{ $value | printf "%.0f" }} keys within minutes. If that may be a mistake,
             save a snapshot now: deleted keys stay in the history only until the next compaction.
           resolved: 'The number of keys in etcd cluster {{ $labels.cluster }} fell sharply, and the alert has expired whether or not they are back.'
           command: etcd-monitor ctl --local snapshot save now.db
@@ -101,9 +101,8 @@ groups:
         annotations:
           summary: 'The revision of etcd cluster {{ $labels.cluster }} went back.'
           description: >-
-            Within the last hour, the leader of {{ $labels.cluster }} had a lower revision than before: the cluster was
-            restored from a backup, or has lost its data. Clients that were watching miss changes until they are
-            restarted.
+            Within the last hour, {{ $labels.cluster }} was restored or lost data. Watching clients miss changes until they
+            are restarted.
           resolved: 'The revision of etcd cluster {{ $labels.cluster }} went back, and the alert has expired without checking the clients.'
           command: etcd-monitor diagnose
           run_on: the host of a member of {{ $labels.cluster }}, as root

@@ -11,10 +11,10 @@ groups:
         for: 10m
         labels: {severity: warning, origin: native, kind: database_near_quota, type: disk_usage}
         annotations:
-          summary: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is close to its quota ({{ $value | humanizePercentage }}).'
+          summary: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is close to its quota.'
           description: >-
-            The database of {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} has used
-            {{ $value | humanizePercentage }} of its quota. At 100 % the whole cluster rejects writes.
+            {{ or $labels.member $labels.pod $labels.instance }} is at {{ $value | printf "%.3g" | humanizePercentage }} of
+            its quota. At 100%, {{ $labels.cluster }} rejects writes.
           resolved: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was close to its quota.'
           command: etcd-monitor diagnose
           run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
@@ -43,12 +43,12 @@ groups:
         for: 5m
         labels: {severity: critical, origin: native, kind: database_near_quota, type: disk_usage}
         annotations:
-          summary: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} has almost reached its quota{{ if $value }} ({{ $value | humanizePercentage }}){{ end }}.'
+          summary: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} has almost reached its quota.'
           description: >-
-            {{ if $value -}}
-            The database of {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} has used
-            {{ $value | humanizePercentage }} of its quota. At 100 % the whole cluster rejects writes. Act now
-            {{- else }}The member cannot be measured now. The alert stays until a repair is seen{{ end }}.
+            {{ if $value }}{{ or $labels.member $labels.pod $labels.instance }} is at
+            {{ $value | printf "%.3g" | humanizePercentage }} of its quota. At 100%, {{ $labels.cluster }} rejects
+            writes{{ else }}{{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} cannot be measured
+            now. The alert stays until a repair is seen{{ end }}.
           resolved: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} had almost reached its quota.'
           command: etcd-monitor diagnose
           run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
@@ -146,14 +146,14 @@ groups:
         annotations:
           summary: '{{ if eq $labels.alarm "NOSPACE" }}The database of etcd cluster {{ $labels.cluster }} is full{{ else }}The alarm {{ $labels.alarm }} is active in etcd cluster {{ $labels.cluster }}{{ end }}.'
           description: >-
-            Member {{ $labels.server_id }} of {{ $labels.cluster }} has raised the alarm {{ $labels.alarm }}.
-            {{- if eq $labels.alarm "NOSPACE" }} The database is full
-            {{- range printf "max(etcd_mvcc_db_total_size_in_bytes and on (cluster, job, instance) (etcd_debugging_server_alarms{cluster=%q} or etcd_debugging_server_alarms{job=%q,server_id=%q}))" $labels.cluster $labels.cluster $labels.server_id | query }}:
-            its size is {{ .Value | humanize1024 }}B
-            {{- range printf "min(etcd_server_quota_backend_bytes > 0 and on (cluster, job, instance) (etcd_debugging_server_alarms{cluster=%q} or etcd_debugging_server_alarms{job=%q,server_id=%q}))" $labels.cluster $labels.cluster $labels.server_id | query }},
-            and its quota {{ .Value | humanize1024 }}B{{ end }}{{ end }}.
-            {{- else if eq $labels.alarm "CORRUPT" }} The members hold different data.{{ end }}
-            The whole cluster rejects writes until the cause is fixed and the alarm is disarmed.
+            {{ $labels.cluster }} rejects writes until the alarm {{ $labels.alarm }} on {{ $labels.server_id }} is disarmed.
+            {{- if eq $labels.alarm "NOSPACE" }} {{- range printf
+            "max(etcd_mvcc_db_total_size_in_bytes and on (cluster, job, instance) (etcd_debugging_server_alarms{cluster=%q} or etcd_debugging_server_alarms{job=%q,server_id=%q}))"
+            $labels.cluster $labels.cluster $labels.server_id | query }} Size: {{ .Value | humanize1024 }}B {{- range printf
+            "min(etcd_server_quota_backend_bytes > 0 and on (cluster, job, instance) (etcd_debugging_server_alarms{cluster=%q} or etcd_debugging_server_alarms{job=%q,server_id=%q}))"
+            $labels.cluster $labels.cluster $labels.server_id | query }}, quota:
+            {{ .Value | humanize1024 }}B{{ end }}.{{ end }} Free space first {{- else }} Do not disarm it before the cause is
+            fixed{{ end }}.
           resolved: '{{ if eq $labels.alarm "NOSPACE" }}The database of etcd cluster {{ $labels.cluster }} was full{{ else }}The alarm {{ $labels.alarm }} was active in etcd cluster {{ $labels.cluster }}{{ end }}.'
           command: etcd-monitor diagnose
           run_on: the host of a member of {{ $labels.cluster }}, as root
@@ -172,7 +172,7 @@ groups:
         annotations:
           summary: 'The number of keys in etcd cluster {{ $labels.cluster }} has doubled within a day.'
           description: >-
-            {{ $labels.cluster }} has {{ $value | humanize }} keys, more than twice as many as a day ago.
+            {{ $labels.cluster }} has {{ $value | printf "%.0f" }} keys, more than twice as many as a day ago.
           resolved: 'etcd cluster {{ $labels.cluster }} had many more keys than a day before.'
           command: etcd-monitor diagnose
           run_on: the host of a member of {{ $labels.cluster }}, as root
@@ -191,7 +191,7 @@ groups:
         annotations:
           summary: 'Leases are piling up in etcd cluster {{ $labels.cluster }}.'
           description: >-
-            {{ $labels.cluster }} has {{ $value | humanize }} more leases than an hour ago. Clients create leases and
+            {{ $labels.cluster }} has {{ $value | printf "%.0f" }} more leases than an hour ago. Clients create leases and
             neither reuse nor revoke them.
           resolved: 'Leases were piling up in etcd cluster {{ $labels.cluster }}.'
           command: etcd-monitor ctl --local lease list | head -1

@@ -74,10 +74,10 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: prod, storage: etcd-0, severity: warning, origin: apiserver, kind: apiserver_database_near_quota, type: disk_usage}
             exp_annotations:
-              summary: The database etcd-0 of etcd cluster prod is close to its quota (90%).
+              summary: The database etcd-0 of etcd cluster prod is close to its quota.
               description: >-
-                The database of prod has used 90% of the quota that is set in the rules. At 100 % Kubernetes can no
-                longer create or change objects. The resource that is written most is reports.kyverno.io.
+                The database of prod has used 90% of the quota that is set in the rules. At 100%, Kubernetes can no
+                longer create or change objects. The most written resource is reports.kyverno.io.
               resolved: The database etcd-0 of etcd cluster prod was close to its quota.
               command: kubectl get --raw /metrics | awk '/^apiserver_(storage|resource)_objects/ {print $2, $1}' | sort -g | tail
               run_on: a machine whose kubectl reaches prod
@@ -85,10 +85,10 @@ tests:
               dashboard_url: /d/etcd-monitor-apiserver?var-cluster=prod
           - exp_labels: {cluster: silent, storage: etcd-0, severity: warning, origin: apiserver, kind: apiserver_database_near_quota, type: disk_usage}
             exp_annotations:
-              summary: The database etcd-0 of etcd cluster silent is close to its quota (90%).
+              summary: The database etcd-0 of etcd cluster silent is close to its quota.
               description: >-
-                The database of silent has used 90% of the quota that is set in the rules. At 100 % Kubernetes can no
-                longer create or change objects. It is unknown which resource is written most.
+                The database of silent has used 90% of the quota that is set in the rules. At 100%, Kubernetes can no
+                longer create or change objects.
               resolved: The database etcd-0 of etcd cluster silent was close to its quota.
               command: kubectl get --raw /metrics | awk '/^apiserver_(storage|resource)_objects/ {print $2, $1}' | sort -g | tail
               run_on: a machine whose kubectl reaches silent

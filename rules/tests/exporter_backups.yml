@@ -32,8 +32,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: prod, severity: warning, origin: exporter, kind: snapshot_too_old, type: backup}
             exp_annotations:
-              summary: The last backup of etcd cluster prod is 1d 2h 15m 0s old.
-              description: The newest backup of prod was taken 1d 2h 15m 0s ago, longer than the configuration allows. Whatever takes them has stopped, or fails.
+              summary: The last backup of etcd cluster prod is 1d 2h old.
+              description: The backups of prod have stopped or are failing. A restore would lose all later changes.
               resolved: The last backup of etcd cluster prod was too old.
               command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='prod'
               run_on: the exporter's host, as root

@@ -41,8 +41,8 @@ tests:
             exp_annotations:
               summary: The benchmark write of etcd cluster prod has stopped running.
               description: >-
-                The benchmark write of prod last ran 2h 10m 0s ago, more than twice its interval. A drop in
-                performance would go unnoticed.
+                The benchmark write of prod last ran 2h 10m ago, more than twice its interval. A drop in performance
+                would go unnoticed.
               resolved: The benchmark write of etcd cluster prod was overdue.
               command: kubectl get cronjobs,jobs -A | grep benchmark
               run_on: a machine whose kubectl reaches the benchmark of prod

@@ -34,7 +34,7 @@ tests:
           - exp_labels: {cluster: prod, severity: critical, kind: clients_locked_out, origin: exporter, type: cluster_health}
             exp_annotations:
               summary: New connections to etcd cluster prod fail.
-              description: etcd-monitor cannot open a new connection to any voting member of prod. Other clients may fail too when they reconnect, so do not restart them. The name is wrong.
+              description: The name is wrong. Clients of prod may fail when they reconnect, as etcd-monitor does. Do not restart them.
               resolved: New connections to etcd cluster prod were failing.
               command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='prod'
               run_on: the exporter's host, as root
@@ -69,7 +69,7 @@ tests:
           - exp_labels: {cluster: prod, member: m1, severity: warning, kind: connections_failing, origin: exporter, type: cluster_health}
             exp_annotations:
               summary: New connections to member m1 of etcd cluster prod fail.
-              description: etcd-monitor cannot open a new connection to m1 of prod. Other clients may fail too when they reconnect.
+              description: Clients of m1 of prod may fail when they reconnect, as etcd-monitor does.
               resolved: New connections to member m1 of etcd cluster prod were failing.
               command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='prod'
               run_on: the exporter's host, as root

@@ -47,8 +47,7 @@ tests:
             exp_annotations:
               summary: The alarm CORRUPT is active in etcd cluster prod.
               description: >-
-                The alarm CORRUPT is raised for all members of prod. The members hold different data. The whole cluster
-                rejects writes until the cause is fixed and the alarm is disarmed.
+                prod rejects writes until the alarm CORRUPT is disarmed. Do not disarm it before the cause is fixed.
               resolved: The alarm CORRUPT was active in etcd cluster prod.
               command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='prod'
               run_on: the exporter's host, as root
@@ -98,8 +97,7 @@ tests:
             exp_annotations:
               summary: The database of m1 in etcd cluster prod is close to its quota.
               description: >-
-                The database of m1 in prod has used 80% of its quota. At 100 % etcd raises the alarm NOSPACE and
-                rejects writes.
+                m1 is at 80% of its quota. At 100%, prod rejects writes.
               resolved: The database of member m1 of etcd cluster prod was close to its quota.
               command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='prod'
               run_on: the exporter's host, as root

@@ -34,8 +34,7 @@ tests:
             exp_annotations:
               summary: The database of m1 of etcd cluster prod is filling up.
               description: >-
-                At its recent growth rate, the database of m1 in prod reaches its quota in about 11m 0s.
-                Then etcd rejects writes.
+                At this rate, m1 reaches its quota in about 11m 0s. Then prod rejects writes.
               resolved: The database of member m1 of etcd cluster prod was filling up.
               command: etcd-monitor ctl census --live=30s --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='prod'
               run_on: the exporter's host, as root
@@ -45,8 +44,7 @@ tests:
             exp_annotations:
               summary: The database of m1 of etcd cluster prod is about to reach its quota.
               description: >-
-                The database of m1 in prod will reach its quota in about 11m 0s at its recent growth rate.
-                At the quota, etcd rejects writes.
+                At this rate, m1 is full in about 11m 0s. At the quota, prod rejects writes.
               resolved: The database of member m1 of etcd cluster prod was about to reach its quota.
               command: etcd-monitor ctl census --live=30s --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='prod'
               run_on: the exporter's host, as root

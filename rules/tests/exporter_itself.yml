@@ -33,10 +33,9 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: prod, file: /etc/etcd/client.pem, subject: CN=monitor, severity: critical, origin: exporter, kind: certificate_expiring, type: certificate}
             exp_annotations:
-              summary: A certificate of etcd cluster prod expires in 1d 23h 49m 0s.
+              summary: A certificate of etcd cluster prod expires in 1d 23h.
               description: >-
-                The certificate CN=monitor (/etc/etcd/client.pem) of prod expires in 1d 23h 49m 0s. TLS connections
-                fail with an expired certificate.
+                TLS connections fail with an expired certificate. Renew CN=monitor (/etc/etcd/client.pem) of prod.
               resolved: A certificate of etcd cluster prod was about to expire, or had expired.
               command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='prod'
               run_on: the exporter's host, as root
@@ -56,8 +55,7 @@ tests:
             exp_annotations:
               summary: A certificate of etcd cluster prod has expired.
               description: >-
-                The certificate CN=m1 (https://m1:2379) of prod has expired. TLS connections fail with an expired
-                certificate.
+                TLS connections fail with an expired certificate. Renew CN=m1 (https://m1:2379) of prod.
               resolved: A certificate of etcd cluster prod was about to expire, or had expired.
               command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='prod'
               run_on: the exporter's host, as root
@@ -155,7 +153,7 @@ tests:
             exp_annotations:
               summary: The database of m1 in etcd cluster prod has almost reached its quota.
               description: >-
-                m1 cannot be measured now. The alert stays until a repair is seen.
+                m1 of prod cannot be measured now. The alert stays until a repair is seen.
               resolved: The database of member m1 of etcd cluster prod had almost reached its quota.
               command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='prod'
               run_on: the exporter's host, as root

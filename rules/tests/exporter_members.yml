@@ -120,10 +120,9 @@ tests:
             exp_annotations:
               summary: The endpoint https://etcd-3.example:2379 of etcd cluster prod does not respond.
               description: >-
-                https://etcd-3.example:2379 has not responded since etcd-monitor was started (refused), so it is not
-                known which member of prod it belongs to. Either that member is down or never joined, or the address in the
-                configuration is out of date.
-                One more failure may cost the cluster its quorum.
+                https://etcd-3.example:2379 has not responded since etcd-monitor was started (refused). A member of prod
+                is down or never joined, or the address is out of date. One more failure may cost the cluster its
+                quorum.
               resolved: The endpoint https://etcd-3.example:2379 of etcd cluster prod did not respond.
               command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='prod'
               run_on: the exporter's host, as root

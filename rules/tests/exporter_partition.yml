@@ -33,9 +33,8 @@ tests:
             exp_annotations:
               summary: Member m2 of etcd cluster prod is cut off from its peers.
               description: >-
-                m2 of prod responds to etcd-monitor but cannot serve linearizable reads: it sees no leader, or follows
-                an outdated one. Clients connected to it cannot write.
-                One more failure may cost the cluster its quorum.
+                m2 of prod has no current leader, so its clients cannot write. One more failure may cost the cluster its
+                quorum.
               resolved: Member m2 of etcd cluster prod was cut off from its peers.
               command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='prod'
               run_on: the exporter's host, as root

@@ -45,8 +45,7 @@ tests:
             exp_annotations:
               summary: etcd cluster prod has been running 2 different versions for a day.
               description: >-
-                prod runs these versions (number of members): 3.5.35 (1) 3.6.16 (1). An upgrade was probably left
-                unfinished.
+                An upgrade of prod was probably left unfinished. Members by version: 3.5.35 (1), 3.6.16 (1).
               resolved: The members of etcd cluster prod were running different versions.
               command: etcd-monitor ctl --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='prod' endpoint status --cluster -w table
               run_on: the exporter's host, as root

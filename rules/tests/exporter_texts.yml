@@ -24,8 +24,8 @@ tests:
             exp_annotations:
               summary: The database of etcd cluster c is full.
               description: >-
-                The alarm NOSPACE is raised for member m1 of c. The database is full: its size is 2.25GiB, and its
-                quota 2GiB. The whole cluster rejects writes until the cause is fixed and the alarm is disarmed.
+                c rejects writes until the alarm NOSPACE on m1 is disarmed. Size: 2.25GiB, quota: 2GiB. Free space
+                first.
               resolved: The database of etcd cluster c was full.
               command: etcd-monitor ctl repair nospace --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='c'
               run_on: the exporter's host, as root
@@ -78,7 +78,8 @@ tests:
             exp_annotations:
               summary: Member m1 of etcd cluster two is down.
               description: >-
-                m1 of two has not responded for more than three minutes. The cluster has lost its quorum.
+                m1 of two has not responded for more than three minutes. The cluster has lost its quorum. Do not remove
+                members.
               resolved: Member m1 of etcd cluster two was down.
               command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='two'
               run_on: the exporter's host, as root

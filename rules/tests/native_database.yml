@@ -32,10 +32,9 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "east", instance: "10.0.0.1:2379", severity: warning, origin: native, kind: database_near_quota, type: disk_usage}
             exp_annotations:
-              summary: The database of member 10.0.0.1:2379 of etcd cluster east is close to its quota (80.1%).
+              summary: The database of member 10.0.0.1:2379 of etcd cluster east is close to its quota.
               description: >-
-                The database of 10.0.0.1:2379 of east has used 80.1% of its quota. At 100 % the whole cluster rejects
-                writes.
+                10.0.0.1:2379 is at 80.1% of its quota. At 100%, east rejects writes.
               resolved: The database of member 10.0.0.1:2379 of etcd cluster east was close to its quota.
               command: etcd-monitor diagnose
               run_on: the host of 10.0.0.1:2379 of east, as root
@@ -43,9 +42,9 @@ tests:
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", severity: warning, origin: native, kind: database_near_quota, type: disk_usage}
             exp_annotations:
-              summary: The database of member m1 of etcd cluster prod is close to its quota (85%).
+              summary: The database of member m1 of etcd cluster prod is close to its quota.
               description: >-
-                The database of m1 of prod has used 85% of its quota. At 100 % the whole cluster rejects writes.
+                m1 is at 85% of its quota. At 100%, prod rejects writes.
               resolved: The database of member m1 of etcd cluster prod was close to its quota.
               command: etcd-monitor diagnose
               run_on: the host of prod/m1 of prod, as root
@@ -146,8 +145,7 @@ tests:
             exp_annotations:
               summary: The database of etcd cluster east is full.
               description: >-
-                Member aa of east has raised the alarm NOSPACE. The database is full. The whole cluster rejects writes
-                until the cause is fixed and the alarm is disarmed.
+                east rejects writes until the alarm NOSPACE on aa is disarmed. Free space first.
               resolved: The database of etcd cluster east was full.
               command: etcd-monitor diagnose
               run_on: the host of a member of east, as root
@@ -157,8 +155,7 @@ tests:
             exp_annotations:
               summary: The database of etcd cluster prod is full.
               description: >-
-                Member aa of prod has raised the alarm NOSPACE. The database is full. The whole cluster rejects writes
-                until the cause is fixed and the alarm is disarmed.
+                prod rejects writes until the alarm NOSPACE on aa is disarmed. Free space first.
               resolved: The database of etcd cluster prod was full.
               command: etcd-monitor diagnose
               run_on: the host of a member of prod, as root

@@ -29,7 +29,7 @@ tests:
           - exp_labels: {cluster: "east", severity: info, origin: native, kind: keys_growth, type: disk_usage}
             exp_annotations:
               summary: The number of keys in etcd cluster east has doubled within a day.
-              description: east has 100k keys, more than twice as many as a day ago.
+              description: east has 100001 keys, more than twice as many as a day ago.
               resolved: etcd cluster east had many more keys than a day before.
               command: etcd-monitor diagnose
               run_on: the host of a member of east, as root
@@ -38,7 +38,7 @@ tests:
           - exp_labels: {cluster: "prod", via: "proxy", severity: info, origin: native, kind: keys_growth, type: disk_usage}
             exp_annotations:
               summary: The number of keys in etcd cluster prod has doubled within a day.
-              description: prod has 100k keys, more than twice as many as a day ago.
+              description: prod has 100003 keys, more than twice as many as a day ago.
               resolved: etcd cluster prod had many more keys than a day before.
               command: etcd-monitor diagnose
               run_on: the host of a member of prod, as root
@@ -78,7 +78,7 @@ tests:
           - exp_labels: {cluster: "east", instance: "10.0.0.1:2379", severity: warning, origin: native, kind: watcher_explosion, type: resource}
             exp_annotations:
               summary: The number of watchers on member 10.0.0.1:2379 of etcd cluster east has doubled within a day.
-              description: 10.0.0.1:2379 of east has 10k watchers, more than twice as many as a day ago.
+              description: 10.0.0.1:2379 of east has 10001 watchers, more than twice as many as a day ago.
               resolved: Member 10.0.0.1:2379 of etcd cluster east had many more watchers than a day before.
               command: etcd-monitor diagnose
               run_on: the host of 10.0.0.1:2379 of east, as root
@@ -87,7 +87,7 @@ tests:
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", severity: warning, origin: native, kind: watcher_explosion, type: resource}
             exp_annotations:
               summary: The number of watchers on member m1 of etcd cluster prod has doubled within a day.
-              description: m1 of prod has 10k watchers, more than twice as many as a day ago.
+              description: m1 of prod has 10002 watchers, more than twice as many as a day ago.
               resolved: Member m1 of etcd cluster prod had many more watchers than a day before.
               command: etcd-monitor diagnose
               run_on: the host of prod/m1 of prod, as root

@@ -75,10 +75,9 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: c, instance: "1", severity: critical, origin: native, kind: wal_fsync_slow, type: high_latency}
             exp_annotations:
-              summary: Syncs to the disk of member 1 of etcd cluster c are so slow that the cluster may lose its leader.
+              summary: Syncs to the disk of member 1 of etcd cluster c are very slow.
               description: >-
-                The 99th percentile latency of WAL syncs on 1 of c is above 1.024s. A leader that is blocked for that long gets
-                replaced. Expect leader elections and failed writes.
+                WAL syncs on 1 of c take over 1.024s (p99). Expect elections and failed writes.
               resolved: Syncs to the disk of member 1 of etcd cluster c were slow enough to cause elections.
               command: etcd-monitor diagnose
               run_on: the host of 1 of c, as root

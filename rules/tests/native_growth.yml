@@ -40,8 +40,7 @@ tests:
             exp_annotations:
               summary: 'The database of member 10.0.0.1:2379 of etcd cluster east is filling up.'
               description: >-
-                At its recent growth rate, the database of 10.0.0.1:2379 of east reaches its quota in about 22h 30m 0s.
-                Then etcd rejects writes.
+                At this rate, 10.0.0.1:2379 reaches its quota in about 22h 30m. Then east rejects writes.
               resolved: The database of member 10.0.0.1:2379 of etcd cluster east was filling up.
               command: etcd-monitor ctl --local census --live=30s
               run_on: the host of 10.0.0.1:2379 of east, as root
@@ -51,8 +50,7 @@ tests:
             exp_annotations:
               summary: The database of member m1 of etcd cluster prod is filling up.
               description: >-
-                At its recent growth rate, the database of m1 of prod reaches its quota in about 23h 19m 0s.
-                Then etcd rejects writes.
+                At this rate, m1 reaches its quota in about 23h 19m. Then prod rejects writes.
               resolved: The database of member m1 of etcd cluster prod was filling up.
               command: etcd-monitor ctl --local census --live=30s
               run_on: the host of prod/m1 of prod, as root
@@ -180,7 +178,7 @@ tests:
             exp_annotations:
               summary: Leases are piling up in etcd cluster east.
               description: >-
-                east has 102k more leases than an hour ago. Clients create leases and neither reuse nor revoke them.
+                east has 102000 more leases than an hour ago. Clients create leases and neither reuse nor revoke them.
               resolved: Leases were piling up in etcd cluster east.
               command: etcd-monitor ctl --local lease list | head -1
               run_on: the host of a member of east, as root
@@ -190,7 +188,7 @@ tests:
             exp_annotations:
               summary: Leases are piling up in etcd cluster prod.
               description: >-
-                prod has 103.2k more leases than an hour ago. Clients create leases and neither reuse nor revoke them.
+                prod has 103200 more leases than an hour ago. Clients create leases and neither reuse nor revoke them.
               resolved: Leases were piling up in etcd cluster prod.
               command: etcd-monitor ctl --local lease list | head -1
               run_on: the host of a member of prod, as root

@@ -42,8 +42,8 @@ tests:
             exp_annotations:
               summary: Syncs to the disk of member 10.0.0.1:2379 of etcd cluster east are slow.
               description: >-
-                The 99th percentile latency of WAL syncs on 10.0.0.1:2379 of east is above 128ms. Below 10ms is healthy.
-                Every write waits for a sync.
+                WAL syncs on 10.0.0.1:2379 of east take over 128ms (p99). Below 10ms is healthy. Every write waits for a
+                sync.
               resolved: Syncs to the disk of member 10.0.0.1:2379 of etcd cluster east were slow.
               command: etcd-monitor diagnose
               run_on: the host of 10.0.0.1:2379 of east, as root
@@ -53,8 +53,7 @@ tests:
             exp_annotations:
               summary: Syncs to the disk of member m1 of etcd cluster prod are slow.
               description: >-
-                The 99th percentile latency of WAL syncs on m1 of prod is above 128ms. Below 10ms is healthy. Every write
-                waits for a sync.
+                WAL syncs on m1 of prod take over 128ms (p99). Below 10ms is healthy. Every write waits for a sync.
               resolved: Syncs to the disk of member m1 of etcd cluster prod were slow.
               command: etcd-monitor diagnose
               run_on: the host of prod/m1 of prod, as root
@@ -130,8 +129,7 @@ tests:
             exp_annotations:
               summary: Database commits on member 10.0.0.1:2379 of etcd cluster east are slow.
               description: >-
-                The 99th percentile latency of database commits on 10.0.0.1:2379 of east is above 256ms. Below 25ms is
-                healthy.
+                Commits on 10.0.0.1:2379 of east take over 256ms (p99). Below 25ms is healthy.
               resolved: Database commits on member 10.0.0.1:2379 of etcd cluster east were slow.
               command: journalctl -u etcd --since=-30min | etcd-monitor explain
               run_on: the host of 10.0.0.1:2379 of east, as root
@@ -140,7 +138,7 @@ tests:
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", severity: warning, origin: native, kind: backend_commit_slow, type: high_latency}
             exp_annotations:
               summary: Database commits on member m1 of etcd cluster prod are slow.
-              description: The 99th percentile latency of database commits on m1 of prod is above 256ms. Below 25ms is healthy.
+              description: Commits on m1 of prod take over 256ms (p99). Below 25ms is healthy.
               resolved: Database commits on member m1 of etcd cluster prod were slow.
               command: journalctl -u etcd --since=-30min | etcd-monitor explain
               run_on: the host of prod/m1 of prod, as root
@@ -203,8 +201,7 @@ tests:
               summary: The network from member 10.0.0.1:2379 of etcd cluster east to its peer bb is slow.
               description: >-
                 Most round trips from 10.0.0.1:2379 of east to the member with the ID bb take more than 204.8ms,
-                with the time in which the peer responds. The heartbeat interval is 100ms by default and
-                must not be shorter than a round trip.
+                including the peer's response time. They must fit the heartbeat interval (100ms by default).
               resolved: The network from member 10.0.0.1:2379 of etcd cluster east to its peer bb was slow.
               command: etcd-monitor diagnose
               run_on: the host of 10.0.0.1:2379 of east, as root
@@ -214,9 +211,8 @@ tests:
             exp_annotations:
               summary: The network from member m1 of etcd cluster prod to its peer bb is slow.
               description: >-
-                Most round trips from m1 of prod to the member with the ID bb take more than 204.8ms,
-                with the time in which the peer responds. The heartbeat interval is 100ms by default and
-                must not be shorter than a round trip.
+                Most round trips from m1 of prod to the member with the ID bb take more than 204.8ms, including the
+                peer's response time. They must fit the heartbeat interval (100ms by default).
               resolved: The network from member m1 of etcd cluster prod to its peer bb was slow.
               command: etcd-monitor diagnose
               run_on: the host of prod/m1 of prod, as root
@@ -247,8 +243,8 @@ tests:
             exp_annotations:
               summary: Leader 10.0.0.1:2379 of etcd cluster east sends heartbeats too late.
               description: >-
-                10.0.0.1:2379 of east sent 5.5 heartbeats too late within five minutes: its disk or CPU cannot keep
-                up. Followers may elect a new leader.
+                10.0.0.1:2379 of east sent 6 heartbeats too late within five minutes: its disk or CPU cannot keep up.
+                Followers may elect a new leader.
               resolved: Leader 10.0.0.1:2379 of etcd cluster east was sending heartbeats too late.
               command: journalctl -u etcd --since=-30min | etcd-monitor explain
               run_on: the host of 10.0.0.1:2379 of east, as root

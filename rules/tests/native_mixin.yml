@@ -92,8 +92,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "c", instance: "1", severity: warning, origin: native, kind: database_near_quota, type: disk_usage}
             exp_annotations:
-              summary: The database of member 1 of etcd cluster c is close to its quota (85%).
-              description: The database of 1 of c has used 85% of its quota. At 100 % the whole cluster rejects writes.
+              summary: The database of member 1 of etcd cluster c is close to its quota.
+              description: 1 is at 85% of its quota. At 100%, c rejects writes.
               resolved: The database of member 1 of etcd cluster c was close to its quota.
               command: etcd-monitor diagnose
               run_on: the host of 1 of c, as root

@@ -36,8 +36,8 @@ tests:
             exp_annotations:
               summary: etcd cluster east has no leader.
               description: >-
-                None of the voting members of east that can be scraped sees a leader, so there is no quorum. Writes
-                and linearizable reads fail.
+                No scraped voting member of east sees a leader, so writes and linearizable reads fail. Do not remove
+                members or use --force-new-cluster.
               resolved: etcd cluster east had lost its quorum.
               command: etcd-monitor diagnose
               run_on: the host of a member of east, as root
@@ -47,8 +47,8 @@ tests:
             exp_annotations:
               summary: etcd cluster prod has no leader.
               description: >-
-                None of the voting members of prod that can be scraped sees a leader, so there is no quorum. Writes
-                and linearizable reads fail.
+                No scraped voting member of prod sees a leader, so writes and linearizable reads fail. Do not remove
+                members or use --force-new-cluster.
               resolved: etcd cluster prod had lost its quorum.
               command: etcd-monitor diagnose
               run_on: the host of a member of prod, as root
@@ -189,8 +189,7 @@ tests:
             exp_annotations:
               summary: No voting member of etcd cluster east can be scraped.
               description: >-
-                Prometheus scraped voting members of east within the last day, or still has them as targets, but none
-                of them responds now. It is unknown whether clients reach them.
+                Prometheus cannot reach the voting members of east. It is unknown whether clients can.
               resolved: etcd cluster east was unreachable.
               command: etcd-monitor diagnose
               run_on: the host of a member of east, as root
@@ -200,8 +199,7 @@ tests:
             exp_annotations:
               summary: No voting member of etcd cluster prod can be scraped.
               description: >-
-                Prometheus scraped voting members of prod within the last day, or still has them as targets, but none
-                of them responds now. It is unknown whether clients reach them.
+                Prometheus cannot reach the voting members of prod. It is unknown whether clients can.
               resolved: etcd cluster prod was unreachable.
               command: etcd-monitor diagnose
               run_on: the host of a member of prod, as root
@@ -392,8 +390,7 @@ tests:
             exp_annotations:
               summary: etcd cluster east has 2 leaders.
               description: >-
-                2 members of east have been leaders at the same time for more than a minute. If both accept writes,
-                their data diverge.
+                If more than one leader accepts writes, the data of east diverges.
               resolved: etcd cluster east had more than one leader.
               command: etcd-monitor diagnose
               run_on: the host of a member of east, as root
@@ -403,8 +400,7 @@ tests:
             exp_annotations:
               summary: etcd cluster prod has 2 leaders.
               description: >-
-                2 members of prod have been leaders at the same time for more than a minute. If both accept writes,
-                their data diverge.
+                If more than one leader accepts writes, the data of prod diverges.
               resolved: etcd cluster prod had more than one leader.
               command: etcd-monitor diagnose
               run_on: the host of a member of prod, as root

@@ -90,8 +90,7 @@ tests:
             exp_annotations:
               summary: Writes through member 10.0.0.1:2379 of etcd cluster east are failing.
               description: >-
-                5.5 proposals through 10.0.0.1:2379 of east failed within five minutes, although the member has a
-                leader.
+                6 proposals through 10.0.0.1:2379 of east failed within five minutes, although the member has a leader.
               resolved: Writes through member 10.0.0.1:2379 of etcd cluster east were failing.
               command: journalctl -u etcd --since=-15min | etcd-monitor explain
               run_on: the host of 10.0.0.1:2379 of east, as root
@@ -135,7 +134,7 @@ tests:
             exp_annotations:
               summary: Member 10.0.0.1:2379 of etcd cluster east cannot apply writes fast enough.
               description: >-
-                10.0.0.1:2379 of east has a backlog of 1.001k committed entries that it has not applied. At 5000 it
+                10.0.0.1:2379 of east has a backlog of 1001 committed entries that it has not applied. At 5000 it
                 rejects writes.
               resolved: Member 10.0.0.1:2379 of etcd cluster east did not apply writes fast enough.
               command: journalctl -u etcd --since=-15min | etcd-monitor explain
@@ -146,8 +145,7 @@ tests:
             exp_annotations:
               summary: Member m1 of etcd cluster prod cannot apply writes fast enough.
               description: >-
-                m1 of prod has a backlog of 1.101k committed entries that it has not applied. At 5000 it rejects
-                writes.
+                m1 of prod has a backlog of 1101 committed entries that it has not applied. At 5000 it rejects writes.
               resolved: Member m1 of etcd cluster prod did not apply writes fast enough.
               command: journalctl -u etcd --since=-15min | etcd-monitor explain
               run_on: the host of prod/m1 of prod, as root

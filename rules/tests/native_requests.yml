@@ -69,8 +69,7 @@ tests:
             exp_annotations:
               summary: etcd cluster east is failing 1.5% of its requests.
               description: >-
-                1.5% of the requests to east are failing, and have been for long enough to use up 2 % of the month's
-                error budget (0.1 % of requests) within an hour.
+                Clients of east get errors. That has used at least 2% of the month's error budget within an hour.
               resolved: Too many requests to etcd cluster east were failing.
               command: etcd-monitor diagnose
               run_on: the host of a member of east, as root
@@ -80,8 +79,7 @@ tests:
             exp_annotations:
               summary: etcd cluster prod is failing 1.5% of its requests.
               description: >-
-                1.5% of the requests to prod are failing, and have been for long enough to use up 2 % of the month's
-                error budget (0.1 % of requests) within an hour.
+                Clients of prod get errors. That has used at least 2% of the month's error budget within an hour.
               resolved: Too many requests to etcd cluster prod were failing.
               command: etcd-monitor diagnose
               run_on: the host of a member of prod, as root

@@ -40,7 +40,7 @@ tests:
           - exp_labels: {cluster: "east", instance: "10.0.0.1:2379", severity: warning, origin: native, kind: file_descriptors_near_limit, type: resource}
             exp_annotations:
               summary: Member 10.0.0.1:2379 of etcd cluster east is running out of file descriptors.
-              description: 10.0.0.1:2379 of east has used 80.1% of its file descriptors. At 100 % it rejects connections.
+              description: 10.0.0.1:2379 of east has used 80.1% of its file descriptors. At 100%, it rejects connections.
               resolved: Member 10.0.0.1:2379 of etcd cluster east was running out of file descriptors.
               command: etcd-monitor diagnose
               run_on: the host of 10.0.0.1:2379 of east, as root
@@ -49,7 +49,7 @@ tests:
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", severity: warning, origin: native, kind: file_descriptors_near_limit, type: resource}
             exp_annotations:
               summary: Member m1 of etcd cluster prod is running out of file descriptors.
-              description: m1 of prod has used 85% of its file descriptors. At 100 % it rejects connections.
+              description: m1 of prod has used 85% of its file descriptors. At 100%, it rejects connections.
               resolved: Member m1 of etcd cluster prod was running out of file descriptors.
               command: etcd-monitor diagnose
               run_on: the host of prod/m1 of prod, as root

@@ -31,8 +31,8 @@ tests:
             exp_annotations:
               summary: 'Too many requests to etcd cluster east have failed: the error budget is burning.'
               description: >-
-                Within the last hours, 0.63% of the requests to east failed. At this rate, the month's error budget (0.1 % of
-                requests) is used up within days.
+                Within the last hours, 0.63% of the requests to east failed. At this rate, the month's error budget
+                (0.1% of requests) is used up within days.
               resolved: Over hours, too many requests to etcd cluster east failed.
               command: etcd-monitor diagnose
               run_on: the host of a member of east, as root
@@ -42,8 +42,8 @@ tests:
             exp_annotations:
               summary: 'Too many requests to etcd cluster prod have failed: the error budget is burning.'
               description: >-
-                Within the last hours, 0.63% of the requests to prod failed. At this rate, the month's error budget (0.1 % of
-                requests) is used up within days.
+                Within the last hours, 0.63% of the requests to prod failed. At this rate, the month's error budget
+                (0.1% of requests) is used up within days.
               resolved: Over hours, too many requests to etcd cluster prod failed.
               command: etcd-monitor diagnose
               run_on: the host of a member of prod, as root

@@ -24,8 +24,7 @@ tests:
             exp_annotations:
               summary: The database of etcd cluster c is full.
               description: >-
-                Member 1 of c has raised the alarm NOSPACE. The database is full: its size is 2.25GiB, and its quota
-                2GiB. The whole cluster rejects writes until the cause is fixed and the alarm is disarmed.
+                c rejects writes until the alarm NOSPACE on 1 is disarmed. Size: 2.25GiB, quota: 2GiB. Free space first.
               resolved: The database of etcd cluster c was full.
               command: etcd-monitor diagnose
               run_on: the host of a member of c, as root

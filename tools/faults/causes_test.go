@@ -95,16 +95,16 @@ func TestCauseOnItsWayThroughPrometheus(t *testing.T) {
 	for _, m := range route(t, postsOfExamples(t, series), "testdata/plain-alertmanager.yml") {
 		for _, a := range m.Alerts {
 			if a.Labels["alertname"] == "EtcdMemberDown" && got[a.Labels["cluster"]] == "" {
-				got[a.Labels["cluster"]] = a.Annotations["description"] + "\n"
+				got[a.Labels["cluster"]] = a.Annotations["description"]
 			}
 		}
 	}
 	for name, want := range map[string]string{
-		hostile: "quorum. Found (member_down on " + hostile + ")", "lost scrape": "Found (member_down", "ended": "its quorum.\n",
+		hostile: "Found (member_down on " + hostile + ")", "lost scrape": "Found (member_down", "ended": hostile + " of ended",
 		"two": "Found (member_down on m3)",
 	} {
-		if !strings.Contains(got[name], want) {
-			t.Errorf("%s: %q lacks %q", name, got[name], want)
+		if !strings.HasPrefix(got[name], want) {
+			t.Errorf("%s: %q does not begin with %q", name, got[name], want)
 		}
 	}
 }

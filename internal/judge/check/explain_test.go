@@ -39,6 +39,10 @@ func TestAlertsGetTheCauseOfTheirOwnFault(t *testing.T) {
 	}
 	farAway := slow(cause.Network, "m1")
 	farAway.Cause.Findings[0].FromMonitor = true
+	fragmented := Reports(func(s *cluster.Status) {
+		s.DBSize = cluster.Known[int64](GiB)
+		s.DBInUse = cluster.Known[int64](GiB / 4)
+	})
 	alarms := Of(Alarms(cluster.Alarm{Member: 1, Type: cluster.Corrupt}, cluster.Alarm{Member: 1, Type: cluster.NoSpace}))
 
 	for _, c := range []struct {
@@ -52,7 +56,8 @@ func TestAlertsGetTheCauseOfTheirOwnFault(t *testing.T) {
 		{cluster: Of(hangs, rejected, hangs).Presents(misnamed), alert: "member_down m3", want: "Found (member_down on m3)"},
 		{cluster: Of(Killed, Killed, Killed).Presents(misnamed), alert: "cluster_unreachable", want: "Found (unreachable)"},
 		{cluster: Of(Leaderless, Killed, Killed).SlowFor(0, cause.Disk, "m1", ""), alert: "quorum_lost", want: "Cause (member_down on m2 and m3)"},
-		{cluster: Of(Well, Holds(0.9*GiB), Killed), alert: "database_near_quota m2", want: "Found (database_near_quota on m2)"},
+		{cluster: Of(Well, Holds(0.9*GiB), Killed), alert: "database_near_quota m2", want: "(database_near_quota on m2): The file is mostly keys"},
+		{cluster: Of(fragmented), alert: "database_near_quota m1", want: "Found (database_near_quota on m1): The file is mostly free"},
 		{cluster: Of(rejected, rejected, rejected).Presents(misnamed), alert: "quorum_unknown", want: "Cause (certificate_wrong_name"},
 		{cluster: latent, alert: "member_down m3", want: "Found (member_down on m3)"},
 		{cluster: Of(Well, Well, hangs).Presents(forServers(1), forServers(2), forServers(3)), alert: "member_down m3", want: "Found (member_down on m3)"},

@@ -148,11 +148,25 @@ func findLargeDatabase(s *search, m *cluster.Member) {
 	minFree := s.limit(config.ThresholdMinFreeQuotaRatio)
 	switch used := size / quota; {
 	case s.exceeds(used, config.ThresholdDBQuotaRatioCritical):
-		s.add(DatabaseNearQuota, cluster.Critical, m.Label, near, m.Label, display.Percent(used), display.Bytes(quota))
+		f := s.add(DatabaseNearQuota, cluster.Critical, m.Label, near, m.Label, display.Percent(used), display.Bytes(quota))
+		f.briefs = contentBriefs(m, allocated)
 	case s.exceeds(used, config.ThresholdDBQuotaRatioWarning), minFree > 0 && used > 1-minFree:
-		s.add(DatabaseNearQuota, cluster.Warning, m.Label, near, m.Label, display.Percent(used), display.Bytes(quota))
+		f := s.add(DatabaseNearQuota, cluster.Warning, m.Label, near, m.Label, display.Percent(used), display.Bytes(quota))
+		f.briefs = contentBriefs(m, allocated)
 	default:
 		findGrowth(s, m, allocated, quota)
+	}
+}
+
+// contentBriefs says what takes the space in a database, because its alert already says how full it is.
+func contentBriefs(m *cluster.Member, allocated int64) []string {
+	switch inUse, known := m.Status.DBInUse.Get(); {
+	case !known:
+		return nil
+	case inUse < allocated/2:
+		return []string{"The file is mostly free pages."}
+	default:
+		return []string{"The file is mostly keys and their history."}
 	}
 }
 

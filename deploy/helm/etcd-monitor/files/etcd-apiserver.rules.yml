@@ -83,9 +83,9 @@ groups:
         for: 10m
         labels: {severity: warning, origin: apiserver, kind: apiserver_database_near_quota, type: disk_usage}
         annotations:
-          summary: 'The database{{ with $labels.storage }} {{ . }}{{ end }} of etcd cluster {{ $labels.«cluster:» }} is close to its quota ({{ $value | humanizePercentage }}).'
+          summary: 'The database{{ with $labels.storage }} {{ . }}{{ end }} of etcd cluster {{ $labels.«cluster:» }} is close to its quota.'
           description: >-
-            The database of {{ $labels.«cluster:» }} has used {{ $value | humanizePercentage }} of the quota that is set in the rules. At 100 % Kubernetes can no longer create or change objects. {{- with printf "topk(1, label_replace(etcd_apiserver:writes:rate5m > 0, \"«cluster:»\", \"$1\", \"job\", \"(.+)\") and on («cluster:»«keep:, LABEL») ALERTS{«cluster:»=%q«keep:,LABEL=%q»,origin=\"apiserver\"})" $labels.«cluster:»«keep: $labels.LABEL» | query }} The resource that is written most is {{ . | first | label "resource" }}{{ else }} It is unknown which resource is written most{{ end }}.
+            The database of {{ $labels.«cluster:» }} has used {{ $value | printf "%.3g" | humanizePercentage }} of the quota that is set in the rules. At 100%, Kubernetes can no longer create or change objects {{- with printf "topk(1, label_replace(etcd_apiserver:writes:rate5m > 0, \"«cluster:»\", \"$1\", \"job\", \"(.+)\") and on («cluster:»«keep:, LABEL») ALERTS{«cluster:»=%q«keep:,LABEL=%q»,origin=\"apiserver\"})" $labels.«cluster:»«keep: $labels.LABEL» | query }}. The most written resource is {{ . | first | label "resource" }}{{ end }}.
           resolved: 'The database{{ with $labels.storage }} {{ . }}{{ end }} of etcd cluster {{ $labels.«cluster:» }} was close to its quota.'
           command: kubectl get --raw /metrics | awk '/^apiserver_(storage|resource)_objects/ {print $2, $1}' | sort -g | tail
           run_on: a machine whose kubectl reaches {{ $labels.«cluster:» }}
@@ -112,9 +112,9 @@ groups:
         for: 5m
         labels: {severity: critical, origin: apiserver, kind: apiserver_database_near_quota, type: disk_usage}
         annotations:
-          summary: 'The database{{ with $labels.storage }} {{ . }}{{ end }} of etcd cluster {{ $labels.«cluster:» }} has almost reached its quota{{ if $value }} ({{ $value | humanizePercentage }}){{ end }}.'
+          summary: 'The database{{ with $labels.storage }} {{ . }}{{ end }} of etcd cluster {{ $labels.«cluster:» }} has almost reached its quota.'
           description: >-
-            {{ if $value -}} The database of {{ $labels.«cluster:» }} has used {{ $value | humanizePercentage }} of the quota that is set in the rules. At 100 % Kubernetes can no longer create or change objects. Act now. {{- with printf "topk(1, label_replace(etcd_apiserver:writes:rate5m > 0, \"«cluster:»\", \"$1\", \"job\", \"(.+)\") and on («cluster:»«keep:, LABEL») ALERTS{«cluster:»=%q«keep:,LABEL=%q»,origin=\"apiserver\"})" $labels.«cluster:»«keep: $labels.LABEL» | query }} The resource that is written most is {{ . | first | label "resource" }}{{ else }} It is unknown which resource is written most{{ end }} {{- else }}{{ $labels.«cluster:» }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
+            {{ if $value -}} The database of {{ $labels.«cluster:» }} has used {{ $value | printf "%.3g" | humanizePercentage }} of the quota that is set in the rules. At 100%, Kubernetes can no longer create or change objects {{- with printf "topk(1, label_replace(etcd_apiserver:writes:rate5m > 0, \"«cluster:»\", \"$1\", \"job\", \"(.+)\") and on («cluster:»«keep:, LABEL») ALERTS{«cluster:»=%q«keep:,LABEL=%q»,origin=\"apiserver\"})" $labels.«cluster:»«keep: $labels.LABEL» | query }}. The most written resource is {{ . | first | label "resource" }}{{ end }} {{- else }}{{ $labels.«cluster:» }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
           resolved: 'The database{{ with $labels.storage }} {{ . }}{{ end }} of etcd cluster {{ $labels.«cluster:» }} had almost reached its quota.'
           command: kubectl get --raw /metrics | awk '/^apiserver_(storage|resource)_objects/ {print $2, $1}' | sort -g | tail
           run_on: a machine whose kubectl reaches {{ $labels.«cluster:» }}
@@ -139,7 +139,7 @@ groups:
         annotations:
           summary: 'The database{{ with $labels.storage }} {{ . }}{{ end }} of etcd cluster {{ $labels.«cluster:» }} will be full within a day.'
           description: >-
-            At its current growth rate, the database of {{ $labels.«cluster:» }} reaches its quota in {{ $value | humanizeDuration }}. {{- with printf "topk(1, label_replace(etcd_apiserver:writes:rate5m > 0, \"«cluster:»\", \"$1\", \"job\", \"(.+)\") and on («cluster:»«keep:, LABEL») ALERTS{«cluster:»=%q«keep:,LABEL=%q»,origin=\"apiserver\"})" $labels.«cluster:»«keep: $labels.LABEL» | query }} The resource that is written most is {{ . | first | label "resource" }}{{ else }} It is unknown which resource is written most{{ end }}.
+            At its current growth rate, the database of {{ $labels.«cluster:» }} reaches its quota in {{ $value | humanizeDuration | reReplaceAll "( .+?) .*" "$1" }} {{- with printf "topk(1, label_replace(etcd_apiserver:writes:rate5m > 0, \"«cluster:»\", \"$1\", \"job\", \"(.+)\") and on («cluster:»«keep:, LABEL») ALERTS{«cluster:»=%q«keep:,LABEL=%q»,origin=\"apiserver\"})" $labels.«cluster:»«keep: $labels.LABEL» | query }}. The most written resource is {{ . | first | label "resource" }}{{ end }}.
           resolved: 'The database{{ with $labels.storage }} {{ . }}{{ end }} of etcd cluster {{ $labels.«cluster:» }} was filling up.'
           command: kubectl get --raw /metrics | awk '/^apiserver_(storage|resource)_objects/ {print $2, $1}' | sort -g | tail
           run_on: a machine whose kubectl reaches {{ $labels.«cluster:» }}
@@ -156,7 +156,7 @@ groups:
         annotations:
           summary: 'The database of etcd cluster {{ $labels.«cluster:» }} is filled by {{ $labels.resource }}.'
           description: >-
-            The API server of {{ $labels.«cluster:» }} estimates that {{ $labels.resource }} take {{ $value | humanizePercentage }} of the database quota, without their old revisions.
+            The API server of {{ $labels.«cluster:» }} estimates that {{ $labels.resource }} take {{ $value | printf "%.3g" | humanizePercentage }} of the database quota, without their old revisions.
           resolved: 'The database of etcd cluster {{ $labels.«cluster:» }} was filled by {{ $labels.resource }}.'
           command: kubectl get --raw /metrics | awk '/^apiserver_resource_size_estimate_bytes/ {print $2, $1}' | sort -g | tail
           run_on: a machine whose kubectl reaches {{ $labels.«cluster:» }}
@@ -191,7 +191,7 @@ groups:
         annotations:
           summary: 'The API server waits long for etcd cluster {{ $labels.«cluster:» }}.'
           description: >-
-            One in a hundred requests for a single object from the API server of {{ $labels.«cluster:» }} to etcd takes about {{ $value | humanizeDuration }} or longer.
+            One in a hundred requests for a single object from the API server of {{ $labels.«cluster:» }} to etcd takes about {{ $value | printf "%.3g" | humanizeDuration }} or longer.
           resolved: 'The API server waited long for etcd cluster {{ $labels.«cluster:» }}.'
           command: kubectl get --raw /metrics | awk '/^apiserver_storage_list_fetched_objects_total/ {print $2, $1}' | sort -g | tail
           run_on: a machine whose kubectl reaches {{ $labels.«cluster:» }}
@@ -206,9 +206,9 @@ groups:
         for: 10m
         labels: {severity: warning, origin: apiserver, kind: apiserver_writes_failing, type: errors}
         annotations:
-          summary: 'Writes of the API server to etcd cluster {{ $labels.«cluster:» }} are failing ({{ $value | humanizePercentage }}).'
+          summary: 'Writes of the API server to etcd cluster {{ $labels.«cluster:» }} are failing.'
           description: >-
-            {{ $value | humanizePercentage }} of the writes in {{ $labels.«cluster:» }} fail. Before Kubernetes 1.28, this includes failures of admission webhooks.
+            {{ $value | printf "%.3g" | humanizePercentage }} of the writes in {{ $labels.«cluster:» }} fail. Before Kubernetes 1.28, this includes failures of admission webhooks.
           resolved: 'Writes of the API server to etcd cluster {{ $labels.«cluster:» }} were failing.'
           command: kubectl get --raw /readyz/etcd
           run_on: a machine whose kubectl reaches {{ $labels.«cluster:» }}
@@ -235,9 +235,9 @@ groups:
         for: 5m
         labels: {severity: critical, origin: apiserver, kind: apiserver_writes_failing, type: errors}
         annotations:
-          summary: 'Most writes of the API server to etcd cluster {{ $labels.«cluster:» }} are failing{{ if $value }} ({{ $value | humanizePercentage }}){{ end }}.'
+          summary: 'Most writes of the API server to etcd cluster {{ $labels.«cluster:» }} are failing.'
           description: >-
-            {{ if $value -}} {{ $value | humanizePercentage }} of the writes in {{ $labels.«cluster:» }} fail. The database may be full, or etcd unavailable. Before Kubernetes 1.28, this includes failures of admission webhooks {{- else }}{{ $labels.«cluster:» }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
+            {{ if $value -}} {{ $value | printf "%.3g" | humanizePercentage }} of the writes in {{ $labels.«cluster:» }} fail. The database may be full, or etcd unavailable. Before Kubernetes 1.28, this includes failures of admission webhooks {{- else }}{{ $labels.«cluster:» }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
           resolved: 'Most writes of the API server to etcd cluster {{ $labels.«cluster:» }} were failing.'
           command: kubectl get --raw /readyz/etcd
           run_on: a machine whose kubectl reaches {{ $labels.«cluster:» }}

@@ -64,7 +64,7 @@ groups:
         annotations:
           summary: 'etcd cluster {{ $labels.«cluster:» }} has no leader.'
           description: >-
-            None of the voting members of {{ $labels.«cluster:» }} that can be scraped sees a leader, so there is no quorum. Writes and linearizable reads fail.
+            No scraped voting member of {{ $labels.«cluster:» }} sees a leader, so writes and linearizable reads fail. Do not remove members or use --force-new-cluster.
           resolved: 'etcd cluster {{ $labels.«cluster:» }} had lost its quorum.'
           command: etcd-monitor diagnose
           run_on: the host of a member of {{ $labels.«cluster:» }}, as root
@@ -100,7 +100,7 @@ groups:
         annotations:
           summary: 'No voting member of etcd cluster {{ $labels.«cluster:» }} can be scraped.'
           description: >-
-            Prometheus scraped voting members of {{ $labels.«cluster:» }} within the last day, or still has them as targets, but none of them responds now. It is unknown whether clients reach them.
+            Prometheus cannot reach the voting members of {{ $labels.«cluster:» }}. It is unknown whether clients can.
           resolved: 'etcd cluster {{ $labels.«cluster:» }} was unreachable.'
           command: etcd-monitor diagnose
           run_on: the host of a member of {{ $labels.«cluster:» }}, as root
@@ -195,7 +195,7 @@ groups:
         annotations:
           summary: 'etcd cluster {{ $labels.«cluster:» }} has {{ if $value }}{{ $value | humanize }}{{ else }}several{{ end }} leaders.'
           description: >-
-            {{ if $value -}} {{ $value | humanize }} members of {{ $labels.«cluster:» }} have been leaders at the same time for more than a minute. If both accept writes, their data diverge {{- else }}{{ $labels.«cluster:» }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
+            {{ if $value }}If more than one leader accepts writes, the data of {{ $labels.«cluster:» }} diverges{{ else }}{{ $labels.«cluster:» }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
           resolved: 'etcd cluster {{ $labels.«cluster:» }} had more than one leader.'
           command: etcd-monitor diagnose
           run_on: the host of a member of {{ $labels.«cluster:» }}, as root
@@ -311,7 +311,7 @@ groups:
         annotations:
           summary: 'The leader of etcd cluster {{ $labels.«cluster:» }} keeps changing.'
           description: >-
-            The leader of {{ $labels.«cluster:» }} changed {{ $value | humanize }} times within an hour. Each change stops writes for seconds.
+            The leader of {{ $labels.«cluster:» }} changed {{ $value | printf "%.0f" }} times within an hour. Each change stops writes for seconds.
           resolved: 'The leader of etcd cluster {{ $labels.«cluster:» }} changed too often.'
           command: journalctl -u etcd --since=-1h | etcd-monitor explain
           run_on: the host of a member of {{ $labels.«cluster:» }}, as root
@@ -328,7 +328,7 @@ groups:
         annotations:
           summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} keeps restarting.'
           description: >-
-            {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.«cluster:» }} restarted {{ $value | humanize }} times within an hour.
+            {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.«cluster:» }} restarted {{ $value | printf "%.0f" }} times within an hour.
           resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} restarted repeatedly.'
           command: journalctl -u etcd --since=-2h | etcd-monitor explain
           run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
@@ -373,7 +373,7 @@ groups:
         annotations:
           summary: 'Syncs to the disk of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} are slow.'
           description: >-
-            The 99th percentile latency of WAL syncs on {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.«cluster:» }} is above {{ $value | humanizeDuration }}. Below 10ms is healthy. Every write waits for a sync.
+            WAL syncs on {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.«cluster:» }} take over {{ $value | humanizeDuration }} (p99). Below 10ms is healthy. Every write waits for a sync.
           resolved: 'Syncs to the disk of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} were slow.'
           command: etcd-monitor diagnose
           run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
@@ -419,9 +419,9 @@ groups:
         for: 5m
         labels: {severity: critical, origin: native, kind: wal_fsync_slow, type: high_latency}
         annotations:
-          summary: 'Syncs to the disk of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} are so slow that the cluster may lose its leader.'
+          summary: 'Syncs to the disk of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} are very slow.'
           description: >-
-            {{ if $value -}} The 99th percentile latency of WAL syncs on {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.«cluster:» }} is above {{ $value | humanizeDuration }}. A leader that is blocked for that long gets replaced. Expect leader elections and failed writes {{- else }}The member cannot be measured now. The alert stays until a repair is seen{{ end }}.
+            {{ if $value }}WAL syncs on {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.«cluster:» }} take over {{ $value | humanizeDuration }} (p99). Expect elections and failed writes{{ else }}{{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.«cluster:» }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
           resolved: 'Syncs to the disk of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} were slow enough to cause elections.'
           command: etcd-monitor diagnose
           run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
@@ -488,7 +488,7 @@ groups:
         annotations:
           summary: 'Database commits on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} are slow.'
           description: >-
-            The 99th percentile latency of database commits on {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.«cluster:» }} is above {{ $value | humanizeDuration }}. Below 25ms is healthy.
+            Commits on {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.«cluster:» }} take over {{ $value | humanizeDuration }} (p99). Below 25ms is healthy.
           resolved: 'Database commits on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} were slow.'
           command: journalctl -u etcd --since=-30min | etcd-monitor explain
           run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
@@ -509,7 +509,7 @@ groups:
         annotations:
           summary: 'The network from member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} to its peer {{ $labels.peer }} is slow.'
           description: >-
-            Most round trips from {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.«cluster:» }} to the member with the ID {{ $labels.peer }} take more than {{ $value | humanizeDuration }}, with the time in which the peer responds. The heartbeat interval is 100ms by default and must not be shorter than a round trip.
+            Most round trips from {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.«cluster:» }} to the member with the ID {{ $labels.peer }} take more than {{ $value | humanizeDuration }}, including the peer's response time. They must fit the heartbeat interval (100ms by default).
           resolved: 'The network from member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} to its peer {{ $labels.peer }} was slow.'
           command: etcd-monitor diagnose
           run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
@@ -526,7 +526,7 @@ groups:
         annotations:
           summary: 'Leader {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} sends heartbeats too late.'
           description: >-
-            {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.«cluster:» }} sent {{ $value | humanize }} heartbeats too late within five minutes: its disk or CPU cannot keep up. Followers may elect a new leader.
+            {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.«cluster:» }} sent {{ $value | printf "%.0f" }} heartbeats too late within five minutes: its disk or CPU cannot keep up. Followers may elect a new leader.
           resolved: 'Leader {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} was sending heartbeats too late.'
           command: journalctl -u etcd --since=-30min | etcd-monitor explain
           run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
@@ -622,7 +622,7 @@ groups:
         annotations:
           summary: '{{ $labels.method }} requests to etcd cluster {{ $labels.«cluster:» }} are slow.'
           description: >-
-            The 99th percentile latency of {{ $labels.method }} requests to {{ $labels.«cluster:» }} is {{ $value | humanizeDuration }}.
+            The 99th percentile latency of {{ $labels.method }} requests to {{ $labels.«cluster:» }} is {{ $value | printf "%.3g" | humanizeDuration }}.
           resolved: '{{ $labels.method }} requests to etcd cluster {{ $labels.«cluster:» }} were slow.'
           command: etcd-monitor diagnose
           run_on: the host of a member of {{ $labels.«cluster:» }}, as root
@@ -670,9 +670,9 @@ groups:
         for: 2m
         labels: {severity: critical, origin: native, kind: grpc_error_budget_burn, type: errors}
         annotations:
-          summary: 'etcd cluster {{ $labels.«cluster:» }} is failing {{ if $value }}{{ $value | humanizePercentage }}{{ else }}many{{ end }} of its requests.'
+          summary: 'etcd cluster {{ $labels.«cluster:» }} is failing {{ if $value }}{{ $value | printf "%.3g" | humanizePercentage }}{{ else }}many{{ end }} of its requests.'
           description: >-
-            {{ if $value -}} {{ $value | humanizePercentage }} of the requests to {{ $labels.«cluster:» }} are failing, and have been for long enough to use up 2 % of the month's error budget (0.1 % of requests) within an hour {{- else }}{{ $labels.«cluster:» }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
+            {{ if $value }}Clients of {{ $labels.«cluster:» }} get errors. That has used at least 2% of the month's error budget within an hour{{ else }}{{ $labels.«cluster:» }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
           resolved: 'Too many requests to etcd cluster {{ $labels.«cluster:» }} were failing.'
           command: etcd-monitor diagnose
           run_on: the host of a member of {{ $labels.«cluster:» }}, as root
@@ -706,7 +706,7 @@ groups:
         annotations:
           summary: 'Too many requests to etcd cluster {{ $labels.«cluster:» }} have failed: the error budget is burning.'
           description: >-
-            Within the last hours, {{ $value | humanizePercentage }} of the requests to {{ $labels.«cluster:» }} failed. At this rate, the month's error budget (0.1 % of requests) is used up within days.
+            Within the last hours, {{ $value | printf "%.3g" | humanizePercentage }} of the requests to {{ $labels.«cluster:» }} failed. At this rate, the month's error budget (0.1% of requests) is used up within days.
           resolved: 'Over hours, too many requests to etcd cluster {{ $labels.«cluster:» }} failed.'
           command: etcd-monitor diagnose
           run_on: the host of a member of {{ $labels.«cluster:» }}, as root
@@ -726,7 +726,7 @@ groups:
         annotations:
           summary: 'Writes are queuing up on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }}.'
           description: >-
-            At least {{ $value | humanize }} writes have been pending on {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.«cluster:» }} for minutes: the leader cannot commit them as fast as they arrive.
+            At least {{ $value | printf "%.0f" }} writes have been pending on {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.«cluster:» }} for minutes: the leader cannot commit them as fast as they arrive.
           resolved: 'Writes were queuing up on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }}.'
           command: etcd-monitor diagnose
           run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
@@ -745,7 +745,7 @@ groups:
         annotations:
           summary: 'Writes through member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} are failing.'
           description: >-
-            {{ $value | humanize }} proposals through {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.«cluster:» }} failed within five minutes, although the member has a leader.
+            {{ $value | printf "%.0f" }} proposals through {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.«cluster:» }} failed within five minutes, although the member has a leader.
           resolved: 'Writes through member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} were failing.'
           command: journalctl -u etcd --since=-15min | etcd-monitor explain
           run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
@@ -763,7 +763,7 @@ groups:
         annotations:
           summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} cannot apply writes fast enough.'
           description: >-
-            {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.«cluster:» }} has a backlog of {{ $value | humanize }} committed entries that it has not applied. At 5000 it rejects writes.
+            {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.«cluster:» }} has a backlog of {{ $value | printf "%.0f" }} committed entries that it has not applied. At 5000 it rejects writes.
           resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} did not apply writes fast enough.'
           command: journalctl -u etcd --since=-15min | etcd-monitor explain
           run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
@@ -797,9 +797,9 @@ groups:
         for: 10m
         labels: {severity: warning, origin: native, kind: database_near_quota, type: disk_usage}
         annotations:
-          summary: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} is close to its quota ({{ $value | humanizePercentage }}).'
+          summary: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} is close to its quota.'
           description: >-
-            The database of {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.«cluster:» }} has used {{ $value | humanizePercentage }} of its quota. At 100 % the whole cluster rejects writes.
+            {{ or $labels.member $labels.pod $labels.instance }} is at {{ $value | printf "%.3g" | humanizePercentage }} of its quota. At 100%, {{ $labels.«cluster:» }} rejects writes.
           resolved: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} was close to its quota.'
           command: etcd-monitor diagnose
           run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
@@ -826,9 +826,9 @@ groups:
         for: 5m
         labels: {severity: critical, origin: native, kind: database_near_quota, type: disk_usage}
         annotations:
-          summary: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} has almost reached its quota{{ if $value }} ({{ $value | humanizePercentage }}){{ end }}.'
+          summary: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} has almost reached its quota.'
           description: >-
-            {{ if $value -}} The database of {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.«cluster:» }} has used {{ $value | humanizePercentage }} of its quota. At 100 % the whole cluster rejects writes. Act now {{- else }}The member cannot be measured now. The alert stays until a repair is seen{{ end }}.
+            {{ if $value }}{{ or $labels.member $labels.pod $labels.instance }} is at {{ $value | printf "%.3g" | humanizePercentage }} of its quota. At 100%, {{ $labels.«cluster:» }} rejects writes{{ else }}{{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.«cluster:» }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
           resolved: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} had almost reached its quota.'
           command: etcd-monitor diagnose
           run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
@@ -904,7 +904,7 @@ groups:
         annotations:
           summary: '{{ if eq $labels.alarm "NOSPACE" }}The database of etcd cluster {{ $labels.«cluster:» }} is full{{ else }}The alarm {{ $labels.alarm }} is active in etcd cluster {{ $labels.«cluster:» }}{{ end }}.'
           description: >-
-            Member {{ $labels.server_id }} of {{ $labels.«cluster:» }} has raised the alarm {{ $labels.alarm }}. {{- if eq $labels.alarm "NOSPACE" }} The database is full {{- range printf "max(etcd_mvcc_db_total_size_in_bytes and on («cluster:», job, instance«keep:, LABEL») (etcd_debugging_server_alarms{«cluster:»=%q«keep:,LABEL=%q»} or etcd_debugging_server_alarms{job=%q,server_id=%q}))" $labels.«cluster:»«keep: $labels.LABEL» $labels.«cluster:» $labels.server_id | query }}: its size is {{ .Value | humanize1024 }}B {{- range printf "min(etcd_server_quota_backend_bytes > 0 and on («cluster:», job, instance«keep:, LABEL») (etcd_debugging_server_alarms{«cluster:»=%q«keep:,LABEL=%q»} or etcd_debugging_server_alarms{job=%q,server_id=%q}))" $labels.«cluster:»«keep: $labels.LABEL» $labels.«cluster:» $labels.server_id | query }}, and its quota {{ .Value | humanize1024 }}B{{ end }}{{ end }}. {{- else if eq $labels.alarm "CORRUPT" }} The members hold different data.{{ end }} The whole cluster rejects writes until the cause is fixed and the alarm is disarmed.
+            {{ $labels.«cluster:» }} rejects writes until the alarm {{ $labels.alarm }} on {{ $labels.server_id }} is disarmed. {{- if eq $labels.alarm "NOSPACE" }} {{- range printf "max(etcd_mvcc_db_total_size_in_bytes and on («cluster:», job, instance«keep:, LABEL») (etcd_debugging_server_alarms{«cluster:»=%q«keep:,LABEL=%q»} or etcd_debugging_server_alarms{job=%q,server_id=%q}))" $labels.«cluster:»«keep: $labels.LABEL» $labels.«cluster:» $labels.server_id | query }} Size: {{ .Value | humanize1024 }}B {{- range printf "min(etcd_server_quota_backend_bytes > 0 and on («cluster:», job, instance«keep:, LABEL») (etcd_debugging_server_alarms{«cluster:»=%q«keep:,LABEL=%q»} or etcd_debugging_server_alarms{job=%q,server_id=%q}))" $labels.«cluster:»«keep: $labels.LABEL» $labels.«cluster:» $labels.server_id | query }}, quota: {{ .Value | humanize1024 }}B{{ end }}.{{ end }} Free space first {{- else }} Do not disarm it before the cause is fixed{{ end }}.
           resolved: '{{ if eq $labels.alarm "NOSPACE" }}The database of etcd cluster {{ $labels.«cluster:» }} was full{{ else }}The alarm {{ $labels.alarm }} was active in etcd cluster {{ $labels.«cluster:» }}{{ end }}.'
           command: etcd-monitor diagnose
           run_on: the host of a member of {{ $labels.«cluster:» }}, as root
@@ -922,7 +922,7 @@ groups:
         annotations:
           summary: 'The number of keys in etcd cluster {{ $labels.«cluster:» }} has doubled within a day.'
           description: >-
-            {{ $labels.«cluster:» }} has {{ $value | humanize }} keys, more than twice as many as a day ago.
+            {{ $labels.«cluster:» }} has {{ $value | printf "%.0f" }} keys, more than twice as many as a day ago.
           resolved: 'etcd cluster {{ $labels.«cluster:» }} had many more keys than a day before.'
           command: etcd-monitor diagnose
           run_on: the host of a member of {{ $labels.«cluster:» }}, as root
@@ -939,7 +939,7 @@ groups:
         annotations:
           summary: 'Leases are piling up in etcd cluster {{ $labels.«cluster:» }}.'
           description: >-
-            {{ $labels.«cluster:» }} has {{ $value | humanize }} more leases than an hour ago. Clients create leases and neither reuse nor revoke them.
+            {{ $labels.«cluster:» }} has {{ $value | printf "%.0f" }} more leases than an hour ago. Clients create leases and neither reuse nor revoke them.
           resolved: 'Leases were piling up in etcd cluster {{ $labels.«cluster:» }}.'
           command: etcd-monitor ctl --local lease list | head -1
           run_on: the host of a member of {{ $labels.«cluster:» }}, as root
@@ -1018,7 +1018,7 @@ groups:
         annotations:
           summary: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} is filling up.'
           description: >-
-            At its recent growth rate, the database of {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.«cluster:» }} reaches its quota in about {{ $value | humanizeDuration }}. Then etcd rejects writes.
+            At this rate, {{ or $labels.member $labels.pod $labels.instance }} reaches its quota in about {{ $value | humanizeDuration | reReplaceAll "( .+?) .*" "$1" }}. Then {{ $labels.«cluster:» }} rejects writes.
           resolved: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} was filling up.'
           command: etcd-monitor ctl --local census --live=30s
           run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
@@ -1050,7 +1050,7 @@ groups:
         annotations:
           summary: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} is about to reach its quota.'
           description: >-
-            The database of {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.«cluster:» }} {{ if $value }}will reach its quota in about {{ $value | humanizeDuration }} at its recent growth rate {{- else }}was about to reach its quota, and no repair has been seen{{ end }}. At the quota, etcd rejects writes.
+            {{ if $value }}At this rate, {{ or $labels.member $labels.pod $labels.instance }} is full in about {{ $value | humanizeDuration | reReplaceAll "( .+?) .*" "$1" }}{{ else }}No repair of {{ or $labels.member $labels.pod $labels.instance }} has been seen{{ end }}. At the quota, {{ $labels.«cluster:» }} rejects writes.
           resolved: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} was about to reach its quota.'
           command: etcd-monitor ctl --local census --live=30s
           run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
@@ -1070,7 +1070,7 @@ groups:
         annotations:
           summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} is running out of file descriptors.'
           description: >-
-            {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.«cluster:» }} has used {{ $value | humanizePercentage }} of its file descriptors. At 100 % it rejects connections.
+            {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.«cluster:» }} has used {{ $value | printf "%.3g" | humanizePercentage }} of its file descriptors. At 100%, it rejects connections.
           resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} was running out of file descriptors.'
           command: etcd-monitor diagnose
           run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
@@ -1088,7 +1088,7 @@ groups:
         annotations:
           summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} is short of CPU.'
           description: >-
-            {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.«cluster:» }} uses {{ $value | humanizePercentage }} of the CPUs available to it. Heartbeats will soon be late, and the cluster may lose its leader.
+            {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.«cluster:» }} uses {{ $value | printf "%.3g" | humanizePercentage }} of the CPUs available to it. Heartbeats will soon be late, and the cluster may lose its leader.
           resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} was short of CPU.'
           command: etcd-monitor diagnose
           run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
@@ -1105,7 +1105,7 @@ groups:
         annotations:
           summary: 'Watchers on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} cannot keep up.'
           description: >-
-            At least {{ $value | humanize }} watchers on {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.«cluster:» }} have been behind for minutes. The member keeps their pending events in memory.
+            At least {{ $value | printf "%.0f" }} watchers on {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.«cluster:» }} have been behind for minutes. The member keeps their pending events in memory.
           resolved: 'Watchers on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} did not keep up.'
           command: etcd-monitor diagnose
           run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
@@ -1126,7 +1126,7 @@ groups:
         annotations:
           summary: 'The number of watchers on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} has doubled within a day.'
           description: >-
-            {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.«cluster:» }} has {{ $value | humanize }} watchers, more than twice as many as a day ago.
+            {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.«cluster:» }} has {{ $value | printf "%.0f" }} watchers, more than twice as many as a day ago.
           resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} had many more watchers than a day before.'
           command: etcd-monitor diagnose
           run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
@@ -1197,7 +1197,7 @@ groups:
         annotations:
           summary: 'The number of keys in etcd cluster {{ $labels.«cluster:» }} fell sharply.'
           description: >-
-            {{ $labels.«cluster:» }} lost at least {{ $value | humanize }} keys within minutes. If that may be a mistake, save a snapshot now: deleted keys stay in the history only until the next compaction.
+            {{ $labels.«cluster:» }} lost at least {{ $value | printf "%.0f" }} keys within minutes. If that may be a mistake, save a snapshot now: deleted keys stay in the history only until the next compaction.
           resolved: 'The number of keys in etcd cluster {{ $labels.«cluster:» }} fell sharply, and the alert has expired whether or not they are back.'
           command: etcd-monitor ctl --local snapshot save now.db
           run_on: the host of a member of {{ $labels.«cluster:» }}, as root
@@ -1219,7 +1219,7 @@ groups:
         annotations:
           summary: 'The revision of etcd cluster {{ $labels.«cluster:» }} went back.'
           description: >-
-            Within the last hour, the leader of {{ $labels.«cluster:» }} had a lower revision than before: the cluster was restored from a backup, or has lost its data. Clients that were watching miss changes until they are restarted.
+            Within the last hour, {{ $labels.«cluster:» }} was restored or lost data. Watching clients miss changes until they are restarted.
           resolved: 'The revision of etcd cluster {{ $labels.«cluster:» }} went back, and the alert has expired without checking the clients.'
           command: etcd-monitor diagnose
           run_on: the host of a member of {{ $labels.«cluster:» }}, as root

@@ -1,0 +1,42 @@
+package promcheck
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/docs"
+)
+
+// judgeTelegram finds the receivers of our alerts that may get an error in place of a message.
+func (j *judgement) judgeTelegram() {
+	var names []string
+	for _, r := range slices.Concat(j.report.Routes, j.report.OtherRoutes) {
+		for _, receiver := range r.Receivers {
+			names = append(names, receiver.Name)
+		}
+	}
+
+	for _, name := range filter(unique(names), j.routing.value.usesTelegramDefault) {
+		j.find(Finding{
+			Code: codeTelegramDefaultMessage, Severity: Info,
+			Text:   "These receivers use the default Telegram message. If it exceeds 4096 characters, the alerts in it can be lost.",
+			Advice: "Set `message` and `parse_mode` as in " + docs.URL + "alerting.md#telegram.",
+		}, foreign(name))
+	}
+}
+
+// usesTelegramDefault reports whether a receiver sends to Telegram without a message of its own.
+func (r routing) usesTelegramDefault(name string) bool {
+	for _, receiver := range filter(r.Receivers, func(keys map[string]any) bool { return keys["name"] == name }) {
+		configs, _ := receiver["telegram_configs"].([]any)
+		for _, config := range configs {
+			settings, _ := config.(map[string]any)
+			message, _ := settings["message"].(string)
+			if message == "" || strings.Contains(message, "telegram.default.message") {
+				return true
+			}
+		}
+	}
+
+	return false
+}
