@@ -41,6 +41,17 @@ func causesComeFirst(t *testing.T, r replay, causes map[string]string) {
 	}
 }
 
+func TestFindingsWithoutProse(t *testing.T) {
+	suite.Rules(t)
+	t.Parallel()
+	bare := readRecording(t).with(func(s *recordedSeries) bool {
+		delete(s.Labels, "reason")
+		return s.Labels["__name__"] == "etcd_monitor_cluster_finding_rank" && !strings.HasSuffix(s.Values, gap)
+	})
+
+	causesComeFirst(t, bare.replay(t), bare.Causes)
+}
+
 func TestFindings(t *testing.T) {
 	suite.Rules(t)
 	t.Parallel()

@@ -109,9 +109,18 @@ var dashboardRules = []rule{
 }
 
 func overlaps(_ known, d *grafanatest.Dashboard) []string {
+	ids := map[int]bool{}
+	out := overlapsAmong(d.Panels, ids)
+	for _, row := range d.Panels {
+		out = append(out, overlapsAmong(row.Panels, ids)...)
+	}
+	return out
+}
+
+func overlapsAmong(panels []grafanatest.Panel, ids map[int]bool) []string {
 	var out []string
-	ids, cells := map[int]bool{}, map[[2]int]string{}
-	for _, p := range d.Panels {
+	cells := map[[2]int]string{}
+	for _, p := range panels {
 		if ids[p.ID] || p.ID == 0 {
 			out = append(out, p.Title+": duplicate ID")
 		}

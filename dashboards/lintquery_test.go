@@ -76,6 +76,9 @@ var (
 		etcd_debugging_lease_granted_total etcd_debugging_lease_revoked_total grpc_server_started_total grpc_server_handled_total`)
 )
 
+// lookup selects series that Native joins with the chosen targets. TestNativeShowsOnlyTheChosen checks those joins.
+const lookup = `job=~"$job"`
+
 var queryRules = []rule{
 	{"metrics exist", eachSelector(func(k known, s selector) string {
 		if _, ok := k.metrics[s.family(k)]; !ok {
@@ -105,7 +108,10 @@ var queryRules = []rule{
 		return ""
 	}), query(`etcd_monitor_cluster_up{cluster=~"$cluster",member=~"$member"}`)},
 	{"queries select the chosen clusters, without a fixed job, instance or cluster", eachSelector(func(_ known, s selector) string {
-		if s.matchers == `cluster="",job=~"$cluster"` || s.metric == "ALERTS" && strings.HasPrefix(s.matchers, `cluster="",`) {
+		if s.matchers == lookup {
+			return ""
+		}
+		if strings.Contains(s.matchers, `job=~"$cluster"`) || s.metric == "ALERTS" && strings.HasPrefix(s.matchers, `cluster="",`) {
 			return "" // The job stands in for a missing cluster, and some alerts have none.
 		}
 		if !strings.Contains(s.matchers, `cluster=~"$cluster`) || regexp.MustCompile(`\b(job|instance|cluster|pod|namespace)!?="`).MatchString(s.matchers) {

@@ -19,8 +19,8 @@ var pictures = map[string]struct {
 	chosen grafanatest.Values
 	until  string
 }{
-	"fleet":     {until: "Certificates and monitoring"},
-	"cluster":   {chosen: ofClusters("prod"), until: "Latency"},
+	"fleet":     {until: "Trends: details"},
+	"cluster":   {chosen: ofClusters("prod"), until: "What fills the database"},
 	"member":    {chosen: grafanatest.Values{"cluster": {"prod"}, "member": {"etcd-2"}}, until: "Requests"},
 	"benchmark": {chosen: grafanatest.Values{"type": {"write"}}, until: "Trends"},
 	"native":    {chosen: ofClusters(quorumLost), until: "Requests"},

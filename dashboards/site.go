@@ -142,6 +142,12 @@ func (f *form) query(query string) string {
 	const noCluster = "ALERTS{" + promql.ClusterSlot + `=""`
 	result = strings.ReplaceAll(result, noCluster+promql.KeepSlot(chosen), noCluster+promql.KeepSlot(chosenOrNone))
 
+	// Native puts the cluster after the instance where the other side of a join selects the kept labels.
+	for _, match := range []string{`=~"$cluster"`, `=""`} {
+		joined := `"$instance",` + promql.ClusterSlot + match
+		result = strings.ReplaceAll(result, joined+promql.KeepSlot(chosen), joined)
+	}
+
 	return acrossClusters.ReplaceAllString(result, "$1")
 }
 

@@ -43,7 +43,7 @@ func TestFormOfTheDefaultSite(t *testing.T) {
 
 // With another label, the word cluster is left only in prose, in UIDs and as the name of the variable.
 func TestRenderRenamesEveryLabel(t *testing.T) {
-	allowed := regexp.MustCompile(`"(description|title|noValue|text|name)": .*|[$-]cluster`)
+	allowed := regexp.MustCompile(`"(description|title|noValue|text|name)": "(\\.|[^"\\])*"|[$-]cluster`)
 	label := regexp.MustCompile(`.*(\b|\\b)cluster\b.*`)
 	for name := range bundled(t) {
 		_, text := rendered(t, name, promql.Site{ClusterLabel: "etcd", Keep: []string{"team"}})
@@ -60,8 +60,9 @@ func TestRenderSelectsInEveryQuery(t *testing.T) {
 		unselected := eachSelector(func(_ known, s selector) string {
 			scraped := name == "native" && s.metric != "ALERTS" && !strings.Contains(s.metric, ":") &&
 				!strings.HasPrefix(s.metric, "etcd_monitor_")
-			if strings.Contains(s.matchers, site.Selector) != scraped ||
-				!strings.Contains(s.matchers, `cluster=~"$label_cluster`) || !strings.Contains(s.matchers, `team=~"$label_team`) {
+			pinned := strings.Contains(s.matchers, `cluster=~"$label_cluster`) && strings.Contains(s.matchers, `team=~"$label_team`)
+			joined := strings.TrimPrefix(s.matchers, site.Selector+",") == lookup || strings.Contains(s.matchers, `"$instance",etcd=`)
+			if strings.Contains(s.matchers, site.Selector) != scraped || !pinned && !joined {
 				return s.matchers
 			}
 			return ""

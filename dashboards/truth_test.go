@@ -47,6 +47,7 @@ func nothingWarns(t *testing.T, s scene) {
 	s.shows(t, "fleet/Members down", "0 [green]")
 	s.shows(t, "cluster/Findings", "none reported")
 	s.shows(t, "native/etcd alarms", "none [green]")
+	s.shows(t, "member/Version", "version: 3.")
 	s.shows(t, "cluster/Writes", "No data: requires --probe.write")
 	s.shows(t, "fleet/Clusters/table", "Alarms: 0 [green]", "Alerts: 0 [green]")
 	s.shows(t, "cluster/Unreachable endpoints", "all members respond [green]")
@@ -64,6 +65,7 @@ func memberIsDown(t *testing.T, s scene) {
 func quorumIsLost(t *testing.T, s scene) {
 	t.Helper()
 	s.shows(t, "fleet/Firing alerts/table", "EtcdQuorumLost")
+	s.shows(t, "fleet/First finding of each cluster", "Finding: member_down", "Effect: quorum lost [red]")
 	s.shows(t, "fleet/Quorum lost", "1 [red]")
 	s.shows(t, "fleet/Quorum", "yes [green]", "LOST [red]\n")
 	s.shows(t, "cluster/Leader", "no leader [red]")

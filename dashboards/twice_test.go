@@ -124,6 +124,7 @@ func TestWhichTargetsAreOneMember(t *testing.T) {
 			for _, target := range targets {
 				job := "etcd-" + c.name + strings.Repeat("+", len(jobs[c.name]))
 				jobs[c.name] = append(jobs[c.name], job)
+				made.add("etcd_server_id", "instance=z cluster=other server_id=2 job="+job, held("1")) // This shows that the job is etcd.
 				made.add("up", target+" job="+job, strings.ReplaceAll(values, gap, "0"))
 				made.add("etcd_server_id", target+" server_id=1 job="+job, values)
 				made.add("process_start_time_seconds", target+" job="+job, strings.ReplaceAll(values, "1", strconv.Itoa(len(made.Series))))
@@ -144,6 +145,47 @@ func TestWhichTargetsAreOneMember(t *testing.T) {
 		tile, table := panels[0], panels[1]
 		if c := cases[i]; tile.Cells()[0].Text != c.failing || table.Empty || len(table.Rows) != c.rows {
 			t.Errorf("%s: want %s down and %d rows:\n%s%s", c.name, c.failing, c.rows, describe(tile), describe(table))
+		}
+	}
+}
+
+// Other programs do not change any panel, and choosing a cluster hides the others, with or without the label cluster.
+func TestNativeShowsOnlyTheChosen(t *testing.T) {
+	suite.Rules(t)
+	t.Parallel()
+	members := readRecording(t).with(func(s *recordedSeries) bool { return s.Labels["job"] == "etcd" && s.Labels["le"] == "" })
+	asJob := func(cluster, job string) recording {
+		return members.with(func(s *recordedSeries) bool {
+			from := s.Labels["cluster"]
+			s.Labels["job"] = job
+			delete(s.Labels, "cluster")
+			return from == cluster
+		})
+	}
+
+	alone, amongPrograms := asJob(memberDown, "store"), asJob(memberDown, "store")
+	for _, job := range []string{"loki", "etcd-proxy", "store"} {
+		program := asJob(quorumLost, job).with(func(s *recordedSeries) bool {
+			name := s.Labels["__name__"]
+			return name != "etcd_server_id" && name != "etcd_server_is_leader" && !strings.Contains(name, ":")
+		})
+		amongPrograms.Series = append(amongPrograms.Series, program.Series...)
+	}
+
+	amongClusters := members.with(func(s *recordedSeries) bool { return s.Labels["cluster"] == memberDown })
+	amongClusters.Series = slices.Concat(amongClusters.Series, alone.Series, asJob(quorumLost, "etcd-a").Series, asJob(noSpace, "etcd-b").Series)
+
+	native := only(bundled(t), "native")
+	want := alone.replay(t).see(t, native, nil)
+	want.shows(t, "native/Targets down", "1 [orange]")
+	for name, s := range map[string]scene{
+		"among programs": amongPrograms.replay(t).see(t, native, nil),
+		"among clusters": amongClusters.replay(t).see(t, native, ofClusters("store")),
+	} {
+		for i, p := range s["native"] {
+			if got, want := lines(p), lines(want["native"][i]); !slices.Equal(got, want) {
+				t.Errorf("%s: %s:\n got %q\nwant %q", name, p.Title, got, want)
+			}
 		}
 	}
 }

@@ -7,24 +7,24 @@ const (
 
 // nativeAlarms is 1 for each alarm that is raised, 0 for a cluster that is known to have none, and otherwise NaN.
 // etcd's count may stay up after the alarm is disarmed, so this has the exceptions of EtcdServerAlarmActive.
+// It does not read that alert, which keeps firing for a while after a repair.
 func nativeAlarms() string {
 	const by, sameAlarm = "cluster, alarm", " on (cluster, job, instance, server_id, alarm_type) "
 	counts, puts := instances.of(alarmCount), instances.gauge(perInstance, putCount)
-	shown := most("group", perCluster, orJob(instances.of("up")))
-	exported := most("max", by, "last_over_time("+clusters.of("etcd_monitor_member_alarm_active")+"[3m])")
+	exported := clusters.gauge(by, "etcd_monitor_member_alarm_active")
 
 	counted := counts + " > 0\nunless" + sameTarget + puts + " > (" + putsAtAlarm() + ")" +
-		"\nunless" + sameAlarm + instances.of("etcd_server:alarm_disarmed") +
+		"\nunless" + sameAlarm + lookup.of("etcd_server:alarm_disarmed") +
 		"\nunless" + sameAlarm + "(" + alarmFell() + ")"
 	raised := most("group", by, "label_join("+orJob(counted)+`, "alarm", "", "alarm_type")`) + " unless " + exported + " == 0" +
-		"\nor " + clusters.gauge(by, "ALERTS", `alertname="EtcdServerAlarmActive"`, `alertstate="firing"`) +
-		"\nor " + exported + " == 1 and on (cluster) " + shown
+		"\nor " + exported + " == 1"
 
 	// Under either alarm, etcd rejects every put.
 	writable := instances.of(putCount) + " > " + instances.of(putCount) + " offset 2m"
-	none := most("group", perCluster, orJob(counts+" or "+writable)+" or "+exported+" and on (cluster) "+shown)
+	none := most("group", perCluster, orJob(counts+" or "+writable)+" or "+exported)
+	unknown := most("group", perCluster, orJob(lastIDs())) + " * NaN"
 
-	return firstOf(raised, "0 * "+none, shown+" * NaN")
+	return "(" + firstOf(raised, "0 * "+none, unknown) + ")\nand on (cluster) " + chosenClusters()
 }
 
 // putsAtAlarm is the number of puts when an alarm was last raised. Without the rules, it looks back for a day.
@@ -32,7 +32,7 @@ func putsAtAlarm() string {
 	counts := instances.of(alarmCount)
 	atRise := most("max", perInstance, instances.of(putCount)+" and"+sameTarget+"("+counts+" unless "+counts+" <= "+counts+" offset 1m)")
 
-	return instances.gauge(perInstance, "etcd_server:puts_at_alarm") +
+	return lookup.gauge(perInstance, "etcd_server:puts_at_alarm") +
 		"\nor " + atRise +
 		"\nor last_over_time(" + atRise + "[1d:1m])" +
 		"\nor " + most("max", perInstance, instances.of(putCount)+" offset 1d")
@@ -44,5 +44,5 @@ func alarmFell() string {
 	restarted := func(metric string) string { return "resets(" + instances.of(metric) + "[1d]) > 0" }
 
 	return counts + " < max_over_time(" + counts + "[1d])\nunless" + sameTarget +
-		"(" + instances.of("etcd_server:alarms") + " or " + restarted(putCount) + " or " + restarted("process_cpu_seconds_total") + ")"
+		"(" + lookup.of("etcd_server:alarms") + " or " + restarted(putCount) + " or " + restarted("process_cpu_seconds_total") + ")"
 }

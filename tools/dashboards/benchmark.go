@@ -6,8 +6,8 @@ func benchmark() *dashboard {
 	d := newDashboard("benchmark", "etcd / Benchmark", "The latest result of each benchmark: whether it met its objectives, how it compares with earlier results, and whether the benchmark still runs.")
 	d.Time = timeRange{"now-7d", "now"}
 	d.Refresh = "1m"
-	d.choose("cluster", "Cluster", clustersOf("etcd_monitor_benchmark_last_run_timestamp_seconds"), ".+")
-	d.choose("type", "Type", `label_values(etcd_monitor_benchmark_last_run_timestamp_seconds{cluster=~"$cluster"}, type)`, ".+")
+	d.choose("cluster", "Cluster", clustersOf("etcd_monitor_benchmark_last_run_timestamp_seconds"))
+	d.choose("type", "Type", `label_values(etcd_monitor_benchmark_last_run_timestamp_seconds{cluster=~"$cluster"}, type)`)
 	d.marks(annotation{
 		Name: "Runs", IconColor: "green", TagKeys: "cluster,type", TitleFormat: "Benchmark ended", TextFormat: "{{cluster}} {{type}}",
 		Expr: runs.gauge(perRun, "etcd_monitor_benchmark_last_run_timestamp_seconds") + " * 1000", UseValueForTime: true,

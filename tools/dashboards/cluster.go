@@ -5,20 +5,20 @@ package main
 // the disk, the network or the load.
 func cluster() *dashboard {
 	d := newDashboard("cluster", "etcd / Cluster", "The state of one or more clusters: whether they work, who leads, which member has a problem, and whether it is the disk, the network or the load.")
-	d.choose("cluster", "Cluster", clustersOf("etcd_monitor_cluster_up"), ".+")
-	d.choose("member", "Member", `label_values(etcd_monitor_member_configured{cluster=~"$cluster"}, member)`, ".+")
+	d.choose("cluster", "Cluster", clustersOf("etcd_monitor_cluster_up"))
+	d.choose("member", "Member", `label_values(etcd_monitor_member_configured{cluster=~"$cluster"}, member)`)
 	d.marks(leaderChanged, membershipChanged, defragmented)
 	top := append([]*panel{findings()}, vitals()...)
-	d.row("Health", append(top, memberStates(), memberTable(), unreachable(), ourFiring().size(12, 6))...)
+	d.row("Health", append(top, memberStates(), memberTable().detail(), unreachable(), ourFiring().size(12, 6))...)
 	d.row("Latency", latencies()...)
-	d.row("Raft", raft()...)
+	d.collapsedRow("Raft", raft()...)
 	d.row("Database", database()...)
-	d.row("What fills the database", census()...)
-	d.row("Disk and network", walFsync(), backendCommit(),
+	d.collapsedRow("What fills the database", census()...)
+	d.collapsedRow("Disk and network", walFsync(), backendCommit(),
 		peerRoundTrips("From each member to each peer. One high line points to a slow link, several from the same member to a slow member. Requires the digest."))
-	d.row("Client requests", clients()...)
-	d.row("Backups", backups().size(24, 5))
-	d.row("Certificates and monitoring", certificates(), rounds())
+	d.collapsedRow("Client requests", clients()...)
+	d.collapsedRow("Backups", backups().size(24, 5))
+	d.collapsedRow("Certificates and monitoring", certificates(), rounds())
 	return d
 }
 
@@ -119,13 +119,13 @@ func latencies() []*panel {
 	failed := most("sum", "cluster, op, reason", m.rate("cluster, member, op, reason", "etcd_monitor_probe_errors_total"))
 	return []*panel{
 		probes("Linearizable reads", "Latency of probes confirmed by a quorum, through all selected members. Clients with default settings see the same latency. Dashed line: the alert threshold.", "{{cluster}}", perCluster, "read_linearizable"),
-		probes("Serializable reads", "Latency of probes that a member serves alone: its own speed, without disk and peers.", "{{cluster}}", perCluster, "read_serializable"),
+		probes("Serializable reads", "Latency of probes that a member serves alone: its own speed, without disk and peers.", "{{cluster}}", perCluster, "read_serializable").size(12, 8).detail(),
 		probes("Writes", "Latency of probes that write one small key. It includes two disk syncs and a round trip.", "{{cluster}}", perCluster, "write").
 			empty("requires --probe.write"),
 		heatmap("Linearizable reads, distribution", "Number of answered probes by latency. Two separate bands mean two groups, such as nearby members and one that is far away.",
-			q("{{le}}", heat), q("", native)),
+			q("{{le}}", heat), q("", native)).detail(),
 		graph("Linearizable reads by member, p99", "Shows whether one member is slow, or all of them.", q("{{cluster}} {{member}}", m.probeQuantile("0.99", perMember, "read_linearizable"))).
-			unit("s").logarithmic().limits("max_latency_seconds").runbooks("EtcdProbeLatencyHigh").size(12, 8),
+			unit("s").logarithmic().limits("max_latency_seconds").runbooks("EtcdProbeLatencyHigh"),
 		graph("Failed probes", "Per second, by reason. Timeouts also count in the percentiles above.", q("{{cluster}} {{op}}: {{reason}}", failed)).
 			unit("reqps").empty("the metric appears with the first failed probe").size(24, 6),
 	}
@@ -168,7 +168,7 @@ func database() []*panel {
 			limits("db_quota_ratio_warning", "db_quota_ratio_critical").runbooks("EtcdDatabaseNearQuota", "EtcdAlarmActive"),
 		graph("Size and space in use", "The database file and the data in it, for the largest member. The difference is free space, which etcd reuses and a defragmentation returns.",
 			q("{{cluster}} file", most("max", perCluster, size)), q("{{cluster}} in use", most("max", perCluster, inUse))).
-			unit("bytes").runbooks("EtcdDatabaseFragmented"),
+			unit("bytes").runbooks("EtcdDatabaseFragmented").detail(),
 		graph("Growth of the data", "Growth of the database file and of the space in use in the last two minutes. Regular steps and compactions are averaged. The time to quota follows the file.",
 			q("{{cluster}} {{member}} file", m.gauge(perMember, "etcd_monitor_member_db_growth_bytes_per_second")),
 			q("{{cluster}} {{member}} in use", m.gauge(perMember, "etcd_monitor_member_db_in_use_growth_bytes_per_second"))).
@@ -177,9 +177,9 @@ func database() []*panel {
 			now("{{cluster}}", eachCluster(timeToQuota()))).unit("dtdurations").colors("orange", fillingHorizon, "blue").
 			words(timeToQuotaWords).runbooks("EtcdDatabaseFillingUp").size(8, 8),
 		graph("Space that a defragmentation would free", "Per member, because each has its own database file.", q("{{cluster}} {{member}}", size+"\n-\n"+inUse)).
-			unit("bytes").runbooks("EtcdDatabaseFragmented"),
+			unit("bytes").runbooks("EtcdDatabaseFragmented").detail(),
 		graph("Revisions kept", "Revisions since the last compaction. If the line only climbs, compaction has stopped. Requires the digest.",
-			q("{{cluster}}", kept)).unit("short").runbooks("EtcdCompactionStalled").empty(noDigest),
+			q("{{cluster}}", kept)).unit("short").runbooks("EtcdCompactionStalled").empty(noDigest).detail(),
 	}
 }
 

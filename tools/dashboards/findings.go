@@ -20,25 +20,29 @@ const (
 // findingsID is outside of the sequence of IDs, by which people link to the other panels.
 const findingsID = 1000
 
+const rank = "etcd_monitor_cluster_finding_rank"
+
 // fault matches causes and their symptoms.
 const fault = `status!="remark"`
 
 // ofWitnesses leaves out an exporter that cannot reach a cluster which another one reaches: the fault is its own.
 func ofWitnesses(metric string, matchers ...string) string {
+	return clusters.of(metric, matchers...) + exceptCutOff()
+}
+
+func exceptCutOff() string {
 	up := clusters.of("etcd_monitor_cluster_up")
-	return clusters.of(metric, matchers...) + " unless on (cluster, job, instance) (" + up + " == 0 and on (cluster) " + up + " == 1)"
+	return " unless on (cluster, job, instance) (" + up + " == 0 and on (cluster) " + up + " == 1)"
 }
 
 // ranked has the findings in the order of diagnose. If two exporters differ, the graver finding comes first.
 func ranked() string {
-	of := func(matchers ...string) string {
-		return most("min", "cluster, code, member, severity, cause, reason", ofWitnesses("etcd_monitor_cluster_finding_rank", matchers...))
-	}
+	places := clusters.of(rank, fault, `severity="critical"`) +
+		"\nor " + clusters.of(rank, fault, `severity="warning"`) + " + 0.1" +
+		"\nor " + clusters.of(rank, fault) + " + 0.2" +
+		"\nor " + clusters.of(rank) + " + " + strconv.Itoa(remarksAt)
 
-	return of(fault, `severity="critical"`) +
-		"\nor " + of(fault, `severity="warning"`) + " + 0.1" +
-		"\nor " + of(fault) + " + 0.2" +
-		"\nor " + of() + " + " + strconv.Itoa(remarksAt)
+	return most("min", "cluster, code, member, severity, cause, reason", "("+places+")"+exceptCutOff())
 }
 
 // unranked has all findings, also those of etcd-monitor 1.1, without their order and their texts.
@@ -68,37 +72,49 @@ func withoutFindings() string {
 }
 
 func findings() *panel {
+	rows := firstOf("bottomk by (cluster, code, member, severity) (1, "+ranked()+")",
+		placed(unrankedAt, "The order is unknown: the exporter is too old, or its metrics are filtered.", unranked()),
+		withoutFindings())
+
 	return findingsTable("Findings", "What etcd-monitor finds now, at most 20 for a cluster: the deepest cause first, then its symptoms, and remarks last.",
-		"bottomk by (cluster, code, member, severity) (1, "+ranked()+")",
-		placed(unrankedAt, "The order is unknown: the exporter is too old, or its metrics are filtered.", unranked())).size(24, 6)
+		rows, column{title: "Caused by", label: "cause", link: catalogueEntry("cause"), width: 200}).size(24, 7)
 }
 
 // firstFindings has no rows for symptoms, so a member that is down must show that it has cost the quorum.
 func firstFindings() *panel {
+	const lost = "quorum lost"
 	first := "bottomk by (cluster) (1, " + ranked() + ")"
-	critical := most("group", perCluster, ofWitnesses("etcd_monitor_cluster_finding_rank", fault, `severity="critical"`))
+	critical := most("group", perCluster, ofWitnesses(rank, fault, `severity="critical"`))
+	rows := firstOf(saying("severity", "critical", "floor("+first+") and on (cluster) "+critical), first, withoutFindings())
+
+	// The join would drop the row of a cluster that is missing from effects.
+	noQuorum := most("group", perCluster, clusters.gauge(perCluster, "etcd_monitor_cluster_has_quorum")+" == 0")
+	effects := firstOf(saying("effect", lost, noQuorum), knownClusters(), most("group", perCluster, clusters.of(rank)))
 
 	return findingsTable("First finding of each cluster",
 		"The deepest cause of the worst fault, or otherwise a remark. It is critical if that fault is. Click a cluster to see all its findings.",
-		saying("severity", "critical", "floor("+first+") and on (cluster) "+critical), first)
+		"("+rows+")\n* on (cluster) group_left (effect) ("+effects+")",
+		column{title: "Effect", label: "effect", words: says(lost, lost, "red"), width: 120}).size(24, 9)
 }
 
-func findingsTable(title, description string, queries ...string) *panel {
+func catalogueEntry(label string) *link {
+	return &link{Title: "Evidence and first step", Type: "link", URL: catalogue + "#${__data.fields." + label + "}", Tags: []string{}, TargetBlank: true}
+}
+
+// findingsTable lists findings. The column related has their causes or their effects.
+func findingsTable(title, description, query string, related column) *panel {
 	open := to("Show this cluster", "etcd-monitor-cluster", "cluster").row()
-	entry := func(label string) *link {
-		return &link{Title: "Evidence and first step", Type: "link", URL: catalogue + "#${__data.fields." + label + "}", Tags: []string{}, TargetBlank: true}
-	}
 
 	p := table(title, description+" Click a finding to open its entry in the catalogue.",
 		[]column{
 			{title: "Cluster", label: "cluster", link: &open, width: 150},
 			{title: "Severity", label: "severity", words: findingWords, width: 120},
-			{title: "Finding", label: "code", link: entry("code"), width: 240},
+			{title: "Finding", label: "code", link: catalogueEntry("code"), width: 240},
 			{title: "Member", label: "member", width: 150},
-			{title: "Caused by", label: "cause", link: entry("cause"), width: 200},
+			related,
 			{title: "Details", label: "reason", long: true},
 		},
-		column{query: firstOf(firstOf(queries...), withoutFindings())},
+		column{query: query},
 	).empty("this Prometheus has no metrics of the exporter")
 
 	// The table itself can only sort by a column that it shows.

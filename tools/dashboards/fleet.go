@@ -4,13 +4,13 @@ package main
 // a problem.
 func fleet() *dashboard {
 	d := newDashboard("fleet", "etcd / Fleet", "All clusters that etcd-monitor monitors, and which of them have a problem. Click a cluster to open its dashboard.")
-	d.choose("cluster", "Cluster", clustersOf("etcd_monitor_cluster_up"), ".+")
+	d.choose("cluster", "Cluster", clustersOf("etcd_monitor_cluster_up"))
 	d.marks(leaderChanged, membershipChanged)
 	top := append([]*panel{firstFindings()}, fleetCounts()...)
 	d.row("Clusters", append(top, fleetTable(), ourFiring().size(24, 6))...)
 	d.row("Trends", fleetLines()...)
-	d.row("Backups", backups())
-	d.row("Certificates and monitoring", certificates(), rounds())
+	d.collapsedRow("Backups", backups())
+	d.collapsedRow("Certificates and monitoring", certificates(), rounds())
 	return d
 }
 
@@ -80,12 +80,12 @@ func fleetLines() []*panel {
 			q("{{cluster}}", quorum())).words(quorumWords).runbooks("EtcdQuorumLost"),
 		graph("Fault tolerance", "How many more voting members can fail before the quorum is lost. At 0, the next failure is an outage. Below 0, the quorum is lost.",
 			q("{{cluster}}", c.gauge(perCluster, "etcd_monitor_cluster_failure_tolerance"))).unit("short").
-			custom("lineInterpolation", "stepAfter").runbooks("EtcdNoFaultTolerance"),
+			custom("lineInterpolation", "stepAfter").runbooks("EtcdNoFaultTolerance").size(24, 8).detail(),
 		graph("Slowest linearizable read, p99", "Latency of probes through the slowest member of each cluster. Dashed line: the alert threshold; if clusters differ, the strictest.",
-			q("{{cluster}}", slowest)).unit("s").logarithmic().limits("max_latency_seconds").runbooks("EtcdProbeLatencyHigh"),
+			q("{{cluster}}", slowest)).unit("s").logarithmic().limits("max_latency_seconds").runbooks("EtcdProbeLatencyHigh").size(12, 8),
 		graph("Quota used, fullest member", "At 100 %, etcd raises NOSPACE and rejects writes. Dashed lines: the alert thresholds.",
 			q("{{cluster}}", most("max", perCluster, c.quotaShare()))).unit("percentunit").
-			limits("db_quota_ratio_warning", "db_quota_ratio_critical").runbooks("EtcdDatabaseNearQuota"),
+			limits("db_quota_ratio_warning", "db_quota_ratio_critical").runbooks("EtcdDatabaseNearQuota").size(12, 8),
 	}
 }
 

@@ -20,13 +20,13 @@ func newDashboard(name, title, description string) *dashboard {
 	}
 }
 
-// choose adds a variable with the values of a label. `all` is what the choice
-// "All" matches; if it is empty, that is the list of all values.
-func (d *dashboard) choose(name, label, query, all string) {
+// choose adds a variable with the values of a label. Its "All" is a pattern, because Grafana would
+// otherwise write every value into each query.
+func (d *dashboard) choose(name, label, query string) {
 	d.Templating.List = append(d.Templating.List, variable{
 		Name: name, Label: label, Type: "query", Datasource: &chosen, Definition: query,
 		Query:   map[string]any{"query": query, "refId": "PrometheusVariableQueryEditor-VariableQuery", "qryType": 1},
-		Refresh: 2, Sort: 1, Multi: true, IncludeAll: true, AllValue: all,
+		Refresh: 2, Sort: 1, Multi: true, IncludeAll: true, AllValue: ".+",
 		Current: map[string]any{"selected": true, "text": []string{"All"}, "value": []string{"$__all"}},
 	})
 }
@@ -44,7 +44,7 @@ func (d *dashboard) chooseClusterOrJob(selector string) {
 // chooseFound adds a variable with the values that a query finds for the label
 // of the same name.
 func (d *dashboard) chooseFound(name, label, query string) {
-	d.choose(name, label, "query_result("+query+")", "")
+	d.choose(name, label, "query_result("+query+")")
 	v := &d.Templating.List[len(d.Templating.List)-1]
 	v.Query = map[string]any{"query": v.Definition, "refId": "PrometheusVariableQueryEditor-VariableQuery", "qryType": 3}
 	v.Regex = `/\b` + name + `="([^"]*)"/`
@@ -73,32 +73,4 @@ var membershipChanged = annotation{
 var defragmented = annotation{
 	Name: "Defragmentations", IconColor: "orange", TagKeys: "cluster,member", TitleFormat: "Defragmentation", TextFormat: "{{cluster}} {{member}}",
 	Expr: members.gauge(perMember, "etcd_monitor_member_defrag_inflight") + " > 0",
-}
-
-// row adds a heading, with panels below it from left to right.
-func (d *dashboard) row(title string, panels ...*panel) {
-	y := 0
-	for _, p := range d.Panels {
-		y = max(y, p.GridPos.Y+p.GridPos.H)
-	}
-	d.add(&panel{Type: "row", Title: title, GridPos: gridPos{H: 1, W: 24, Y: y}, Collapsed: new(false), Panels: []*panel{}})
-	y++
-	x, height := 0, 0
-	for _, p := range panels {
-		if x+p.GridPos.W > 24 {
-			x, y, height = 0, y+height, 0
-		}
-		p.GridPos.X, p.GridPos.Y = x, y
-		x, height = x+p.GridPos.W, max(height, p.GridPos.H)
-		p.showMissing()
-		d.add(p)
-	}
-}
-
-func (d *dashboard) add(p *panel) {
-	if p.ID == 0 {
-		d.lastID++
-		p.ID = d.lastID
-	}
-	d.Panels = append(d.Panels, p)
 }

@@ -13,6 +13,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 )
 
 func main() {
@@ -44,13 +45,23 @@ func write(dir string) error {
 	return nil
 }
 
-// encode returns the file. It is indented for readable diffs, and < and > are
-// not escaped, for readable queries.
+var (
+	lineBreak = regexp.MustCompile(`\n *`)
+	// lineStart matches the beginning of a panel, a variable, a query, or a group of settings.
+	lineStart = regexp.MustCompile(`\{"id": \d|\{"(name|refId|matcher)":|"(fieldConfig|transformations)":`)
+)
+
+// encode returns the file. It has enough lines for readable diffs, but no indentation, because it has
+// to fit into an annotation of Kubernetes. < and > are not escaped, for readable queries.
 func encode(d *dashboard) ([]byte, error) {
 	var b bytes.Buffer
 	enc := json.NewEncoder(&b)
 	enc.SetEscapeHTML(false)
-	enc.SetIndent("", "  ")
-	err := enc.Encode(d)
-	return b.Bytes(), err
+	enc.SetIndent("", " ")
+	if err := enc.Encode(d); err != nil {
+		return nil, err
+	}
+
+	joined := lineBreak.ReplaceAll(b.Bytes(), nil)
+	return append(lineStart.ReplaceAll(joined, []byte("\n$0")), '\n'), nil
 }

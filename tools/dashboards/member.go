@@ -4,8 +4,8 @@ package main
 // (utilization, saturation, errors) and its requests (rate, errors, duration).
 func member() *dashboard {
 	d := newDashboard("member", "etcd / Member", "One or more members: the resources they use, the requests they get, and the watchers, leases and keys they hold.")
-	d.choose("cluster", "Cluster", clustersOf("etcd_monitor_cluster_up"), ".+")
-	d.choose("member", "Member", `label_values(etcd_monitor_member_configured{cluster=~"$cluster"}, member)`, ".+")
+	d.choose("cluster", "Cluster", clustersOf("etcd_monitor_cluster_up"))
+	d.choose("member", "Member", `label_values(etcd_monitor_member_configured{cluster=~"$cluster"}, member)`)
 	d.marks(leaderChanged, membershipChanged, defragmented)
 	d.row("State", append([]*panel{memberStates()}, memberNow()...)...)
 	d.row("Resources", resources()...)
@@ -17,9 +17,8 @@ func member() *dashboard {
 func memberNow() []*panel {
 	m := members
 	return []*panel{
-		stat("Version", "How many of the members run each version of etcd.",
-			now("members with {{version}}", most("count", "version", m.gauge("cluster, member, version", "etcd_monitor_member_info", `version!=""`)))).
-			names().colors("blue").size(4, 4),
+		labelTile("Version", "The version of etcd that the member runs.", "version",
+			m.gauge("cluster, member, version", "etcd_monitor_member_info", `version!=""`)).size(4, 4),
 		stat("Started", "When the member's process started. Requires the digest.", now("{{cluster}} {{member}}", m.gauge(perMember, "etcd_monitor_member_start_time_seconds")+" * 1000")).
 			unit("dateTimeFromNow").colors("blue").size(4, 4),
 		stat("Response time", "How long the member took to respond to a Status request in the last scrape.", now("{{cluster}} {{member}}", m.gauge(perMember, "etcd_monitor_member_rtt_seconds"))).
@@ -45,18 +44,18 @@ func resources() []*panel {
 			q("{{cluster}} {{member}}", m.gauge(perMember, "etcd_monitor_member_resident_memory_bytes")),
 			q("{{cluster}} {{member}} database", m.gauge(perMember, "etcd_monitor_member_db_size_bytes"))).
 			unit("bytes").override("byFrameRefID", "B", dashed, unfilled).runbooks("EtcdMemoryHigh").empty(noDigest),
-		walFsync(),
-		backendCommit(),
+		walFsync().size(12, 8),
+		backendCommit().size(12, 8),
 		graph("Network", "Bytes per second sent, and received (below zero), in the member's network namespace. etcd 3.6 and later. Requires the digest.",
 			q("{{cluster}} {{member}} sent", m.rate(perMember, "etcd_monitor_member_network_transmit_bytes_total")),
 			q("{{cluster}} {{member}} received", "-"+m.rate(perMember, "etcd_monitor_member_network_receive_bytes_total"))).
-			unit("binBps").empty("requires etcd 3.6 or later, and the digest"),
-		peerRoundTrips("Round-trip time from the member to each of its peers. Requires the digest."),
+			unit("binBps").empty("requires etcd 3.6 or later, and the digest").detail(),
+		peerRoundTrips("Round-trip time from the member to each of its peers. Requires the digest.").detail(),
 		graph("Slow applies, reads and heartbeats", "Per second: applies over 100 ms, confirmed reads that waited for the leader, heartbeats that a busy leader sent late. Requires the digest.",
 			q("{{cluster}} {{member}} applies", m.rate(perMember, "etcd_monitor_member_slow_applies_total")),
 			q("{{cluster}} {{member}} reads", m.rate(perMember, "etcd_monitor_member_slow_reads_total")),
 			q("{{cluster}} {{member}} heartbeats", m.rate(perMember, "etcd_monitor_member_heartbeat_send_failures_total"))).
-			unit("cps").runbooks("EtcdSlowApplies").empty(noDigest),
+			unit("cps").runbooks("EtcdSlowApplies").empty(noDigest).detail(),
 	}
 }
 
@@ -88,20 +87,20 @@ func requests() []*panel {
 			limits("max_error_ratio").runbooks("EtcdGRPCErrorBudgetBurn", "EtcdGRPCErrorsSlowBurn").empty(noDigest),
 		graph("Errors by method and code", "Per second, including errors caused by clients. Streams that a client closes count as Canceled. Requires the digest.",
 			q("{{cluster}} {{member}} {{method}}: {{code}}", m.requests("cluster, member, method, code", `code!="OK"`)+" > 0")).
-			unit("reqps").empty("requires the digest, and a request that failed"),
+			unit("reqps").empty("requires the digest, and a request that failed").detail(),
 		probes("Linearizable reads", "Latency of probes through the member, confirmed by a quorum.", "{{cluster}} {{member}}", perMember, "read_linearizable"),
-		probes("Serializable reads", "Latency of probes that the member serves alone: its own speed, without disk and peers.", "{{cluster}} {{member}}", perMember, "read_serializable"),
+		probes("Serializable reads", "Latency of probes that the member serves alone: its own speed, without disk and peers.", "{{cluster}} {{member}}", perMember, "read_serializable").detail(),
 		graph("Time to apply, p99", "Time from the commit of a proposal until the member has applied it. Healthy: below 10 ms. etcd 3.5 and later. Requires the digest.",
 			q("{{cluster}} {{member}}", m.quantile("0.99", perMember, "etcd_monitor_member_apply_duration_seconds"))).
-			unit("s").logarithmic().runbooks("EtcdSlowApplies").empty("requires etcd 3.5 or later, and the digest"),
+			unit("s").logarithmic().runbooks("EtcdSlowApplies").empty("requires etcd 3.5 or later, and the digest").detail(),
 		graph("Proposals", "Committed and failed proposals per second. Requires the digest.",
 			q("{{cluster}} {{member}} committed", m.rate(perMember, "etcd_monitor_member_proposals_committed")),
 			q("{{cluster}} {{member}} failed", m.rate(perMember, "etcd_monitor_member_proposals_failed_total"))).
-			unit("cps").runbooks("EtcdProposalsFailing").empty(noDigest),
+			unit("cps").runbooks("EtcdProposalsFailing").empty(noDigest).detail(),
 		traffic("Client traffic", "clients", "etcd_monitor_member_client_sent_bytes_total", "etcd_monitor_member_client_received_bytes_total").
-			empty(noDigest),
+			empty(noDigest).detail(),
 		traffic("Peer traffic", "peers", "etcd_monitor_member_peer_sent_bytes_total", "etcd_monitor_member_peer_received_bytes_total").
-			empty("requires more than one member, and the digest"),
+			empty("requires more than one member, and the digest").detail(),
 	}
 }
 
@@ -118,20 +117,20 @@ func objects() []*panel {
 		graph("Watchers", "Number of watchers, and of the streams they use. Requires the digest.",
 			q("{{cluster}} {{member}} watchers", m.gauge(perMember, "etcd_monitor_member_watchers")),
 			q("{{cluster}} {{member}} streams", m.gauge(perMember, "etcd_monitor_member_watch_streams"))).
-			unit("short").runbooks("EtcdWatcherExplosion").empty(noDigest),
+			unit("short").runbooks("EtcdWatcherExplosion").empty(noDigest).size(12, 8).detail(),
 		graph("Slow watchers and pending events", "Watchers that are behind, and events that still have to be sent. Requires the digest.",
 			q("{{cluster}} {{member}} watchers", m.gauge(perMember, "etcd_monitor_member_slow_watchers")),
 			q("{{cluster}} {{member}} events", m.gauge(perMember, "etcd_monitor_member_pending_events"))).
-			unit("short").runbooks("EtcdSlowWatchers").empty(noDigest),
+			unit("short").runbooks("EtcdSlowWatchers").empty(noDigest).size(12, 8).detail(),
 		graph("Streams", "Open watch and lease streams. etcd does not report its number of connections; this is the closest metric. Requires the digest.",
-			q("{{cluster}} {{member}}", m.gauge(perMember, "etcd_monitor_member_active_streams"))).unit("short").empty(noDigest),
+			q("{{cluster}} {{member}}", m.gauge(perMember, "etcd_monitor_member_active_streams"))).unit("short").empty(noDigest).size(12, 8).detail(),
 		graph("Keys", "Number of keys on the member. Requires the digest.", q("{{cluster}} {{member}}", m.gauge(perMember, "etcd_monitor_member_keys"))).
-			unit("short").empty(noDigest),
+			unit("short").empty(noDigest).size(12, 8),
 		graph("Leases, net", "Leases granted minus leases revoked or expired since the process started. Negative if older leases have ended since. It keeps climbing if clients never reuse leases. Requires the digest.",
-			q("{{cluster}} {{member}}", leases)).unit("short").runbooks("EtcdLeaseExplosion").empty(noDigest),
+			q("{{cluster}} {{member}}", leases)).unit("short").runbooks("EtcdLeaseExplosion").empty(noDigest).size(12, 8).detail(),
 		graph("Database", "Size of the database file, and the space in use.",
 			q("{{cluster}} {{member}} file", m.gauge(perMember, "etcd_monitor_member_db_size_bytes")),
 			q("{{cluster}} {{member}} in use", m.gauge(perMember, "etcd_monitor_member_db_in_use_bytes"))).
-			unit("bytes").runbooks("EtcdDatabaseFragmented"),
+			unit("bytes").runbooks("EtcdDatabaseFragmented").size(12, 8),
 	}
 }

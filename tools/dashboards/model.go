@@ -101,6 +101,8 @@ type panel struct {
 	Links           []link           `json:"links,omitempty"`
 	Collapsed       *bool            `json:"collapsed,omitempty"` // rows only, as is Panels
 	Panels          []*panel         `json:"panels,omitzero"`
+
+	isDetail bool
 }
 
 type gridPos struct {
@@ -116,9 +118,8 @@ type target struct {
 	Expr         string `json:"expr"`
 	LegendFormat string `json:"legendFormat,omitempty"`
 	Format       string `json:"format"` // time_series, table or heatmap
-	Instant      bool   `json:"instant"`
+	Instant      bool   `json:"instant,omitempty"`
 	Range        bool   `json:"range"`
-	EditorMode   string `json:"editorMode"`
 }
 
 type fieldConfig struct {

@@ -1,7 +1,5 @@
 package main
 
-import "github.com/etcd-monitor/etcd-monitor/internal/base/promql"
-
 // native uses only etcd's own metrics, and works without etcd-monitor. Members
 // are named by instance, and clusters by the label cluster if there is one,
 // and otherwise by job.
@@ -9,42 +7,24 @@ func native() *dashboard {
 	d := newDashboard("native", "etcd / Native", "Uses only etcd's own metrics, scraped from the members or through etcd-monitor's /proxy. It shows what each member reports about itself. For a view from the outside, see the other dashboards.")
 	// Programs that link etcd's server, such as Loki, export etcd_server_has_leader as 0. Only a
 	// member that runs has an ID.
-	d.choose("job", "Job", "label_values(etcd_server_id, job)", "")
+	d.choose("job", "Job", "label_values(etcd_server_id, job)")
 	d.chooseClusterOrJob(`etcd_server_id{job=~"$job",`)
 	d.chooseFound("instance", "Instance", nativeInstances())
 	d.marks(annotation{
 		Name: "Leader changes", IconColor: "purple", TagKeys: "cluster", TitleFormat: "New leader", TextFormat: "{{cluster}}",
 		Expr: most("max", perCluster, orJob("increase("+instances.of("etcd_server_leader_changes_seen_total")+"[$__rate_interval])"+
-			" and"+sameTarget+instances.of("etcd_server_is_leader")+" == 1")) + " > 0",
+			" and"+sameTarget+instances.of("etcd_server_is_leader")+" == 1 and"+sameTarget+chosenIDs())) + " > 0",
 	}, annotation{
 		Name: "Defragmentations", IconColor: "orange", TagKeys: "instance", TitleFormat: "Defragmentation", TextFormat: "{{instance}}",
-		Expr: once(instances.gauge(perInstance, "etcd_disk_defrag_inflight")) + " > 0",
+		Expr: once(instances.of("etcd_disk_defrag_inflight")) + " > 0",
 	})
 	d.row("Health", nativeVitals()...)
 	d.row("Requests", nativeRequests()...)
-	d.row("Raft", nativeRaft()...)
+	d.collapsedRow("Raft", nativeRaft()...)
 	d.row("Disk and database", nativeDisk()...)
-	d.row("Network", nativeNetwork()...)
-	d.row("Process", nativeProcess()...)
+	d.collapsedRow("Network", nativeNetwork()...)
+	d.collapsedRow("Process", nativeProcess()...)
 	return d
-}
-
-const (
-	perInstance = "cluster, job, instance"
-	// The value "All" of the variable instance is the list of instances with etcd
-	// metrics, which leaves out the up, process_* and grpc_* series of other programs.
-	instances scope = `job=~"$job",cluster=~"$cluster|",instance=~"$instance"`
-)
-
-// nativeInstances lists the members of the chosen clusters, which one selector cannot do, because the job
-// may stand for the cluster. A member that was down for the whole time range has no ID, and only its
-// job shows that it is etcd.
-func nativeInstances() string {
-	of := func(s scope) string {
-		return "last_over_time(" + s.of("etcd_server_id") + "[$__range]) or " + s.of("up", promql.Guess) + " == 0"
-	}
-	const named, unnamed scope = `job=~"$job",cluster=~"$cluster"`, `job=~"$job",job=~"$cluster",cluster=""`
-	return most("group", "instance", of(named)+" or ("+of(unnamed)+") unless"+sameTarget+sameProcess(unnamed, named))
 }
 
 // nativeQuotaShare leaves out members without a quota, which report -1.
@@ -62,11 +42,11 @@ func unapplied() string {
 // nativeState adds up 1 for a member that sees a leader, 2 for one that leads,
 // and 4 for a learner. It is -1 for a member that cannot be scraped, and -2 if a metric is missing.
 func nativeState() string {
-	has := instances.gauge(perInstance, "etcd_server_has_leader")
-	scraped := has + "\n+ 2 * " + instances.gauge(perInstance, "etcd_server_is_leader") +
-		"\n+ 4 * " + instances.gauge(perInstance, "etcd_server_is_learner") +
-		"\nor " + has + " == 0\nor -1 - " + instances.gauge(perInstance, "up")
-	return once(scraped) + "\nor -" + unscraped()
+	has := lookup.gauge(perInstance, "etcd_server_has_leader")
+	scraped := has + "\n+ 2 * " + lookup.gauge(perInstance, "etcd_server_is_leader") +
+		"\n+ 4 * " + lookup.gauge(perInstance, "etcd_server_is_learner") +
+		"\nor " + has + " == 0\nor -2 * " + lookup.gauge(perInstance, "etcd_server_id")
+	return once("("+scraped+") and"+sameTarget+ids(instances)) + "\nor -" + unscraped()
 }
 
 var nativeWords = says(-2, "unknown", grey, -1, "not scraped", "red", 0, "no leader", "orange", 1, "follower", "green", 2, "leader, unconfirmed", "orange",
@@ -77,25 +57,26 @@ var nativeWords = says(-2, "unknown", grey, -1, "not scraped", "red", 0, "no lea
 func nativeElections() string {
 	seen := instances.lastHour(perInstance, "etcd_server_leader_changes_seen_total")
 	byLeaders := seen + " and" + sameTarget + "max_over_time(" + instances.of("etcd_server_is_leader") + "[1h]) == 1"
-	return most("min", perCluster, "topk by ("+perCluster+") (2, "+orJob(once(seen))+")\nor\n"+most("max", perCluster, orJob(byLeaders)))
+	return most("min", perCluster, "topk by ("+perCluster+") (2, "+orJob(once(seen))+")\nor\n"+most("max", perCluster, orJob(byLeaders))) +
+		"\nand " + chosenClusters()
 }
 
 func nativeVitals() []*panel {
-	led := instances.gauge(perInstance, "etcd_server_has_leader")
-	leaders := most("max", "cluster, instance", orJob(once(instances.gauge(perInstance, "etcd_server_is_leader"))))
+	led := instances.of("etcd_server_has_leader")
+	leaders := most("max", "cluster, instance", orJob(once(instances.of("etcd_server_is_leader"))))
 
 	return []*panel{
 		stat("Members scraped", "Members whose metrics Prometheus has. One that is scraped twice counts once, in every panel.",
 			now("scraped", "count("+once(led)+")")).
 			colors("blue").size(4, 4),
 		stat("Targets down", "Members with a target that cannot be scraped: either the member is down, or only its metrics are unavailable.",
-			now("down", "count("+namesakes(failingIDs)+")\nor\n0 * count("+instances.of("up")+")")).
+			now("down", "count("+namesakes(failingIDs, lastProcess)+" and"+sameTarget+instances.of("up")+")\nor\n0 * count("+chosenClusters()+")")).
 			colors("green", 1, "orange").size(4, 4),
 		stat("Without leader", "Members that see no leader. If it is all of them, the quorum is lost.",
-			now("without leader", count(once(led), "== 0"))).
+			now("without leader", "sum("+once(led)+" == bool 0)")).
 			colors("green", 1, "red").runbooks("EtcdServerQuorumLost", "EtcdServerMemberNoLeader").size(4, 4),
 		leaderTile("The member that claims to be the leader. After an election, there can be two in one cluster until both have been scraped again.",
-			"instance", leaders+" == 1", saying("instance", noLeader, most("max", perCluster, orJob(led))+" == 0")).
+			"instance", leaders+" == 1", saying("instance", noLeader, most("max", perCluster, orJob(led+" and"+sameTarget+chosenIDs()))+" == 0")).
 			runbooks("EtcdServerMultipleLeaders").size(4, 4),
 		stat("Elections, 1h", "Leader changes in the last hour, as counted by at least two members and by one that has led. The limit of the alert depends on the number of members.",
 			now("{{cluster}}", nativeElections())).decimals(0).colors("blue").
@@ -112,24 +93,25 @@ func nativeVitals() []*panel {
 }
 
 func nativeTable() *panel {
-	g := instances.gauge
-	version := once(g("cluster, job, instance, server_version", "etcd_server_version"), "server_version")
+	version := once(instances.of("etcd_server_version"), "server_version")
 	return table("Current state of members", "What each member reports about itself.",
 		[]column{{title: "Cluster", label: "cluster", width: 120}, {title: "Job", label: "job", width: 120}, {title: "Instance", label: "instance"}},
 		column{title: "State", query: nativeState(), words: nativeWords, width: 150},
 		column{title: "Version", query: version, label: "server_version", width: 90},
-		column{title: "Database", query: once(g(perInstance, "etcd_mvcc_db_total_size_in_bytes")), unit: "bytes", width: 100},
+		column{title: "Database", query: once(instances.of("etcd_mvcc_db_total_size_in_bytes")), unit: "bytes", width: 100},
 		column{title: "Quota used", query: once(nativeQuotaShare()), unit: "percentunit", steps: steps("green", 0.8, "orange", 0.95, "red"), width: 100},
 		column{title: "To apply", query: once(unapplied()), whole: true, width: 90},
-		column{title: "Started", query: once(g(perInstance, "process_start_time_seconds")) + " * 1000", unit: "dateTimeFromNow", width: 140},
+		column{title: "Started", query: once(instances.of("process_start_time_seconds")) + " * 1000", unit: "dateTimeFromNow", width: 140},
 	).size(24, 7).sorted("Instance")
 }
 
 func nativeRequests() []*panel {
 	const (
-		only  = `grpc_type="unary"`
-		fault = `grpc_code=~"Unknown|ResourceExhausted|Internal|Unavailable|DataLoss|DeadlineExceeded"`
-		each  = "cluster, job, instance, grpc_service, grpc_method, grpc_code"
+		// Other programs may have far more series of gRPC than etcd, and Prometheus need not load them.
+		ofEtcd = `grpc_service=~"(etcdserver|v3lock|v3election)pb[.].+"`
+		only   = ofEtcd + `,grpc_type="unary"`
+		fault  = `grpc_code=~"Unknown|ResourceExhausted|Internal|Unavailable|DataLoss|DeadlineExceeded"`
+		each   = "cluster, job, instance, grpc_service, grpc_method, grpc_code"
 	)
 	handled := func(by string, matchers ...string) string {
 		return sumOfMembers(by, instances.rate(each, "grpc_server_handled_total", matchers...))
@@ -142,13 +124,14 @@ func nativeRequests() []*panel {
 		return of("grpc_server_started_total") + "\n-\n" + orZero(of("grpc_server_handled_total"), of("grpc_server_started_total"))
 	}
 	all := handled(perCluster, only)
-	failed := most("sum", perInstance+", grpc_method, grpc_code", instances.rate(each, "grpc_server_handled_total", `grpc_code!="OK"`))
+	faults := most("max", each, orZero(instances.perSecond("grpc_server_handled_total", only, fault), instances.perSecond("grpc_server_handled_total", only)))
+	failed := most("sum", perInstance+", grpc_method, grpc_code", instances.rate(each, "grpc_server_handled_total", ofEtcd, `grpc_code!="OK"`))
 
 	return []*panel{
 		graph("Requests", "Per second and method, without streams.", q("{{cluster}} {{grpc_method}}", handled("cluster, grpc_method", only)+" > 0")).
 			unit("reqps").valued(),
 		graph("Failed requests", "Percentage of unary requests that failed because of etcd. Requests that a client cancels do not count. Dashed line: 5 %.",
-			q("{{cluster}}", orZero(handled(perCluster, only, fault), all)+"\n/\n("+all+" > 0)")).unit("percentunit").fixedLimits(0.05).
+			q("{{cluster}}", sumOfMembers(perCluster, faults)+"\n/\n("+all+" > 0)")).unit("percentunit").fixedLimits(0.05).
 			runbooks("EtcdServerGRPCErrorBudgetBurn", "EtcdServerGRPCErrorsSlowBurn"),
 		graph("Errors by method and code", "Per second, including errors caused by clients.",
 			memberLines("{{instance}} {{grpc_method}}: {{grpc_code}}", failed+" > 0", "grpc_method", "grpc_code")).
@@ -160,17 +143,17 @@ func nativeRequests() []*panel {
 			q("{{cluster}} {{type}}", clusterP99("cluster, type", "etcd_server_request_duration_seconds"))).
 			unit("s").logarithmic().empty("requires etcd 3.7 or later"),
 		graph("Streams", "Open watch and lease streams.",
-			memberLines("{{instance}} watch", streams("Watch")), memberLines("{{instance}} lease", streams("LeaseKeepAlive"))).unit("short"),
+			twoLines("watch", streams("Watch"), "lease", streams("LeaseKeepAlive"))).unit("short"),
 	}
 }
 
 func nativeRaft() []*panel {
 	return []*panel{
 		graph("Proposals", "Committed and failed proposals per second.",
-			memberLines("{{instance}} committed", instances.rate(perInstance, "etcd_server_proposals_committed_total")),
-			memberLines("{{instance}} failed", instances.rate(perInstance, "etcd_server_proposals_failed_total"))).
+			twoLines("committed", instances.perSecond("etcd_server_proposals_committed_total"),
+				"failed", instances.perSecond("etcd_server_proposals_failed_total"))).
 			unit("cps").runbooks("EtcdServerProposalsFailing"),
-		graph("Pending proposals", "Pending writes of clients. Dashed line: the alert threshold.", memberLines("{{instance}}", instances.gauge(perInstance, "etcd_server_proposals_pending"))).
+		graph("Pending proposals", "Pending writes of clients. Dashed line: the alert threshold.", memberLines("{{instance}}", instances.of("etcd_server_proposals_pending"))).
 			unit("short").fixedLimits(100).runbooks("EtcdServerProposalsPending"),
 		graph("Committed, not yet applied", "Backlog of entries. At 5000, the member rejects proposals. Dashed line: 1000.",
 			memberLines("{{instance}}", unapplied())).
@@ -179,11 +162,11 @@ func nativeRaft() []*panel {
 			memberLines("{{instance}}", instances.lastHour(perInstance, "etcd_server_leader_changes_seen_total"))).
 			unit("short").decimals(1).runbooks("EtcdServerLeaderFlapping"),
 		graph("Slow applies and reads", "Per second: applies that took over 100 ms, and linearizable reads that waited for the leader.",
-			memberLines("{{instance}} applies", instances.rate(perInstance, "etcd_server_slow_apply_total")),
-			memberLines("{{instance}} reads", instances.rate(perInstance, "etcd_server_slow_read_indexes_total"))).
+			twoLines("applies", instances.perSecond("etcd_server_slow_apply_total"),
+				"reads", instances.perSecond("etcd_server_slow_read_indexes_total"))).
 			unit("cps").runbooks("EtcdServerSlowApplies", "EtcdServerSlowReadIndex"),
 		graph("Late heartbeats", "Heartbeats per second that the leader sent too late, because its disk or CPU is overloaded.",
-			memberLines("{{instance}}", instances.rate(perInstance, "etcd_server_heartbeat_send_failures_total"))).unit("cps").runbooks("EtcdServerHeartbeatSendFailures"),
+			memberLines("{{instance}}", instances.perSecond("etcd_server_heartbeat_send_failures_total"))).unit("cps").runbooks("EtcdServerHeartbeatSendFailures"),
 	}
 }
 
@@ -199,11 +182,11 @@ func nativeDisk() []*panel {
 		graph("Quota used", "Size of the database file, as a percentage of its quota. At 100 %, etcd raises NOSPACE and rejects writes. Dashed lines: the alert thresholds.",
 			memberLines("{{instance}}", nativeQuotaShare())).unit("percentunit").fixedLimits(0.8, 0.95).
 			runbooks("EtcdServerDatabaseNearQuota").empty("requires a member with a quota"),
-		graph("Database", "Size of the database file, and the space in use.", memberLines("{{instance}} file", size), memberLines("{{instance}} in use", inUse)).
+		graph("Database", "Size of the database file, and the space in use.", twoLines("file", size, "in use", inUse)).
 			unit("bytes").runbooks("EtcdServerDatabaseFillingUp"),
 		graph("Space that a defragmentation would free", "Per member, because each has its own database file.", memberLines("{{instance}}", size+"\n-\n"+inUse)).
 			unit("bytes").runbooks("EtcdServerDatabaseFragmented"),
-		graph("Keys", "Number of keys on each member.", memberLines("{{instance}}", instances.gauge(perInstance, "etcd_debugging_mvcc_keys_total"))).
+		graph("Keys", "Number of keys on each member.", memberLines("{{instance}}", instances.of("etcd_debugging_mvcc_keys_total"))).
 			unit("short").runbooks("EtcdServerKeysGrowth"),
 	}
 }
@@ -214,11 +197,11 @@ func nativeNetwork() []*panel {
 	}
 	return []*panel{
 		graph("Clients", "Bytes per second sent to clients, and received from them (below zero).",
-			memberLines("{{instance}} out", instances.rate(perInstance, "etcd_network_client_grpc_sent_bytes_total")),
-			memberLines("{{instance}} in", "-"+instances.rate(perInstance, "etcd_network_client_grpc_received_bytes_total"))).unit("binBps"),
+			twoLines("out", instances.perSecond("etcd_network_client_grpc_sent_bytes_total"),
+				"in", "-"+instances.perSecond("etcd_network_client_grpc_received_bytes_total"))).unit("binBps"),
 		graph("Peers", "Bytes per second sent to peers, and received from them (below zero).",
-			memberLines("{{instance}} out", peers("etcd_network_peer_sent_bytes_total")),
-			memberLines("{{instance}} in", "-"+peers("etcd_network_peer_received_bytes_total"))).unit("binBps").empty("requires more than one member"),
+			twoLines("out", peers("etcd_network_peer_sent_bytes_total"),
+				"in", "-"+peers("etcd_network_peer_received_bytes_total"))).unit("binBps").empty("requires more than one member"),
 		graph("Peer round trips, p99", "From each member to each peer. Peers appear with their IDs. Dashed line: the alert threshold.",
 			memberLines("{{instance}} to {{To}}", instances.quantile("0.99", "cluster, job, instance, To", "etcd_network_peer_round_trip_time_seconds"), "To")).
 			unit("s").logarithmic().fixedLimits(0.15).runbooks("EtcdServerPeerRoundTripSlow").empty("requires more than one member"),
@@ -228,18 +211,18 @@ func nativeNetwork() []*panel {
 func nativeProcess() []*panel {
 	net := instances.gauge(perInstance, "etcd_debugging_lease_granted_total") + "\n-\n" + instances.gauge(perInstance, "etcd_debugging_lease_revoked_total")
 	return []*panel{
-		graph("CPU", "Number of cores in use.", memberLines("{{instance}}", instances.rate(perInstance, "process_cpu_seconds_total"))).unit("short").runbooks("EtcdServerCPUHigh"),
-		graph("Memory", "Resident memory.", memberLines("{{instance}}", instances.gauge(perInstance, "process_resident_memory_bytes"))).unit("bytes"),
+		graph("CPU", "Number of cores in use.", memberLines("{{instance}}", instances.perSecond("process_cpu_seconds_total"))).unit("short").runbooks("EtcdServerCPUHigh"),
+		graph("Memory", "Resident memory.", memberLines("{{instance}}", instances.of("process_resident_memory_bytes"))).unit("bytes"),
 		graph("File descriptors, percentage of the limit", "At 100 %, the member rejects connections and cannot open files. Dashed line: 80 %.",
 			memberLines("{{instance}}", instances.gauge(perInstance, "process_open_fds")+"\n/\n"+instances.gauge(perInstance, "process_max_fds"))).
 			unit("percentunit").fixedLimits(0.8).runbooks("EtcdServerFileDescriptorsNearLimit"),
 		graph("Watchers", "Number of watchers, and of the streams they use.",
-			memberLines("{{instance}} watchers", instances.gauge(perInstance, "etcd_debugging_mvcc_watcher_total")),
-			memberLines("{{instance}} streams", instances.gauge(perInstance, "etcd_debugging_mvcc_watch_stream_total"))).
+			twoLines("watchers", instances.of("etcd_debugging_mvcc_watcher_total"),
+				"streams", instances.of("etcd_debugging_mvcc_watch_stream_total"))).
 			unit("short").runbooks("EtcdServerWatcherExplosion"),
 		graph("Slow watchers and pending events", "Watchers that are behind, and events that still have to be sent.",
-			memberLines("{{instance}} watchers", instances.gauge(perInstance, "etcd_debugging_mvcc_slow_watcher_total")),
-			memberLines("{{instance}} events", instances.gauge(perInstance, "etcd_debugging_mvcc_pending_events_total"))).
+			twoLines("watchers", instances.of("etcd_debugging_mvcc_slow_watcher_total"),
+				"events", instances.of("etcd_debugging_mvcc_pending_events_total"))).
 			unit("short").runbooks("EtcdServerSlowWatchers"),
 		graph("Leases, net", "Leases granted minus leases revoked or expired since the process started. Negative if older leases have ended since.", memberLines("{{instance}}", net)).
 			unit("short").runbooks("EtcdServerLeaseExplosion"),

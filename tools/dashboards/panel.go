@@ -5,7 +5,7 @@ import "cmp"
 // q is a query over the time range. legend names its series, with {{label}} as
 // a placeholder.
 func q(legend, expr string) target {
-	return target{Datasource: chosen, Expr: expr, LegendFormat: legend, Format: "time_series", Range: true, EditorMode: "code"}
+	return target{Datasource: chosen, Expr: expr, LegendFormat: legend, Format: "time_series", Range: true}
 }
 
 // now is a query for the latest value only, which keeps tables and stats cheap.
@@ -33,8 +33,7 @@ func graph(title, description string, targets ...target) *panel {
 	p := panelOf("timeseries", title, description, 8, 8, targets)
 	p.FieldConfig.Defaults.Color = &color{Mode: "palette-classic"}
 	p.FieldConfig.Defaults.Custom = map[string]any{
-		"drawStyle": "line", "lineWidth": 1, "fillOpacity": 8, "showPoints": "never", "spanNulls": false,
-		"axisSoftMin": 0, "thresholdsStyle": map[string]any{"mode": "off"},
+		"drawStyle": "line", "lineWidth": 1, "fillOpacity": 8, "showPoints": "never", "axisSoftMin": 0,
 	}
 	p.Options = map[string]any{
 		"legend":  legendOf("list"),
@@ -59,12 +58,17 @@ func stat(title, description string, targets ...target) *panel {
 
 const noLeader = "no leader"
 
-// leaderTile shows a label in large type, from the first query that has a result for a cluster. Grafana
-// shows a label as the value only if it is a column of a table, and names each tile after the other label.
+// leaderTile names the leader, from the first query that has a result for a cluster.
 func leaderTile(description, label string, queries ...string) *panel {
-	t := now("", firstOf(queries...))
+	return labelTile("Leader", description, label, firstOf(queries...)).words(leaderWords)
+}
+
+// labelTile shows a label in large type. Grafana shows a label as the value only if it is a column of a
+// table, and names each tile after the other labels.
+func labelTile(title, description, label, query string) *panel {
+	t := now("", query)
 	t.Format = "table"
-	return stat("Leader", description, t).names().colors("blue").words(leaderWords).
+	return stat(title, description, t).names().colors("blue").
 		option("reduceOptions", map[string]any{"calcs": []string{"lastNotNull"}, "fields": "/^" + label + "$/", "values": true}).
 		override("byRegexp", "/^(?!"+label+"$)/", property{"noValue", ""}) // A label that a site lacks must not read "unknown".
 }

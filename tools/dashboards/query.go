@@ -35,7 +35,12 @@ func (s scope) gauge(by, metric string, matchers ...string) string {
 
 // rate is the rate per second.
 func (s scope) rate(by, metric string, matchers ...string) string {
-	return most("max", by, "rate("+s.of(metric, matchers...)+"[$__rate_interval])")
+	return most("max", by, s.perSecond(metric, matchers...))
+}
+
+// perSecond is the rate of each series, for a caller that aggregates them.
+func (s scope) perSecond(metric string, matchers ...string) string {
+	return "rate(" + s.of(metric, matchers...) + "[$__rate_interval])"
 }
 
 // lastHour is the increase of a counter within an hour, to compare with limits

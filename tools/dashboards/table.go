@@ -11,7 +11,7 @@ type column struct {
 	width int
 	unit  string
 	whole bool // no decimals
-	long  bool // may not fit, so the cell can be opened
+	long  bool // wraps its text
 	words []mapping
 	steps *thresholds // colours the cell
 	link  *link
@@ -72,6 +72,8 @@ func (c column) properties() []property {
 	}
 	if c.long {
 		add("custom.inspect", true)
+		add("custom.wrapText", true)
+		add("custom.cellOptions", map[string]any{"type": "auto", "wrapText": true}) // Grafana 11 has the option here.
 	}
 	if c.whole {
 		add("decimals", 0)

@@ -54,6 +54,7 @@ type Panel struct {
 	FieldConfig              FieldConfig
 	Options                  struct{ TextMode string }
 	Links                    []Link
+	Panels                   []Panel // of a collapsed row
 
 	text json.RawMessage
 }
@@ -104,7 +105,14 @@ func Read(text []byte) (*Dashboard, error) {
 	return d, nil
 }
 
-// Drawn returns the panels without row headings.
+// Drawn returns the panels without row headings, including those of collapsed rows.
 func (d *Dashboard) Drawn() []Panel {
-	return slices.DeleteFunc(slices.Clone(d.Panels), func(p Panel) bool { return p.Type == "row" })
+	var all []Panel
+	for _, p := range d.Panels {
+		if p.Type != "row" {
+			all = append(all, p)
+		}
+		all = append(all, p.Panels...)
+	}
+	return all
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -48,6 +49,17 @@ func (d *Dashboard) Open(ctx context.Context, p Prometheus, chosen Values, from,
 		v.listed[variable.Name] = values
 	}
 	return v, nil
+}
+
+// Offering returns a view of one hour in which the variables have the given possible values. It has
+// no Prometheus, so it can only interpolate.
+func (d *Dashboard) Offering(listed, chosen Values) *View {
+	v := &View{Dashboard: d, To: time.Time{}.Add(time.Hour), Step: time.Minute, chosen: Values{}, listed: listed}
+	for _, variable := range d.Templating.List {
+		v.chosen[variable.Name] = []string{All}
+	}
+	maps.Copy(v.chosen, chosen)
+	return v
 }
 
 // The supported queries of a variable: the values of a label, or any query
