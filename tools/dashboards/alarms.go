@@ -24,7 +24,8 @@ func nativeAlarms() string {
 	none := most("group", perCluster, orJob(counts+" or "+writable)+" or "+exported)
 	unknown := most("group", perCluster, orJob(lastIDs())) + " * NaN"
 
-	return "(" + firstOf(raised, "0 * "+none, unknown) + ")\nand on (cluster) " + chosenClusters()
+	// Without the aggregation, VictoriaMetrics would fill each alarm that was filtered out with a 0.
+	return "(" + firstOf(most("group", by, raised), "0 * "+none, unknown) + ")\nand on (cluster) " + chosenClusters()
 }
 
 // putsAtAlarm is the number of puts when an alarm was last raised. Without the rules, it looks back for a day.
