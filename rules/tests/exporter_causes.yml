@@ -59,7 +59,8 @@ tests:
       - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="slow",member="m2",le="0.008"}', values: '0+60x20'}
       - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="slow",member="m2",le="0.512"}', values: '0+60x20'}
       - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="slow",member="m2",le="+Inf"}', values: '0+60x20'}
-      - {series: 'ALERTS{alertname="EtcdLatencySLOBurn",alertstate="pending",cluster="slow",op="write",severity="critical"}', values: '_x11 1x9'}
+      - {series: 'etcd_monitor:probes_bad:fast_burn{cluster="slow",op="write"}', values: '_x11 1x9'}
+      - {series: 'etcd_monitor:probes_conclusive{cluster="slow",op="write"}', values: '1x20'}
       - {series: 'etcd_monitor_cluster_up{cluster="unaffected"}', values: '1x20'}
       - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="unaffected",member="m1",le="0.008"}', values: '0+60x10 600x9'}
       - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="unaffected",member="m1",le="0.512"}', values: '0+60x10 600x9'}
