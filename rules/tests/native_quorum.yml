@@ -4,7 +4,7 @@ group_eval_order: [etcd-native-members, etcd-native-elections, etcd-native-laten
 evaluation_interval: 30s
 
 tests:
-  - name: a lost quorum pages after a minute, until three minutes after its return
+  - name: a lost quorum pages after a minute, until four minutes after its return
     interval: 30s
     input_series:
       - {series: 'etcd_server_has_leader{cluster="prod",endpoint="metrics",instance="prod/m1",job="etcd",member="m1",pod="etcd-1",replica="a",via="proxy"}', values: '1x3 0x11 1x20'}
@@ -26,8 +26,8 @@ tests:
         exp_samples:
           - {value: 1, labels: 'ALERTS{alertname="EtcdServerQuorumLost",alertstate="firing",cluster="prod",via="proxy",severity="critical",origin="native",kind="quorum_lost",type="cluster_health"}'}
           - {value: 1, labels: 'ALERTS{alertname="EtcdServerQuorumLost",alertstate="firing",cluster="east",severity="critical",origin="native",kind="quorum_lost",type="cluster_health"}'}
-      - {eval_time: 10m30s, expr: 'count(ALERTS{alertname="EtcdServerQuorumLost",alertstate="firing"})', exp_samples: [{value: 2}]}
-      - {eval_time: 11m, expr: 'ALERTS{alertname="EtcdServerQuorumLost",alertstate="firing"}', exp_samples: []}
+      - {eval_time: 11m30s, expr: 'count(ALERTS{alertname="EtcdServerQuorumLost",alertstate="firing"})', exp_samples: [{value: 2}]}
+      - {eval_time: 12m, expr: 'ALERTS{alertname="EtcdServerQuorumLost",alertstate="firing"}', exp_samples: []}
     alert_rule_test:
       - alertname: EtcdServerQuorumLost
         eval_time: 3m
