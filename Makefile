@@ -107,7 +107,7 @@ test-rules: rule-tools test-programs ## rules and dashboards, with promtool, rep
 	@$(call tier,rules) -p 2 $(PACKAGES) -- -vet off
 
 .PHONY: test-promtool
-test-promtool: ## promtool test rules rules/tests/*.yml, as users run it (a quarter of an hour)
+test-promtool: ## promtool test rules rules/tests/*.yml, as users run it; test-rules runs the same files
 	"$$(tools/build.sh promtool)" test rules rules/tests/*.yml
 
 test-integration: tools test-programs ## real etcd 3.4 to 3.7, Prometheus, Alertmanager and more, with the race detector

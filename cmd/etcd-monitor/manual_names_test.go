@@ -18,6 +18,7 @@ import (
 // foreignFlags are flags of programs that are not linked into this test.
 var foreignFlags = []string{
 	"conns", "fdatasync", // etcd's benchmark, fio
+	"rules.alert.for-grace-period",                                             // Prometheus
 	"no-block",                                                                 // systemctl
 	"enable-v2",                                                                // etcd up to 3.5
 	"set", "values", "reuse-values", "reset-then-reuse-values", "api-versions", // helm
