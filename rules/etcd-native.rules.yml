@@ -1617,6 +1617,7 @@ groups:
           )
 
       # `for` is longer than the offset, during which a restored cluster is compared with its past.
+      # The page stays for an hour even if the cluster was removed.
       - alert: EtcdServerMemberDataDiffers
         expr: |-
           # starts
@@ -1627,7 +1628,7 @@ groups:
             # holds
             group by (cluster, via, instance, pod, member) (ALERTS{alertname="EtcdServerMemberDataDiffers",alertstate="firing"})
             and on (cluster, via) label_replace(label_join(
-              etcd_server:partly_unseen
+              etcd_server:partly_unseen or (last_over_time(etcd_server:member[1h]) unless on (cluster, job, via) etcd_server:member)
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
             # clears
             unless on (cluster, via, instance, pod, member) label_replace(label_join(

@@ -179,6 +179,11 @@ func (a *author) successorLacksCluster() {
 func (a *author) silenceThenOutage() {
 	at := a.minutes(17, 19)
 	a.lastingFault(a.loseQuorum(at+time.Minute, a.minutes(10, 12)))
+
+	// If the silenced fault were a lost quorum too, there would be no other fault to report.
+	if silenced := &a.faults[len(a.faults)-1]; silenced.trouble == killed {
+		silenced.trouble = nearlyFull
+	}
 	a.presses = append(a.presses, pressAt(at, "north", a.random.IntN(100)))
 }
 

@@ -1244,7 +1244,7 @@ groups:
             # holds
             group by («cluster:», via, instance, pod, member«keep:, LABEL») (ALERTS{alertname="EtcdServerMemberDataDiffers",alertstate="firing"})
             and on («cluster:», via«keep:, LABEL») label_replace(label_join(
-              etcd_server:partly_unseen
+              etcd_server:partly_unseen or (last_over_time(etcd_server:member[1h]) unless on («cluster:», job, via«keep:, LABEL») etcd_server:member)
             , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
             # clears
             unless on («cluster:», via, instance, pod, member«keep:, LABEL») label_replace(label_join(
