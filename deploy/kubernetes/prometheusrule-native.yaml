@@ -146,7 +146,10 @@ spec:
             # starts
             max by (cluster, via) (label_replace(label_join(
               (etcd_server:has_quorum == 0 unless on (cluster, job, via) etcd_server:quorum_unsettled)
-              or (avg_over_time(etcd_server:has_quorum[10m]) < 0.7 and resets(etcd_server:has_quorum[10m]) >= 4)
+              or (
+                min_over_time(etcd_server:has_quorum[2m]) == 0
+                and avg_over_time(etcd_server:has_quorum[10m]) < 0.7 and resets(etcd_server:has_quorum[10m]) >= 4
+              )
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
             or (
               # holds
@@ -169,14 +172,19 @@ spec:
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdQuorumLost.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
-        # Clusters without targets whose members respond on the same hosts under another name. Without
-        # a label `cluster`, that is what a job looks like that was renamed, or is one of two.
-        - record: etcd_server:cluster_renamed
+        # Clusters whose targets are gone on purpose, for the hour in which they would be missed.
+        # Either their members respond on the same hosts under another name, as when a job is renamed,
+        # or an exporter has dropped the cluster at about the same time.
+        - record: etcd_server:cluster_retired
           expr: >-
-            group by (cluster, job, via) (label_replace(label_join(
-              label_replace(last_over_time(etcd_server:target[1h]), "host", "$1", "instance", "(.*?)(:[0-9]+)?")
-              and on (via, host, server_id) label_replace(etcd_server_id, "host", "$1", "instance", "(.*?)(:[0-9]+)?")
-            , "was", "", "job"), "job", "", "cluster", ".+"))
+            group by (cluster, job, via) (
+              label_replace(label_join(
+                label_replace(last_over_time(etcd_server:target[1h]), "host", "$1", "instance", "(.*?)(:[0-9]+)?")
+                and on (via, host, server_id) label_replace(etcd_server_id, "host", "$1", "instance", "(.*?)(:[0-9]+)?")
+              , "was", "", "job"), "job", "", "cluster", ".+")
+              or ((last_over_time(etcd_server:member[15m]) or etcd_server:partly_unseen) and on (cluster) etcd_monitor:cluster_removed)
+              or (etcd_server:cluster_retired and on (cluster, job, via) last_over_time(etcd_server:member[1h]))
+            )
             unless on (cluster, job, via) etcd_server:member
 
         # A member that cannot be scraped cannot report that it has no leader. This fires as long as
@@ -194,9 +202,8 @@ spec:
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
             # clears
             unless on (cluster, via) label_replace(label_join(
-              etcd_server:has_leader or etcd_server:cluster_renamed
+              etcd_server:has_leader or etcd_server:cluster_retired
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
-            unless on (cluster) (etcd_monitor:cluster_removed unless on (cluster) etcd_server:member)
             unless on (cluster, via) (
               label_replace(etcd_monitor:exporter_missed, "via", "proxy", "", "")
               unless on (cluster, via) ALERTS{alertname="EtcdServerClusterUnreachable",alertstate="firing"}
@@ -247,7 +254,7 @@ spec:
             group by (cluster, via, instance, pod, member) (label_replace(label_join(
               etcd_server:target and on (cluster, job, instance) max by (cluster, job, instance) (up) == 0
               unless on (cluster, job, via, server_id) etcd_server_id
-              unless on (cluster, server_id) etcd_monitor:member_removed
+              unless on (cluster, job, instance, server_id) etcd_server:target_removed
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
           for: 3m
           labels: {severity: warning, origin: native, kind: member_down, type: cluster_health}
@@ -411,6 +418,17 @@ spec:
             run_on: the host of a member of {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdVersionSkew.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+    # What only an exporter can show. Without one, this group records nothing.
+    - name: etcd-native-removals
+      rules:
+        # The targets of members that have left the member list. Those without a label `cluster` are
+        # matched by the ID alone.
+        - record: etcd_server:target_removed
+          expr: >-
+            last_over_time(etcd_server:target[1h])
+            and on (cluster, server_id) (etcd_monitor:member_removed or max by (server_id) (etcd_monitor:member_removed))
+            unless on (cluster, job, instance) etcd_server_id
 
     # Elections and restarts that keep recurring, and how many more members may fail.
     - name: etcd-native-elections
@@ -595,7 +613,7 @@ spec:
               , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
               # clears
               unless on (cluster, via, instance, pod, member) label_replace(label_join(
-                etcd_server:wal_fsync_measurable
+                etcd_server:wal_fsync_measurable or etcd_server:target_removed
               , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
             )
           for: 5m
@@ -1109,7 +1127,7 @@ spec:
               , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
               # clears
               unless on (cluster, via, instance, pod, member) label_replace(label_join(
-                etcd_mvcc_db_total_size_in_bytes
+                etcd_mvcc_db_total_size_in_bytes or etcd_server:target_removed
               , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
             )
           for: 5m
@@ -1382,7 +1400,10 @@ spec:
             and etcd_server:db_file_ratio > 0.5
             and etcd_server:db_file_ratio > etcd_server:db_file_ratio offset 3m
 
-        # The page ends when the file stops growing, unless it is nearly full by then.
+        # The file is nearly full, or little time is left, as between two batches of writes.
+        - record: etcd_server:db_endangered
+          expr: etcd_server:db_file_ratio > 0.95 or etcd_server:db_filling_seconds < 15 * 60
+
         - alert: EtcdServerDatabaseFillingUp
           expr: |-
             # starts
@@ -1393,11 +1414,11 @@ spec:
               # holds
               0 * group by (cluster, via, instance, pod, member) (ALERTS{alertname="EtcdServerDatabaseFillingUp",alertstate="firing",severity="critical"})
               and on (cluster, via) label_replace(label_join(
-                etcd_server:partly_unseen or etcd_server:db_file_ratio > 0.95
+                etcd_server:partly_unseen or etcd_server:db_endangered
               , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
               # clears
               unless on (cluster, via, instance, pod, member) label_replace(label_join(
-                etcd_server:db_file_ratio <= 0.95
+                (etcd_server:db_file_ratio unless etcd_server:db_endangered) or etcd_server:target_removed
               , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
             )
           keep_firing_for: 5m

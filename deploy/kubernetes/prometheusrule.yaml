@@ -1212,7 +1212,8 @@ spec:
             and on (cluster, member) etcd_monitor:db_file_ratio > 0.5
             and on (cluster, member) etcd_monitor:db_file_ratio > etcd_monitor:db_file_ratio offset 3m
 
-        # The page ends when the file stops growing, unless it is nearly full by then.
+        # The page ends when the file stops growing, unless it is nearly full or little time is left,
+        # as between two batches of writes.
         - alert: EtcdDatabaseFillingUp
           expr: |-
             # starts
@@ -1222,7 +1223,7 @@ spec:
               0 * group by (cluster, member) (ALERTS{alertname="EtcdDatabaseFillingUp",alertstate="firing",severity="critical"})
               and on (cluster, member) (etcd_monitor:member_unseen or etcd_monitor:db_file_ratio)
               # clears
-              unless on (cluster, member) etcd_monitor:db_file_ratio <= 0.95
+              unless on (cluster, member) (etcd_monitor:db_file_ratio <= 0.95 unless etcd_monitor:db_filling_seconds < 15 * 60)
             )
           keep_firing_for: 5m
           labels: {severity: critical, origin: exporter, kind: database_filling_up, type: disk_usage}
@@ -1244,10 +1245,11 @@ spec:
     # time first for automatic renewal, then for a person to step in.
     - name: etcd-monitor-certificates
       rules:
+        # The range is that of the page, or this would be sent when the page stops muting it.
         - alert: EtcdCertificateExpiring
           expr: >-
             min by (cluster, endpoint, file, subject) (label_replace(
-              last_over_time(etcd_monitor_certificate_not_after_timestamp_seconds[15m])
+              last_over_time(etcd_monitor_certificate_not_after_timestamp_seconds[12m])
             , "endpoint", "$1", "exported_endpoint", "(.+)")) - time()
             < on (cluster) group_left () etcd_monitor:threshold{name="certificate_warning_seconds"}
           for: 1h
@@ -2325,7 +2327,9 @@ spec:
             unless on (cluster) (etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m]))
 
         # Exporters that have a successor: a new exporter of the same job has taken over one of their
-        # clusters, under any name. That is how a change of the configuration looks in Kubernetes.
+        # clusters, under any name. That is how a change of the configuration looks in Kubernetes. If
+        # the cluster has fewer exporters than before, the new one may have replaced another. The last
+        # part remembers the successor for as long as the old target is down.
         - record: etcd_monitor:exporter_superseded
           expr: >-
             group by (cluster, job, instance) (
@@ -2341,6 +2345,11 @@ spec:
                 and on (job, cluster_id) (etcd_monitor_member_info unless on (job, instance) last_over_time(etcd_monitor:exporter_cluster[5m] offset 10m))
               )
             )
+            unless on (cluster, job) (
+              count by (cluster, job) (etcd_monitor:exporter_cluster unless etcd_monitor:exporter_lost)
+              < count by (cluster, job) (etcd_monitor:exporter_cluster offset 10m)
+            )
+            or on (cluster, job, instance) (etcd_monitor:exporter_superseded and last_over_time(etcd_monitor:exporter_lost[10m]))
 
         # The exporters that were the last to monitor a cluster, and when they were last a target. One
         # that is gone from service discovery may have died with its cluster, so it counts for a day,
@@ -2368,13 +2377,14 @@ spec:
         - record: etcd_monitor:quorum_seen
           expr: group by (cluster) (max_over_time(etcd_monitor_cluster_has_quorum[1d]) == 1)
 
-        # Clusters that a running exporter, or its successor, has stopped monitoring in the last three
-        # hours. The native rules end their pages too.
+        # Clusters that a running exporter, or its successor, has just stopped monitoring. The native
+        # rules end their pages too. This lasts only a quarter of an hour, because the cluster may
+        # live on.
         - record: etcd_monitor:cluster_removed
           expr: >-
             group by (cluster) (
-              last_over_time(etcd_monitor:exporter_cluster[3h])
-              and on (job, instance) (etcd_monitor_build_info or last_over_time(etcd_monitor:exporter_superseded[3h]))
+              (last_over_time(etcd_monitor:exporter_cluster[15m]) or last_over_time(etcd_monitor:exporter_missed[15m]))
+              and on (job, instance) (etcd_monitor_build_info or last_over_time(etcd_monitor:exporter_superseded[15m]))
             )
             unless on (cluster) (etcd_monitor:exporter_cluster or etcd_monitor:exporter_missed)
 
@@ -2636,13 +2646,13 @@ spec:
             )
             unless on (cluster, member_id) etcd_monitor_member_info
 
-        # Endpoints that do not respond, and those of unseen clusters that a page names. After a
-        # removal, an endpoint without a member is taken to be left over.
+        # Endpoints that do not respond, and those of unseen clusters that a page names. If a member
+        # was removed and all others respond, an endpoint without a member is taken to be left over.
         - record: etcd_monitor:endpoint_unseen
           expr: >-
             group by (cluster, endpoint) (label_replace(
               etcd_monitor_member_unreachable{member!=""}
-              or (etcd_monitor_member_unreachable unless on (cluster) etcd_monitor:member_removed)
+              or (etcd_monitor_member_unreachable unless on (cluster) (etcd_monitor:member_removed unless on (cluster) etcd_monitor:member_unseen))
               or (ALERTS{alertname="EtcdCertificateExpiring",severity="critical"} and on (cluster) etcd_monitor:cluster_unseen)
             , "endpoint", "$1", "exported_endpoint", "(.+)"))
 

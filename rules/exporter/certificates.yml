@@ -3,10 +3,11 @@ groups:
   # time first for automatic renewal, then for a person to step in.
   - name: etcd-monitor-certificates
     rules:
+      # The range is that of the page, or this would be sent when the page stops muting it.
       - alert: EtcdCertificateExpiring
         expr: >-
           min by (cluster, endpoint, file, subject) (label_replace(
-            last_over_time(etcd_monitor_certificate_not_after_timestamp_seconds[15m])
+            last_over_time(etcd_monitor_certificate_not_after_timestamp_seconds[12m])
           , "endpoint", "$1", "exported_endpoint", "(.+)")) - time()
           < on (cluster) group_left () etcd_monitor:threshold{name="certificate_warning_seconds"}
         for: 1h

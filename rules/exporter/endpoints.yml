@@ -15,12 +15,12 @@ groups:
           )
           unless on (cluster, member_id) etcd_monitor_member_info
 
-      # Endpoints that do not respond, and those of unseen clusters that a page names. After a
-      # removal, an endpoint without a member is taken to be left over.
+      # Endpoints that do not respond, and those of unseen clusters that a page names. If a member
+      # was removed and all others respond, an endpoint without a member is taken to be left over.
       - record: etcd_monitor:endpoint_unseen
         expr: >-
           group by (cluster, endpoint) (label_replace(
             etcd_monitor_member_unreachable{member!=""}
-            or (etcd_monitor_member_unreachable unless on (cluster) etcd_monitor:member_removed)
+            or (etcd_monitor_member_unreachable unless on (cluster) (etcd_monitor:member_removed unless on (cluster) etcd_monitor:member_unseen))
             or (ALERTS{alertname="EtcdCertificateExpiring",severity="critical"} and on (cluster) etcd_monitor:cluster_unseen)
           , "endpoint", "$1", "exported_endpoint", "(.+)"))

@@ -119,7 +119,8 @@ groups:
           and on (cluster, member) etcd_monitor:db_file_ratio > 0.5
           and on (cluster, member) etcd_monitor:db_file_ratio > etcd_monitor:db_file_ratio offset 3m
 
-      # The page ends when the file stops growing, unless it is nearly full by then.
+      # The page ends when the file stops growing, unless it is nearly full or little time is left,
+      # as between two batches of writes.
       - alert: EtcdDatabaseFillingUp
         expr: |-
           # starts
@@ -129,7 +130,7 @@ groups:
             0 * group by (cluster, member) (ALERTS{alertname="EtcdDatabaseFillingUp",alertstate="firing",severity="critical"})
             and on (cluster, member) (etcd_monitor:member_unseen or etcd_monitor:db_file_ratio)
             # clears
-            unless on (cluster, member) etcd_monitor:db_file_ratio <= 0.95
+            unless on (cluster, member) (etcd_monitor:db_file_ratio <= 0.95 unless etcd_monitor:db_filling_seconds < 15 * 60)
           )
         keep_firing_for: 5m
         labels: {severity: critical, origin: exporter, kind: database_filling_up, type: disk_usage}

@@ -34,7 +34,9 @@ groups:
           unless on (cluster) (etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m]))
 
       # Exporters that have a successor: a new exporter of the same job has taken over one of their
-      # clusters, under any name. That is how a change of the configuration looks in Kubernetes.
+      # clusters, under any name. That is how a change of the configuration looks in Kubernetes. If
+      # the cluster has fewer exporters than before, the new one may have replaced another. The last
+      # part remembers the successor for as long as the old target is down.
       - record: etcd_monitor:exporter_superseded
         expr: >-
           group by (cluster, job, instance) (
@@ -44,11 +46,19 @@ groups:
                 etcd_monitor_cluster_up
                 unless on (cluster, job, instance) (last_over_time(etcd_monitor:exporter_cluster[5m] offset 10m) or etcd_monitor:exporter_missed)
               )
-              unless on (cluster, job, instance) etcd_monitor_cluster_up
             ) or (
               last_over_time(etcd_monitor_member_info[10m])
               and on (job, cluster_id) (etcd_monitor_member_info unless on (job, instance) last_over_time(etcd_monitor:exporter_cluster[5m] offset 10m))
             )
+          )
+          unless on (cluster, job, instance) etcd_monitor_cluster_up
+          unless on (cluster, job) (
+            count by (cluster, job) (etcd_monitor:exporter_cluster unless etcd_monitor:exporter_lost)
+            < count by (cluster, job) (etcd_monitor:exporter_cluster offset 10m)
+          )
+          or on (cluster, job, instance) (
+            etcd_monitor:exporter_superseded and last_over_time(etcd_monitor:exporter_lost[10m])
+            unless on (cluster, job, instance) etcd_monitor_cluster_up
           )
 
       # The exporters that were the last to monitor a cluster, and when they were last a target. One
@@ -77,13 +87,14 @@ groups:
       - record: etcd_monitor:quorum_seen
         expr: group by (cluster) (max_over_time(etcd_monitor_cluster_has_quorum[1d]) == 1)
 
-      # Clusters that a running exporter, or its successor, has stopped monitoring in the last three
-      # hours. The native rules end their pages too.
+      # Clusters that a running exporter, or its successor, has just stopped monitoring. The native
+      # rules end their pages too. This lasts only a quarter of an hour, because the cluster may
+      # live on.
       - record: etcd_monitor:cluster_removed
         expr: >-
           group by (cluster) (
-            last_over_time(etcd_monitor:exporter_cluster[3h])
-            and on (job, instance) (etcd_monitor_build_info or last_over_time(etcd_monitor:exporter_superseded[3h]))
+            (last_over_time(etcd_monitor:exporter_cluster[15m]) or last_over_time(etcd_monitor:exporter_missed[15m]))
+            and on (job, instance) (etcd_monitor_build_info or last_over_time(etcd_monitor:exporter_superseded[15m]))
           )
           unless on (cluster) (etcd_monitor:exporter_cluster or etcd_monitor:exporter_missed)
 

@@ -94,7 +94,10 @@ groups:
           and etcd_server:db_file_ratio > 0.5
           and etcd_server:db_file_ratio > etcd_server:db_file_ratio offset 3m
 
-      # The page ends when the file stops growing, unless it is nearly full by then.
+      # The file is nearly full, or little time is left, as between two batches of writes.
+      - record: etcd_server:db_endangered
+        expr: etcd_server:db_file_ratio > 0.95 or etcd_server:db_filling_seconds < 15 * 60
+
       - alert: EtcdServerDatabaseFillingUp
         expr: |-
           # starts
@@ -105,11 +108,11 @@ groups:
             # holds
             0 * group by (cluster, via, instance, pod, member) (ALERTS{alertname="EtcdServerDatabaseFillingUp",alertstate="firing",severity="critical"})
             and on (cluster, via) label_replace(label_join(
-              etcd_server:partly_unseen or etcd_server:db_file_ratio > 0.95
+              etcd_server:partly_unseen or etcd_server:db_endangered
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
             # clears
             unless on (cluster, via, instance, pod, member) label_replace(label_join(
-              etcd_server:db_file_ratio <= 0.95
+              (etcd_server:db_file_ratio unless etcd_server:db_endangered) or etcd_server:target_removed
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
           )
         keep_firing_for: 5m

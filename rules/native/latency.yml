@@ -80,7 +80,7 @@ groups:
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
             # clears
             unless on (cluster, via, instance, pod, member) label_replace(label_join(
-              etcd_server:wal_fsync_measurable
+              etcd_server:wal_fsync_measurable or etcd_server:target_removed
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
           )
         for: 5m

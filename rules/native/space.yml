@@ -37,7 +37,7 @@ groups:
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
             # clears
             unless on (cluster, via, instance, pod, member) label_replace(label_join(
-              etcd_mvcc_db_total_size_in_bytes
+              etcd_mvcc_db_total_size_in_bytes or etcd_server:target_removed
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
           )
         for: 5m

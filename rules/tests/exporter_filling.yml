@@ -74,4 +74,15 @@ tests:
       # Both begin in minute 9. The full database keeps its page.
       - eval_time: 40m
         expr: sum by (cluster) (count_over_time(ALERTS{alertname="EtcdDatabaseFillingUp",alertstate="firing",severity="critical"}[40m]))
-        exp_samples: [{value: 32, labels: '{cluster="prod"}'}, {value: 11, labels: '{cluster="stops"}'}]
+        exp_samples: [{value: 32, labels: '{cluster="prod"}'}, {value: 12, labels: '{cluster="stops"}'}]
+
+  - name: the page stays between two batches of writes
+    interval: 1m
+    input_series:
+      - {series: 'etcd_monitor_member_db_size_bytes{cluster="prod",member="m1",instance="a:8080",job="etcd-monitor"}', values: '460x9 580x9 700x9 820x9 940x9'}
+      - {series: 'etcd_monitor_member_db_in_use_bytes{cluster="prod",member="m1",instance="a:8080",job="etcd-monitor"}', values: '460x9 580x9 700x9 820x9 940x9'}
+      - {series: 'etcd_monitor_member_db_quota_bytes{cluster="prod",member="m1",instance="a:8080",job="etcd-monitor"}', values: '1000x49'}
+    promql_expr_test:
+      - eval_time: 49m
+        expr: group by (cluster) (ALERTS{alertname="EtcdDatabaseFillingUp",alertstate="firing",severity="critical"})
+        exp_samples: [{value: 1, labels: '{cluster="prod"}'}]

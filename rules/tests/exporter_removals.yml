@@ -1,6 +1,6 @@
 # A page ends when a running exporter shows that its subject was removed, and not before.
-rule_files: [../exporter/thresholds.yml, ../exporter/quorum.yml, ../exporter/partition.yml, ../exporter/certificates.yml, ../exporter/monitoring.yml, ../exporter/endpoints.yml]
-group_eval_order: [etcd-monitor-thresholds, etcd-monitor-quorum, etcd-monitor-partition, etcd-monitor-certificates, etcd-monitor-itself, etcd-monitor-endpoints]
+rule_files: [../exporter/thresholds.yml, ../exporter/quorum.yml, ../exporter/partition.yml, ../exporter/alarms.yml, ../exporter/revision.yml, ../exporter/space.yml, ../exporter/growth.yml, ../exporter/certificates.yml, ../exporter/latency.yml, ../exporter/disk.yml, ../exporter/monitoring.yml, ../exporter/endpoints.yml]
+group_eval_order: [etcd-monitor-thresholds, etcd-monitor-quorum, etcd-monitor-partition, etcd-monitor-alarms, etcd-monitor-revision, etcd-monitor-database, etcd-monitor-growth, etcd-monitor-certificates, etcd-monitor-latency-bounds, etcd-monitor-probes, etcd-monitor-disk, etcd-monitor-itself, etcd-monitor-endpoints]
 evaluation_interval: 1m
 
 tests:
@@ -104,3 +104,86 @@ tests:
       - eval_time: 30m
         expr: group by (cluster) (ALERTS{alertname="EtcdQuorumLost",alertstate="firing",severity="critical"})
         exp_samples: [{value: 1, labels: '{cluster="old"}'}]
+
+  - name: another exporter that gets a new address is no successor
+    interval: 1m
+    input_series:
+      - {series: 'up{instance="a:8080",job="etcd-monitor"}', values: '1x12 stale'}
+      - {series: 'etcd_monitor_build_info{instance="a:8080",job="etcd-monitor"}', values: '1x12 stale'}
+      - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x12 stale'}
+      - {series: 'etcd_monitor_cluster_has_quorum{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x12 stale'}
+      - {series: 'etcd_monitor_member_info{cluster="prod",member="m1",member_id="1",cluster_id="prod",instance="a:8080",job="etcd-monitor"}', values: '1x12 stale'}
+      - {series: 'etcd_monitor_cluster_up{cluster="old",instance="a:8080",job="etcd-monitor"}', values: '1x12 stale'}
+      - {series: 'etcd_monitor_cluster_has_quorum{cluster="old",instance="a:8080",job="etcd-monitor"}', values: '0x12 stale'}
+      - {series: 'etcd_monitor_member_info{cluster="old",member="m1",member_id="1",cluster_id="old",instance="a:8080",job="etcd-monitor"}', values: '1x12 stale'}
+      - {series: 'up{instance="b:8080",job="etcd-monitor"}', values: '1x18 stale'}
+      - {series: 'etcd_monitor_build_info{instance="b:8080",job="etcd-monitor"}', values: '1x18 stale'}
+      - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="b:8080",job="etcd-monitor"}', values: '1x18 stale'}
+      - {series: 'etcd_monitor_cluster_has_quorum{cluster="prod",instance="b:8080",job="etcd-monitor"}', values: '1x18 stale'}
+      - {series: 'etcd_monitor_member_info{cluster="prod",member="m1",member_id="1",cluster_id="prod",instance="b:8080",job="etcd-monitor"}', values: '1x18 stale'}
+      - {series: 'up{instance="c:8080",job="etcd-monitor"}', values: '_x19 1x20'}
+      - {series: 'etcd_monitor_build_info{instance="c:8080",job="etcd-monitor"}', values: '_x19 1x20'}
+      - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="c:8080",job="etcd-monitor"}', values: '_x19 1x20'}
+      - {series: 'etcd_monitor_cluster_has_quorum{cluster="prod",instance="c:8080",job="etcd-monitor"}', values: '_x19 1x20'}
+      - {series: 'etcd_monitor_member_info{cluster="prod",member="m1",member_id="1",cluster_id="prod",instance="c:8080",job="etcd-monitor"}', values: '_x19 1x20'}
+    promql_expr_test:
+      - eval_time: 32m
+        expr: group by (cluster) (ALERTS{alertname="EtcdQuorumLost",alertstate="firing",severity="critical"})
+        exp_samples: [{value: 1, labels: '{cluster="old"}'}]
+      - eval_time: 32m
+        expr: count(ALERTS{alertname="EtcdMonitorDown",alertstate="firing",severity="critical"})
+        exp_samples: [{value: 1}]
+
+  - name: a successor still counts when the old target goes at last
+    interval: 1m
+    input_series:
+      - {series: 'up{instance="a:8080",job="etcd-monitor"}', values: '1x12 0x16 stale'}
+      - {series: 'etcd_monitor_build_info{instance="a:8080",job="etcd-monitor"}', values: '1x12 stale'}
+      - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x12 stale'}
+      - {series: 'etcd_monitor_cluster_has_quorum{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x12 stale'}
+      - {series: 'etcd_monitor_member_info{cluster="prod",member="m1",member_id="1",cluster_id="prod",instance="a:8080",job="etcd-monitor"}', values: '1x12 stale'}
+      - {series: 'etcd_monitor_cluster_up{cluster="old",instance="a:8080",job="etcd-monitor"}', values: '1x12 stale'}
+      - {series: 'etcd_monitor_cluster_has_quorum{cluster="old",instance="a:8080",job="etcd-monitor"}', values: '0x12 stale'}
+      - {series: 'etcd_monitor_member_info{cluster="old",member="m1",member_id="1",cluster_id="old",instance="a:8080",job="etcd-monitor"}', values: '1x12 stale'}
+      - {series: 'up{instance="b:8080",job="etcd-monitor"}', values: '_x15 1x30'}
+      - {series: 'etcd_monitor_build_info{instance="b:8080",job="etcd-monitor"}', values: '_x15 1x30'}
+      - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="b:8080",job="etcd-monitor"}', values: '_x15 1x30'}
+      - {series: 'etcd_monitor_cluster_has_quorum{cluster="prod",instance="b:8080",job="etcd-monitor"}', values: '_x15 1x30'}
+      - {series: 'etcd_monitor_member_info{cluster="prod",member="m1",member_id="1",cluster_id="prod",instance="b:8080",job="etcd-monitor"}', values: '_x15 1x30'}
+    promql_expr_test:
+      - eval_time: 29m
+        expr: group by (cluster) (ALERTS{alertname="EtcdQuorumLost",alertstate="firing",severity="critical"})
+        exp_samples: [{value: 1, labels: '{cluster="old"}'}]
+      - eval_time: 40m
+        expr: group by (cluster) (ALERTS{alertname="EtcdQuorumLost",alertstate="firing",severity="critical"})
+        exp_samples: []
+      - eval_time: 40m
+        expr: group by (cluster) (ALERTS{alertname="EtcdMonitorDown",alertstate="firing",severity="critical"})
+        exp_samples: []
+
+  - name: an earlier removal ends no page while a listed member is silent
+    interval: 1m
+    input_series:
+      - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x20'}
+      - {series: 'etcd_monitor_cluster_has_quorum{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x20'}
+      - {series: 'etcd_monitor_cluster_ids{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x4 2x4 1x10'}
+      - {series: 'etcd_monitor_member_info{cluster="prod",member="m9",member_id="a9",instance="a:8080",job="etcd-monitor"}', values: '1 stale'}
+      - {series: 'etcd_monitor_member_info{cluster="prod",member="m3",member_id="a3",instance="a:8080",job="etcd-monitor"}', values: '1x20'}
+      - {series: 'etcd_monitor_member_configured{cluster="prod",member="m3",instance="a:8080",job="etcd-monitor"}', values: '0x20'}
+      - {series: 'etcd_monitor_member_unreachable{cluster="prod",endpoint="https://m3:2379",reason="refused",instance="a:8080",job="etcd-monitor"}', values: '_x10 1x10'}
+    promql_expr_test:
+      - eval_time: 20m
+        expr: group by (cluster) (ALERTS{alertname="EtcdClusterIDMismatch",alertstate="firing",severity="critical"})
+        exp_samples: [{value: 1, labels: '{cluster="prod"}'}]
+
+  - name: an exporter that vanishes in its first minutes is not its own successor, and EtcdMonitorDown names it
+    interval: 1m
+    input_series:
+      - {series: 'etcd_monitor_build_info{instance="a:8080",job="etcd-monitor"}', values: '1x3 stale'}
+      - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x3 stale'}
+      - {series: 'etcd_monitor_cluster_has_quorum{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '0x3 stale'}
+      - {series: 'etcd_monitor_member_info{cluster="prod",member="m1",cluster_id="c1",instance="a:8080",job="etcd-monitor"}', values: '1x3 stale'}
+    promql_expr_test:
+      - eval_time: 20m
+        expr: group by (cluster, instance) (ALERTS{alertname=~"EtcdQuorumLost|EtcdMonitorDown",alertstate="firing",severity="critical"})
+        exp_samples: [{value: 1, labels: '{cluster="prod"}'}, {value: 1, labels: '{instance="a:8080"}'}]

@@ -1,6 +1,6 @@
 # Growth over minutes. internal/ruletest/filling_test.go generates more shapes and speeds.
-rule_files: [../native/members.yml, ../native/elections.yml, ../native/growth.yml]
-group_eval_order: [etcd-native-members, etcd-native-elections, etcd-native-growth]
+rule_files: [../native/members.yml, ../native/removals.yml, ../native/elections.yml, ../native/growth.yml]
+group_eval_order: [etcd-native-members, etcd-native-removals, etcd-native-elections, etcd-native-growth]
 evaluation_interval: 1m
 
 tests:
@@ -74,4 +74,15 @@ tests:
       # Both begin in minute 9. The full database keeps its page.
       - eval_time: 40m
         expr: sum by (cluster) (count_over_time(ALERTS{alertname="EtcdServerDatabaseFillingUp",alertstate="firing",severity="critical"}[40m]))
-        exp_samples: [{value: 32, labels: '{cluster="prod"}'}, {value: 11, labels: '{cluster="stops"}'}]
+        exp_samples: [{value: 32, labels: '{cluster="prod"}'}, {value: 12, labels: '{cluster="stops"}'}]
+
+  - name: the page stays between two batches of writes
+    interval: 1m
+    input_series:
+      - {series: 'etcd_mvcc_db_total_size_in_bytes{cluster="prod",instance="a:2379",job="etcd"}', values: '460x9 580x9 700x9 820x9 940x9'}
+      - {series: 'etcd_mvcc_db_total_size_in_use_in_bytes{cluster="prod",instance="a:2379",job="etcd"}', values: '460x9 580x9 700x9 820x9 940x9'}
+      - {series: 'etcd_server_quota_backend_bytes{cluster="prod",instance="a:2379",job="etcd"}', values: '1000x49'}
+    promql_expr_test:
+      - eval_time: 49m
+        expr: group by (cluster) (ALERTS{alertname="EtcdServerDatabaseFillingUp",alertstate="firing",severity="critical"})
+        exp_samples: [{value: 1, labels: '{cluster="prod"}'}]

@@ -1,6 +1,6 @@
 # Quorum and leaders, as reported by the members. '1x3' is 1 1 1 1.
-rule_files: [../native/members.yml, ../native/elections.yml, ../native/latency.yml, ../native/requests.yml, ../native/raft.yml, ../native/space.yml, ../native/growth.yml, ../native/resources.yml, ../native/revision.yml, ../native/input.yml, ../native/causes.yml]
-group_eval_order: [etcd-native-members, etcd-native-elections, etcd-native-latency, etcd-native-requests, etcd-native-raft, etcd-native-database, etcd-native-growth, etcd-native-resources, etcd-native-revision, etcd-native-input, etcd-native-causes]
+rule_files: [../native/members.yml, ../native/removals.yml, ../native/elections.yml, ../native/latency.yml, ../native/requests.yml, ../native/raft.yml, ../native/space.yml, ../native/growth.yml, ../native/resources.yml, ../native/revision.yml, ../native/input.yml, ../native/causes.yml]
+group_eval_order: [etcd-native-members, etcd-native-removals, etcd-native-elections, etcd-native-latency, etcd-native-requests, etcd-native-raft, etcd-native-database, etcd-native-growth, etcd-native-resources, etcd-native-revision, etcd-native-input, etcd-native-causes]
 evaluation_interval: 30s
 
 tests:
@@ -552,3 +552,16 @@ tests:
       - eval_time: 9m
         expr: group by (cluster) (ALERTS{alertname="EtcdServerQuorumLost",alertstate="firing",severity="critical"})
         exp_samples: [{value: 1, labels: '{cluster="prod"}'}]
+
+  - name: the page for recurring outages ends within six minutes after the last
+    interval: 1m
+    input_series:
+      - {series: 'etcd_server_id{cluster="prod",instance="a:2379",server_id="a",job="etcd"}', values: '1x20'}
+      - {series: 'etcd_server_has_leader{cluster="prod",instance="a:2379",job="etcd"}', values: '1 0 1 0 1 0 1 0 1 0 1 0 1x8'}
+    promql_expr_test:
+      - eval_time: 12m
+        expr: group by (cluster) (ALERTS{alertname="EtcdServerQuorumLost",alertstate="firing",severity="critical"})
+        exp_samples: [{value: 1, labels: '{cluster="prod"}'}]
+      - eval_time: 17m
+        expr: group by (cluster) (ALERTS{alertname="EtcdServerQuorumLost",alertstate="firing",severity="critical"})
+        exp_samples: []

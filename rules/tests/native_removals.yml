@@ -1,6 +1,6 @@
 # Native pages also end when an exporter shows that their subject was removed.
-rule_files: [../exporter/monitoring.yml, ../exporter/endpoints.yml, ../native/members.yml, ../native/elections.yml, ../native/space.yml]
-group_eval_order: [etcd-monitor-itself, etcd-monitor-endpoints, etcd-native-members, etcd-native-elections, etcd-native-database]
+rule_files: [../exporter/monitoring.yml, ../exporter/endpoints.yml, ../native/members.yml, ../native/removals.yml, ../native/elections.yml, ../native/space.yml]
+group_eval_order: [etcd-monitor-itself, etcd-monitor-endpoints, etcd-native-members, etcd-native-removals, etcd-native-elections, etcd-native-database]
 evaluation_interval: 1m
 
 tests:
@@ -60,3 +60,45 @@ tests:
       - eval_time: 20m
         expr: group by (cluster) (ALERTS{alertname="EtcdServerDatabaseNearQuota",alertstate="firing",severity="critical"})
         exp_samples: [{value: 1, labels: '{cluster="listed"}'}]
+
+  - name: a cluster that lives on without the exporter still pages
+    interval: 1m
+    input_series:
+      - {series: 'etcd_monitor_build_info{instance="a:8080",job="etcd-monitor"}', values: '1x30'}
+      - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x2 stale'}
+      - {series: 'up{cluster="prod",instance="prod-a:2379",job="etcd"}', values: '1x20 stale'}
+      - {series: 'etcd_server_id{cluster="prod",instance="prod-a:2379",server_id="a",job="etcd"}', values: '1x20 stale'}
+      - {series: 'etcd_server_has_leader{cluster="prod",instance="prod-a:2379",job="etcd"}', values: '1x20 stale'}
+      - {series: 'etcd_monitor_cluster_up{cluster="removed",instance="a:8080",job="etcd-monitor"}', values: '1x2 stale'}
+      - {series: 'up{cluster="removed",instance="removed-b:2379",job="etcd"}', values: '1x5 stale'}
+      - {series: 'etcd_server_id{cluster="removed",instance="removed-b:2379",server_id="b",job="etcd"}', values: '1x5 stale'}
+      - {series: 'etcd_server_has_leader{cluster="removed",instance="removed-b:2379",job="etcd"}', values: '1x5 stale'}
+    promql_expr_test:
+      - eval_time: 25m
+        expr: group by (cluster) (ALERTS{alertname="EtcdServerClusterUnreachable",alertstate="firing",severity="critical"})
+        exp_samples: [{value: 1, labels: '{cluster="prod"}'}]
+
+  - name: the page of a removed member ends without a label cluster, and while another member is down
+    interval: 1m
+    input_series:
+      - {series: 'etcd_monitor_cluster_has_quorum{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x15'}
+      - {series: 'etcd_monitor_member_info{cluster="prod",member_id="a",instance="a:8080",job="etcd-monitor"}', values: '1x15'}
+      - {series: 'etcd_monitor_member_info{cluster="prod",member_id="b",instance="a:8080",job="etcd-monitor"}', values: '1x11 stale'}
+      - {series: 'up{instance="bare-a:2379",job="etcd"}', values: '1x15'}
+      - {series: 'etcd_server_id{instance="bare-a:2379",server_id="a",job="etcd"}', values: '1x15'}
+      - {series: 'etcd_server_has_leader{instance="bare-a:2379",job="etcd"}', values: '1x15'}
+      - {series: 'up{instance="bare-b:2379",job="etcd"}', values: '1x6 0x8'}
+      - {series: 'etcd_server_id{instance="bare-b:2379",server_id="b",job="etcd"}', values: '1x6 stale'}
+      - {series: 'etcd_server_has_leader{instance="bare-b:2379",job="etcd"}', values: '1x6 stale'}
+      - {series: 'up{instance="bare-c:2379",job="etcd"}', values: '1x6 0x8'}
+      - {series: 'etcd_server_id{instance="bare-c:2379",server_id="c",job="etcd"}', values: '1x6 stale'}
+      - {series: 'etcd_server_has_leader{instance="bare-c:2379",job="etcd"}', values: '1x6 stale'}
+      - {series: 'etcd_mvcc_db_total_size_in_bytes{instance="bare-b:2379",job="etcd"}', values: '97x6 stale'}
+      - {series: 'etcd_server_quota_backend_bytes{instance="bare-b:2379",job="etcd"}', values: '100x6 stale'}
+    promql_expr_test:
+      - eval_time: 11m
+        expr: group by (cluster) (ALERTS{alertname="EtcdServerDatabaseNearQuota",alertstate="firing",severity="critical"})
+        exp_samples: [{value: 1, labels: '{cluster="etcd"}'}]
+      - eval_time: 15m
+        expr: group by (cluster) (ALERTS{alertname="EtcdServerDatabaseNearQuota",alertstate="firing",severity="critical"})
+        exp_samples: []

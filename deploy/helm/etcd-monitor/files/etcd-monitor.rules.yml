@@ -860,7 +860,7 @@ groups:
             0 * group by («cluster:», member«keep:, LABEL») (ALERTS{alertname="EtcdDatabaseFillingUp",alertstate="firing",severity="critical"})
             and on («cluster:», member«keep:, LABEL») (etcd_monitor:member_unseen or etcd_monitor:db_file_ratio)
             # clears
-            unless on («cluster:», member«keep:, LABEL») etcd_monitor:db_file_ratio <= 0.95
+            unless on («cluster:», member«keep:, LABEL») (etcd_monitor:db_file_ratio <= 0.95 unless etcd_monitor:db_filling_seconds < 15 * 60)
           )
         keep_firing_for: 5m
         labels: {severity: critical, origin: exporter, kind: database_filling_up, type: disk_usage}
@@ -879,7 +879,7 @@ groups:
       - alert: EtcdCertificateExpiring
         expr: |-
           min by («cluster:», endpoint, file, subject«keep:, LABEL») (label_replace(
-            last_over_time(etcd_monitor_certificate_not_after_timestamp_seconds[15m])
+            last_over_time(etcd_monitor_certificate_not_after_timestamp_seconds[12m])
           , "endpoint", "$1", "exported_endpoint", "(.+)")) - time() < on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="certificate_warning_seconds"}
         for: 1h
         labels: {severity: warning, origin: exporter, kind: certificate_expiring, type: certificate}
@@ -1712,11 +1712,16 @@ groups:
                 etcd_monitor_cluster_up
                 unless on («cluster:», job, instance«keep:, LABEL») (last_over_time(etcd_monitor:exporter_cluster[5m] offset 10m) or etcd_monitor:exporter_missed)
               )
-              unless on («cluster:», job, instance«keep:, LABEL») etcd_monitor_cluster_up
             ) or (
               last_over_time(etcd_monitor_member_info[10m])
               and on (job, cluster_id) (etcd_monitor_member_info unless on (job, instance) last_over_time(etcd_monitor:exporter_cluster[5m] offset 10m))
             )
+          ) unless on («cluster:», job, instance«keep:, LABEL») etcd_monitor_cluster_up unless on («cluster:», job«keep:, LABEL») (
+            count by («cluster:», job«keep:, LABEL») (etcd_monitor:exporter_cluster unless etcd_monitor:exporter_lost)
+            < count by («cluster:», job«keep:, LABEL») (etcd_monitor:exporter_cluster offset 10m)
+          ) or on («cluster:», job, instance«keep:, LABEL») (
+            etcd_monitor:exporter_superseded and last_over_time(etcd_monitor:exporter_lost[10m])
+            unless on («cluster:», job, instance«keep:, LABEL») etcd_monitor_cluster_up
           )
       - record: etcd_monitor:exporter_missed
         expr: |-
@@ -1739,8 +1744,8 @@ groups:
       - record: etcd_monitor:cluster_removed
         expr: |-
           group by («cluster:»«keep:, LABEL») (
-            last_over_time(etcd_monitor:exporter_cluster[3h])
-            and on (job, instance) (etcd_monitor_build_info or last_over_time(etcd_monitor:exporter_superseded[3h]))
+            (last_over_time(etcd_monitor:exporter_cluster[15m]) or last_over_time(etcd_monitor:exporter_missed[15m]))
+            and on (job, instance) (etcd_monitor_build_info or last_over_time(etcd_monitor:exporter_superseded[15m]))
           ) unless on («cluster:»«keep:, LABEL») (etcd_monitor:exporter_cluster or etcd_monitor:exporter_missed)
       - record: etcd_monitor:cluster_unseen
         expr: |-
@@ -1949,7 +1954,7 @@ groups:
         expr: |-
           group by («cluster:», endpoint«keep:, LABEL») (label_replace(
             etcd_monitor_member_unreachable{member!=""}
-            or (etcd_monitor_member_unreachable unless on («cluster:»«keep:, LABEL») etcd_monitor:member_removed)
+            or (etcd_monitor_member_unreachable unless on («cluster:»«keep:, LABEL») (etcd_monitor:member_removed unless on («cluster:»«keep:, LABEL») etcd_monitor:member_unseen))
             or (ALERTS{alertname="EtcdCertificateExpiring",severity="critical"} and on («cluster:»«keep:, LABEL») etcd_monitor:cluster_unseen)
           , "endpoint", "$1", "exported_endpoint", "(.+)"))
   - name: etcd-monitor-duties

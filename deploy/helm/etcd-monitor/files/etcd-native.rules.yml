@@ -49,7 +49,10 @@ groups:
           # starts
           max by («cluster:», via«keep:, LABEL») (label_replace(label_join(
             (etcd_server:has_quorum == 0 unless on («cluster:», job, via«keep:, LABEL») etcd_server:quorum_unsettled)
-            or (avg_over_time(etcd_server:has_quorum[10m]) < 0.7 and resets(etcd_server:has_quorum[10m]) >= 4)
+            or (
+              min_over_time(etcd_server:has_quorum[2m]) == 0
+              and avg_over_time(etcd_server:has_quorum[10m]) < 0.7 and resets(etcd_server:has_quorum[10m]) >= 4
+            )
           , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)"))
           or (
             # holds
@@ -71,12 +74,16 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdQuorumLost.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
-      - record: etcd_server:cluster_renamed
+      - record: etcd_server:cluster_retired
         expr: |-
-          group by («cluster:», job, via«keep:, LABEL») (label_replace(label_join(
-            label_replace(last_over_time(etcd_server:target[1h]), "host", "$1", "instance", "(.*?)(:[0-9]+)?")
-            and on (via, host, server_id) label_replace(etcd_server_id«selector:{SELECTOR}», "host", "$1", "instance", "(.*?)(:[0-9]+)?")
-          , "was", "", "job"), "job", "", "«cluster:»", ".+")) unless on («cluster:», job, via«keep:, LABEL») etcd_server:member
+          group by («cluster:», job, via«keep:, LABEL») (
+            label_replace(label_join(
+              label_replace(last_over_time(etcd_server:target[1h]), "host", "$1", "instance", "(.*?)(:[0-9]+)?")
+              and on (via, host, server_id) label_replace(etcd_server_id«selector:{SELECTOR}», "host", "$1", "instance", "(.*?)(:[0-9]+)?")
+            , "was", "", "job"), "job", "", "«cluster:»", ".+")
+            or ((last_over_time(etcd_server:member[15m]) or etcd_server:partly_unseen) and on («cluster:»«keep:, LABEL») etcd_monitor:cluster_removed)
+            or (etcd_server:cluster_retired and on («cluster:», job, via«keep:, LABEL») last_over_time(etcd_server:member[1h]))
+          ) unless on («cluster:», job, via«keep:, LABEL») etcd_server:member
       - alert: EtcdServerClusterUnreachable
         expr: |-
           group by («cluster:», via«keep:, LABEL») (label_replace(label_join(
@@ -87,9 +94,8 @@ groups:
           , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)"))
           # clears
           unless on («cluster:», via«keep:, LABEL») label_replace(label_join(
-            etcd_server:has_leader or etcd_server:cluster_renamed
+            etcd_server:has_leader or etcd_server:cluster_retired
           , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
-          unless on («cluster:»«keep:, LABEL») (etcd_monitor:cluster_removed unless on («cluster:»«keep:, LABEL») etcd_server:member)
           unless on («cluster:», via«keep:, LABEL») (
             label_replace(etcd_monitor:exporter_missed, "via", "proxy", "", "")
             unless on («cluster:», via«keep:, LABEL») ALERTS{alertname="EtcdServerClusterUnreachable",alertstate="firing"}
@@ -131,7 +137,7 @@ groups:
           group by («cluster:», via, instance, pod, member«keep:, LABEL») (label_replace(label_join(
             etcd_server:target and on («cluster:», job, instance«keep:, LABEL») max by («cluster:», job, instance«keep:, LABEL») (up«selector:{SELECTOR}») == 0
             unless on («cluster:», job, via, server_id«keep:, LABEL») etcd_server_id«selector:{SELECTOR}»
-            unless on («cluster:», server_id«keep:, LABEL») etcd_monitor:member_removed
+            unless on («cluster:», job, instance, server_id«keep:, LABEL») etcd_server:target_removed
           , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)"))
         for: 3m
         labels: {severity: warning, origin: native, kind: member_down, type: cluster_health}
@@ -267,6 +273,11 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdVersionSkew.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
+  - name: etcd-native-removals
+    rules:
+      - record: etcd_server:target_removed
+        expr: |-
+          last_over_time(etcd_server:target[1h]) and on («cluster:», server_id«keep:, LABEL») (etcd_monitor:member_removed or max by (server_id«keep:, LABEL») (etcd_monitor:member_removed)) unless on («cluster:», job, instance«keep:, LABEL») etcd_server_id«selector:{SELECTOR}»
   - name: etcd-native-elections
     rules:
       - record: etcd_server:leaders_seen:count1h
@@ -413,7 +424,7 @@ groups:
             , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
             # clears
             unless on («cluster:», via, instance, pod, member«keep:, LABEL») label_replace(label_join(
-              etcd_server:wal_fsync_measurable
+              etcd_server:wal_fsync_measurable or etcd_server:target_removed
             , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
           )
         for: 5m
@@ -820,7 +831,7 @@ groups:
             , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
             # clears
             unless on («cluster:», via, instance, pod, member«keep:, LABEL») label_replace(label_join(
-              etcd_mvcc_db_total_size_in_bytes«selector:{SELECTOR}»
+              etcd_mvcc_db_total_size_in_bytes«selector:{SELECTOR}» or etcd_server:target_removed
             , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
           )
         for: 5m
@@ -1028,6 +1039,9 @@ groups:
       - record: etcd_server:db_seconds_left
         expr: |-
           clamp_min(round(etcd_server:db_filling_seconds < 15 * 60, 60), 60) and etcd_server:db_file_ratio > 0.5 and etcd_server:db_file_ratio > etcd_server:db_file_ratio offset 3m
+      - record: etcd_server:db_endangered
+        expr: |-
+          etcd_server:db_file_ratio > 0.95 or etcd_server:db_filling_seconds < 15 * 60
       - alert: EtcdServerDatabaseFillingUp
         expr: |-
           # starts
@@ -1038,11 +1052,11 @@ groups:
             # holds
             0 * group by («cluster:», via, instance, pod, member«keep:, LABEL») (ALERTS{alertname="EtcdServerDatabaseFillingUp",alertstate="firing",severity="critical"})
             and on («cluster:», via«keep:, LABEL») label_replace(label_join(
-              etcd_server:partly_unseen or etcd_server:db_file_ratio > 0.95
+              etcd_server:partly_unseen or etcd_server:db_endangered
             , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
             # clears
             unless on («cluster:», via, instance, pod, member«keep:, LABEL») label_replace(label_join(
-              etcd_server:db_file_ratio <= 0.95
+              (etcd_server:db_file_ratio unless etcd_server:db_endangered) or etcd_server:target_removed
             , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
           )
         keep_firing_for: 5m
