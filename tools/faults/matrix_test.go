@@ -109,7 +109,7 @@ const notRun = `
 * **Recorded** are scrapes of a real exporter and its members, every 15 seconds: a minute before the fault, 90 seconds of it, and at least 90 after the repair. One cluster is **idle**, and a **busy** one gets ten reads and ten writes a second. **direct** is the busy one with members that are not scraped through the exporter; **vanishing** is the idle one, scraped directly, where a member that is down is no target.
 * **Extrapolated** is the last minute of each phase. Gauges keep their value, elections are not repeated, and other counters go on at the rate that both halves of that minute reached. That gives three hours before the fault (a day for the series of recording rules), 25 minutes of it (more if its alert needs that), and at least 15 after the repair, until no alert is left. Planned work keeps its recorded length.
 * **Evaluated** is every minute, all groups at the same moment, by Prometheus's rule manager. Alertmanager's dispatcher, inhibitor and pipeline then run on a simulated clock.
-* **Left out** is the latency in recordings from an overloaded machine, except during a fault that is about latency; the log of the test names them. The recordings also lack findings, so a replay has no causes and no EtcdFindingPersists. The staged faults compare the cause in their first alerts with that of diagnose.
+* **Left out** is the latency in recordings from an overloaded machine, except during a fault that is about latency; the log of the test names them. The staged faults compare the cause in their first alerts with that of diagnose.
 
 ## Tested with promtool only
 

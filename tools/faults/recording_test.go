@@ -65,17 +65,7 @@ func TestRecordingsHaveWhatRulesRead(t *testing.T) {
 	text, err := os.ReadFile(metricsFile)
 	etcdtest.OK(t, err)
 
-	// The recordings are older than these. TestFaults checks what the rules make of them.
-	kept := append(strings.Fields(string(text)), "etcd_monitor_cluster_cause", "etcd_monitor_cluster_finding",
-		"etcd_disk_wal_fsync_duration_seconds_sum", "etcd_monitor_member_wal_fsync_duration_seconds_sum",
-		"etcd_disk_backend_commit_duration_seconds_sum", "etcd_monitor_member_backend_commit_duration_seconds_sum")
-
-	// The first gives an alert its figure, but never decides whether it fires. The second is no series in text.
-	kept = append(kept, "etcd_monitor_member_db_seconds_to_quota", "etcd_monitor_probe_wait_seconds")
-
-	// No recorded fault spares the open connections. The nights have one that does.
-	kept = append(kept, "etcd_monitor_cluster_accepts_connections", "etcd_monitor_member_accepts_connections")
-
+	kept := strings.Fields(string(text))
 	for _, name := range metricsOfRules(t) {
 		if !slices.Contains(kept, name) {
 			t.Errorf("%s was not kept: run make faults-record", name)
