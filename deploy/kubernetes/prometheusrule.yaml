@@ -2339,17 +2339,20 @@ spec:
                   etcd_monitor_cluster_up
                   unless on (cluster, job, instance) (last_over_time(etcd_monitor:exporter_cluster[5m] offset 10m) or etcd_monitor:exporter_missed)
                 )
-                unless on (cluster, job, instance) etcd_monitor_cluster_up
               ) or (
                 last_over_time(etcd_monitor_member_info[10m])
                 and on (job, cluster_id) (etcd_monitor_member_info unless on (job, instance) last_over_time(etcd_monitor:exporter_cluster[5m] offset 10m))
               )
             )
+            unless on (cluster, job, instance) etcd_monitor_cluster_up
             unless on (cluster, job) (
               count by (cluster, job) (etcd_monitor:exporter_cluster unless etcd_monitor:exporter_lost)
               < count by (cluster, job) (etcd_monitor:exporter_cluster offset 10m)
             )
-            or on (cluster, job, instance) (etcd_monitor:exporter_superseded and last_over_time(etcd_monitor:exporter_lost[10m]))
+            or on (cluster, job, instance) (
+              etcd_monitor:exporter_superseded and last_over_time(etcd_monitor:exporter_lost[10m])
+              unless on (cluster, job, instance) etcd_monitor_cluster_up
+            )
 
         # The exporters that were the last to monitor a cluster, and when they were last a target. One
         # that is gone from service discovery may have died with its cluster, so it counts for a day,
