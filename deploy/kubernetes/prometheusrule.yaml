@@ -1120,8 +1120,8 @@ spec:
         # If the file is smaller than the data was, the trend is that from before a repair.
         - record: etcd_monitor:db_overflow_ratio
           expr: >-
-            predict_linear(etcd_monitor:db_in_use_bytes[2h], 86400) / last_over_time(etcd_monitor:db_quota_bytes[3m]) > 1
-            and predict_linear(etcd_monitor:db_in_use_bytes[6h], 86400) > last_over_time(etcd_monitor:db_quota_bytes[3m])
+            predict_linear(etcd_monitor:db_in_use_bytes[2h], 86400) / last_over_time(etcd_monitor:db_quota_bytes[5m]) > 1
+            and predict_linear(etcd_monitor:db_in_use_bytes[6h], 86400) > last_over_time(etcd_monitor:db_quota_bytes[5m])
             and last_over_time(etcd_monitor:db_in_use_bytes[10m] offset 3h)
             and etcd_monitor:db_data_ratio > 0.3
             unless etcd_monitor:db_size_bytes < 0.9 * max_over_time(etcd_monitor:db_in_use_bytes[2h])

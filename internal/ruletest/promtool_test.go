@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"flag"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -103,6 +104,10 @@ func withRules(t *testing.T, rules map[string][]rule, name, tests string) []stri
 	if !ok {
 		t.Fatalf("%s: there is no test", name)
 	}
+	if !strings.Contains(head, "group_eval_order:") {
+		head = groupOrder(rules) + head
+	}
+
 	var paths []string
 	for i, test := range strings.Split(rest, nextTest) {
 		own := filepath.Join(dir, strconv.Itoa(i))
@@ -123,6 +128,17 @@ func withRules(t *testing.T, rules map[string][]rule, name, tests string) []stri
 		paths = append(paths, path)
 	}
 	return paths
+}
+
+// groupOrder returns the line that keeps promtool from evaluating groups in a random order.
+func groupOrder(rules map[string][]rule) string {
+	var groups []string
+	for _, file := range slices.Sorted(maps.Keys(rules)) {
+		for _, r := range rules[file] {
+			groups = append(groups, r.group)
+		}
+	}
+	return "group_eval_order: [" + strings.Join(slices.Compact(groups), ", ") + "]\n"
 }
 
 // ruleFile returns a rule file in JSON, which is YAML too.

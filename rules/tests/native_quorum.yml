@@ -562,6 +562,6 @@ tests:
       - eval_time: 12m
         expr: group by (cluster) (ALERTS{alertname="EtcdServerQuorumLost",alertstate="firing",severity="critical"})
         exp_samples: [{value: 1, labels: '{cluster="prod"}'}]
-      - eval_time: 17m
+      - eval_time: 17m30s
         expr: group by (cluster) (ALERTS{alertname="EtcdServerQuorumLost",alertstate="firing",severity="critical"})
         exp_samples: []
