@@ -184,7 +184,8 @@ func (s *script) command() (_ []host.Word, operator string) {
 
 // addUnquoted adds a character that may begin a pattern, or a list in braces.
 func (s *script) addUnquoted(c string) {
-	wholeWord := !s.begun && strings.IndexAny(s.rest, " \t\n") == 0
+	spaceFollows := s.rest != "" && strings.Contains(" \t\n", s.rest[:1])
+	wholeWord := !s.begun && spaceFollows
 	switch {
 	case wholeWord && (c == "{" || c == "["):
 		s.add(c)
