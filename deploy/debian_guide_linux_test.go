@@ -183,7 +183,7 @@ func (s debianServer) addAllChannels() {
 	// Only a group of the severity info can have different faults.
 	s.sh("amtool --alertmanager.url=http://localhost:9093 alert add EtcdOther severity=info origin=exporter cluster=added-info " +
 		`--annotation='summary="A test of another fault"'`)
-	s.awaitTitle("email", "in added-info", "A test of", "of 3")
+	s.awaitTitle("email", "in added-info", "A test of", "(3 alerts)")
 }
 
 // loadOtherFiles checks what the guide does not use: all rule sets with their helper alerts, and the other jobs.
