@@ -26,7 +26,8 @@ var starvedProcess = sign{
 		p := s.Serializable
 		delayed := s.figure("%d of %d serializable reads waited for %s or longer", p.Delayed, p.Count, display.Seconds(noticeable))
 		return s.finding(slices.Concat([]string{delayed}, workFigures(s.Member), syncFigures(s.Member)),
-			"Member %s does not get enough CPU time: 1 in 10 reads that need neither its disk nor its peers takes %s or longer, instead of %s.",
+			"Member %s is slow because it does not get enough CPU time: "+
+				"1 in 10 reads that need neither its disk nor its peers takes %s or longer, instead of %s.",
 			s.Label, display.Seconds(p.P90), display.Seconds(p.Min))
 	},
 }
