@@ -23,12 +23,12 @@ func TestManualExitCodes(t *testing.T) {
 		document, head string
 		meanings       map[int]string
 	}{
-		{"diagnose.md", "exit code | meaning", map[int]string{
-			cli.ExitOK: "healthy", cli.ExitFailed: "the diagnosis failed", cli.ExitUsage: "wrong flags",
+		{"diagnose.md", "Exit code | Meaning", map[int]string{
+			cli.ExitOK: "healthy", cli.ExitFailed: "the diagnosis failed", cli.ExitUsage: "invalid flags",
 			exitDegraded: "degraded", exitUnhealthy: "unhealthy", exitHealthUnknown: "the health is unknown",
 		}},
-		{"benchmarking.md", "code | meaning", map[int]string{
-			cli.ExitOK: "completed", cli.ExitFailed: "failed", cli.ExitUsage: "wrong flags", exitMissed: "an SLO was missed",
+		{"benchmarking.md", "Code | Meaning", map[int]string{
+			cli.ExitOK: "completed", cli.ExitFailed: "failed", cli.ExitUsage: "invalid flags", exitMissed: "an SLO was missed",
 			exitErrors: "more operations failed", exitNotPushed: "completed and saved, but the push failed",
 			cli.ExitInterrupted: "interrupted", cli.ExitTerminated: "interrupted or terminated",
 		}},
@@ -78,7 +78,7 @@ func TestManualErrors(t *testing.T) {
 		{"remedies.md", "between 1m and 7d", fmt.Sprintf(policy, "when: for 8d"), "", cli.ExitFailed, `when: .*more than 7d`},
 		{"remedies.md", "above 0 and below 100 %", fmt.Sprintf(policy, "when: reclaimable > 30"), "", cli.ExitFailed, `when: .*not below 1`},
 		{"remedies.md", "There is no `or` and no `>=`", fmt.Sprintf(policy, "when: reclaimable>=0.3"), "", cli.ExitFailed, `when: .*write >`},
-		{"troubleshooting.md", "Exit code 2 means wrong flags", "{}", "--nonsense", cli.ExitUsage, `--nonsense`},
+		{"troubleshooting.md", "Exit code 2 means invalid flags", "{}", "--nonsense", cli.ExitUsage, `--nonsense`},
 	} {
 		manualSays(t, c.document, c.says)
 		file := filepath.Join(t.TempDir(), "monitor.yml")

@@ -1,6 +1,16 @@
 // Package hosttest gives a test a machine of its own, on which it can install, spoil and start a real etcd: its own
 // processes, network, /etc, /root, /run, /var/lib and /var/log. Its tests hold what etcd-monitor says about a host
 // against what etcd does there.
+//
+// TestSoakSpoilOneThing injects one fault at a time into a working host, for etcd 3.4 to 3.7 and each of three ways to
+// configure it. Every finding must be consistent with the fault. TestSpoilOneThing tries each fault on just one combination.
+// TestHarmlessWays writes one working setup in many ways, none of which may produce a finding. TestSoakWhatCannotStart
+// starts etcd with each value that the checks report as fatal. Run the tests as root on Linux:
+//
+//	ETCDTEST_TIER=integration go test ./internal/testsupport/hosttest
+//	ETCD_MONITOR_SOAK=1 go test ./internal/testsupport/hosttest -run TestSoak -timeout 0
+//
+// To use a different etcd 3.4 binary, set ETCD_MONITOR_ETCD_34 to its path.
 package hosttest
 
 import (
