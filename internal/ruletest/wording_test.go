@@ -50,7 +50,16 @@ func TestWhatMessagesSay(t *testing.T) {
 				"Long":    {"[CRITICAL] Long in prod-long", "-7 (payments): Member m0", "is down."},
 				"Wide":    {"[CRITICAL] Wide (payments): Member m0", "cluster prod倉", "-7 is down."},
 				"Foreign": {"[CRITICAL] Foreign"},
-			})
+			}, "slack", "pagerduty")
+
+			// Mail filters that were written for 1.1.0 and 1.2.0 expect the cluster after the alert's name.
+			expectMessages(t, sinks, map[string][]string{
+				"One":     {"[CRITICAL] One in prod (payments): Member m0 of etcd cluster prod is down."},
+				"Two":     {"[CRITICAL] Two in prod (payments): Member m", "is down. (2 alerts)"},
+				"Long":    {"[CRITICAL] Long in prod-long", "-7 (payments): Member m0", "is down."},
+				"Wide":    {"[CRITICAL] Wide in prod倉", "is down."},
+				"Foreign": {"[CRITICAL] Foreign"},
+			}, "email")
 
 			for i := range alerts {
 				alerts[i].EndsAt = new(time.Now())
@@ -60,7 +69,12 @@ func TestWhatMessagesSay(t *testing.T) {
 				"One":     {"[RESOLVED] One (payments): Member m0 of etcd cluster prod was down."},
 				"Long":    {"[RESOLVED] Long in prod-long", "was down."},
 				"Foreign": {"[RESOLVED] Foreign"},
-			})
+			}, "slack", "pagerduty")
+			expectMessages(t, sinks, map[string][]string{
+				"One":     {"[RESOLVED] One in prod (payments): Member m0 of etcd cluster prod was down."},
+				"Long":    {"[RESOLVED] Long in prod-long", "was down."},
+				"Foreign": {"[RESOLVED] Foreign"},
+			}, "email")
 
 			for _, n := range sinks.Find(func(n alerttest.Note) bool { return n.Title != "" }) {
 				checkBody(t, n)
@@ -82,10 +96,10 @@ func groupedByTeam(t *testing.T, file string) string {
 }
 
 // expectMessages waits on each channel for a first line that has all parts, by the name of the alert.
-func expectMessages(t *testing.T, sinks *alerttest.Sinks, titles map[string][]string) {
+func expectMessages(t *testing.T, sinks *alerttest.Sinks, titles map[string][]string, channels ...string) {
 	t.Helper()
 	for name, parts := range titles {
-		for _, channel := range []string{"email", "slack", "pagerduty"} {
+		for _, channel := range channels {
 			sinks.Await(t, time.Minute, channel+": "+strings.Join(parts, " ... "), func(n alerttest.Note) bool {
 				for _, part := range parts {
 					if !strings.Contains(n.Title, part) {
