@@ -90,7 +90,9 @@ func (s debianServer) followGuide(hurry func()) {
 	hurry()
 	s.sendTestAlerts("ours")
 
-	// Steps 7 and 8 come first, because the benchmark needs all members.
+	// Steps 7 and 8 come before step 6, because the benchmark needs all members.
+	silence := next()
+	endSilence := next()
 	s.sh(next())
 	s.add(debianPrometheus, next())
 	s.await(next())
@@ -99,6 +101,12 @@ func (s debianServer) followGuide(hurry func()) {
 
 	s.awaitTestAlerts("slack", "ours")
 	s.awaitTitle("slack", "[WARNING] EtcdMemberDown", "etcd cluster main")
+
+	s.sh(silence)
+	s.await("amtool alert query --silenced | grep EtcdMemberDown")
+	s.sh(endSilence)
+	s.await("amtool alert query --active | grep EtcdMemberDown")
+
 	s.sh("! journalctl --unit='prometheus*' | grep -E 'unexpected status code|error (parsing|executing) template'")
 	if len(blocks) > 0 {
 		s.t.Errorf("these blocks were not run: %q", blocks)
