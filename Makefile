@@ -135,14 +135,14 @@ KUBERNETES = kubernetes=$$(tools/kubernetes.sh $(KUBERNETES_RELEASE)); crds=$$(t
 
 .PHONY: test-kubernetes test-operator manifests
 test-kubernetes: test-programs ## the chart on a real control plane: built in a quarter of an hour, or KUBERNETES_RELEASE=1.34; SHORT=1 without load
-	$(KUBERNETES) ETCDTEST_NO_LOAD=$(SHORT) $(call tier,kubernetes) -v $(if $(SHORT),-apart -p 3) ./deploy -- -vet off
+	$(KUBERNETES) ETCDTEST_NO_LOAD=$(SHORT) $(call tier,kubernetes) -v $(if $(SHORT),-apart -p 3) ./internal/deploytest -- -vet off
 
 test-operator: test-programs ## the guide for Kubernetes on the real Prometheus Operator: ten minutes, after its build; takes KUBERNETES_RELEASE
 	@for t in prometheus-operator prometheus alertmanager amtool; do tools/build.sh $$t; done
-	$(KUBERNETES) $(ALL_TIERS) ETCD_MONITOR_TEST_OPERATOR=1 $(GO) test -count 1 -v -timeout 40m -run '^TestGuideOnOperator$$' ./deploy
+	$(KUBERNETES) $(ALL_TIERS) ETCD_MONITOR_TEST_OPERATOR=1 $(GO) test -count 1 -v -timeout 40m -run '^TestGuideOnOperator$$' ./internal/deploytest
 
 manifests: ## generate deploy/kubernetes/*.yaml from the chart
-	$(KUBERNETES) $(ALL_TIERS) $(GO) test -count 1 -run '^Test(Chart|Manifests)' ./deploy -update
+	$(KUBERNETES) $(ALL_TIERS) $(GO) test -count 1 -run '^Test(Chart|Manifests)' ./internal/deploytest -update
 
 .PHONY: tools rule-tools etcd-versions test-packages
 rule-tools: # the programs that the tests of rules and dashboards run
@@ -178,7 +178,7 @@ fmt: ## format the tree
 generate: ## generate the rule files from their subjects, dashboards/*.json from tools/dashboards, and their copies in the chart
 	$(GO) run ./tools/rules
 	$(GO) run ./tools/dashboards
-	$(GO) test ./deploy -run '^TestChartHoldsWhatIsShipped$$' -update
+	$(GO) test ./internal/deploytest -run '^TestChartHoldsWhatIsShipped$$' -update
 
 scenes: ## record the series that the tests of the dashboards replay, in twelve minutes
 	$(ALL_TIERS) $(GO) test -count 1 -timeout 30m ./dashboards -run '^TestRecordScenes$$' -record

@@ -56,7 +56,7 @@ AS_ROOT = $(if $(SUDO),-exec "$(SUDO) --preserve-env env 'PATH=$$PATH' 'HOME=$$H
 test-release: PLATFORMS = linux/$(ARCH)
 test-release: ## install the packages, an archive and the module outside the checkout, and run each against etcd (as root, or with SUDO=sudo)
 	$(MAKE) release PLATFORMS='$(PLATFORMS)'
-	ETCD_MONITOR_RELEASE='$(CURDIR)/.release' $(ALL_TIERS) $(GO) test $(AS_ROOT) -count 1 -v -timeout 30m -run '^Test(Release|Systemd)' ./deploy
+	ETCD_MONITOR_RELEASE='$(CURDIR)/.release' $(ALL_TIERS) $(GO) test $(AS_ROOT) -count 1 -v -timeout 30m -run '^Test(Release|Systemd)' ./internal/deploytest
 
 # The workflow for a tag calls these. They need gh, docker and helm, and GH_TOKEN.
 # GitHub creates a package as a private one: after the first release, make the image and the chart public.

@@ -61,7 +61,7 @@ var layers = []struct {
 	{"test programs", []string{"tools/run", "tools/demo", "tools/faults", "tools/benchcompare", "tools/mutate", "tools/testrun"}},
 	{"generators", []string{"tools/dashboards", "tools/rules"}},
 	{"the rules", []string{"internal/ruletest"}},      // tests only
-	{"installation", []string{"deploy"}},              // tests only
+	{"installation", []string{"internal/deploytest"}}, // tests only
 	{"the repository", []string{"internal/repotest"}}, // tests only
 }
 

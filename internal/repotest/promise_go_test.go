@@ -58,7 +58,7 @@ func importable(t *testing.T) *goPackages {
 	p := &goPackages{files: token.NewFileSet()}
 	for line := range strings.Lines(string(goList(t, "-f", "{{.Name}} {{.ImportPath}}", "./..."))) {
 		name, path, _ := strings.Cut(strings.TrimSpace(line), " ")
-		if name != "main" && !strings.Contains(path, "/internal/") && !strings.HasSuffix(path, "/deploy") {
+		if name != "main" && !strings.Contains(path, "/internal/") {
 			p.paths = append(p.paths, path)
 		}
 	}

@@ -1,4 +1,4 @@
-{{/* Names and labels. Those of existing installations must not change: see deploy/names_test.go. */}}
+{{/* Names and labels. Those of existing installations must not change: see internal/deploytest/names_test.go. */}}
 
 {{/* The label app.kubernetes.io/name. */}}
 {{- define "etcd-monitor.application" -}}

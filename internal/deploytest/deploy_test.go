@@ -1,0 +1,214 @@
+package deploytest
+
+import (
+	"bytes"
+	"errors"
+	"flag"
+	"io"
+	"maps"
+	"os"
+	"path/filepath"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+
+	"go.yaml.in/yaml/v4"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+)
+
+var update = flag.Bool("update", false, "rewrite what is generated")
+
+// testdata is the path from the deploy directory to this package's test data.
+const testdata = "../internal/deploytest/testdata/"
+
+func TestMain(m *testing.M) {
+	// This comes first, because a test binary that is started as an etcd member must not change directory again.
+	etcdtest.Main()
+
+	if err := os.Chdir("../../deploy"); err != nil {
+		panic(err)
+	}
+	os.Exit(withScratch(m))
+}
+
+// scratch is a directory that all tests share.
+var scratch string
+
+func withScratch(m *testing.M) int {
+	var err error
+	if scratch, err = os.MkdirTemp("", "etcd-monitor-deploy"); err != nil {
+		panic(err)
+	}
+	defer func() { _ = os.RemoveAll(scratch) }()
+	return m.Run()
+}
+
+// absolute returns the path to use when opening a file. The go test cache does not know that TestMain has changed
+// directory, so it would miss changes to a file that is opened by a relative path.
+func absolute(t *testing.T, name string) string {
+	t.Helper()
+	path, err := filepath.Abs(name)
+	etcdtest.OK(t, err)
+	return path
+}
+
+func read(t *testing.T, file string) []byte {
+	t.Helper()
+	text, err := os.ReadFile(absolute(t, file))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return text
+}
+
+// golden compares a generated file with its expected content, or writes it with
+// -update.
+func golden(t *testing.T, file string, want []byte) {
+	t.Helper()
+	if *update {
+		if err := os.WriteFile(file, want, 0o644); err != nil { //nolint:gosec // a file of the repository
+			t.Fatal(err)
+		}
+		return
+	}
+	if !bytes.Equal(read(t, file), want) {
+		t.Errorf("%s is out of date: run make manifests, or go test ./internal/deploytest -run '^%s$' -update", file, t.Name())
+	}
+}
+
+// object is a Kubernetes object, or a part of one.
+type object = map[string]any
+
+// in returns the value at a path of keys; numbers are list indexes.
+func in[T any](t *testing.T, o object, path ...any) T {
+	t.Helper()
+	var at any = o
+	for _, step := range path {
+		switch step := step.(type) {
+		case string:
+			if m, ok := at.(object); ok {
+				at = m[step]
+			} else {
+				at = nil
+			}
+		case int:
+			if l, ok := at.([]any); ok && step < len(l) {
+				at = l[step]
+			} else {
+				at = nil
+			}
+		}
+	}
+	value, ok := at.(T)
+	if !ok {
+		t.Fatalf("%s: %v is %T", o["kind"], path, at)
+	}
+	return value
+}
+
+// documents returns the objects of a manifest.
+func documents(t *testing.T, text []byte) (all []object) {
+	t.Helper()
+	for d := yaml.NewDecoder(bytes.NewReader(text)); ; {
+		var o object
+		switch err := d.Decode(&o); {
+		case errors.Is(err, io.EOF):
+			return all
+		case err != nil:
+			t.Fatal(err)
+		case o != nil:
+			all = append(all, o)
+		}
+	}
+}
+
+// objects returns the last object of each kind in a manifest.
+func objects(t *testing.T, text []byte) map[string]object {
+	t.Helper()
+	all := map[string]object{}
+	for _, o := range documents(t, text) {
+		all[in[string](t, o, "kind")] = o
+	}
+	return all
+}
+
+// groupsIn returns the rule groups of all PrometheusRules among some objects.
+func groupsIn(t *testing.T, all []object) (groups []any) {
+	t.Helper()
+	for _, o := range ofKind(all, "PrometheusRule") {
+		groups = append(groups, in[[]any](t, o, "spec", "groups")...)
+	}
+	return groups
+}
+
+// sameGroups compares rule groups in any order.
+func sameGroups(t *testing.T, got, want []any) {
+	t.Helper()
+	if len(got) != len(want) {
+		t.Errorf("%d groups, want %d", len(got), len(want))
+	}
+	for _, group := range want {
+		if !slices.ContainsFunc(got, func(other any) bool { return reflect.DeepEqual(group, other) }) {
+			t.Errorf("the group %s is missing or differs", group.(object)["name"])
+		}
+	}
+}
+
+// Kubernetes rejects a changed selector, so existing installations of the first manifest
+// could not apply it again.
+func TestFirstManifest(t *testing.T) {
+	made := objects(t, read(t, "kubernetes/etcd-monitor.yaml"))
+	labels := object{"app.kubernetes.io/name": "etcd-monitor"}
+	if got := in[object](t, made["Deployment"], "spec", "selector", "matchLabels"); !reflect.DeepEqual(got, labels) {
+		t.Errorf("the selector is %v", got)
+	}
+	if got := in[object](t, made["Service"], "spec", "selector"); !reflect.DeepEqual(got, labels) {
+		t.Errorf("the Service selects %v", got)
+	}
+	if got := in[string](t, made["Deployment"], "spec", "template", "spec", "volumes", 0, "secret", "secretName"); got != "etcd-monitor-tls" {
+		t.Errorf("the Secret is %s", got)
+	}
+}
+
+const chart = "helm/etcd-monitor"
+
+// A chart cannot read files outside its directory, so it contains copies.
+func TestChartHoldsWhatIsShipped(t *testing.T) {
+	kept := map[string]bool{ // its own
+		"presets.yaml": true, "slack.yaml": true, "crds/etcd.clay.io_etcdclusters.yaml": true, "crds/etcd.clay.io_etcdinspections.yaml": true,
+	}
+	for name, text := range forms(t) {
+		kept[name] = true
+		golden(t, filepath.Join(chart, "files", name), text)
+	}
+
+	files := absolute(t, filepath.Join(chart, "files"))
+	err := filepath.WalkDir(files, func(path string, d os.DirEntry, err error) error {
+		if name, _ := filepath.Rel(files, path); err == nil && !d.IsDir() && !kept[name] {
+			t.Errorf("%s has no original", path)
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// The chart installs the version of this repository.
+func TestChartVersion(t *testing.T) {
+	version := strings.TrimSpace(string(read(t, "../VERSION")))
+	var o object
+	if err := yaml.Unmarshal(read(t, chart+"/Chart.yaml"), &o); err != nil {
+		t.Fatal(err)
+	}
+	if o["version"] != version || o["appVersion"] != version {
+		t.Errorf("the chart has version %v and appVersion %v, not %s", o["version"], o["appVersion"], version)
+	}
+	for _, preset := range append(slices.Collect(maps.Keys(presets)), "etcd-monitor") {
+		if !strings.Contains(string(read(t, "kubernetes/"+preset+".yaml")), "/etcd-monitor:"+version+"\n") {
+			t.Errorf("%s.yaml does not run %s", preset, version)
+		}
+	}
+}

@@ -1,0 +1,169 @@
+package deploytest
+
+import (
+	"encoding/json"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"go.yaml.in/yaml/v4"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/limits"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
+	"github.com/etcd-monitor/etcd-monitor/rules"
+)
+
+var (
+	longName = limits.Names("name", 1)[0]
+	longURL  = "https://" + longName + ".example.com"
+)
+
+// checkSizes measures objects as kubectl apply and the Prometheus Operator do.
+func checkSizes(t *testing.T, all []object) {
+	t.Helper()
+	for _, o := range all {
+		applied, err := json.Marshal(o)
+		etcdtest.OK(t, err)
+		limits.AppliedObject.Check(t, identity(t, o), string(applied))
+		t.Logf("%s has %d bytes", identity(t, o), len(applied))
+	}
+
+	for _, o := range ofKind(all, "PrometheusRule") {
+		file, err := yaml.Marshal(o["spec"])
+		etcdtest.OK(t, err)
+		limits.OperatorRules.Check(t, identity(t, o), string(file))
+	}
+}
+
+func TestManifestsFit(t *testing.T) {
+	files, err := filepath.Glob(absolute(t, "kubernetes/*.yaml"))
+	etcdtest.OK(t, err)
+	for _, file := range files {
+		checkSizes(t, documents(t, read(t, file)))
+	}
+}
+
+func TestRenderedRulesFit(t *testing.T) {
+	quotas := rules.Quotas{}
+	for _, name := range limits.Names("cluster", limits.Clusters) {
+		quotas[name] = 8 << 30
+	}
+
+	manifest := rules.Manifest{Name: longName, Namespace: longName, Labels: map[string]string{"release": longName}}
+	for _, kept := range [][]string{nil, limits.KeptLabels()} {
+		for _, name := range rules.Names {
+			options := rules.Options{
+				Site:  promql.Site{ClusterLabel: limits.ClusterLabel, Keep: kept, Selector: `job="kube-etcd"`},
+				Links: rules.Links{Runbooks: longURL, Dashboards: longURL}, StatusPage: longURL,
+			}
+			if name == rules.APIServer {
+				options.Quotas = quotas
+			}
+
+			text, err := manifest.Render(name, options)
+			etcdtest.OK(t, err)
+			made := documents(t, text)
+			checkSizes(t, made)
+
+			file, err := rules.Render(name, options)
+			etcdtest.OK(t, err)
+			sameGroups(t, groupsIn(t, made), in[[]any](t, decode(t, string(file)), "groups"))
+		}
+	}
+}
+
+// largestValues returns the flags for a release that monitors count clusters, with long names and all features.
+func largestValues(t *testing.T, count int) []string {
+	t.Helper()
+	var endpoints []string
+	for _, member := range limits.Names("member", limits.Members) {
+		endpoints = append(endpoints, "https://"+member+".example.com:2379")
+	}
+	labels := object{}
+	for _, label := range limits.KeptLabels() {
+		labels[label] = longName
+	}
+	var clusters []object
+	for _, name := range limits.Names("cluster", count) {
+		clusters = append(clusters, object{"name": name, "endpoints": endpoints, "labels": labels})
+	}
+
+	slack := object{"slackConfigs": []object{{"channel": "etcd"}}}
+	file := filepath.Join(t.TempDir(), "values.json")
+	writeJSON(t, file, object{
+		"preset": "external", "fullnameOverride": longName,
+		"apiServer":          object{"quota": "8GiB"},
+		"backup":             object{"enabled": true, "address": "s3://bucket", "secretName": longName},
+		"alertmanager":       object{"formatSlack": true, "receivers": object{"critical": slack, "warning": slack, "info": slack}},
+		"prometheusOperator": object{"enabled": true, "nativeRules": true, "runbooks": longURL, "grafana": longURL},
+		"config": object{
+			"clusters":   clusters,
+			"api":        object{"external_url": longURL},
+			"prometheus": object{"cluster_label": limits.ClusterLabel, "keep_labels": limits.KeptLabels(), "etcd_selector": `job="kube-etcd"`},
+		},
+	})
+	return []string{"--values=" + file, "--namespace=" + longName}
+}
+
+func TestChartFits(t *testing.T) {
+	suite.Kubernetes(t)
+	for name, flags := range map[string][]string{
+		"a fleet":         largestValues(t, limits.Clusters),
+		"its own cluster": append(largestValues(t, 1), ownOnly, "--set=dashboards.enabled=false"),
+		"the operator":    {withOperator[0], "--set-file=alertmanager.config=../rules/alertmanager.yml"},
+	} {
+		t.Run(name, func(t *testing.T) { checkSizes(t, render(t, "a", chart, flags...)) })
+	}
+}
+
+// Version 1.2.0 accepted about 500 characters of names, and kubectl could apply it with about 130.
+func TestChartScopesAsManyClustersAsBefore(t *testing.T) {
+	suite.Kubernetes(t)
+	withNames := func(count int) []object {
+		names := "--set=operator.namespaces={" + strings.Join(limits.Names("team", count), ",") + "}"
+		return render(t, "a", chart, withOperator[0], names, ownOnly, "--set=dashboards.enabled=false,prometheusOperator.nativeRules=true")
+	}
+
+	checkSizes(t, withNames(2))
+	withNames(9)
+}
+
+// Prometheus keeps the state of an alert only while its group stays in the same object.
+func TestChartUpgradeKeepsRules(t *testing.T) {
+	suite.Kubernetes(t)
+	places := func(dir string) map[string][]string {
+		all := map[string][]string{}
+		made := render(t, "a", dir, "--set=preset=kubeadm,dashboards.enabled=false,prometheusOperator.enabled=true,prometheusOperator.nativeRules=true")
+		for _, o := range ofKind(made, "PrometheusRule") {
+			for _, group := range in[[]any](t, o, "spec", "groups") {
+				for _, rule := range in[[]any](t, group.(object), "rules") {
+					name, isAlert := rule.(object)["alert"].(string)
+					if !isAlert {
+						name = in[string](t, rule.(object), "record")
+					}
+					all[name] = slices.Compact(append(all[name], identity(t, o)))
+				}
+			}
+		}
+		return all
+	}
+
+	now := places(chart)
+	for version, commit := range map[string]string{"1.1.0": "e8f1d884", "1.2.0": "c0008bf2"} {
+		before := places(earlierChart(t, commit))
+		for name := range before {
+			if len(now[name]) != 1 {
+				t.Errorf("%s of %s is in %q, want one object", name, version, now[name])
+			}
+		}
+
+		for _, page := range []string{"QuorumLost", "ClusterUnreachable", "SplitBrain", "AlarmActive", "DatabaseNearQuota", "LatencySLOBurn", "MonitorDown"} {
+			if name := "Etcd" + page; !slices.Equal(now[name], before[name]) {
+				t.Errorf("%s of %s moves from %s to %s", name, version, before[name], now[name])
+			}
+		}
+	}
+}
