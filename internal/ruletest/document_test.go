@@ -15,7 +15,7 @@ func TestDocument(t *testing.T) {
 	var b strings.Builder
 	b.WriteString(preface)
 	for _, s := range sections {
-		fmt.Fprintf(&b, "\n## %s\n\n%s\n\n| alert | severity | after | summary |\n|---|---|---|---|\n", s.file, s.about)
+		fmt.Fprintf(&b, "\n## %s\n\n%s\n\n| Alert | Severity | After | Summary |\n|---|---|---|---|\n", s.file, s.about)
 		for _, r := range rulesOf(t, s.file) {
 			if r.Alert != "" {
 				fmt.Fprintf(&b, "| [%s](runbooks/%s.md) | %s | %s | %s |\n", r.Alert, docs.RunbookName(r.Alert), r.Labels["severity"], lasting(r), summaryOf(r))
@@ -32,18 +32,18 @@ const preface = `# Alerts
 
 This page lists every alert, with a link to its runbook. It is generated from the rules by ` + "`make docs`" + `. [Alerting](alerting.md) explains how to load the rules and deliver the alerts.
 
-In the tables, *after* is how long a condition must last before the alert fires. *Kept* is how long the alert stays active afterwards. An alert with several rules has several rows.
+In the tables, *After* is how long a condition must last before the alert fires. *Kept* is how long the alert stays active afterwards. An alert with several rules has several rows.
 
-* Prometheus 2.42 or later is required (for ` + "`keep_firing_for`" + `). You can load all three rule files together: their alerts have different names, and [the bundled Alertmanager configuration](alerting.md) mutes native warnings that repeat those of the exporter. Each file pages by itself.
-* ` + "`dashboard_url`" + ` is only a path until you set the address of Grafana: ` + "`etcd-monitor render rules --dashboard-base-url=https://grafana.example.com`" + `.
+* Prometheus 2.42 or later is required (for ` + "`keep_firing_for`" + `). You can load all three rule files together: their alerts have different names, and [the bundled Alertmanager configuration](alerting.md) mutes native warnings that duplicate the exporter's. Critical alerts from each file page you independently.
+* ` + "`dashboard_url`" + ` is only a path until you set the Grafana address: ` + "`etcd-monitor render rules --dashboard-base-url=https://grafana.example.com`" + `.
 
 ## Labels
 
-| label | meaning |
+| Label | Meaning |
 |---|---|
 | ` + "`severity`" + ` | ` + "`critical`" + `, ` + "`warning`" + ` or ` + "`info`" + `. It is ` + "`none`" + ` for alerts that only mute warnings, and for EtcdMonitorWatchdog. |
 | ` + "`origin`" + ` | The rule file: ` + "`exporter`" + `, ` + "`native`" + ` or ` + "`apiserver`" + `. |
-| ` + "`kind`" + ` | What happened, such as ` + "`quorum_lost`" + `. An alert of the exporter and the native alert for the same fault have the same kind, which lets Alertmanager recognise duplicates. |
+| ` + "`kind`" + ` | What happened, such as ` + "`quorum_lost`" + `. The exporter's alert and the native alert for the same fault have the same kind, which lets Alertmanager recognise duplicates. |
 | ` + "`type`" + ` | The broad category of the fault. |
 | ` + "`cluster`" + ` | The name of the etcd cluster, if the alert is about one. |
 | ` + "`member`" + ` | The member, if the alert is about one. |
@@ -52,17 +52,17 @@ Labels never contain measured values.
 
 ## Annotations
 
-| annotation | content |
+| Annotation | Content |
 |---|---|
 | ` + "`summary`" + ` | The cluster and the fault, in one line. |
-| ` + "`description`" + ` | The figures, and the consequences. |
-| ` + "`command`" + ` | The first command to run. In the exporter's set, it names the cluster and the configuration file: that of the package, or the one that was given to ` + "`render all`" + `, or with an absolute path to ` + "`render rules`" + `. Where either is missing, it refuses. So keep the endpoints in that file, and give each cluster its own name. The chart runs it in a pod. The native set knows no configuration, so its commands use the etcd of the host that they run on. |
+| ` + "`description`" + ` | The measured values and the consequences. |
+| ` + "`command`" + ` | The first command to run. In the exporter's rules, the command specifies the cluster and the configuration file. This is the package's configuration file, unless you passed a different one to ` + "`render all`" + ` or, as an absolute path, to ` + "`render rules`" + `. The command refuses to run if the file or the cluster is missing, so keep the endpoints in that file and give each cluster a unique name. With the Helm chart, the command runs in a pod. The native rules do not refer to a configuration file, so their commands use the etcd member on the local host. |
 | ` + "`run_on`" + ` | Where to run that command. |
-| ` + "`resolved`" + ` | The fault in the past tense, for the message that the alert has ended. |
+| ` + "`resolved`" + ` | The fault in the past tense, for the notification that is sent when the alert resolves. |
 
 ## Thresholds
 
-Set thresholds in the configuration of etcd-monitor, not in the rule files. A reload applies them, and Prometheus reads them from the metric ` + "`etcd_monitor_threshold`" + `:
+Set thresholds in the etcd-monitor configuration, not in the rule files. A reload applies them, and Prometheus reads them from the ` + "`etcd_monitor_threshold`" + ` metric:
 
 ` + "```yaml" + `
 monitoring:
@@ -73,13 +73,13 @@ clusters:
     thresholds: {max_latency_ms: 50}    # for this one
 ` + "```" + `
 
-[Configuration](configuration.md#monitoring) lists all of them with their flags. The native rules have their limits in the file: set ` + "`prometheus.native_limits`" + `, and render them again.
+[Configuration](configuration.md#monitoring) lists all thresholds and their flags. The limits for the native rules are written into the rule file. To change them, set ` + "`prometheus.native_limits`" + ` and render the rules again.
 `
 
 var sections = []struct{ file, about string }{
-	{exporterRules, "These are the exporter's rules. They require only the metrics of the exporter. Alerts based on the members' own metrics (disks, requests, watchers, memory) require the [digest](metrics.md#digest), the selection of those metrics that the exporter copies. It is on by default."},
-	{nativeRules, "These are the *native* rules. They require only the metrics that etcd itself serves (3.4 to 3.7), which Prometheus scrapes from the members or through the exporter's `/proxy`. They [replace etcd's mixin](migrating.md).\n\nGive the targets a label `cluster`, so that `up` has it too. Without one, the job name serves as the cluster, and the alerts of two clusters with the same job name are merged. An external label is not enough. Recorded series then have the label `job` in place of `cluster`. A member is identified by `instance`, and by `pod` or `member` if the targets have those labels. The label `via` is `proxy` for members that are scraped through the exporter.\n\nEtcdServerAlarmActive and EtcdServerCPUHigh require etcd 3.6. Before 3.7, EtcdServerGRPCRequestsSlow requires that etcd runs with `--metrics=extensive`."},
-	{apiServerRules, "These rules require only the metrics of the Kubernetes API server, and the quota of the database, which you set. See [Managed control planes](managed.md). The other limits are fixed. EtcdAPIServerResourceLarge requires Kubernetes 1.34."},
+	{exporterRules, "These are the exporter's rules. They require only the exporter's metrics. Alerts based on the members' own metrics (disks, requests, watchers, memory) require the [digest](metrics.md#digest), the selection of those metrics that the exporter copies. The digest is enabled by default."},
+	{nativeRules, "These are the *native* rules. They require only the metrics that etcd itself serves (3.4 to 3.7), which Prometheus scrapes from the members or through the exporter's `/proxy`. They [replace etcd's mixin](migrating.md).\n\nGive the targets a `cluster` label, so that `up` has it too. An external label is not enough. Without the target label, the job name is used as the cluster name, and recorded series have a `job` label in place of `cluster`. Alerts for two clusters with the same job name are then merged. A member is identified by `instance`, and by `pod` or `member` if the targets have those labels. The `via` label is `proxy` for members that are scraped through the exporter.\n\nEtcdServerAlarmActive and EtcdServerCPUHigh require etcd 3.6. Before 3.7, EtcdServerGRPCRequestsSlow requires etcd to run with `--metrics=extensive`."},
+	{apiServerRules, "These rules require only the Kubernetes API server's metrics and the database quota, which you set. See [Managed control planes](managed.md). The other limits are fixed. EtcdAPIServerResourceLarge requires Kubernetes 1.34."},
 }
 
 // lasting returns how long the condition must last, and how long the alert
