@@ -35,7 +35,7 @@ groups:
           description: >-
             {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='snapshot_never_taken'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='snapshot_never_taken'}[2m]))"
             $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
-            The configured location for backups of {{ $labels.cluster }} is empty or cannot be read.
+            The configured backup location for {{ $labels.cluster }} is empty or cannot be read.
           resolved: 'etcd cluster {{ $labels.cluster }} had no known backup.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -64,7 +64,7 @@ groups:
           summary: 'No recent backup of etcd cluster {{ $labels.cluster }} has been tested by restoring it.'
           description: >-
             There are backups of {{ $labels.cluster }}, but none of the recent ones is known to have passed a test restore.
-          resolved: 'etcd cluster {{ $labels.cluster }} had no recent backup with a test restore.'
+          resolved: 'etcd cluster {{ $labels.cluster }} had no recent backup that was known to have passed a test restore.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSnapshotUnproven.md

@@ -30,15 +30,15 @@ groups:
           )
         labels: {severity: warning, origin: exporter, kind: benchmark_slo_violated, type: benchmark}
         annotations:
-          summary: 'The benchmark {{ $labels.benchmark }} of etcd cluster {{ $labels.cluster }} missed its objective {{ $labels.slo }}.'
+          summary: 'The {{ $labels.benchmark }} benchmark of etcd cluster {{ $labels.cluster }} missed its {{ $labels.slo }} objective.'
           description: >-
-            When last measured, the benchmark {{ $labels.benchmark }} against {{ $labels.cluster }} missed the objective
-            {{ $labels.slo }}{{ range printf "max by (slo) (etcd_monitor_benchmark_slo_target{cluster=%q,type=%q,slo=%q})"
+            When last measured, the {{ $labels.benchmark }} benchmark against {{ $labels.cluster }} missed the {{ $labels.slo }}
+            objective{{ range printf "max by (slo) (etcd_monitor_benchmark_slo_target{cluster=%q,type=%q,slo=%q})"
             $labels.cluster $labels.benchmark $labels.slo | query }}; the target is
             {{ if match "latency" $labels.slo }}{{ .Value | humanizeDuration }}
             {{- else if eq $labels.slo "error_rate" }}{{ .Value | humanizePercentage }}
             {{- else }}{{ .Value | printf "%.0f" }} operations per second{{ end }}{{ end }}.
-          resolved: 'The benchmark {{ $labels.benchmark }} of etcd cluster {{ $labels.cluster }} missed its objective {{ $labels.slo }}.'
+          resolved: 'The {{ $labels.benchmark }} benchmark of etcd cluster {{ $labels.cluster }} missed its {{ $labels.slo }} objective.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBenchmarkSLOViolated.md
@@ -61,13 +61,13 @@ groups:
         keep_firing_for: 5m
         labels: {severity: warning, origin: exporter, kind: benchmark_failing, type: benchmark}
         annotations:
-          summary: 'The benchmark {{ $labels.benchmark }} of etcd cluster {{ $labels.cluster }} is failing.'
+          summary: 'The {{ $labels.benchmark }} benchmark of etcd cluster {{ $labels.cluster }} is failing.'
           description: >-
-            The last run of the benchmark {{ $labels.benchmark }} of {{ $labels.cluster }} failed, and no recent
-            success is known. Its log has the reason.
-          resolved: 'The benchmark {{ $labels.benchmark }} of etcd cluster {{ $labels.cluster }} was failing.'
+            The last run of the {{ $labels.benchmark }} benchmark against {{ $labels.cluster }} failed, and there is
+            no record of a recent success. See the benchmark's log for the reason.
+          resolved: 'The {{ $labels.benchmark }} benchmark of etcd cluster {{ $labels.cluster }} was failing.'
           command: curl -sS http://localhost:9091/metrics | grep benchmark_last_
-          run_on: the host of the Pushgateway
+          run_on: the Pushgateway host
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBenchmarkFailing.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -78,12 +78,12 @@ groups:
         for: 5m
         labels: {severity: warning, origin: exporter, kind: benchmark_stale, type: benchmark}
         annotations:
-          summary: 'The benchmark {{ $labels.benchmark }} of etcd cluster {{ $labels.cluster }} has stopped running.'
+          summary: 'The {{ $labels.benchmark }} benchmark of etcd cluster {{ $labels.cluster }} has stopped running.'
           description: >-
-            The benchmark {{ $labels.benchmark }} of {{ $labels.cluster }} last ran
+            The {{ $labels.benchmark }} benchmark against {{ $labels.cluster }} last ran
             {{ $value | humanizeDuration | reReplaceAll "( .+?) .*" "$1" }} ago, more than twice its interval. A drop in
             performance would go unnoticed.
-          resolved: 'The benchmark {{ $labels.benchmark }} of etcd cluster {{ $labels.cluster }} was overdue.'
+          resolved: 'The {{ $labels.benchmark }} benchmark of etcd cluster {{ $labels.cluster }} was overdue.'
           command: kubectl get cronjobs,jobs -A | grep benchmark
           run_on: a machine whose kubectl reaches the benchmark of {{ $labels.cluster }}
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBenchmarkStale.md
@@ -101,12 +101,12 @@ groups:
         for: 5m
         labels: {severity: warning, origin: exporter, kind: benchmark_push_failing, type: benchmark}
         annotations:
-          summary: 'The Pushgateway rejects results of the benchmark {{ $labels.benchmark }} of etcd cluster {{ $labels.cluster }}.'
+          summary: 'The Pushgateway is rejecting results from the {{ $labels.benchmark }} benchmark of etcd cluster {{ $labels.cluster }}.'
           description: >-
-            The Pushgateway rejected the latest results of the benchmark {{ $labels.benchmark }} of
-            {{ $labels.cluster }} at {{ $value | humanizeTimestamp }}. The figures it exposes are older.
-          resolved: 'The Pushgateway rejected results of the benchmark {{ $labels.benchmark }} of etcd cluster {{ $labels.cluster }}.'
+            The Pushgateway rejected the latest results from the {{ $labels.benchmark }} benchmark of
+            {{ $labels.cluster }} at {{ $value | humanizeTimestamp }}. It is still exposing older results.
+          resolved: 'The Pushgateway rejected results from the {{ $labels.benchmark }} benchmark of etcd cluster {{ $labels.cluster }}.'
           command: curl -sS http://localhost:9091/metrics | grep -E '^push_(failure_)?time_seconds'
-          run_on: the host of the Pushgateway
+          run_on: the Pushgateway host
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBenchmarkPushFailing.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}

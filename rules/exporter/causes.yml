@@ -34,13 +34,13 @@ groups:
         keep_firing_for: 3m
         labels: {severity: warning, origin: exporter, kind: finding_persists, type: cluster_health}
         annotations:
-          summary: 'etcd cluster {{ $labels.cluster }} has the finding {{ $labels.code }}.'
+          summary: 'etcd cluster {{ $labels.cluster }} has a persistent {{ $labels.code }} finding.'
           description: >-
             {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='finding_persists',member=%q,subject=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='finding_persists',member=%q,subject=%q}[2m]))"
             $labels.cluster $labels.member $labels.code $labels.cluster $labels.member $labels.code | query }}{{ .Labels.cause }} {{ end -}}
             {{ $labels.code }} has lasted for ten minutes{{ with $labels.member }} on {{ . }}{{ end }} in
             {{ $labels.cluster }}.
-          resolved: 'etcd cluster {{ $labels.cluster }} had the finding {{ $labels.code }}.'
+          resolved: 'etcd cluster {{ $labels.cluster }} had a persistent {{ $labels.code }} finding.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdFindingPersists.md
@@ -59,7 +59,7 @@ groups:
           , "fault_severity", "$1", "severity", "(.*)"))
         labels: {severity: none, origin: exporter, type: monitoring}
         annotations:
-          summary: 'A fault of etcd cluster {{ $labels.cluster }} has its own alert ({{ $labels.kind }}).'
-          description: That alert fires, is about to, or has just ended. Alerts on its consequences are muted.
+          summary: 'A fault in etcd cluster {{ $labels.cluster }} has its own alert ({{ $labels.kind }}).'
+          description: That alert is firing, is pending or has just resolved. Alerts on its consequences are muted.
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdFaultKnown.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}

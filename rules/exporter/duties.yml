@@ -14,8 +14,8 @@ groups:
         annotations:
           summary: 'etcd-monitor {{ $labels.instance }} cannot write history to its database.'
           description: >-
-            For ten minutes, every attempt of etcd-monitor {{ $labels.instance }} (job {{ $labels.job }}) to write to its
-            database has failed. History waits in memory; when that is full, the oldest is lost.
+            For ten minutes, every attempt by etcd-monitor {{ $labels.instance }} (job {{ $labels.job }}) to write to its
+            database has failed. History is buffered in memory. Once the buffer is full, the oldest rows are lost.
           resolved: 'etcd-monitor {{ $labels.instance }} was unable to write history to its database.'
           command: journalctl -u etcd-monitor | grep 'history cannot be written' | tail -3
           run_on: the exporter's host, as root
@@ -31,7 +31,7 @@ groups:
           summary: 'etcd-monitor {{ $labels.instance }} is losing history.'
           description: >-
             etcd-monitor {{ $labels.instance }} (job {{ $labels.job }}) dropped {{ if $value }}{{ $value | printf "%.0f" }}
-            {{ end }}rows of history in the last 15 minutes: its database takes them too slowly, or not at all.
+            {{ end }}rows of history in the last 15 minutes. Its database is accepting them too slowly or not at all.
           resolved: 'etcd-monitor {{ $labels.instance }} was losing history.'
           command: journalctl -u etcd-monitor | grep history | tail -3
           run_on: the exporter's host, as root
@@ -47,12 +47,12 @@ groups:
         keep_firing_for: 3m
         labels: {severity: warning, origin: exporter, kind: storage_nearly_full, type: monitoring}
         annotations:
-          summary: 'The disk with the history of etcd-monitor {{ $labels.instance }} is nearly full.'
+          summary: 'The history disk of etcd-monitor {{ $labels.instance }} is nearly full.'
           description: >-
-            {{ if $value }}Only {{ $value | humanize1024 }}B{{ else }}Less than 512MiB{{ end }} are free
+            {{ if $value }}Only {{ $value | humanize1024 }}B{{ else }}Less than 512MiB{{ end }} is free
             where etcd-monitor {{ $labels.instance }} (job {{ $labels.job }}) keeps
-            its history. Once the disk is full, no more history is stored.
-          resolved: 'The disk with the history of etcd-monitor {{ $labels.instance }} was nearly full.'
+            its history. Once the disk is full, no more history can be stored.
+          resolved: 'The history disk of etcd-monitor {{ $labels.instance }} was nearly full.'
           command: df -h /var/lib/etcd-monitor
           run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorStorageNearlyFull.md
@@ -66,11 +66,11 @@ groups:
         keep_firing_for: 3m
         labels: {severity: info, origin: exporter, kind: remedy_proposed, type: monitoring}
         annotations:
-          summary: 'The remediation policy {{ $labels.policy }} proposes a remedy for etcd cluster {{ $labels.cluster }}.'
+          summary: 'The {{ $labels.policy }} remediation policy proposes a remedy for etcd cluster {{ $labels.cluster }}.'
           description: >-
-            The conditions of the policy {{ $labels.policy }} hold for {{ $labels.cluster }}. The page of the cluster shows
-            the steps, and the command that carries them out.
-          resolved: 'The remediation policy {{ $labels.policy }} proposed a remedy for etcd cluster {{ $labels.cluster }}.'
+            The conditions of the {{ $labels.policy }} policy are met for {{ $labels.cluster }}. The cluster's status page shows
+            the steps and the command that runs them.
+          resolved: 'The {{ $labels.policy }} remediation policy proposed a remedy for etcd cluster {{ $labels.cluster }}.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdRemedyProposed.md
@@ -82,11 +82,11 @@ groups:
         keep_firing_for: 5m
         labels: {severity: warning, origin: exporter, kind: remedy_failed, type: monitoring}
         annotations:
-          summary: 'The remediation policy {{ $labels.policy }} could not repair etcd cluster {{ $labels.cluster }}.'
+          summary: 'The {{ $labels.policy }} remediation policy could not repair etcd cluster {{ $labels.cluster }}.'
           description: >-
-            The last remedy of the policy {{ $labels.policy }} for {{ $labels.cluster }} has failed. The page of the cluster
+            The last remedy that the {{ $labels.policy }} policy ran on {{ $labels.cluster }} failed. The cluster's status page
             shows why.
-          resolved: 'The remediation policy {{ $labels.policy }} failed to repair etcd cluster {{ $labels.cluster }}.'
+          resolved: 'The {{ $labels.policy }} remediation policy failed to repair etcd cluster {{ $labels.cluster }}.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdRemedyFailed.md
@@ -98,11 +98,11 @@ groups:
         keep_firing_for: 3m
         labels: {severity: warning, origin: exporter, kind: lock_left_behind, type: monitoring}
         annotations:
-          summary: 'An operation has held the lock of etcd cluster {{ $labels.cluster }} for more than 15 minutes.'
+          summary: 'An operation has held the lock on etcd cluster {{ $labels.cluster }} for more than 15 minutes.'
           description: >-
-            No other operation or remedy can start on {{ $labels.cluster }}. The page of the cluster shows who holds the
+            No other operation or remedy can start on {{ $labels.cluster }}. The cluster's status page shows who holds the
             lock, and the command that releases it if that process has crashed.
-          resolved: 'An operation held the lock of etcd cluster {{ $labels.cluster }} for too long.'
+          resolved: 'An operation held the lock on etcd cluster {{ $labels.cluster }} for too long.'
           command: etcd-monitor ctl unlock --dry-run --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLockLeftBehind.md

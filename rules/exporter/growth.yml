@@ -95,13 +95,13 @@ groups:
           , 60)
         labels: {severity: warning, origin: exporter, kind: database_filling_up, type: disk_usage}
         annotations:
-          summary: 'The database of {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is filling up.'
+          summary: 'The database on {{ $labels.member }} in etcd cluster {{ $labels.cluster }} is filling up.'
           description: >-
             {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='database_filling_up',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='database_filling_up',member=%q}[2m]))"
             $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
-            At this rate, {{ $labels.member }} reaches its quota in about
-            {{ $value | humanizeDuration | reReplaceAll "( .+?) .*" "$1" }}. Then {{ $labels.cluster }} rejects writes.
-          resolved: 'The database of member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was filling up.'
+            At this rate, {{ $labels.member }} will reach its quota in about
+            {{ $value | humanizeDuration | reReplaceAll "( .+?) .*" "$1" }}. Then {{ $labels.cluster }} will reject writes.
+          resolved: 'The database on member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was filling up.'
           command: etcd-monitor ctl census --live=30s --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md
@@ -135,14 +135,14 @@ groups:
         keep_firing_for: 5m
         labels: {severity: critical, origin: exporter, kind: database_filling_up, type: disk_usage}
         annotations:
-          summary: 'The database of {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is about to reach its quota.'
+          summary: 'The database on {{ $labels.member }} in etcd cluster {{ $labels.cluster }} is about to reach its quota.'
           description: >-
             {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='database_filling_up',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='database_filling_up',member=%q}[2m]))"
             $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
-            {{ if $value }}At this rate, {{ $labels.member }} is full in about
-            {{ $value | humanizeDuration | reReplaceAll "( .+?) .*" "$1" }}{{ else }}No repair of {{ $labels.member }} has
-            been seen{{ end }}. At the quota, {{ $labels.cluster }} rejects writes.
-          resolved: 'The database of member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was about to reach its quota.'
+            {{ if $value }}At this rate, {{ $labels.member }} will be full in about
+            {{ $value | humanizeDuration | reReplaceAll "( .+?) .*" "$1" }}{{ else }}Recovery of {{ $labels.member }} has not
+            been confirmed{{ end }}. At the quota, {{ $labels.cluster }} will reject writes.
+          resolved: 'The database on member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was about to reach its quota.'
           command: etcd-monitor ctl census --live=30s --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md

@@ -73,11 +73,11 @@ groups:
         annotations:
           summary: 'Some alerts for etcd cluster {{ $labels.cluster }} cannot fire, because metrics are missing.'
           description: >-
-            Prometheus has no {{ $labels.missing }} for {{ $labels.cluster }}, although its collector is on. A filter
-            probably drops it, with the rest of its family.
-          resolved: 'The alerts for etcd cluster {{ $labels.cluster }} lacked the metric {{ $labels.missing }}.'
+            Prometheus has no {{ $labels.missing }} for {{ $labels.cluster }}, although its collector is enabled. A filter
+            is probably dropping it and related metrics.
+          resolved: 'The alerts for etcd cluster {{ $labels.cluster }} were missing the {{ $labels.missing }} metric.'
           command: etcd-monitor check prometheus http://localhost:9090
-          run_on: the host of Prometheus
+          run_on: the Prometheus host
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMetricsMissing.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -93,11 +93,11 @@ groups:
         annotations:
           summary: 'Prometheus has never reached etcd-monitor {{ $labels.instance }}.'
           description: >-
-            Every scrape of {{ $labels.instance }} (job {{ $labels.job }}) has failed for 15 minutes, and no earlier one is
-            known. Clusters that only this exporter monitors could fail without an alert.
+            Every scrape of {{ $labels.instance }} (job {{ $labels.job }}) has failed for 15 minutes, with no record of an
+            earlier success. Clusters that only this exporter monitors could fail without an alert.
           resolved: 'Prometheus had never reached etcd-monitor {{ $labels.instance }}.'
           command: etcd-monitor check prometheus http://localhost:9090
-          run_on: the host of Prometheus
+          run_on: the Prometheus host
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerTargetNeverUp.md
           dashboard_url: /d/etcd-monitor-cluster
 
@@ -106,11 +106,11 @@ groups:
         for: 15m
         labels: {severity: info, origin: exporter, kind: scrape_slow, type: monitoring}
         annotations:
-          summary: 'Checking etcd cluster {{ $labels.cluster }} takes {{ $value | printf "%.3g" | humanizeDuration }}.'
+          summary: 'Checking etcd cluster {{ $labels.cluster }} is taking {{ $value | printf "%.3g" | humanizeDuration }}.'
           description: >-
-            For at least 15 minutes, every round of checks of {{ $labels.cluster }} has taken
+            For at least 15 minutes, every round of checks on {{ $labels.cluster }} has taken
             {{ $value | printf "%.3g" | humanizeDuration }} or longer. A member that hangs delays each round until the
-            timeout, and alerts are delayed by as much.
+            timeout, which delays alerts by the same amount.
           resolved: 'The checks of etcd cluster {{ $labels.cluster }} were slow.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -123,9 +123,9 @@ groups:
         expr: vector(1)
         labels: {severity: none, origin: exporter, kind: watchdog, type: monitoring}
         annotations:
-          summary: 'The alerting pipeline of etcd-monitor works.'
+          summary: 'The etcd-monitor alerting pipeline is working.'
           description: >-
-            This alert always fires. If it stops arriving, either Prometheus no longer evaluates rules or Alertmanager
-            no longer delivers alerts.
+            This alert always fires. If it stops arriving, either Prometheus has stopped evaluating rules or Alertmanager
+            has stopped delivering alerts.
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorWatchdog.md
           dashboard_url: /d/etcd-monitor-cluster

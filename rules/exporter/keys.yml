@@ -8,11 +8,11 @@ groups:
         expr: max by (cluster) (max_over_time(etcd_monitor_cluster_keys_fell[45m])) > 0
         labels: {severity: warning, origin: exporter, kind: keys_fell, type: data_consistency}
         annotations:
-          summary: 'The number of keys in etcd cluster {{ $labels.cluster }} fell sharply.'
+          summary: 'The number of keys in etcd cluster {{ $labels.cluster }} has dropped sharply.'
           description: >-
-            {{ $labels.cluster }} lost {{ $value | printf "%.0f" }} keys within minutes. If that may be a mistake, save a
+            {{ $labels.cluster }} lost {{ $value | printf "%.0f" }} keys within minutes. If this could be a mistake, save a
             snapshot now: deleted keys stay in the history only until the next compaction.
-          resolved: 'The number of keys in etcd cluster {{ $labels.cluster }} fell sharply, and the alert has expired whether or not they are back.'
+          resolved: 'The number of keys in etcd cluster {{ $labels.cluster }} dropped sharply. The alert has expired, but the keys may still be missing.'
           command: etcd-monitor ctl snapshot save now.db --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdKeysFell.md

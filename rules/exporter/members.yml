@@ -32,7 +32,7 @@ groups:
           description: >-
             {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='member_down',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='member_down',member=%q}[2m]))"
             $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
-            {{ $labels.member }} of {{ $labels.cluster }} has not responded for more than three minutes. {{ range printf
+            {{ $labels.member }} in {{ $labels.cluster }} has not responded for more than three minutes. {{ range printf
             "max by (cluster) (last_over_time(etcd_monitor_cluster_failure_tolerance{cluster=%q}[3m]))" $labels.cluster |
             query -}} {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure
             {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum {{- else }}The cluster has lost
@@ -66,7 +66,7 @@ groups:
         keep_firing_for: 3m
         labels: {severity: warning, origin: exporter, kind: endpoint_down, type: cluster_health}
         annotations:
-          summary: 'The endpoint {{ $labels.endpoint }} of etcd cluster {{ $labels.cluster }} does not respond.'
+          summary: 'The endpoint {{ $labels.endpoint }} of etcd cluster {{ $labels.cluster }} is not responding.'
           description: >-
             {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='endpoint_down'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='endpoint_down'}[2m]))"
             $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
@@ -79,7 +79,7 @@ groups:
             query -}} {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure
             {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum {{- else }}The cluster has lost
             its quorum. Do not remove members{{ end }} {{- else }}One more failure may cost the cluster its quorum{{ end }}.
-          resolved: 'The endpoint {{ $labels.endpoint }} of etcd cluster {{ $labels.cluster }} did not respond.'
+          resolved: 'The endpoint {{ $labels.endpoint }} of etcd cluster {{ $labels.cluster }} was not responding.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDown.md
@@ -93,7 +93,7 @@ groups:
         annotations:
           summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} keeps restarting.'
           description: >-
-            {{ $labels.member }} of {{ $labels.cluster }} restarted {{ $value | printf "%.0f" }} times within an hour.
+            {{ $labels.member }} in {{ $labels.cluster }} restarted {{ $value | printf "%.0f" }} times within an hour.
           resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} restarted repeatedly.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -111,7 +111,7 @@ groups:
           description: >-
             {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='member_unstarted'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='member_unstarted'}[2m]))"
             $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
-            The member list of {{ $labels.cluster }} has members that have never started: {{ $value | humanize }}. If they
+            Members of {{ $labels.cluster }} that have never started: {{ $value | humanize }}. If they
             are voting members, they raise the quorum size. {{ range printf
             "max by (cluster) (last_over_time(etcd_monitor_cluster_failure_tolerance{cluster=%q}[3m]))" $labels.cluster |
             query -}} {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure
@@ -130,8 +130,8 @@ groups:
         annotations:
           summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is still a learner.'
           description: >-
-            {{ $labels.member }} of {{ $labels.cluster }} has been a learner for an hour. A learner does not vote: until
-            it is promoted, it adds no fault tolerance.
+            {{ $labels.member }} in {{ $labels.cluster }} has been a learner for an hour. A learner does not vote, so
+            it adds no fault tolerance until it is promoted.
           resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was a learner for too long.'
           command: etcd-monitor ctl --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}' endpoint status --cluster -w table
           run_on: the exporter's host, as root
@@ -166,7 +166,7 @@ groups:
         annotations:
           summary: 'A downgrade of etcd cluster {{ $labels.cluster }} has been pending for a day.'
           description: >-
-            A downgrade of {{ $labels.cluster }} was enabled, but neither completed nor cancelled. Until then, no
+            A downgrade of {{ $labels.cluster }} was enabled, but neither completed nor cancelled. While it is pending, no
             upgrade takes effect, and new members can join only with the older version.
           resolved: 'A downgrade of etcd cluster {{ $labels.cluster }} was pending.'
           command: etcd-monitor ctl --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}' endpoint status --cluster -w table
@@ -207,7 +207,7 @@ groups:
           description: >-
             {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='revision_lag',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='revision_lag',member=%q}[2m]))"
             $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
-            {{ $labels.member }} of {{ $labels.cluster }} is {{ $value | printf "%.0f" }} revisions behind the other members.
+            {{ $labels.member }} in {{ $labels.cluster }} is {{ $value | printf "%.0f" }} revisions behind the other members.
             Serializable reads from it return stale data, and it cannot take over if another member fails.
           resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was behind the others.'
           command: etcd-monitor ctl --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}' endpoint status --cluster -w table

@@ -149,9 +149,9 @@ groups:
         keep_firing_for: 5m
         labels: {severity: none, origin: exporter, kind: monitor_down, type: monitoring}
         annotations:
-          summary: 'An etcd-monitor of etcd cluster {{ $labels.cluster }} does not respond.'
+          summary: 'An etcd-monitor instance for etcd cluster {{ $labels.cluster }} is not responding.'
           description: >-
-            Prometheus cannot scrape an etcd-monitor that monitors {{ $labels.cluster }}. Alerts about members that are
+            Prometheus cannot scrape an etcd-monitor instance that monitors {{ $labels.cluster }}. Alerts about members that are
             scraped through it are muted.
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorDown.md
           dashboard_url: /d/etcd-monitor-cluster
@@ -188,14 +188,14 @@ groups:
         keep_firing_for: 3m
         labels: {severity: critical, origin: exporter, kind: monitor_down, type: monitoring}
         annotations:
-          summary: 'etcd-monitor{{ with $labels.instance }} {{ . }}{{ end }} is down{{ with printf "etcd_monitor:exporter_missed{job=%q,instance=%q,cluster!=%q}" $labels.job $labels.instance $labels.cluster | query | sortByLabel "cluster" }}, so nothing monitors etcd cluster {{ (first .).Labels.cluster }}{{ if gt (len .) 1 }} and others{{ end }}{{ end }}.'
+          summary: 'etcd-monitor{{ with $labels.instance }} {{ . }}{{ end }} is down{{ with printf "etcd_monitor:exporter_missed{job=%q,instance=%q,cluster!=%q}" $labels.job $labels.instance $labels.cluster | query | sortByLabel "cluster" }}, so nothing is monitoring etcd cluster {{ (first .).Labels.cluster }}{{ if gt (len .) 1 }} and others{{ end }}{{ end }}.'
           description: >-
             Prometheus cannot scrape etcd-monitor{{ with $labels.instance }} at {{ . }}{{ end }}. Clusters that only
             this exporter monitors could fail without an
-            alert{{ with printf "etcd_monitor:exporter_missed{job=%q,instance=%q,cluster!=%q}" $labels.job $labels.instance $labels.cluster | query | sortByLabel "cluster" }}. Not monitored now:
+            alert{{ with printf "etcd_monitor:exporter_missed{job=%q,instance=%q,cluster!=%q}" $labels.job $labels.instance $labels.cluster | query | sortByLabel "cluster" }}. Currently unmonitored:
             {{ range $i, $c := . }}{{ if lt $i 20 }}{{ if $i }}, {{ end }}{{ .Labels.cluster }}{{ end }}{{ end }}{{ if gt (len .) 20 }}
             and others, {{ len . }} in total{{ end }}{{ end }}.
-          resolved: 'etcd-monitor{{ with $labels.instance }} {{ . }}{{ end }} was down{{ with printf "etcd_monitor:exporter_missed{job=%q,instance=%q,cluster!=%q}" $labels.job $labels.instance $labels.cluster | query | sortByLabel "cluster" }}, so nothing monitored etcd cluster {{ (first .).Labels.cluster }}{{ if gt (len .) 1 }} and others{{ end }}{{ end }}.'
+          resolved: 'etcd-monitor{{ with $labels.instance }} {{ . }}{{ end }} was down{{ with printf "etcd_monitor:exporter_missed{job=%q,instance=%q,cluster!=%q}" $labels.job $labels.instance $labels.cluster | query | sortByLabel "cluster" }}, so nothing was monitoring etcd cluster {{ (first .).Labels.cluster }}{{ if gt (len .) 1 }} and others{{ end }}{{ end }}.'
           command: journalctl -u etcd-monitor | tail -20
           run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorDown.md
@@ -206,10 +206,10 @@ groups:
         for: 15m
         labels: {severity: warning, origin: exporter, kind: monitor_down, type: monitoring}
         annotations:
-          summary: 'etcd-monitor {{ $labels.instance }} is down, but others still monitor its clusters.'
+          summary: 'etcd-monitor {{ $labels.instance }} is down, but other instances are still monitoring its clusters.'
           description: >-
-            Prometheus cannot scrape etcd-monitor at {{ $labels.instance }}. Every cluster that it monitors is still
-            monitored by another etcd-monitor.
+            Prometheus cannot scrape etcd-monitor at {{ $labels.instance }}. Each of its clusters is still monitored
+            by another instance.
           resolved: 'etcd-monitor{{ with $labels.instance }} {{ . }}{{ end }} was down.'
           command: journalctl -u etcd-monitor | tail -20
           run_on: the exporter's host, as root
@@ -223,13 +223,13 @@ groups:
         for: 10m
         labels: {severity: warning, origin: exporter, kind: labels_replaced, type: monitoring}
         annotations:
-          summary: 'All clusters of etcd-monitor {{ $labels.instance }} look like the one etcd cluster {{ $labels.cluster }}.'
+          summary: 'All clusters monitored by etcd-monitor {{ $labels.instance }} appear as etcd cluster {{ $labels.cluster }}.'
           description: >-
-            Prometheus replaces the label `cluster` of the metrics of etcd-monitor at {{ $labels.instance }} by a label of
-            the target. If it monitors several clusters, one that works hides the failure of another.
-          resolved: 'All clusters of etcd-monitor {{ $labels.instance }} looked like the one etcd cluster {{ $labels.cluster }}.'
+            Prometheus is overwriting the `cluster` label on metrics from etcd-monitor at {{ $labels.instance }} with a target label.
+            If the exporter monitors several clusters, a healthy one hides the failure of another.
+          resolved: 'All clusters monitored by etcd-monitor {{ $labels.instance }} appeared as etcd cluster {{ $labels.cluster }}.'
           command: etcd-monitor check prometheus http://localhost:9090
-          run_on: the host of Prometheus
+          run_on: the Prometheus host
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorLabelsReplaced.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -243,8 +243,8 @@ groups:
         annotations:
           summary: 'etcd-monitor {{ $labels.instance }} has rejected its new configuration.'
           description: >-
-            The configuration of etcd-monitor at {{ $labels.instance }} has a mistake. The previous one stays in use
-            until etcd-monitor is restarted, which then fails.
+            The configuration of etcd-monitor at {{ $labels.instance }} is invalid. The previous configuration is still in use,
+            but the next restart will fail.
           resolved: 'etcd-monitor {{ $labels.instance }} had rejected its new configuration.'
           command: etcd-monitor check config /etc/etcd-monitor/etcd-monitor.yml
           run_on: the exporter's host, as root
@@ -257,11 +257,11 @@ groups:
         keep_firing_for: 3m
         labels: {severity: warning, origin: exporter, kind: collector_failed, type: monitoring}
         annotations:
-          summary: 'The collector {{ $labels.collector }} of etcd-monitor fails for etcd cluster {{ $labels.cluster }}.'
+          summary: 'The {{ $labels.collector }} collector in etcd-monitor is failing for etcd cluster {{ $labels.cluster }}.'
           description: >-
-            The collector {{ $labels.collector }} fails for {{ $labels.cluster }}. Alerts that need its metrics cannot
+            The {{ $labels.collector }} collector is failing for {{ $labels.cluster }}. Alerts that need its metrics cannot
             fire.
-          resolved: 'The collector {{ $labels.collector }} of etcd-monitor failed for etcd cluster {{ $labels.cluster }}.'
+          resolved: 'The {{ $labels.collector }} collector in etcd-monitor was failing for etcd cluster {{ $labels.cluster }}.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorScrapeErrors.md
@@ -281,7 +281,7 @@ groups:
           description: >-
             {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='quorum_unknown'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='quorum_unknown'}[2m]))"
             $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
-            Members of {{ $labels.cluster }} respond, but etcd-monitor cannot confirm a quorum: {{ $labels.reason }}. If the
+            Members of {{ $labels.cluster }} are responding, but etcd-monitor cannot confirm a quorum: {{ $labels.reason }}. If the
             cluster loses its quorum, EtcdQuorumLost will not fire.
           resolved: 'It was unknown whether etcd cluster {{ $labels.cluster }} had a quorum.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
@@ -330,7 +330,7 @@ groups:
         keep_firing_for: 3m
         labels: {severity: warning, origin: exporter, kind: digest_failed, type: monitoring}
         annotations:
-          summary: 'etcd-monitor cannot read the metrics of {{ $labels.member }} of etcd cluster {{ $labels.cluster }} ({{ $labels.reason }}).'
+          summary: 'etcd-monitor cannot read metrics from {{ $labels.member }} in etcd cluster {{ $labels.cluster }} ({{ $labels.reason }}).'
           description: >-
             The member's own metrics cannot be read: {{ $labels.reason }}. Alerts on its disk, requests, watchers,
             memory and file descriptors cannot fire.

@@ -16,11 +16,11 @@ groups:
         keep_firing_for: 3m
         labels: {severity: warning, origin: exporter, kind: exporters_disagree, type: network_partition}
         annotations:
-          summary: 'Two etcd-monitors disagree on whether etcd cluster {{ $labels.cluster }} has a quorum.'
+          summary: 'Two etcd-monitor instances disagree on whether etcd cluster {{ $labels.cluster }} has a quorum.'
           description: >-
-            One etcd-monitor sees a quorum in {{ $labels.cluster }} and another does not. The network between their
-            locations may be partitioned, and then clients on the wrong side cannot write.
-          resolved: 'Two etcd-monitors disagreed on whether etcd cluster {{ $labels.cluster }} had a quorum.'
+            One instance sees a quorum in {{ $labels.cluster }} and another does not. The network between their
+            locations may be partitioned, in which case clients on the wrong side cannot write.
+          resolved: 'Two etcd-monitor instances disagreed on whether etcd cluster {{ $labels.cluster }} had a quorum.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNetworkPartition.md
@@ -49,7 +49,7 @@ groups:
           description: >-
             {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='split_brain'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='split_brain'}[2m]))"
             $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
-            The data of {{ $labels.cluster }} diverges with every write. Stop all writes to both halves.
+            The data in {{ $labels.cluster }} diverges with every write. Stop all writes to both halves.
           resolved: 'etcd cluster {{ $labels.cluster }} had more than one leader.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -76,8 +76,8 @@ groups:
             {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='cluster_id_mismatch'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='cluster_id_mismatch'}[2m]))"
             $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
             {{ if $value }}A member of {{ $labels.cluster }} was started as a new cluster, or the configuration mixes
-            clusters. Clients may see different data{{ else }}Not all endpoints of {{ $labels.cluster }} can be checked now.
-            The alert stays until a repair is seen{{ end }}.
+            clusters. Clients may see different data{{ else }}Not all endpoints of {{ $labels.cluster }} can be checked right now.
+            The alert keeps firing until recovery is confirmed{{ end }}.
           resolved: 'The endpoints of etcd cluster {{ $labels.cluster }} belonged to different clusters.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -99,8 +99,8 @@ groups:
         annotations:
           summary: '{{ $value | humanize }} different clusters are monitored as etcd cluster {{ $labels.cluster }}.'
           description: >-
-            Several etcd-monitors use the name {{ $labels.cluster }}, but for {{ $value | humanize }} clusters with different
-            IDs. Alerts and dashboards cannot tell them apart. Give each cluster a name of its own.
+            Several etcd-monitor instances use the name {{ $labels.cluster }} for {{ $value | humanize }} clusters with different
+            IDs. Alerts and dashboards cannot tell them apart. Give each cluster a unique name.
           resolved: 'Different clusters were monitored as etcd cluster {{ $labels.cluster }}.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -133,8 +133,8 @@ groups:
           description: >-
             {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='leader_flapping'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='leader_flapping'}[2m]))"
             $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
-            The leader of {{ $labels.cluster }} changed {{ $value | printf "%.0f" }} times within an hour. Each change stops
-            writes for seconds.
+            The leader of {{ $labels.cluster }} changed {{ $value | printf "%.0f" }} times within an hour. Each change blocks
+            writes for a few seconds.
           resolved: 'The leader of etcd cluster {{ $labels.cluster }} changed too often.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root

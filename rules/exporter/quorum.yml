@@ -39,7 +39,7 @@ groups:
           description: >-
             {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='quorum_lost'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='quorum_lost'}[2m]))"
             $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
-            Writes to {{ $labels.cluster }} fail {{- range printf
+            Writes to {{ $labels.cluster }} are failing {{- range printf
             "max by (cluster) (last_over_time(etcd_monitor_cluster_voters_up{cluster=%q}[3m]))" $labels.cluster | query }}.
             Voting members up: {{ .Value | humanize }} {{- range printf
             "max by (cluster) (last_over_time(etcd_monitor_cluster_quorum_size{cluster=%q}[3m]))" $labels.cluster | query }},
@@ -70,11 +70,11 @@ groups:
         keep_firing_for: 5m
         labels: {severity: critical, origin: exporter, kind: cluster_unreachable, type: cluster_health}
         annotations:
-          summary: 'No member of etcd cluster {{ $labels.cluster }} responds.'
+          summary: 'No member of etcd cluster {{ $labels.cluster }} is responding.'
           description: >-
             {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='cluster_unreachable'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='cluster_unreachable'}[2m]))"
             $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
-            etcd-monitor cannot reach {{ $labels.cluster }}. It is unknown whether clients can.
+            etcd-monitor cannot reach {{ $labels.cluster }}. Clients may or may not be affected.
           resolved: 'etcd cluster {{ $labels.cluster }} was unreachable.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -96,7 +96,7 @@ groups:
         annotations:
           summary: 'etcd cluster {{ $labels.cluster }} is no longer monitored.'
           description: >-
-            {{ $labels.cluster }} was monitored before and is not any more. It was removed from the
+            {{ $labels.cluster }} is no longer being monitored. It was removed from the
             configuration, or its exporter is gone. No other alert can fire for this cluster.
           resolved: 'etcd cluster {{ $labels.cluster }} was not monitored.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
@@ -137,12 +137,12 @@ groups:
           description: >-
             {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='no_fault_tolerance'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='no_fault_tolerance'}[2m]))"
             $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
-            Voting members of {{ $labels.cluster }} that serve linearizable reads: {{ $value | humanize }} {{- range printf
+            Voting members of {{ $labels.cluster }} serving linearizable reads: {{ $value | humanize }} {{- range printf
             "max by (cluster) (last_over_time(etcd_monitor_cluster_voters{cluster=%q}[3m]))" $labels.cluster | query }} of
             {{ .Value | humanize }}{{ end }}. {{- range printf
             "max by (cluster) (last_over_time(etcd_monitor_cluster_failure_tolerance{cluster=%q}[3m])) >= 0" $labels.cluster
             | query }} {{ if value . }}Fewer members are up than min_available_nodes requires{{ else }}One more failure would
-            cost the cluster its quorum{{ end }}.{{ end }} Do not restart or defragment one that works.
+            cost the cluster its quorum{{ end }}.{{ end }} Do not restart or defragment a working member.
           resolved: 'Too few voting members of etcd cluster {{ $labels.cluster }} were working.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -167,7 +167,7 @@ groups:
           description: >-
             {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='network_partition',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='network_partition',member=%q}[2m]))"
             $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
-            {{ $labels.member }} of {{ $labels.cluster }} has no current leader, so its clients cannot write. {{ range printf
+            {{ $labels.member }} in {{ $labels.cluster }} has no current leader, so its clients cannot write. {{ range printf
             "max by (cluster) (last_over_time(etcd_monitor_cluster_failure_tolerance{cluster=%q}[3m]))" $labels.cluster |
             query -}} {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure
             {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum {{- else }}The cluster has lost
@@ -188,11 +188,11 @@ groups:
         keep_firing_for: 5m
         labels: {severity: critical, origin: exporter, kind: network_partition, type: network_partition}
         annotations:
-          summary: 'etcd cluster {{ $labels.cluster }} has no quorum, and {{ $labels.member }} seems cut off.'
+          summary: 'etcd cluster {{ $labels.cluster }} has no quorum, and {{ $labels.member }} appears to be cut off.'
           description: >-
             {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='network_partition',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='network_partition',member=%q}[2m]))"
             $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
-            Writes to {{ $labels.cluster }} fail, although enough members are up. Do not restart or remove members yet.
+            Writes to {{ $labels.cluster }} are failing even though enough members are up. Do not restart or remove members yet.
           resolved: 'etcd cluster {{ $labels.cluster }} had no quorum, and members appeared to be cut off from their peers.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -216,11 +216,11 @@ groups:
         keep_firing_for: 3m
         labels: {severity: critical, origin: exporter, kind: clients_locked_out, type: cluster_health}
         annotations:
-          summary: 'New connections to etcd cluster {{ $labels.cluster }} fail.'
+          summary: 'New connections to etcd cluster {{ $labels.cluster }} are failing.'
           description: >-
             {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='clients_locked_out'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='clients_locked_out'}[2m]))"
             $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
-            Clients of {{ $labels.cluster }} may fail when they reconnect, as etcd-monitor does. Do not restart them.
+            etcd-monitor cannot open new connections to {{ $labels.cluster }}, so clients may be unable to reconnect. Do not restart clients.
           resolved: 'New connections to etcd cluster {{ $labels.cluster }} were failing.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -234,11 +234,11 @@ groups:
         keep_firing_for: 3m
         labels: {severity: warning, origin: exporter, kind: connections_failing, type: cluster_health}
         annotations:
-          summary: 'New connections to member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} fail.'
+          summary: 'New connections to member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} are failing.'
           description: >-
             {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='connections_failing',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='connections_failing',member=%q}[2m]))"
             $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
-            Clients of {{ $labels.member }} of {{ $labels.cluster }} may fail when they reconnect, as etcd-monitor does.
+            etcd-monitor cannot open new connections to {{ $labels.member }} in {{ $labels.cluster }}, so clients may be unable to reconnect.
           resolved: 'New connections to member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} were failing.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root

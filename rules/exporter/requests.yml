@@ -76,8 +76,8 @@ groups:
             {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='grpc_error_budget_burn'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='grpc_error_budget_burn'}[2m]))"
             $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
             {{ if $value }}In the last hour, {{ $value | printf "%.3g" | humanizePercentage }} of the requests to
-            {{ $labels.cluster }} failed. The objective allows 0.1%{{ else }}{{ $labels.cluster }} cannot be measured now.
-            The alert stays until a repair is seen{{ end }}.
+            {{ $labels.cluster }} failed. The objective allows 0.1%{{ else }}{{ $labels.cluster }} cannot be measured right now.
+            The alert keeps firing until recovery is confirmed{{ end }}.
           resolved: 'Too many requests to etcd cluster {{ $labels.cluster }} were failing.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -96,7 +96,7 @@ groups:
           description: >-
             {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='grpc_error_budget_burn'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='grpc_error_budget_burn'}[2m]))"
             $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
-            Within the last five minutes, {{ $value | printf "%.3g" | humanizePercentage }} of the requests to
+            In the last five minutes, {{ $value | printf "%.3g" | humanizePercentage }} of the requests to
             {{ $labels.cluster }} failed{{ range printf "etcd_monitor:threshold{cluster=%q,name=\"max_error_ratio\"}"
             $labels.cluster | query }}; the limit is {{ .Value | humanizePercentage }}{{ end }}.
           resolved: 'Too many requests to etcd cluster {{ $labels.cluster }} were failing.'
@@ -125,11 +125,11 @@ groups:
         for: 15m
         labels: {severity: warning, origin: exporter, kind: grpc_errors_slow_burn, type: errors}
         annotations:
-          summary: 'Too many requests to etcd cluster {{ $labels.cluster }} have failed: the error budget is burning.'
+          summary: 'Failed requests to etcd cluster {{ $labels.cluster }} are using up the error budget.'
           description: >-
-            Within the last hours, {{ $value | printf "%.3g" | humanizePercentage }} of the requests to {{ $labels.cluster }}
+            In recent hours, {{ $value | printf "%.3g" | humanizePercentage }} of the requests to {{ $labels.cluster }}
             failed. The objective allows 0.1%.
-          resolved: 'Over hours, too many requests to etcd cluster {{ $labels.cluster }} failed.'
+          resolved: 'Too many requests to etcd cluster {{ $labels.cluster }} failed over several hours.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorsSlowBurn.md

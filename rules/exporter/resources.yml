@@ -15,8 +15,8 @@ groups:
         annotations:
           summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is running out of file descriptors.'
           description: >-
-            {{ $labels.member }} of {{ $labels.cluster }} has used {{ $value | printf "%.3g" | humanizePercentage }} of its
-            file descriptors. At 100%, it rejects connections and cannot open its write-ahead log.
+            {{ $labels.member }} in {{ $labels.cluster }} is using {{ $value | printf "%.3g" | humanizePercentage }} of its
+            file descriptors. At 100%, it will reject connections and be unable to open its write-ahead log.
           resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was running out of file descriptors.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -31,11 +31,11 @@ groups:
         for: 10m
         labels: {severity: warning, origin: exporter, kind: memory_high, type: resource}
         annotations:
-          summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} uses too much memory.'
+          summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is using too much memory.'
           description: >-
-            {{ $labels.member }} of {{ $labels.cluster }} uses {{ $value | humanize1024 }}B of memory, above the
+            {{ $labels.member }} in {{ $labels.cluster }} is using {{ $value | humanize1024 }}B of memory, above the
             configured limit. This includes the database, which is memory-mapped.
-          resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} used too much memory.'
+          resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was using too much memory.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemoryHigh.md
@@ -54,7 +54,7 @@ groups:
           description: >-
             {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='cpu_high',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='cpu_high',member=%q}[2m]))"
             $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
-            {{ $labels.member }} of {{ $labels.cluster }} uses {{ $value | printf "%.3g" | humanizePercentage }} of the CPUs
+            {{ $labels.member }} in {{ $labels.cluster }} is using {{ $value | printf "%.3g" | humanizePercentage }} of the CPUs
             available to it. Heartbeats will soon be late, and the cluster may lose its leader.
           resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was short of CPU.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
@@ -67,13 +67,13 @@ groups:
         for: 5m
         labels: {severity: warning, origin: exporter, kind: slow_watchers, type: resource}
         annotations:
-          summary: 'Watchers on {{ $labels.member }} of etcd cluster {{ $labels.cluster }} cannot keep up.'
+          summary: 'Watchers on {{ $labels.member }} in etcd cluster {{ $labels.cluster }} cannot keep up.'
           description: >-
             {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='slow_watchers',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='slow_watchers',member=%q}[2m]))"
             $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
-            At least {{ $value | printf "%.0f" }} watchers on {{ $labels.member }} of {{ $labels.cluster }} have been behind
-            for more than ten minutes. Their clients act on stale data, and the member keeps the pending events in memory.
-          resolved: 'Watchers on member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} did not keep up.'
+            At least {{ $value | printf "%.0f" }} watchers on {{ $labels.member }} in {{ $labels.cluster }} have been behind
+            for more than ten minutes. Their clients are acting on stale data, and the member is holding the pending events in memory.
+          resolved: 'Watchers on member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} were not keeping up.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSlowWatchers.md
@@ -93,10 +93,10 @@ groups:
         for: 15m
         labels: {severity: warning, origin: exporter, kind: watcher_explosion, type: resource}
         annotations:
-          summary: 'The number of watchers on {{ $labels.member }} of etcd cluster {{ $labels.cluster }} has doubled within a day.'
+          summary: 'The number of watchers on {{ $labels.member }} in etcd cluster {{ $labels.cluster }} has doubled within a day.'
           description: >-
-            {{ $labels.member }} of {{ $labels.cluster }} has {{ $value | printf "%.0f" }} watchers, more than twice as many
-            as a day ago. Either a client leaks watchers, or there are many new clients.
+            {{ $labels.member }} in {{ $labels.cluster }} has {{ $value | printf "%.0f" }} watchers, more than twice as many
+            as a day ago. Either a client is leaking watchers, or there are many new clients.
           resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} had many more watchers than a day before.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root

@@ -12,7 +12,7 @@ groups:
           , "fault_severity", "$1", "severity", "(.*)"))
         labels: {severity: none, origin: native, type: monitoring}
         annotations:
-          summary: 'A fault of etcd cluster {{ $labels.cluster }} has its own alert ({{ $labels.kind }}).'
-          description: That alert fires, is about to, or has just ended. Alerts on its consequences are muted.
+          summary: 'A fault in etcd cluster {{ $labels.cluster }} has its own alert ({{ $labels.kind }}).'
+          description: That alert is firing, is pending or has just resolved. Alerts on its consequences are muted.
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdFaultKnown.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}

@@ -78,11 +78,11 @@ groups:
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
         labels: {severity: warning, origin: native, kind: database_filling_up, type: disk_usage}
         annotations:
-          summary: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is filling up.'
+          summary: 'The database on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is filling up.'
           description: >-
-            At this rate, {{ or $labels.member $labels.pod $labels.instance }} reaches its quota in about
-            {{ $value | humanizeDuration | reReplaceAll "( .+?) .*" "$1" }}. Then {{ $labels.cluster }} rejects writes.
-          resolved: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was filling up.'
+            At this rate, {{ or $labels.member $labels.pod $labels.instance }} will reach its quota in about
+            {{ $value | humanizeDuration | reReplaceAll "( .+?) .*" "$1" }}. Then {{ $labels.cluster }} will reject writes.
+          resolved: 'The database on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was filling up.'
           command: etcd-monitor ctl --local census --live=30s
           run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md
@@ -118,13 +118,13 @@ groups:
         keep_firing_for: 5m
         labels: {severity: critical, origin: native, kind: database_filling_up, type: disk_usage}
         annotations:
-          summary: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is about to reach its quota.'
+          summary: 'The database on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is about to reach its quota.'
           description: >-
-            {{ if $value }}At this rate, {{ or $labels.member $labels.pod $labels.instance }} is full in about
-            {{ $value | humanizeDuration | reReplaceAll "( .+?) .*" "$1" }}{{ else }}No repair of
-            {{ or $labels.member $labels.pod $labels.instance }} has been seen{{ end }}. At the quota, {{ $labels.cluster }}
-            rejects writes.
-          resolved: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was about to reach its quota.'
+            {{ if $value }}At this rate, {{ or $labels.member $labels.pod $labels.instance }} will be full in about
+            {{ $value | humanizeDuration | reReplaceAll "( .+?) .*" "$1" }}{{ else }}Recovery of {{ or $labels.member $labels.pod $labels.instance }}
+            has not been confirmed{{ end }}. At the quota, {{ $labels.cluster }}
+            will reject writes.
+          resolved: 'The database on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was about to reach its quota.'
           command: etcd-monitor ctl --local census --live=30s
           run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md

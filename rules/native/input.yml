@@ -69,10 +69,10 @@ groups:
           summary: 'Some alerts for etcd cluster {{ $labels.cluster }} cannot fire, because metrics are missing.'
           description: >-
             Prometheus has no {{ $labels.missing }} from {{ $value | humanize }} of the targets of {{ $labels.cluster }},
-            although every healthy member exports it. A filter probably drops it, with the rest of its family.
-          resolved: 'The alerts for etcd cluster {{ $labels.cluster }} lacked the metric {{ $labels.missing }}.'
+            although every healthy member exports it. A filter is probably dropping it and related metrics.
+          resolved: 'The alerts for etcd cluster {{ $labels.cluster }} were missing the {{ $labels.missing }} metric.'
           command: etcd-monitor check prometheus http://localhost:9090
-          run_on: the host of Prometheus
+          run_on: the Prometheus host
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMetricsMissing.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -94,10 +94,10 @@ groups:
         annotations:
           summary: 'Prometheus has never reached the target {{ $labels.instance }} of etcd cluster {{ $labels.cluster }}.'
           description: >-
-            Every scrape of {{ $labels.instance }} has failed for 15 minutes, and no earlier one is known. Its address,
+            Every scrape of {{ $labels.instance }} has failed for 15 minutes, with no record of an earlier success. Its address,
             scheme or certificate is probably wrong. If it is a member of {{ $labels.cluster }}, it could fail without an alert.
           resolved: 'Prometheus had never reached the target {{ $labels.instance }} of etcd cluster {{ $labels.cluster }}.'
           command: etcd-monitor check prometheus http://localhost:9090
-          run_on: the host of Prometheus
+          run_on: the Prometheus host
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerTargetNeverUp.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}

@@ -31,11 +31,11 @@ groups:
         for: 10m
         labels: {severity: warning, origin: native, kind: wal_fsync_slow, type: high_latency}
         annotations:
-          summary: 'Syncs to the disk of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} are slow.'
+          summary: 'Disk syncs on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} are slow.'
           description: >-
-            WAL syncs on {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} take over
+            WAL syncs on {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} are taking over
             {{ $value | humanizeDuration }} (p99). Below 10ms is healthy. Every write waits for a sync.
-          resolved: 'Syncs to the disk of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} were slow.'
+          resolved: 'Disk syncs on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} were slow.'
           command: etcd-monitor diagnose
           run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
@@ -86,13 +86,13 @@ groups:
         for: 5m
         labels: {severity: critical, origin: native, kind: wal_fsync_slow, type: high_latency}
         annotations:
-          summary: 'Syncs to the disk of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} are very slow.'
+          summary: 'Disk syncs on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} are very slow.'
           description: >-
-            {{ if $value }}WAL syncs on {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} take
-            over {{ $value | humanizeDuration }} (p99). Expect elections and failed
-            writes{{ else }}{{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} cannot be measured
-            now. The alert stays until a repair is seen{{ end }}.
-          resolved: 'Syncs to the disk of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} were slow enough to cause elections.'
+            {{ if $value }}WAL syncs on {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} are
+            taking over {{ $value | humanizeDuration }} (p99). Expect elections and failed
+            writes{{ else }}{{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} cannot be measured
+            right now. The alert keeps firing until recovery is confirmed{{ end }}.
+          resolved: 'Disk syncs on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} were slow enough to cause elections.'
           command: etcd-monitor diagnose
           run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
@@ -132,10 +132,10 @@ groups:
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
         labels: {severity: warning, origin: native, kind: member_stalling, type: high_latency}
         annotations:
-          summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} stalls repeatedly.'
+          summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} keeps stalling.'
           description: >-
-            A WAL sync of {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} took more
-            than a second, {{ $value | printf "%.0f" }} times in the last hour. Each stall can expire leases and cause an
+            WAL syncs on {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} took more than
+            a second on {{ $value | printf "%.0f" }} occasions in the last hour. Each stall can expire leases and cause an
             election.
           resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} stalled repeatedly.'
           command: journalctl -u etcd --since=-1h | etcd-monitor explain
@@ -171,7 +171,7 @@ groups:
         annotations:
           summary: 'Database commits on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} are slow.'
           description: >-
-            Commits on {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} take over
+            Commits on {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} are taking over
             {{ $value | humanizeDuration }} (p99). Below 25ms is healthy.
           resolved: 'Database commits on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} were slow.'
           command: journalctl -u etcd --since=-30min | etcd-monitor explain
@@ -200,9 +200,9 @@ groups:
         annotations:
           summary: 'The network from member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} to its peer {{ $labels.peer }} is slow.'
           description: >-
-            Most round trips from {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} to the member
+            Most round trips from {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} to the member
             with the ID {{ $labels.peer }} take more than {{ $value | humanizeDuration }}, including the peer's response
-            time. They must fit the heartbeat interval (100ms by default).
+            time. They must fit within the heartbeat interval (100ms by default).
           resolved: 'The network from member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} to its peer {{ $labels.peer }} was slow.'
           command: etcd-monitor diagnose
           run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
@@ -220,10 +220,10 @@ groups:
         for: 6m
         labels: {severity: warning, origin: native, kind: heartbeat_send_failures, type: high_latency}
         annotations:
-          summary: 'Leader {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} sends heartbeats too late.'
+          summary: 'Leader {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is sending heartbeats too late.'
           description: >-
-            {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} sent {{ $value | printf "%.0f" }}
-            heartbeats too late within five minutes: its disk or CPU cannot keep up. Followers may elect a new leader.
+            {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} sent {{ $value | printf "%.0f" }}
+            late heartbeats within five minutes. Its disk or CPU cannot keep up. Followers may elect a new leader.
           resolved: 'Leader {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was sending heartbeats too late.'
           command: journalctl -u etcd --since=-30min | etcd-monitor explain
           run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
@@ -241,8 +241,8 @@ groups:
         annotations:
           summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is slow to apply requests.'
           description: >-
-            On {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }},
-            {{ $value | printf "%.2f" }} requests per second take more than 100ms to apply.
+            On {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }},
+            {{ $value | printf "%.2f" }} requests per second are taking more than 100ms to apply.
           resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was slow to apply requests.'
           command: journalctl -u etcd --since=-15min | etcd-monitor explain
           run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
@@ -261,8 +261,8 @@ groups:
         annotations:
           summary: 'Linearizable reads through member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} are slow.'
           description: >-
-            Within five minutes, {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} waited
-            too long {{ $value | printf "%.0f" }} times for the leader to confirm a linearizable read.
+            Within five minutes, {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} had
+            {{ $value | printf "%.0f" }} long waits for the leader to confirm a linearizable read.
           resolved: 'Linearizable reads through member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} were slow.'
           command: journalctl -u etcd --since=-30min | etcd-monitor explain
           run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root

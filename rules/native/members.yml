@@ -98,7 +98,7 @@ groups:
         annotations:
           summary: 'etcd cluster {{ $labels.cluster }} has no leader.'
           description: >-
-            No scraped voting member of {{ $labels.cluster }} sees a leader, so writes and linearizable reads fail. Do not
+            No scraped voting member of {{ $labels.cluster }} sees a leader, so writes and linearizable reads are failing. Do not
             remove members or use --force-new-cluster.
           resolved: 'etcd cluster {{ $labels.cluster }} had lost its quorum.'
           command: etcd-monitor diagnose
@@ -148,7 +148,7 @@ groups:
         annotations:
           summary: 'No voting member of etcd cluster {{ $labels.cluster }} can be scraped.'
           description: >-
-            Prometheus cannot reach the voting members of {{ $labels.cluster }}. It is unknown whether clients can.
+            Prometheus cannot reach the voting members of {{ $labels.cluster }}. Clients may or may not be affected.
           resolved: 'etcd cluster {{ $labels.cluster }} was unreachable.'
           command: etcd-monitor diagnose
           run_on: the host of a member of {{ $labels.cluster }}, as root
@@ -195,7 +195,7 @@ groups:
         annotations:
           summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is down.'
           description: >-
-            Prometheus cannot scrape {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }}.
+            Prometheus cannot scrape {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }}.
             {{ if printf "label_replace(etcd_server:failure_tolerance > 0, \"cluster\", \"$1\", \"job\", \"(.+)\") and on (cluster, via) ALERTS{cluster=%q,alertname=\"EtcdServerMemberDown\"}" $labels.cluster | query -}}
             The cluster would keep its quorum after one more failure
             {{- else }}One more failure may cost the cluster its quorum{{ end }}.
@@ -216,8 +216,8 @@ groups:
         annotations:
           summary: 'Member {{ $labels.server_id }} of etcd cluster {{ $labels.cluster }} is not being scraped.'
           description: >-
-            Members of {{ $labels.cluster }} have a peer with the ID {{ $labels.server_id }} that is not a target of
-            Prometheus. It was never started, or it runs unmonitored and could fail without an alert.
+            Members of {{ $labels.cluster }} have a peer with the ID {{ $labels.server_id }} that is not a Prometheus target.
+            Either it was never started, or it is running unmonitored and could fail without an alert.
             {{ if printf "label_replace(etcd_server:failure_tolerance > 0, \"cluster\", \"$1\", \"job\", \"(.+)\") and on (cluster, via) ALERTS{cluster=%q,alertname=\"EtcdServerMemberMissing\"}" $labels.cluster | query -}}
             The cluster would keep its quorum after one more failure
             {{- else }}One more failure may cost the cluster its quorum{{ end }}.
@@ -266,8 +266,8 @@ groups:
         annotations:
           summary: 'etcd cluster {{ $labels.cluster }} has {{ if $value }}{{ $value | humanize }}{{ else }}several{{ end }} leaders.'
           description: >-
-            {{ if $value }}If more than one leader accepts writes, the data of {{ $labels.cluster }}
-            diverges{{ else }}{{ $labels.cluster }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
+            {{ if $value }}If more than one leader is accepting writes, the data in
+            {{ $labels.cluster }} is diverging{{ else }}{{ $labels.cluster }} cannot be measured right now. The alert keeps firing until recovery is confirmed{{ end }}.
           resolved: 'etcd cluster {{ $labels.cluster }} had more than one leader.'
           command: etcd-monitor diagnose
           run_on: the host of a member of {{ $labels.cluster }}, as root
@@ -289,12 +289,12 @@ groups:
         for: 10m
         labels: {severity: warning, origin: native, kind: split_brain, type: leader_election}
         annotations:
-          summary: '{{ $value | humanize }} leaders are scraped under the name of etcd cluster {{ $labels.cluster }}.'
+          summary: '{{ $value | humanize }} leaders are being scraped as etcd cluster {{ $labels.cluster }}.'
           description: >-
             {{ $value | humanize }} members that are scraped as {{ $labels.cluster }} are leaders. If they belong to
-            different clusters, give each cluster its own `cluster` label. Until then, one cluster hides that the other
-            has lost its leader.
-          resolved: 'Several leaders were scraped under the name of etcd cluster {{ $labels.cluster }}.'
+            different clusters, give each cluster its own `cluster` label. Until then, one cluster can lose its leader
+            without an alert.
+          resolved: 'Several leaders were being scraped as etcd cluster {{ $labels.cluster }}.'
           command: etcd-monitor diagnose
           run_on: the host of a member of {{ $labels.cluster }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSplitBrain.md
@@ -326,8 +326,8 @@ groups:
         annotations:
           summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is still a learner.'
           description: >-
-            {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} has been a learner for more
-            than an hour. A learner does not vote: until it is promoted, it adds no fault tolerance.
+            {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} has been a learner for more
+            than an hour. A learner does not vote, so it adds no fault tolerance until it is promoted.
           resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was a learner for too long.'
           command: etcd-monitor ctl --local endpoint status --cluster -w table
           run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root

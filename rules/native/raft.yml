@@ -17,7 +17,7 @@ groups:
           summary: 'Writes are queuing up on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }}.'
           description: >-
             At least {{ $value | printf "%.0f" }} writes have been pending on
-            {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} for minutes: the leader cannot
+            {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} for several minutes: the leader cannot
             commit them as fast as they arrive.
           resolved: 'Writes were queuing up on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }}.'
           command: etcd-monitor diagnose
@@ -40,7 +40,7 @@ groups:
         annotations:
           summary: 'Writes through member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} are failing.'
           description: >-
-            {{ $value | printf "%.0f" }} proposals through {{ or $labels.member $labels.pod $labels.instance }} of
+            {{ $value | printf "%.0f" }} proposals through {{ or $labels.member $labels.pod $labels.instance }} in
             {{ $labels.cluster }} failed within five minutes, although the member has a leader.
           resolved: 'Writes through member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} were failing.'
           command: journalctl -u etcd --since=-15min | etcd-monitor explain
@@ -62,8 +62,8 @@ groups:
         annotations:
           summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} cannot apply writes fast enough.'
           description: >-
-            {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} has a backlog of
-            {{ $value | printf "%.0f" }} committed entries that it has not applied. At 5000 it rejects writes.
+            {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} has a backlog of
+            {{ $value | printf "%.0f" }} committed entries that it has not applied. At 5000, it will reject writes.
           resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} did not apply writes fast enough.'
           command: journalctl -u etcd --since=-15min | etcd-monitor explain
           run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
@@ -83,7 +83,7 @@ groups:
         annotations:
           summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} cannot send a snapshot to {{ $labels.peer }}.'
           description: >-
-            {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} has repeatedly failed to send
+            {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} has repeatedly failed to send
             a snapshot to the member with the ID {{ $labels.peer }}, which cannot catch up without it.
           resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} failed to send a snapshot to {{ $labels.peer }}.'
           command: journalctl -u etcd | grep -E 'snapshot' | tail -20

@@ -143,9 +143,9 @@ groups:
         annotations:
           summary: 'etcd cluster {{ $labels.cluster }} is failing {{ if $value }}{{ $value | printf "%.3g" | humanizePercentage }}{{ else }}many{{ end }} of its requests.'
           description: >-
-            {{ if $value }}Clients of {{ $labels.cluster }} get errors. That has used at least 2% of the month's error budget
-            within an hour{{ else }}{{ $labels.cluster }} cannot be measured now. The alert stays until a repair is
-            seen{{ end }}.
+            {{ if $value }}Clients of {{ $labels.cluster }} are getting errors, which have used up at least 2% of the month's error budget
+            within an hour{{ else }}{{ $labels.cluster }} cannot be measured right now. The alert keeps firing until recovery is
+            confirmed{{ end }}.
           resolved: 'Too many requests to etcd cluster {{ $labels.cluster }} were failing.'
           command: etcd-monitor diagnose
           run_on: the host of a member of {{ $labels.cluster }}, as root
@@ -184,11 +184,11 @@ groups:
         for: 15m
         labels: {severity: warning, origin: native, kind: grpc_errors_slow_burn, type: errors}
         annotations:
-          summary: 'Too many requests to etcd cluster {{ $labels.cluster }} have failed: the error budget is burning.'
+          summary: 'Failed requests to etcd cluster {{ $labels.cluster }} are using up the error budget.'
           description: >-
-            Within the last hours, {{ $value | printf "%.3g" | humanizePercentage }} of the requests to {{ $labels.cluster }}
-            failed. At this rate, the month's error budget (0.1% of requests) is used up within days.
-          resolved: 'Over hours, too many requests to etcd cluster {{ $labels.cluster }} failed.'
+            In recent hours, {{ $value | printf "%.3g" | humanizePercentage }} of the requests to {{ $labels.cluster }}
+            failed. At this rate, the month's error budget (0.1% of requests) will be used up within days.
+          resolved: 'Too many requests to etcd cluster {{ $labels.cluster }} failed over several hours.'
           command: etcd-monitor diagnose
           run_on: the host of a member of {{ $labels.cluster }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorsSlowBurn.md

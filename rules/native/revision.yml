@@ -74,11 +74,11 @@ groups:
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
         labels: {severity: warning, origin: native, kind: keys_fell, type: data_consistency}
         annotations:
-          summary: 'The number of keys in etcd cluster {{ $labels.cluster }} fell sharply.'
+          summary: 'The number of keys in etcd cluster {{ $labels.cluster }} has dropped sharply.'
           description: >-
-            {{ $labels.cluster }} lost at least {{ $value | printf "%.0f" }} keys within minutes. If that may be a mistake,
+            {{ $labels.cluster }} lost at least {{ $value | printf "%.0f" }} keys within minutes. If this could be a mistake,
             save a snapshot now: deleted keys stay in the history only until the next compaction.
-          resolved: 'The number of keys in etcd cluster {{ $labels.cluster }} fell sharply, and the alert has expired whether or not they are back.'
+          resolved: 'The number of keys in etcd cluster {{ $labels.cluster }} dropped sharply. The alert has expired, but the keys may still be missing.'
           command: etcd-monitor ctl --local snapshot save now.db
           run_on: the host of a member of {{ $labels.cluster }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdKeysFell.md
@@ -99,11 +99,11 @@ groups:
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
         labels: {severity: critical, origin: native, kind: revision_went_back, type: data_consistency}
         annotations:
-          summary: 'The revision of etcd cluster {{ $labels.cluster }} went back.'
+          summary: 'The revision of etcd cluster {{ $labels.cluster }} has gone backwards.'
           description: >-
-            Within the last hour, {{ $labels.cluster }} was restored or lost data. Watching clients miss changes until they
-            are restarted.
-          resolved: 'The revision of etcd cluster {{ $labels.cluster }} went back, and the alert has expired without checking the clients.'
+            Within the last hour, {{ $labels.cluster }} lost data or was restored. Clients with watches will miss changes
+            until they are restarted.
+          resolved: 'The revision of etcd cluster {{ $labels.cluster }} went backwards. The alert has expired, but clients may still need a restart.'
           command: etcd-monitor diagnose
           run_on: the host of a member of {{ $labels.cluster }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdRevisionWentBack.md
@@ -143,11 +143,11 @@ groups:
         keep_firing_for: 5m
         labels: {severity: critical, origin: native, kind: member_data_differs, type: data_consistency}
         annotations:
-          summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} has other data than its peers.'
+          summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} has different data from its peers.'
           description: >-
             {{ or $labels.member $labels.pod $labels.instance }} has applied as many entries as its peers in
             {{ $labels.cluster }}, but has a lower revision. What a client reads depends on the member it is connected to.
-          resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} had other data than its peers.'
+          resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} had different data from its peers.'
           command: etcd-monitor diagnose
           run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDataDiffers.md

@@ -11,11 +11,11 @@ groups:
         for: 10m
         labels: {severity: warning, origin: native, kind: database_near_quota, type: disk_usage}
         annotations:
-          summary: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is close to its quota.'
+          summary: 'The database on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is close to its quota.'
           description: >-
             {{ or $labels.member $labels.pod $labels.instance }} is at {{ $value | printf "%.3g" | humanizePercentage }} of
-            its quota. At 100%, {{ $labels.cluster }} rejects writes.
-          resolved: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was close to its quota.'
+            its quota. At 100%, {{ $labels.cluster }} will reject writes.
+          resolved: 'The database on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was close to its quota.'
           command: etcd-monitor diagnose
           run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
@@ -43,13 +43,13 @@ groups:
         for: 5m
         labels: {severity: critical, origin: native, kind: database_near_quota, type: disk_usage}
         annotations:
-          summary: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} has almost reached its quota.'
+          summary: 'The database on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} has almost reached its quota.'
           description: >-
             {{ if $value }}{{ or $labels.member $labels.pod $labels.instance }} is at
-            {{ $value | printf "%.3g" | humanizePercentage }} of its quota. At 100%, {{ $labels.cluster }} rejects
-            writes{{ else }}{{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} cannot be measured
-            now. The alert stays until a repair is seen{{ end }}.
-          resolved: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} had almost reached its quota.'
+            {{ $value | printf "%.3g" | humanizePercentage }} of its quota. At 100%, {{ $labels.cluster }} will
+            reject writes{{ else }}{{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} cannot be measured
+            right now. The alert keeps firing until recovery is confirmed{{ end }}.
+          resolved: 'The database on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} had almost reached its quota.'
           command: etcd-monitor diagnose
           run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
@@ -66,11 +66,11 @@ groups:
         for: 30m
         labels: {severity: info, origin: native, kind: database_fragmented, type: disk_usage}
         annotations:
-          summary: 'More than half of the database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is free space.'
+          summary: 'More than half of the database on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is free space.'
           description: >-
-            Defragmenting {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} would free
+            Defragmenting {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} would free
             {{ $value | humanize1024 }}B.
-          resolved: 'Much of the database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was free space.'
+          resolved: 'Much of the database on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was free space.'
           command: etcd-monitor diagnose
           run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFragmented.md
@@ -144,17 +144,17 @@ groups:
         keep_firing_for: 3m
         labels: {severity: critical, origin: native, kind: alarm_active, type: system_alarm}
         annotations:
-          summary: '{{ if eq $labels.alarm "NOSPACE" }}The database of etcd cluster {{ $labels.cluster }} is full{{ else }}The alarm {{ $labels.alarm }} is active in etcd cluster {{ $labels.cluster }}{{ end }}.'
+          summary: '{{ if eq $labels.alarm "NOSPACE" }}The database of etcd cluster {{ $labels.cluster }} is full{{ else }}The {{ $labels.alarm }} alarm is active in etcd cluster {{ $labels.cluster }}{{ end }}.'
           description: >-
-            {{ $labels.cluster }} rejects writes until the alarm {{ $labels.alarm }} on {{ $labels.server_id }} is disarmed.
+            {{ $labels.cluster }} will reject writes until the {{ $labels.alarm }} alarm on {{ $labels.server_id }} is disarmed.
             {{- if eq $labels.alarm "NOSPACE" }} {{- range printf
             "max(etcd_mvcc_db_total_size_in_bytes and on (cluster, job, instance) (etcd_debugging_server_alarms{cluster=%q} or etcd_debugging_server_alarms{job=%q,server_id=%q}))"
             $labels.cluster $labels.cluster $labels.server_id | query }} Size: {{ .Value | humanize1024 }}B {{- range printf
             "min(etcd_server_quota_backend_bytes > 0 and on (cluster, job, instance) (etcd_debugging_server_alarms{cluster=%q} or etcd_debugging_server_alarms{job=%q,server_id=%q}))"
             $labels.cluster $labels.cluster $labels.server_id | query }}, quota:
-            {{ .Value | humanize1024 }}B{{ end }}.{{ end }} Free space first {{- else }} Do not disarm it before the cause is
+            {{ .Value | humanize1024 }}B{{ end }}.{{ end }} Free space first {{- else }} Do not disarm it until the cause is
             fixed{{ end }}.
-          resolved: '{{ if eq $labels.alarm "NOSPACE" }}The database of etcd cluster {{ $labels.cluster }} was full{{ else }}The alarm {{ $labels.alarm }} was active in etcd cluster {{ $labels.cluster }}{{ end }}.'
+          resolved: '{{ if eq $labels.alarm "NOSPACE" }}The database of etcd cluster {{ $labels.cluster }} was full{{ else }}The {{ $labels.alarm }} alarm was active in etcd cluster {{ $labels.cluster }}{{ end }}.'
           command: etcd-monitor diagnose
           run_on: the host of a member of {{ $labels.cluster }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAlarmActive.md
@@ -191,8 +191,8 @@ groups:
         annotations:
           summary: 'Leases are piling up in etcd cluster {{ $labels.cluster }}.'
           description: >-
-            {{ $labels.cluster }} has {{ $value | printf "%.0f" }} more leases than an hour ago. Clients create leases and
-            neither reuse nor revoke them.
+            {{ $labels.cluster }} has {{ $value | printf "%.0f" }} more leases than an hour ago. Clients are creating leases
+            without reusing or revoking them.
           resolved: 'Leases were piling up in etcd cluster {{ $labels.cluster }}.'
           command: etcd-monitor ctl --local lease list | head -1
           run_on: the host of a member of {{ $labels.cluster }}, as root
@@ -210,7 +210,7 @@ groups:
         annotations:
           summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is being defragmented.'
           description: >-
-            {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} does not respond until its
-            defragmentation is finished.
+            {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} will not respond until its
+            defragmentation has finished.
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDefragRunning.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}

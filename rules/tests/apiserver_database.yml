@@ -76,8 +76,8 @@ tests:
             exp_annotations:
               summary: The database etcd-0 of etcd cluster prod is close to its quota.
               description: >-
-                The database of prod has used 90% of the quota that is set in the rules. At 100%, Kubernetes can no
-                longer create or change objects. The most written resource is reports.kyverno.io.
+                The database of prod has used 90% of the quota set in the rules. At 100%, Kubernetes will be unable to
+                create or change objects. The most frequently written resource is reports.kyverno.io.
               resolved: The database etcd-0 of etcd cluster prod was close to its quota.
               command: kubectl get --raw /metrics | awk '/^apiserver_(storage|resource)_objects/ {print $2, $1}' | sort -g | tail
               run_on: a machine whose kubectl reaches prod
@@ -87,8 +87,8 @@ tests:
             exp_annotations:
               summary: The database etcd-0 of etcd cluster silent is close to its quota.
               description: >-
-                The database of silent has used 90% of the quota that is set in the rules. At 100%, Kubernetes can no
-                longer create or change objects.
+                The database of silent has used 90% of the quota set in the rules. At 100%, Kubernetes will be unable to
+                create or change objects.
               resolved: The database etcd-0 of etcd cluster silent was close to its quota.
               command: kubectl get --raw /metrics | awk '/^apiserver_(storage|resource)_objects/ {print $2, $1}' | sort -g | tail
               run_on: a machine whose kubectl reaches silent

@@ -39,11 +39,11 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: prod, benchmark: write, severity: warning, origin: exporter, kind: benchmark_stale, type: benchmark}
             exp_annotations:
-              summary: The benchmark write of etcd cluster prod has stopped running.
+              summary: The write benchmark of etcd cluster prod has stopped running.
               description: >-
-                The benchmark write of prod last ran 2h 10m ago, more than twice its interval. A drop in performance
+                The write benchmark against prod last ran 2h 10m ago, more than twice its interval. A drop in performance
                 would go unnoticed.
-              resolved: The benchmark write of etcd cluster prod was overdue.
+              resolved: The write benchmark of etcd cluster prod was overdue.
               command: kubectl get cronjobs,jobs -A | grep benchmark
               run_on: a machine whose kubectl reaches the benchmark of prod
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBenchmarkStale.md

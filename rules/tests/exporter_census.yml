@@ -37,11 +37,11 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: prod, resource: admissionreports.kyverno.io, severity: warning, origin: exporter, kind: database_resource_large, type: disk_usage}
             exp_annotations:
-              summary: The database of etcd cluster prod is filled by admissionreports.kyverno.io.
+              summary: Much of the database of etcd cluster prod is taken up by admissionreports.kyverno.io.
               description: >-
-                In the last backup of prod, admissionreports.kyverno.io and its old revisions took 50% of the
+                In the last backup of prod, admissionreports.kyverno.io and its old revisions took up 50% of the
                 database quota.
-              resolved: The database of etcd cluster prod was filled by admissionreports.kyverno.io.
+              resolved: Much of the database of etcd cluster prod was taken up by admissionreports.kyverno.io.
               command: etcd-monitor ctl census --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='prod'
               run_on: the exporter's host, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseResourceLarge.md

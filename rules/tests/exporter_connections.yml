@@ -33,8 +33,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: prod, severity: critical, kind: clients_locked_out, origin: exporter, type: cluster_health}
             exp_annotations:
-              summary: New connections to etcd cluster prod fail.
-              description: The name is wrong. Clients of prod may fail when they reconnect, as etcd-monitor does. Do not restart them.
+              summary: New connections to etcd cluster prod are failing.
+              description: The name is wrong. etcd-monitor cannot open new connections to prod, so clients may be unable to reconnect. Do not restart clients.
               resolved: New connections to etcd cluster prod were failing.
               command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='prod'
               run_on: the exporter's host, as root
@@ -68,8 +68,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: prod, member: m1, severity: warning, kind: connections_failing, origin: exporter, type: cluster_health}
             exp_annotations:
-              summary: New connections to member m1 of etcd cluster prod fail.
-              description: Clients of m1 of prod may fail when they reconnect, as etcd-monitor does.
+              summary: New connections to member m1 of etcd cluster prod are failing.
+              description: etcd-monitor cannot open new connections to m1 in prod, so clients may be unable to reconnect.
               resolved: New connections to member m1 of etcd cluster prod were failing.
               command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='prod'
               run_on: the exporter's host, as root

@@ -45,10 +45,10 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: prod, alarm: CORRUPT, severity: critical, origin: exporter, kind: alarm_active, type: system_alarm}
             exp_annotations:
-              summary: The alarm CORRUPT is active in etcd cluster prod.
+              summary: The CORRUPT alarm is active in etcd cluster prod.
               description: >-
-                prod rejects writes until the alarm CORRUPT is disarmed. Do not disarm it before the cause is fixed.
-              resolved: The alarm CORRUPT was active in etcd cluster prod.
+                prod will reject writes until the CORRUPT alarm is disarmed. Do not disarm it until the cause is fixed.
+              resolved: The CORRUPT alarm was active in etcd cluster prod.
               command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='prod'
               run_on: the exporter's host, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAlarmActive.md
@@ -95,10 +95,10 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: prod, member: m1, severity: warning, origin: exporter, kind: database_near_quota, type: disk_usage}
             exp_annotations:
-              summary: The database of m1 in etcd cluster prod is close to its quota.
+              summary: The database on m1 in etcd cluster prod is close to its quota.
               description: >-
-                m1 is at 80% of its quota. At 100%, prod rejects writes.
-              resolved: The database of member m1 of etcd cluster prod was close to its quota.
+                m1 is at 80% of its quota. At 100%, prod will reject writes.
+              resolved: The database on member m1 of etcd cluster prod was close to its quota.
               command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='prod'
               run_on: the exporter's host, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md

@@ -29,9 +29,9 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: prod, member: m1, severity: info, origin: exporter, kind: database_fragmented, type: disk_usage}
             exp_annotations:
-              summary: More than half of the database of m1 in etcd cluster prod is free space.
+              summary: More than half of the database on m1 in etcd cluster prod is free space.
               description: Defragmenting m1 in prod would free 7.367GiB, which counts towards the quota until then.
-              resolved: Much of the database of member m1 of etcd cluster prod was free space.
+              resolved: Much of the database on member m1 of etcd cluster prod was free space.
               command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='prod'
               run_on: the exporter's host, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFragmented.md

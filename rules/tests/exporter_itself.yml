@@ -33,10 +33,10 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: prod, file: /etc/etcd/client.pem, subject: CN=monitor, severity: critical, origin: exporter, kind: certificate_expiring, type: certificate}
             exp_annotations:
-              summary: A certificate of etcd cluster prod expires in 1d 23h.
+              summary: A certificate for etcd cluster prod expires in 1d 23h.
               description: >-
-                TLS connections fail with an expired certificate. Renew CN=monitor (/etc/etcd/client.pem) of prod.
-              resolved: A certificate of etcd cluster prod was about to expire, or had expired.
+                TLS connections fail once a certificate has expired. Renew CN=monitor (/etc/etcd/client.pem) for prod.
+              resolved: A certificate for etcd cluster prod was about to expire, or had expired.
               command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='prod'
               run_on: the exporter's host, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdCertificateExpiring.md
@@ -53,10 +53,10 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: prod, endpoint: 'https://m1:2379', subject: CN=m1, severity: critical, origin: exporter, kind: certificate_expiring, type: certificate}
             exp_annotations:
-              summary: A certificate of etcd cluster prod has expired.
+              summary: A certificate for etcd cluster prod has expired.
               description: >-
-                TLS connections fail with an expired certificate. Renew CN=m1 (https://m1:2379) of prod.
-              resolved: A certificate of etcd cluster prod was about to expire, or had expired.
+                TLS connections fail once a certificate has expired. Renew CN=m1 (https://m1:2379) for prod.
+              resolved: A certificate for etcd cluster prod was about to expire, or had expired.
               command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='prod'
               run_on: the exporter's host, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdCertificateExpiring.md
@@ -88,19 +88,19 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: prod, instance: 'a:8080', job: monitoring, severity: none, origin: exporter, kind: monitor_down, type: monitoring}
             exp_annotations:
-              summary: An etcd-monitor of etcd cluster prod does not respond.
+              summary: An etcd-monitor instance for etcd cluster prod is not responding.
               description: >-
-                Prometheus cannot scrape an etcd-monitor that monitors prod. Alerts about members that are scraped
+                Prometheus cannot scrape an etcd-monitor instance that monitors prod. Alerts about members that are scraped
                 through it are muted.
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorDown.md
               dashboard_url: /d/etcd-monitor-cluster
           - exp_labels: {instance: 'a:8080', job: monitoring, severity: critical, origin: exporter, kind: monitor_down, type: monitoring}
             exp_annotations:
-              summary: etcd-monitor a:8080 is down, so nothing monitors etcd cluster prod.
+              summary: etcd-monitor a:8080 is down, so nothing is monitoring etcd cluster prod.
               description: >-
                 Prometheus cannot scrape etcd-monitor at a:8080. Clusters that only this exporter monitors could fail
-                without an alert. Not monitored now: prod.
-              resolved: etcd-monitor a:8080 was down, so nothing monitored etcd cluster prod.
+                without an alert. Currently unmonitored: prod.
+              resolved: etcd-monitor a:8080 was down, so nothing was monitoring etcd cluster prod.
               command: journalctl -u etcd-monitor | tail -20
               run_on: the exporter's host, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorDown.md
@@ -151,10 +151,10 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: prod, member: m1, severity: critical, origin: exporter, kind: database_near_quota, type: disk_usage}
             exp_annotations:
-              summary: The database of m1 in etcd cluster prod has almost reached its quota.
+              summary: The database on m1 in etcd cluster prod has almost reached its quota.
               description: >-
-                m1 of prod cannot be measured now. The alert stays until a repair is seen.
-              resolved: The database of member m1 of etcd cluster prod had almost reached its quota.
+                m1 in prod cannot be measured right now. The alert keeps firing until recovery is confirmed.
+              resolved: The database on member m1 of etcd cluster prod had almost reached its quota.
               command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='prod'
               run_on: the exporter's host, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
@@ -245,18 +245,18 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: prod, instance: node-1, job: etcd-monitor, severity: none, origin: exporter, kind: monitor_down, type: monitoring}
             exp_annotations:
-              summary: An etcd-monitor of etcd cluster prod does not respond.
+              summary: An etcd-monitor instance for etcd cluster prod is not responding.
               description: >-
-                Prometheus cannot scrape an etcd-monitor that monitors prod. Alerts about members that are scraped
+                Prometheus cannot scrape an etcd-monitor instance that monitors prod. Alerts about members that are scraped
                 through it are muted.
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorDown.md
               dashboard_url: /d/etcd-monitor-cluster
           - exp_labels: {instance: node-1, job: etcd-monitor, severity: warning, origin: exporter, kind: monitor_down, type: monitoring}
             exp_annotations:
-              summary: etcd-monitor node-1 is down, but others still monitor its clusters.
+              summary: etcd-monitor node-1 is down, but other instances are still monitoring its clusters.
               description: >-
-                Prometheus cannot scrape etcd-monitor at node-1. Every cluster that it monitors is still monitored by
-                another etcd-monitor.
+                Prometheus cannot scrape etcd-monitor at node-1. Each of its clusters is still monitored by another
+                instance.
               resolved: etcd-monitor node-1 was down.
               command: journalctl -u etcd-monitor | tail -20
               run_on: the exporter's host, as root
@@ -312,9 +312,9 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: prod, instance: 'a:8080', job: etcd-monitor, severity: none, origin: exporter, kind: monitor_down, type: monitoring}
             exp_annotations:
-              summary: An etcd-monitor of etcd cluster prod does not respond.
+              summary: An etcd-monitor instance for etcd cluster prod is not responding.
               description: >-
-                Prometheus cannot scrape an etcd-monitor that monitors prod. Alerts about members that are scraped
+                Prometheus cannot scrape an etcd-monitor instance that monitors prod. Alerts about members that are scraped
                 through it are muted.
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorDown.md
               dashboard_url: /d/etcd-monitor-cluster

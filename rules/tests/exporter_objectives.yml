@@ -77,13 +77,13 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: prod, benchmark: put, severity: warning, origin: exporter, kind: benchmark_push_failing, type: benchmark}
             exp_annotations:
-              summary: The Pushgateway rejects results of the benchmark put of etcd cluster prod.
+              summary: The Pushgateway is rejecting results from the put benchmark of etcd cluster prod.
               description: >-
-                The Pushgateway rejected the latest results of the benchmark put of prod at 1970-01-01 00:03:00 +0000
-                UTC. The figures it exposes are older.
-              resolved: The Pushgateway rejected results of the benchmark put of etcd cluster prod.
+                The Pushgateway rejected the latest results from the put benchmark of prod at 1970-01-01 00:03:00 +0000
+                UTC. It is still exposing older results.
+              resolved: The Pushgateway rejected results from the put benchmark of etcd cluster prod.
               command: curl -sS http://localhost:9091/metrics | grep -E '^push_(failure_)?time_seconds'
-              run_on: the host of the Pushgateway
+              run_on: the Pushgateway host
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBenchmarkPushFailing.md
               dashboard_url: /d/etcd-monitor-cluster?var-cluster=prod
 

@@ -47,7 +47,7 @@ tests:
           - exp_labels: {cluster: prod, member: m1, op: write, severity: warning, origin: exporter, kind: latency_high, type: high_latency}
             exp_annotations:
               summary: Member m1 of etcd cluster prod is slow (write).
-              description: The 99th percentile latency of write probes through m1 of prod is 175ms; the limit is 100ms.
+              description: The 99th percentile latency of write probes through m1 in prod is 175ms; the limit is 100ms.
               resolved: Member m1 of etcd cluster prod was slow (write).
               command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='prod'
               run_on: the exporter's host, as root

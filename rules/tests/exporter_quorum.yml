@@ -59,7 +59,7 @@ tests:
             exp_annotations:
               summary: etcd cluster prod has lost its quorum.
               description: >-
-                Writes to prod fail. Voting members up: 1, needed: 2. Do not remove members or use --force-new-cluster.
+                Writes to prod are failing. Voting members up: 1, needed: 2. Do not remove members or use --force-new-cluster.
               resolved: etcd cluster prod had lost its quorum.
               command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='prod'
               run_on: the exporter's host, as root
@@ -103,7 +103,7 @@ tests:
             exp_annotations:
               summary: No member of etcd cluster a "b" {c} responds.
               description: >-
-                etcd-monitor cannot reach a "b" {c}. It is unknown whether clients can.
+                etcd-monitor cannot reach a "b" {c}. Clients may or may not be affected.
               resolved: etcd cluster a "b" {c} was unreachable.
               command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='a "b" {c}'
               run_on: the exporter's host, as root
@@ -150,8 +150,8 @@ tests:
             exp_annotations:
               summary: Too few voting members of etcd cluster prod are working.
               description: >-
-                Voting members of prod that serve linearizable reads: 2 of 3. One more failure would cost the cluster
-                its quorum. Do not restart or defragment one that works.
+                Voting members of prod serving linearizable reads: 2 of 3. One more failure would cost the cluster
+                its quorum. Do not restart or defragment a working member.
               resolved: Too few voting members of etcd cluster prod were working.
               command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='prod'
               run_on: the exporter's host, as root
@@ -206,8 +206,8 @@ tests:
             exp_annotations:
               summary: Too few voting members of etcd cluster five are working.
               description: >-
-                Voting members of five that serve linearizable reads: 3 of 5. Fewer members are up than
-                min_available_nodes requires. Do not restart or defragment one that works.
+                Voting members of five serving linearizable reads: 3 of 5. Fewer members are up than
+                min_available_nodes requires. Do not restart or defragment a working member.
               resolved: Too few voting members of etcd cluster five were working.
               command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='five'
               run_on: the exporter's host, as root

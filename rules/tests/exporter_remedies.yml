@@ -24,9 +24,9 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: prod, policy: fragmentation, severity: info, origin: exporter, kind: remedy_proposed, type: monitoring}
             exp_annotations:
-              summary: The remediation policy fragmentation proposes a remedy for etcd cluster prod.
-              description: The conditions of the policy fragmentation hold for prod. The page of the cluster shows the steps, and the command that carries them out.
-              resolved: The remediation policy fragmentation proposed a remedy for etcd cluster prod.
+              summary: The fragmentation remediation policy proposes a remedy for etcd cluster prod.
+              description: The conditions of the fragmentation policy are met for prod. The cluster's status page shows the steps and the command that runs them.
+              resolved: The fragmentation remediation policy proposed a remedy for etcd cluster prod.
               command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='prod'
               run_on: the exporter's host, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdRemedyProposed.md
@@ -50,9 +50,9 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: prod, policy: nospace, severity: warning, origin: exporter, kind: remedy_failed, type: monitoring}
             exp_annotations:
-              summary: The remediation policy nospace could not repair etcd cluster prod.
-              description: The last remedy of the policy nospace for prod has failed. The page of the cluster shows why.
-              resolved: The remediation policy nospace failed to repair etcd cluster prod.
+              summary: The nospace remediation policy could not repair etcd cluster prod.
+              description: The last remedy that the nospace policy ran on prod failed. The cluster's status page shows why.
+              resolved: The nospace remediation policy failed to repair etcd cluster prod.
               command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='prod'
               run_on: the exporter's host, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdRemedyFailed.md
@@ -77,9 +77,9 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: prod, severity: warning, origin: exporter, kind: lock_left_behind, type: monitoring}
             exp_annotations:
-              summary: An operation has held the lock of etcd cluster prod for more than 15 minutes.
-              description: No other operation or remedy can start on prod. The page of the cluster shows who holds the lock, and the command that releases it if that process has crashed.
-              resolved: An operation held the lock of etcd cluster prod for too long.
+              summary: An operation has held the lock on etcd cluster prod for more than 15 minutes.
+              description: No other operation or remedy can start on prod. The cluster's status page shows who holds the lock, and the command that releases it if that process has crashed.
+              resolved: An operation held the lock on etcd cluster prod for too long.
               command: etcd-monitor ctl unlock --dry-run --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='prod'
               run_on: the exporter's host, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLockLeftBehind.md

@@ -32,7 +32,7 @@ tests:
           - exp_labels: {cluster: prod, severity: warning, origin: exporter, kind: grpc_error_budget_burn, type: errors}
             exp_annotations:
               summary: Too many requests to etcd cluster prod are failing.
-              description: Within the last five minutes, 10% of the requests to prod failed; the limit is 5%.
+              description: In the last five minutes, 10% of the requests to prod failed; the limit is 5%.
               resolved: Too many requests to etcd cluster prod were failing.
               command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='prod'
               run_on: the exporter's host, as root

@@ -27,8 +27,8 @@ tests:
             exp_annotations:
               summary: etcd-monitor a:8080 cannot write history to its database.
               description: >-
-                For ten minutes, every attempt of etcd-monitor a:8080 (job monitoring) to write to its database has failed.
-                History waits in memory; when that is full, the oldest is lost.
+                For ten minutes, every attempt by etcd-monitor a:8080 (job monitoring) to write to its database has failed.
+                History is buffered in memory. Once the buffer is full, the oldest rows are lost.
               resolved: etcd-monitor a:8080 was unable to write history to its database.
               command: journalctl -u etcd-monitor | grep 'history cannot be written' | tail -3
               run_on: the exporter's host, as root
@@ -57,8 +57,8 @@ tests:
             exp_annotations:
               summary: etcd-monitor a:8080 is losing history.
               description: >-
-                etcd-monitor a:8080 (job monitoring) dropped 30 rows of history in the last 15 minutes: its database takes them
-                too slowly, or not at all.
+                etcd-monitor a:8080 (job monitoring) dropped 30 rows of history in the last 15 minutes. Its database is accepting
+                them too slowly or not at all.
               resolved: etcd-monitor a:8080 was losing history.
               command: journalctl -u etcd-monitor | grep history | tail -3
               run_on: the exporter's host, as root
@@ -84,11 +84,11 @@ tests:
         exp_alerts:
           - exp_labels: {instance: 'a:8080', job: monitoring, severity: warning, origin: exporter, kind: storage_nearly_full, type: monitoring}
             exp_annotations:
-              summary: The disk with the history of etcd-monitor a:8080 is nearly full.
+              summary: The history disk of etcd-monitor a:8080 is nearly full.
               description: >-
-                Only 384MiB are free where etcd-monitor a:8080 (job monitoring) keeps its history. Once the disk is full,
-                no more history is stored.
-              resolved: The disk with the history of etcd-monitor a:8080 was nearly full.
+                Only 384MiB is free where etcd-monitor a:8080 (job monitoring) keeps its history. Once the disk is full,
+                no more history can be stored.
+              resolved: The history disk of etcd-monitor a:8080 was nearly full.
               command: df -h /var/lib/etcd-monitor
               run_on: the exporter's host, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorStorageNearlyFull.md

@@ -24,7 +24,7 @@ tests:
             exp_annotations:
               summary: The database of etcd cluster c is full.
               description: >-
-                c rejects writes until the alarm NOSPACE on m1 is disarmed. Size: 2.25GiB, quota: 2GiB. Free space
+                c will reject writes until the NOSPACE alarm on m1 is disarmed. Size: 2.25GiB, quota: 2GiB. Free space
                 first.
               resolved: The database of etcd cluster c was full.
               command: etcd-monitor ctl repair nospace --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='c'
@@ -56,7 +56,7 @@ tests:
             exp_annotations:
               summary: Member m1 of etcd cluster five is down.
               description: >-
-                m1 of five has not responded for more than three minutes. The cluster would keep its quorum after
+                m1 in five has not responded for more than three minutes. The cluster would keep its quorum after
                 one more failure.
               resolved: Member m1 of etcd cluster five was down.
               command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='five'
@@ -67,7 +67,7 @@ tests:
             exp_annotations:
               summary: Member m1 of etcd cluster three is down.
               description: >-
-                m1 of three has not responded for more than three minutes. One more failure would cost the cluster
+                m1 in three has not responded for more than three minutes. One more failure would cost the cluster
                 its quorum.
               resolved: Member m1 of etcd cluster three was down.
               command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='three'
@@ -78,7 +78,7 @@ tests:
             exp_annotations:
               summary: Member m1 of etcd cluster two is down.
               description: >-
-                m1 of two has not responded for more than three minutes. The cluster has lost its quorum. Do not remove
+                m1 in two has not responded for more than three minutes. The cluster has lost its quorum. Do not remove
                 members.
               resolved: Member m1 of etcd cluster two was down.
               command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='two'

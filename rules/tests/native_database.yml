@@ -32,20 +32,20 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "east", instance: "10.0.0.1:2379", severity: warning, origin: native, kind: database_near_quota, type: disk_usage}
             exp_annotations:
-              summary: The database of member 10.0.0.1:2379 of etcd cluster east is close to its quota.
+              summary: The database on member 10.0.0.1:2379 of etcd cluster east is close to its quota.
               description: >-
-                10.0.0.1:2379 is at 80.1% of its quota. At 100%, east rejects writes.
-              resolved: The database of member 10.0.0.1:2379 of etcd cluster east was close to its quota.
+                10.0.0.1:2379 is at 80.1% of its quota. At 100%, east will reject writes.
+              resolved: The database on member 10.0.0.1:2379 of etcd cluster east was close to its quota.
               command: etcd-monitor diagnose
               run_on: the host of 10.0.0.1:2379 of east, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", severity: warning, origin: native, kind: database_near_quota, type: disk_usage}
             exp_annotations:
-              summary: The database of member m1 of etcd cluster prod is close to its quota.
+              summary: The database on member m1 of etcd cluster prod is close to its quota.
               description: >-
-                m1 is at 85% of its quota. At 100%, prod rejects writes.
-              resolved: The database of member m1 of etcd cluster prod was close to its quota.
+                m1 is at 85% of its quota. At 100%, prod will reject writes.
+              resolved: The database on member m1 of etcd cluster prod was close to its quota.
               command: etcd-monitor diagnose
               run_on: the host of prod/m1 of prod, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
@@ -105,13 +105,13 @@ tests:
           - exp_labels: {cluster: "east", instance: "10.0.0.1:2379", severity: none, origin: native, kind: defrag_running, type: disk_usage}
             exp_annotations:
               summary: 'Member 10.0.0.1:2379 of etcd cluster east is being defragmented.'
-              description: 10.0.0.1:2379 of east does not respond until its defragmentation is finished.
+              description: 10.0.0.1:2379 in east will not respond until its defragmentation has finished.
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDefragRunning.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", severity: none, origin: native, kind: defrag_running, type: disk_usage}
             exp_annotations:
               summary: Member m1 of etcd cluster prod is being defragmented.
-              description: m1 of prod does not respond until its defragmentation is finished.
+              description: m1 in prod will not respond until its defragmentation has finished.
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDefragRunning.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 
@@ -145,7 +145,7 @@ tests:
             exp_annotations:
               summary: The database of etcd cluster east is full.
               description: >-
-                east rejects writes until the alarm NOSPACE on aa is disarmed. Free space first.
+                east will reject writes until the NOSPACE alarm on aa is disarmed. Free space first.
               resolved: The database of etcd cluster east was full.
               command: etcd-monitor diagnose
               run_on: the host of a member of east, as root
@@ -155,7 +155,7 @@ tests:
             exp_annotations:
               summary: The database of etcd cluster prod is full.
               description: >-
-                prod rejects writes until the alarm NOSPACE on aa is disarmed. Free space first.
+                prod will reject writes until the NOSPACE alarm on aa is disarmed. Free space first.
               resolved: The database of etcd cluster prod was full.
               command: etcd-monitor diagnose
               run_on: the host of a member of prod, as root

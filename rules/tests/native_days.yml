@@ -78,7 +78,7 @@ tests:
           - exp_labels: {cluster: "east", instance: "10.0.0.1:2379", severity: warning, origin: native, kind: watcher_explosion, type: resource}
             exp_annotations:
               summary: The number of watchers on member 10.0.0.1:2379 of etcd cluster east has doubled within a day.
-              description: 10.0.0.1:2379 of east has 10001 watchers, more than twice as many as a day ago.
+              description: 10.0.0.1:2379 in east has 10001 watchers, more than twice as many as a day ago.
               resolved: Member 10.0.0.1:2379 of etcd cluster east had many more watchers than a day before.
               command: etcd-monitor diagnose
               run_on: the host of 10.0.0.1:2379 of east, as root
@@ -87,7 +87,7 @@ tests:
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", severity: warning, origin: native, kind: watcher_explosion, type: resource}
             exp_annotations:
               summary: The number of watchers on member m1 of etcd cluster prod has doubled within a day.
-              description: m1 of prod has 10002 watchers, more than twice as many as a day ago.
+              description: m1 in prod has 10002 watchers, more than twice as many as a day ago.
               resolved: Member m1 of etcd cluster prod had many more watchers than a day before.
               command: etcd-monitor diagnose
               run_on: the host of prod/m1 of prod, as root

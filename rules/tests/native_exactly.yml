@@ -75,10 +75,10 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: c, instance: "1", severity: critical, origin: native, kind: wal_fsync_slow, type: high_latency}
             exp_annotations:
-              summary: Syncs to the disk of member 1 of etcd cluster c are very slow.
+              summary: Disk syncs on member 1 of etcd cluster c are very slow.
               description: >-
-                WAL syncs on 1 of c take over 1.024s (p99). Expect elections and failed writes.
-              resolved: Syncs to the disk of member 1 of etcd cluster c were slow enough to cause elections.
+                WAL syncs on 1 in c are taking over 1.024s (p99). Expect elections and failed writes.
+              resolved: Disk syncs on member 1 of etcd cluster c were slow enough to cause elections.
               command: etcd-monitor diagnose
               run_on: the host of 1 of c, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md

@@ -38,20 +38,20 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "east", instance: "10.0.0.1:2379", severity: warning, origin: native, kind: database_filling_up, type: disk_usage}
             exp_annotations:
-              summary: 'The database of member 10.0.0.1:2379 of etcd cluster east is filling up.'
+              summary: 'The database on member 10.0.0.1:2379 of etcd cluster east is filling up.'
               description: >-
-                At this rate, 10.0.0.1:2379 reaches its quota in about 22h 30m. Then east rejects writes.
-              resolved: The database of member 10.0.0.1:2379 of etcd cluster east was filling up.
+                At this rate, 10.0.0.1:2379 will reach its quota in about 22h 30m. Then east will reject writes.
+              resolved: The database on member 10.0.0.1:2379 of etcd cluster east was filling up.
               command: etcd-monitor ctl --local census --live=30s
               run_on: the host of 10.0.0.1:2379 of east, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", severity: warning, origin: native, kind: database_filling_up, type: disk_usage}
             exp_annotations:
-              summary: The database of member m1 of etcd cluster prod is filling up.
+              summary: The database on member m1 of etcd cluster prod is filling up.
               description: >-
-                At this rate, m1 reaches its quota in about 23h 19m. Then prod rejects writes.
-              resolved: The database of member m1 of etcd cluster prod was filling up.
+                At this rate, m1 will reach its quota in about 23h 19m. Then prod will reject writes.
+              resolved: The database on member m1 of etcd cluster prod was filling up.
               command: etcd-monitor ctl --local census --live=30s
               run_on: the host of prod/m1 of prod, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md
@@ -114,18 +114,18 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "east", instance: "10.0.0.1:2379", severity: info, origin: native, kind: database_fragmented, type: disk_usage}
             exp_annotations:
-              summary: More than half of the database of member 10.0.0.1:2379 of etcd cluster east is free space.
-              description: Defragmenting 10.0.0.1:2379 of east would free 210MiB.
-              resolved: Much of the database of member 10.0.0.1:2379 of etcd cluster east was free space.
+              summary: More than half of the database on member 10.0.0.1:2379 of etcd cluster east is free space.
+              description: Defragmenting 10.0.0.1:2379 in east would free 210MiB.
+              resolved: Much of the database on member 10.0.0.1:2379 of etcd cluster east was free space.
               command: etcd-monitor diagnose
               run_on: the host of 10.0.0.1:2379 of east, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFragmented.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", severity: info, origin: native, kind: database_fragmented, type: disk_usage}
             exp_annotations:
-              summary: More than half of the database of member m1 of etcd cluster prod is free space.
-              description: Defragmenting m1 of prod would free 270MiB.
-              resolved: Much of the database of member m1 of etcd cluster prod was free space.
+              summary: More than half of the database on member m1 of etcd cluster prod is free space.
+              description: Defragmenting m1 in prod would free 270MiB.
+              resolved: Much of the database on member m1 of etcd cluster prod was free space.
               command: etcd-monitor diagnose
               run_on: the host of prod/m1 of prod, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFragmented.md
@@ -178,7 +178,7 @@ tests:
             exp_annotations:
               summary: Leases are piling up in etcd cluster east.
               description: >-
-                east has 102000 more leases than an hour ago. Clients create leases and neither reuse nor revoke them.
+                east has 102000 more leases than an hour ago. Clients are creating leases without reusing or revoking them.
               resolved: Leases were piling up in etcd cluster east.
               command: etcd-monitor ctl --local lease list | head -1
               run_on: the host of a member of east, as root
@@ -188,7 +188,7 @@ tests:
             exp_annotations:
               summary: Leases are piling up in etcd cluster prod.
               description: >-
-                prod has 103200 more leases than an hour ago. Clients create leases and neither reuse nor revoke them.
+                prod has 103200 more leases than an hour ago. Clients are creating leases without reusing or revoking them.
               resolved: Leases were piling up in etcd cluster prod.
               command: etcd-monitor ctl --local lease list | head -1
               run_on: the host of a member of prod, as root

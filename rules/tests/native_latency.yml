@@ -40,21 +40,21 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "east", instance: "10.0.0.1:2379", severity: warning, origin: native, kind: wal_fsync_slow, type: high_latency}
             exp_annotations:
-              summary: Syncs to the disk of member 10.0.0.1:2379 of etcd cluster east are slow.
+              summary: Disk syncs on member 10.0.0.1:2379 of etcd cluster east are slow.
               description: >-
-                WAL syncs on 10.0.0.1:2379 of east take over 128ms (p99). Below 10ms is healthy. Every write waits for a
+                WAL syncs on 10.0.0.1:2379 in east are taking over 128ms (p99). Below 10ms is healthy. Every write waits for a
                 sync.
-              resolved: Syncs to the disk of member 10.0.0.1:2379 of etcd cluster east were slow.
+              resolved: Disk syncs on member 10.0.0.1:2379 of etcd cluster east were slow.
               command: etcd-monitor diagnose
               run_on: the host of 10.0.0.1:2379 of east, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", severity: warning, origin: native, kind: wal_fsync_slow, type: high_latency}
             exp_annotations:
-              summary: Syncs to the disk of member m1 of etcd cluster prod are slow.
+              summary: Disk syncs on member m1 of etcd cluster prod are slow.
               description: >-
-                WAL syncs on m1 of prod take over 128ms (p99). Below 10ms is healthy. Every write waits for a sync.
-              resolved: Syncs to the disk of member m1 of etcd cluster prod were slow.
+                WAL syncs on m1 in prod are taking over 128ms (p99). Below 10ms is healthy. Every write waits for a sync.
+              resolved: Disk syncs on member m1 of etcd cluster prod were slow.
               command: etcd-monitor diagnose
               run_on: the host of prod/m1 of prod, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
@@ -129,7 +129,7 @@ tests:
             exp_annotations:
               summary: Database commits on member 10.0.0.1:2379 of etcd cluster east are slow.
               description: >-
-                Commits on 10.0.0.1:2379 of east take over 256ms (p99). Below 25ms is healthy.
+                Commits on 10.0.0.1:2379 in east are taking over 256ms (p99). Below 25ms is healthy.
               resolved: Database commits on member 10.0.0.1:2379 of etcd cluster east were slow.
               command: journalctl -u etcd --since=-30min | etcd-monitor explain
               run_on: the host of 10.0.0.1:2379 of east, as root
@@ -138,7 +138,7 @@ tests:
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", severity: warning, origin: native, kind: backend_commit_slow, type: high_latency}
             exp_annotations:
               summary: Database commits on member m1 of etcd cluster prod are slow.
-              description: Commits on m1 of prod take over 256ms (p99). Below 25ms is healthy.
+              description: Commits on m1 in prod are taking over 256ms (p99). Below 25ms is healthy.
               resolved: Database commits on member m1 of etcd cluster prod were slow.
               command: journalctl -u etcd --since=-30min | etcd-monitor explain
               run_on: the host of prod/m1 of prod, as root
@@ -200,8 +200,8 @@ tests:
             exp_annotations:
               summary: The network from member 10.0.0.1:2379 of etcd cluster east to its peer bb is slow.
               description: >-
-                Most round trips from 10.0.0.1:2379 of east to the member with the ID bb take more than 204.8ms,
-                including the peer's response time. They must fit the heartbeat interval (100ms by default).
+                Most round trips from 10.0.0.1:2379 in east to the member with the ID bb take more than 204.8ms,
+                including the peer's response time. They must fit within the heartbeat interval (100ms by default).
               resolved: The network from member 10.0.0.1:2379 of etcd cluster east to its peer bb was slow.
               command: etcd-monitor diagnose
               run_on: the host of 10.0.0.1:2379 of east, as root
@@ -211,8 +211,8 @@ tests:
             exp_annotations:
               summary: The network from member m1 of etcd cluster prod to its peer bb is slow.
               description: >-
-                Most round trips from m1 of prod to the member with the ID bb take more than 204.8ms, including the
-                peer's response time. They must fit the heartbeat interval (100ms by default).
+                Most round trips from m1 in prod to the member with the ID bb take more than 204.8ms, including the
+                peer's response time. They must fit within the heartbeat interval (100ms by default).
               resolved: The network from member m1 of etcd cluster prod to its peer bb was slow.
               command: etcd-monitor diagnose
               run_on: the host of prod/m1 of prod, as root
@@ -241,9 +241,9 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "east", instance: "10.0.0.1:2379", severity: warning, origin: native, kind: heartbeat_send_failures, type: high_latency}
             exp_annotations:
-              summary: Leader 10.0.0.1:2379 of etcd cluster east sends heartbeats too late.
+              summary: Leader 10.0.0.1:2379 of etcd cluster east is sending heartbeats too late.
               description: >-
-                10.0.0.1:2379 of east sent 6 heartbeats too late within five minutes: its disk or CPU cannot keep up.
+                10.0.0.1:2379 in east sent 6 late heartbeats within five minutes. Its disk or CPU cannot keep up.
                 Followers may elect a new leader.
               resolved: Leader 10.0.0.1:2379 of etcd cluster east was sending heartbeats too late.
               command: journalctl -u etcd --since=-30min | etcd-monitor explain
@@ -252,9 +252,9 @@ tests:
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", severity: warning, origin: native, kind: heartbeat_send_failures, type: high_latency}
             exp_annotations:
-              summary: Leader m1 of etcd cluster prod sends heartbeats too late.
+              summary: Leader m1 of etcd cluster prod is sending heartbeats too late.
               description: >-
-                m1 of prod sent 11 heartbeats too late within five minutes: its disk or CPU cannot keep up. Followers
+                m1 in prod sent 11 late heartbeats within five minutes. Its disk or CPU cannot keep up. Followers
                 may elect a new leader.
               resolved: Leader m1 of etcd cluster prod was sending heartbeats too late.
               command: journalctl -u etcd --since=-30min | etcd-monitor explain
@@ -286,7 +286,7 @@ tests:
             exp_annotations:
               summary: Linearizable reads through member 10.0.0.1:2379 of etcd cluster east are slow.
               description: >-
-                Within five minutes, 10.0.0.1:2379 of east waited too long 6 times for the leader to confirm a
+                Within five minutes, 10.0.0.1:2379 in east had 6 long waits for the leader to confirm a
                 linearizable read.
               resolved: Linearizable reads through member 10.0.0.1:2379 of etcd cluster east were slow.
               command: journalctl -u etcd --since=-30min | etcd-monitor explain
@@ -297,7 +297,7 @@ tests:
             exp_annotations:
               summary: Linearizable reads through member m1 of etcd cluster prod are slow.
               description: >-
-                Within five minutes, m1 of prod waited too long 11 times for the leader to confirm a linearizable
+                Within five minutes, m1 in prod had 11 long waits for the leader to confirm a linearizable
                 read.
               resolved: Linearizable reads through member m1 of etcd cluster prod were slow.
               command: journalctl -u etcd --since=-30min | etcd-monitor explain
@@ -328,7 +328,7 @@ tests:
           - exp_labels: {cluster: "east", instance: "10.0.0.1:2379", severity: warning, origin: native, kind: slow_applies, type: high_latency}
             exp_annotations:
               summary: Member 10.0.0.1:2379 of etcd cluster east is slow to apply requests.
-              description: On 10.0.0.1:2379 of east, 0.11 requests per second take more than 100ms to apply.
+              description: On 10.0.0.1:2379 in east, 0.11 requests per second are taking more than 100ms to apply.
               resolved: Member 10.0.0.1:2379 of etcd cluster east was slow to apply requests.
               command: journalctl -u etcd --since=-15min | etcd-monitor explain
               run_on: the host of 10.0.0.1:2379 of east, as root
@@ -337,7 +337,7 @@ tests:
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", severity: warning, origin: native, kind: slow_applies, type: high_latency}
             exp_annotations:
               summary: Member m1 of etcd cluster prod is slow to apply requests.
-              description: On m1 of prod, 0.21 requests per second take more than 100ms to apply.
+              description: On m1 in prod, 0.21 requests per second are taking more than 100ms to apply.
               resolved: Member m1 of etcd cluster prod was slow to apply requests.
               command: journalctl -u etcd --since=-15min | etcd-monitor explain
               run_on: the host of prod/m1 of prod, as root

@@ -34,7 +34,7 @@ tests:
             exp_annotations:
               summary: The leader of etcd cluster east keeps changing.
               description: >-
-                The leader of east changed 4 times within an hour. Each change stops writes for seconds.
+                The leader of east changed 4 times within an hour. Each change blocks writes for a few seconds.
               resolved: The leader of etcd cluster east changed too often.
               command: journalctl -u etcd --since=-1h | etcd-monitor explain
               run_on: the host of a member of east, as root
@@ -44,7 +44,7 @@ tests:
             exp_annotations:
               summary: The leader of etcd cluster prod keeps changing.
               description: >-
-                The leader of prod changed 5 times within an hour. Each change stops writes for seconds.
+                The leader of prod changed 5 times within an hour. Each change blocks writes for a few seconds.
               resolved: The leader of etcd cluster prod changed too often.
               command: journalctl -u etcd --since=-1h | etcd-monitor explain
               run_on: the host of a member of prod, as root

@@ -29,7 +29,7 @@ tests:
             exp_annotations:
               summary: 'Member 10.0.0.1:2379 of etcd cluster east is down.'
               description: >-
-                Prometheus cannot scrape 10.0.0.1:2379 of east. One more failure may cost the cluster its quorum.
+                Prometheus cannot scrape 10.0.0.1:2379 in east. One more failure may cost the cluster its quorum.
               resolved: Member 10.0.0.1:2379 of etcd cluster east was down.
               command: etcd-monitor diagnose
               run_on: the host of 10.0.0.1:2379 of east, as root
@@ -39,7 +39,7 @@ tests:
             exp_annotations:
               summary: Member m1 of etcd cluster prod is down.
               description: >-
-                Prometheus cannot scrape m1 of prod. One more failure may cost the cluster its quorum.
+                Prometheus cannot scrape m1 in prod. One more failure may cost the cluster its quorum.
               resolved: Member m1 of etcd cluster prod was down.
               command: etcd-monitor diagnose
               run_on: the host of prod/m1 of prod, as root
@@ -169,8 +169,8 @@ tests:
             exp_annotations:
               summary: Member bb of etcd cluster east is not being scraped.
               description: >-
-                Members of east have a peer with the ID bb that is not a target of Prometheus. It was never started,
-                or it runs unmonitored and could fail without an alert.
+                Members of east have a peer with the ID bb that is not a Prometheus target. Either it was never started,
+                or it is running unmonitored and could fail without an alert.
                 One more failure may cost the cluster its quorum.
               resolved: Member bb of etcd cluster east was not being scraped.
               command: etcd-monitor ctl --local member list -w table
@@ -181,8 +181,8 @@ tests:
             exp_annotations:
               summary: Member bb of etcd cluster prod is not being scraped.
               description: >-
-                Members of prod have a peer with the ID bb that is not a target of Prometheus. It was never started,
-                or it runs unmonitored and could fail without an alert.
+                Members of prod have a peer with the ID bb that is not a Prometheus target. Either it was never started,
+                or it is running unmonitored and could fail without an alert.
                 One more failure may cost the cluster its quorum.
               resolved: Member bb of etcd cluster prod was not being scraped.
               command: etcd-monitor ctl --local member list -w table
@@ -258,8 +258,8 @@ tests:
             exp_annotations:
               summary: 'Member 10.0.0.1:2379 of etcd cluster east is still a learner.'
               description: >-
-                10.0.0.1:2379 of east has been a learner for more than an hour. A learner does not vote: until it is
-                promoted, it adds no fault tolerance.
+                10.0.0.1:2379 in east has been a learner for more than an hour. A learner does not vote, so it adds
+                no fault tolerance until it is promoted.
               resolved: Member 10.0.0.1:2379 of etcd cluster east was a learner for too long.
               command: etcd-monitor ctl --local endpoint status --cluster -w table
               run_on: the host of 10.0.0.1:2379 of east, as root
@@ -269,8 +269,8 @@ tests:
             exp_annotations:
               summary: Member m1 of etcd cluster prod is still a learner.
               description: >-
-                m1 of prod has been a learner for more than an hour. A learner does not vote: until it is promoted, it
-                adds no fault tolerance.
+                m1 in prod has been a learner for more than an hour. A learner does not vote, so it adds no fault
+                tolerance until it is promoted.
               resolved: Member m1 of etcd cluster prod was a learner for too long.
               command: etcd-monitor ctl --local endpoint status --cluster -w table
               run_on: the host of prod/m1 of prod, as root
@@ -311,7 +311,7 @@ tests:
             exp_annotations:
               summary: 'Member 10.0.0.1:2379 of etcd cluster east keeps restarting.'
               description: >-
-                10.0.0.1:2379 of east restarted 3 times within an hour.
+                10.0.0.1:2379 in east restarted 3 times within an hour.
               resolved: Member 10.0.0.1:2379 of etcd cluster east restarted repeatedly.
               command: journalctl -u etcd --since=-2h | etcd-monitor explain
               run_on: the host of 10.0.0.1:2379 of east, as root
@@ -321,7 +321,7 @@ tests:
             exp_annotations:
               summary: Member m1 of etcd cluster prod keeps restarting.
               description: >-
-                m1 of prod restarted 4 times within an hour.
+                m1 in prod restarted 4 times within an hour.
               resolved: Member m1 of etcd cluster prod restarted repeatedly.
               command: journalctl -u etcd --since=-2h | etcd-monitor explain
               run_on: the host of prod/m1 of prod, as root

@@ -92,9 +92,9 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "c", instance: "1", severity: warning, origin: native, kind: database_near_quota, type: disk_usage}
             exp_annotations:
-              summary: The database of member 1 of etcd cluster c is close to its quota.
-              description: 1 is at 85% of its quota. At 100%, c rejects writes.
-              resolved: The database of member 1 of etcd cluster c was close to its quota.
+              summary: The database on member 1 of etcd cluster c is close to its quota.
+              description: 1 is at 85% of its quota. At 100%, c will reject writes.
+              resolved: The database on member 1 of etcd cluster c was close to its quota.
               command: etcd-monitor diagnose
               run_on: the host of 1 of c, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
@@ -143,7 +143,7 @@ tests:
           - exp_labels: {cluster: "c", instance: "1", severity: warning, origin: native, kind: proposals_failing, type: proposal_queue}
             exp_annotations:
               summary: Writes through member 1 of etcd cluster c are failing.
-              description: 10 proposals through 1 of c failed within five minutes, although the member has a leader.
+              description: 10 proposals through 1 in c failed within five minutes, although the member has a leader.
               resolved: Writes through member 1 of etcd cluster c were failing.
               command: journalctl -u etcd --since=-15min | etcd-monitor explain
               run_on: the host of 1 of c, as root

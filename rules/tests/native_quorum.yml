@@ -36,7 +36,7 @@ tests:
             exp_annotations:
               summary: etcd cluster east has no leader.
               description: >-
-                No scraped voting member of east sees a leader, so writes and linearizable reads fail. Do not remove
+                No scraped voting member of east sees a leader, so writes and linearizable reads are failing. Do not remove
                 members or use --force-new-cluster.
               resolved: etcd cluster east had lost its quorum.
               command: etcd-monitor diagnose
@@ -47,7 +47,7 @@ tests:
             exp_annotations:
               summary: etcd cluster prod has no leader.
               description: >-
-                No scraped voting member of prod sees a leader, so writes and linearizable reads fail. Do not remove
+                No scraped voting member of prod sees a leader, so writes and linearizable reads are failing. Do not remove
                 members or use --force-new-cluster.
               resolved: etcd cluster prod had lost its quorum.
               command: etcd-monitor diagnose
@@ -189,7 +189,7 @@ tests:
             exp_annotations:
               summary: No voting member of etcd cluster east can be scraped.
               description: >-
-                Prometheus cannot reach the voting members of east. It is unknown whether clients can.
+                Prometheus cannot reach the voting members of east. Clients may or may not be affected.
               resolved: etcd cluster east was unreachable.
               command: etcd-monitor diagnose
               run_on: the host of a member of east, as root
@@ -199,7 +199,7 @@ tests:
             exp_annotations:
               summary: No voting member of etcd cluster prod can be scraped.
               description: >-
-                Prometheus cannot reach the voting members of prod. It is unknown whether clients can.
+                Prometheus cannot reach the voting members of prod. Clients may or may not be affected.
               resolved: etcd cluster prod was unreachable.
               command: etcd-monitor diagnose
               run_on: the host of a member of prod, as root
@@ -390,7 +390,7 @@ tests:
             exp_annotations:
               summary: etcd cluster east has 2 leaders.
               description: >-
-                If more than one leader accepts writes, the data of east diverges.
+                If more than one leader is accepting writes, the data in east is diverging.
               resolved: etcd cluster east had more than one leader.
               command: etcd-monitor diagnose
               run_on: the host of a member of east, as root
@@ -400,7 +400,7 @@ tests:
             exp_annotations:
               summary: etcd cluster prod has 2 leaders.
               description: >-
-                If more than one leader accepts writes, the data of prod diverges.
+                If more than one leader is accepting writes, the data in prod is diverging.
               resolved: etcd cluster prod had more than one leader.
               command: etcd-monitor diagnose
               run_on: the host of a member of prod, as root
@@ -464,11 +464,11 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "etcd", severity: warning, origin: native, kind: split_brain, type: leader_election}
             exp_annotations:
-              summary: 2 leaders are scraped under the name of etcd cluster etcd.
+              summary: 2 leaders are being scraped as etcd cluster etcd.
               description: >-
                 2 members that are scraped as etcd are leaders. If they belong to different clusters, give each
-                cluster its own `cluster` label. Until then, one cluster hides that the other has lost its leader.
-              resolved: Several leaders were scraped under the name of etcd cluster etcd.
+                cluster its own `cluster` label. Until then, one cluster can lose its leader without an alert.
+              resolved: Several leaders were being scraped as etcd cluster etcd.
               command: etcd-monitor diagnose
               run_on: the host of a member of etcd, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSplitBrain.md

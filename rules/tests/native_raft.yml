@@ -29,7 +29,7 @@ tests:
             exp_annotations:
               summary: Writes are queuing up on member 10.0.0.1:2379 of etcd cluster east.
               description: >-
-                At least 101 writes have been pending on 10.0.0.1:2379 of east for minutes: the leader cannot commit
+                At least 101 writes have been pending on 10.0.0.1:2379 in east for several minutes: the leader cannot commit
                 them as fast as they arrive.
               resolved: Writes were queuing up on member 10.0.0.1:2379 of etcd cluster east.
               command: etcd-monitor diagnose
@@ -40,7 +40,7 @@ tests:
             exp_annotations:
               summary: Writes are queuing up on member m1 of etcd cluster prod.
               description: >-
-                At least 105 writes have been pending on m1 of prod for minutes: the leader cannot commit them as fast
+                At least 105 writes have been pending on m1 in prod for several minutes: the leader cannot commit them as fast
                 as they arrive.
               resolved: Writes were queuing up on member m1 of etcd cluster prod.
               command: etcd-monitor diagnose
@@ -90,7 +90,7 @@ tests:
             exp_annotations:
               summary: Writes through member 10.0.0.1:2379 of etcd cluster east are failing.
               description: >-
-                6 proposals through 10.0.0.1:2379 of east failed within five minutes, although the member has a leader.
+                6 proposals through 10.0.0.1:2379 in east failed within five minutes, although the member has a leader.
               resolved: Writes through member 10.0.0.1:2379 of etcd cluster east were failing.
               command: journalctl -u etcd --since=-15min | etcd-monitor explain
               run_on: the host of 10.0.0.1:2379 of east, as root
@@ -99,7 +99,7 @@ tests:
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", severity: warning, origin: native, kind: proposals_failing, type: proposal_queue}
             exp_annotations:
               summary: Writes through member m1 of etcd cluster prod are failing.
-              description: 10 proposals through m1 of prod failed within five minutes, although the member has a leader.
+              description: 10 proposals through m1 in prod failed within five minutes, although the member has a leader.
               resolved: Writes through member m1 of etcd cluster prod were failing.
               command: journalctl -u etcd --since=-15min | etcd-monitor explain
               run_on: the host of prod/m1 of prod, as root
@@ -134,8 +134,8 @@ tests:
             exp_annotations:
               summary: Member 10.0.0.1:2379 of etcd cluster east cannot apply writes fast enough.
               description: >-
-                10.0.0.1:2379 of east has a backlog of 1001 committed entries that it has not applied. At 5000 it
-                rejects writes.
+                10.0.0.1:2379 in east has a backlog of 1001 committed entries that it has not applied. At 5000, it
+                will reject writes.
               resolved: Member 10.0.0.1:2379 of etcd cluster east did not apply writes fast enough.
               command: journalctl -u etcd --since=-15min | etcd-monitor explain
               run_on: the host of 10.0.0.1:2379 of east, as root
@@ -145,7 +145,7 @@ tests:
             exp_annotations:
               summary: Member m1 of etcd cluster prod cannot apply writes fast enough.
               description: >-
-                m1 of prod has a backlog of 1101 committed entries that it has not applied. At 5000 it rejects writes.
+                m1 in prod has a backlog of 1101 committed entries that it has not applied. At 5000, it will reject writes.
               resolved: Member m1 of etcd cluster prod did not apply writes fast enough.
               command: journalctl -u etcd --since=-15min | etcd-monitor explain
               run_on: the host of prod/m1 of prod, as root
@@ -177,7 +177,7 @@ tests:
             exp_annotations:
               summary: Member 10.0.0.1:2379 of etcd cluster east cannot send a snapshot to bb.
               description: >-
-                10.0.0.1:2379 of east has repeatedly failed to send a snapshot to the member with the ID bb, which
+                10.0.0.1:2379 in east has repeatedly failed to send a snapshot to the member with the ID bb, which
                 cannot catch up without it.
               resolved: Member 10.0.0.1:2379 of etcd cluster east failed to send a snapshot to bb.
               command: journalctl -u etcd | grep -E 'snapshot' | tail -20
@@ -188,7 +188,7 @@ tests:
             exp_annotations:
               summary: Member m1 of etcd cluster prod cannot send a snapshot to bb.
               description: >-
-                m1 of prod has repeatedly failed to send a snapshot to the member with the ID bb, which cannot catch
+                m1 in prod has repeatedly failed to send a snapshot to the member with the ID bb, which cannot catch
                 up without it.
               resolved: Member m1 of etcd cluster prod failed to send a snapshot to bb.
               command: journalctl -u etcd | grep -E 'snapshot' | tail -20

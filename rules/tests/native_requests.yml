@@ -69,7 +69,7 @@ tests:
             exp_annotations:
               summary: etcd cluster east is failing 1.5% of its requests.
               description: >-
-                Clients of east get errors. That has used at least 2% of the month's error budget within an hour.
+                Clients of east are getting errors, which have used up at least 2% of the month's error budget within an hour.
               resolved: Too many requests to etcd cluster east were failing.
               command: etcd-monitor diagnose
               run_on: the host of a member of east, as root
@@ -79,7 +79,7 @@ tests:
             exp_annotations:
               summary: etcd cluster prod is failing 1.5% of its requests.
               description: >-
-                Clients of prod get errors. That has used at least 2% of the month's error budget within an hour.
+                Clients of prod are getting errors, which have used up at least 2% of the month's error budget within an hour.
               resolved: Too many requests to etcd cluster prod were failing.
               command: etcd-monitor diagnose
               run_on: the host of a member of prod, as root

@@ -40,7 +40,7 @@ tests:
           - exp_labels: {cluster: "east", instance: "10.0.0.1:2379", severity: warning, origin: native, kind: file_descriptors_near_limit, type: resource}
             exp_annotations:
               summary: Member 10.0.0.1:2379 of etcd cluster east is running out of file descriptors.
-              description: 10.0.0.1:2379 of east has used 80.1% of its file descriptors. At 100%, it rejects connections.
+              description: 10.0.0.1:2379 in east is using 80.1% of its file descriptors. At 100%, it will reject connections.
               resolved: Member 10.0.0.1:2379 of etcd cluster east was running out of file descriptors.
               command: etcd-monitor diagnose
               run_on: the host of 10.0.0.1:2379 of east, as root
@@ -49,7 +49,7 @@ tests:
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", severity: warning, origin: native, kind: file_descriptors_near_limit, type: resource}
             exp_annotations:
               summary: Member m1 of etcd cluster prod is running out of file descriptors.
-              description: m1 of prod has used 85% of its file descriptors. At 100%, it rejects connections.
+              description: m1 in prod is using 85% of its file descriptors. At 100%, it will reject connections.
               resolved: Member m1 of etcd cluster prod was running out of file descriptors.
               command: etcd-monitor diagnose
               run_on: the host of prod/m1 of prod, as root
@@ -95,7 +95,7 @@ tests:
             exp_annotations:
               summary: 'Member 10.0.0.1:2379 of etcd cluster east is short of CPU.'
               description: >-
-                10.0.0.1:2379 of east uses 92% of the CPUs available to it. Heartbeats will soon be late, and the
+                10.0.0.1:2379 in east is using 92% of the CPUs available to it. Heartbeats will soon be late, and the
                 cluster may lose its leader.
               resolved: Member 10.0.0.1:2379 of etcd cluster east was short of CPU.
               command: etcd-monitor diagnose
@@ -106,7 +106,7 @@ tests:
             exp_annotations:
               summary: Member m1 of etcd cluster prod is short of CPU.
               description: >-
-                m1 of prod uses 95% of the CPUs available to it. Heartbeats will soon be late, and the cluster may
+                m1 in prod is using 95% of the CPUs available to it. Heartbeats will soon be late, and the cluster may
                 lose its leader.
               resolved: Member m1 of etcd cluster prod was short of CPU.
               command: etcd-monitor diagnose
@@ -137,9 +137,9 @@ tests:
             exp_annotations:
               summary: Watchers on member 10.0.0.1:2379 of etcd cluster east cannot keep up.
               description: >-
-                At least 1 watchers on 10.0.0.1:2379 of east have been behind for minutes. The member keeps their
+                At least 1 watchers on 10.0.0.1:2379 in east have been behind for several minutes. The member is holding their
                 pending events in memory.
-              resolved: Watchers on member 10.0.0.1:2379 of etcd cluster east did not keep up.
+              resolved: Watchers on member 10.0.0.1:2379 of etcd cluster east were not keeping up.
               command: etcd-monitor diagnose
               run_on: the host of 10.0.0.1:2379 of east, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSlowWatchers.md
@@ -148,9 +148,9 @@ tests:
             exp_annotations:
               summary: Watchers on member m1 of etcd cluster prod cannot keep up.
               description: >-
-                At least 2 watchers on m1 of prod have been behind for minutes. The member keeps their pending events
+                At least 2 watchers on m1 in prod have been behind for several minutes. The member is holding their pending events
                 in memory.
-              resolved: Watchers on member m1 of etcd cluster prod did not keep up.
+              resolved: Watchers on member m1 of etcd cluster prod were not keeping up.
               command: etcd-monitor diagnose
               run_on: the host of prod/m1 of prod, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSlowWatchers.md

@@ -29,22 +29,22 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "east", severity: warning, origin: native, kind: grpc_errors_slow_burn, type: errors}
             exp_annotations:
-              summary: 'Too many requests to etcd cluster east have failed: the error budget is burning.'
+              summary: 'Failed requests to etcd cluster east are using up the error budget.'
               description: >-
-                Within the last hours, 0.63% of the requests to east failed. At this rate, the month's error budget
-                (0.1% of requests) is used up within days.
-              resolved: Over hours, too many requests to etcd cluster east failed.
+                In recent hours, 0.63% of the requests to east failed. At this rate, the month's error budget
+                (0.1% of requests) will be used up within days.
+              resolved: Too many requests to etcd cluster east failed over several hours.
               command: etcd-monitor diagnose
               run_on: the host of a member of east, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorsSlowBurn.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", via: "proxy", severity: warning, origin: native, kind: grpc_errors_slow_burn, type: errors}
             exp_annotations:
-              summary: 'Too many requests to etcd cluster prod have failed: the error budget is burning.'
+              summary: 'Failed requests to etcd cluster prod are using up the error budget.'
               description: >-
-                Within the last hours, 0.63% of the requests to prod failed. At this rate, the month's error budget
-                (0.1% of requests) is used up within days.
-              resolved: Over hours, too many requests to etcd cluster prod failed.
+                In recent hours, 0.63% of the requests to prod failed. At this rate, the month's error budget
+                (0.1% of requests) will be used up within days.
+              resolved: Too many requests to etcd cluster prod failed over several hours.
               command: etcd-monitor diagnose
               run_on: the host of a member of prod, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorsSlowBurn.md

@@ -24,7 +24,7 @@ tests:
             exp_annotations:
               summary: The database of etcd cluster c is full.
               description: >-
-                c rejects writes until the alarm NOSPACE on 1 is disarmed. Size: 2.25GiB, quota: 2GiB. Free space first.
+                c will reject writes until the NOSPACE alarm on 1 is disarmed. Size: 2.25GiB, quota: 2GiB. Free space first.
               resolved: The database of etcd cluster c was full.
               command: etcd-monitor diagnose
               run_on: the host of a member of c, as root
@@ -69,7 +69,7 @@ tests:
             exp_annotations:
               summary: Member m1 of etcd cluster five is down.
               description: >-
-                Prometheus cannot scrape m1 of five. The cluster would keep its quorum after one more failure.
+                Prometheus cannot scrape m1 in five. The cluster would keep its quorum after one more failure.
               resolved: Member m1 of etcd cluster five was down.
               command: etcd-monitor diagnose
               run_on: the host of m1 of five, as root
@@ -79,7 +79,7 @@ tests:
             exp_annotations:
               summary: Member m1 of etcd cluster learner is down.
               description: >-
-                Prometheus cannot scrape m1 of learner. One more failure may cost the cluster its quorum.
+                Prometheus cannot scrape m1 in learner. One more failure may cost the cluster its quorum.
               resolved: Member m1 of etcd cluster learner was down.
               command: etcd-monitor diagnose
               run_on: the host of m1 of learner, as root
