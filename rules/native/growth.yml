@@ -121,8 +121,8 @@ groups:
           summary: 'The database on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is about to reach its quota.'
           description: >-
             {{ if $value }}At this rate, {{ or $labels.member $labels.pod $labels.instance }} will be full in about
-            {{ $value | humanizeDuration | reReplaceAll "( .+?) .*" "$1" }}{{ else }}Recovery of {{ or $labels.member $labels.pod $labels.instance }}
-            has not been confirmed{{ end }}. At the quota, {{ $labels.cluster }}
+            {{ $value | humanizeDuration | reReplaceAll "( .+?) .*" "$1" }}{{ else }}Recovery of
+            {{ or $labels.member $labels.pod $labels.instance }} has not been confirmed{{ end }}. At the quota, {{ $labels.cluster }}
             will reject writes.
           resolved: 'The database on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was about to reach its quota.'
           command: etcd-monitor ctl --local census --live=30s

@@ -267,7 +267,8 @@ groups:
           summary: 'etcd cluster {{ $labels.cluster }} has {{ if $value }}{{ $value | humanize }}{{ else }}several{{ end }} leaders.'
           description: >-
             {{ if $value }}If more than one leader is accepting writes, the data in
-            {{ $labels.cluster }} is diverging{{ else }}{{ $labels.cluster }} cannot be measured right now. The alert keeps firing until recovery is confirmed{{ end }}.
+            {{ $labels.cluster }} is diverging{{ else }}{{ $labels.cluster }} cannot be measured right now.
+            The alert keeps firing until recovery is confirmed{{ end }}.
           resolved: 'etcd cluster {{ $labels.cluster }} had more than one leader.'
           command: etcd-monitor diagnose
           run_on: the host of a member of {{ $labels.cluster }}, as root
