@@ -100,7 +100,7 @@ func TestCauseOnItsWayThroughPrometheus(t *testing.T) {
 		}
 	}
 	for name, want := range map[string]string{
-		hostile: "Found (member_down on " + hostile + ")", "lost scrape": "Found (member_down", "ended": hostile + " of ended",
+		hostile: "Found (member_down on " + hostile + ")", "lost scrape": "Found (member_down", "ended": hostile + " in ended",
 		"two": "Found (member_down on m3)",
 	} {
 		if !strings.HasPrefix(got[name], want) {
