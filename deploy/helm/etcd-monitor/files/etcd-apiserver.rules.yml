@@ -85,7 +85,7 @@ groups:
         annotations:
           summary: 'The database{{ with $labels.storage }} {{ . }}{{ end }} of etcd cluster {{ $labels.«cluster:» }} is close to its quota.'
           description: >-
-            The database of {{ $labels.«cluster:» }} has used {{ $value | printf "%.3g" | humanizePercentage }} of the quota that is set in the rules. At 100%, Kubernetes can no longer create or change objects {{- with printf "topk(1, label_replace(etcd_apiserver:writes:rate5m > 0, \"«cluster:»\", \"$1\", \"job\", \"(.+)\") and on («cluster:»«keep:, LABEL») ALERTS{«cluster:»=%q«keep:,LABEL=%q»,origin=\"apiserver\"})" $labels.«cluster:»«keep: $labels.LABEL» | query }}. The most written resource is {{ . | first | label "resource" }}{{ end }}.
+            The database of {{ $labels.«cluster:» }} has used {{ $value | printf "%.3g" | humanizePercentage }} of the quota set in the rules. At 100%, Kubernetes will be unable to create or change objects {{- with printf "topk(1, label_replace(etcd_apiserver:writes:rate5m > 0, \"«cluster:»\", \"$1\", \"job\", \"(.+)\") and on («cluster:»«keep:, LABEL») ALERTS{«cluster:»=%q«keep:,LABEL=%q»,origin=\"apiserver\"})" $labels.«cluster:»«keep: $labels.LABEL» | query }}. The most frequently written resource is {{ . | first | label "resource" }}{{ end }}.
           resolved: 'The database{{ with $labels.storage }} {{ . }}{{ end }} of etcd cluster {{ $labels.«cluster:» }} was close to its quota.'
           command: kubectl get --raw /metrics | awk '/^apiserver_(storage|resource)_objects/ {print $2, $1}' | sort -g | tail
           run_on: a machine whose kubectl reaches {{ $labels.«cluster:» }}
@@ -114,7 +114,7 @@ groups:
         annotations:
           summary: 'The database{{ with $labels.storage }} {{ . }}{{ end }} of etcd cluster {{ $labels.«cluster:» }} has almost reached its quota.'
           description: >-
-            {{ if $value -}} The database of {{ $labels.«cluster:» }} has used {{ $value | printf "%.3g" | humanizePercentage }} of the quota that is set in the rules. At 100%, Kubernetes can no longer create or change objects {{- with printf "topk(1, label_replace(etcd_apiserver:writes:rate5m > 0, \"«cluster:»\", \"$1\", \"job\", \"(.+)\") and on («cluster:»«keep:, LABEL») ALERTS{«cluster:»=%q«keep:,LABEL=%q»,origin=\"apiserver\"})" $labels.«cluster:»«keep: $labels.LABEL» | query }}. The most written resource is {{ . | first | label "resource" }}{{ end }} {{- else }}{{ $labels.«cluster:» }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
+            {{ if $value -}} The database of {{ $labels.«cluster:» }} has used {{ $value | printf "%.3g" | humanizePercentage }} of the quota set in the rules. At 100%, Kubernetes will be unable to create or change objects {{- with printf "topk(1, label_replace(etcd_apiserver:writes:rate5m > 0, \"«cluster:»\", \"$1\", \"job\", \"(.+)\") and on («cluster:»«keep:, LABEL») ALERTS{«cluster:»=%q«keep:,LABEL=%q»,origin=\"apiserver\"})" $labels.«cluster:»«keep: $labels.LABEL» | query }}. The most frequently written resource is {{ . | first | label "resource" }}{{ end }} {{- else }}{{ $labels.«cluster:» }} cannot be measured right now. The alert keeps firing until recovery is confirmed{{ end }}.
           resolved: 'The database{{ with $labels.storage }} {{ . }}{{ end }} of etcd cluster {{ $labels.«cluster:» }} had almost reached its quota.'
           command: kubectl get --raw /metrics | awk '/^apiserver_(storage|resource)_objects/ {print $2, $1}' | sort -g | tail
           run_on: a machine whose kubectl reaches {{ $labels.«cluster:» }}
@@ -139,7 +139,7 @@ groups:
         annotations:
           summary: 'The database{{ with $labels.storage }} {{ . }}{{ end }} of etcd cluster {{ $labels.«cluster:» }} will be full within a day.'
           description: >-
-            At its current growth rate, the database of {{ $labels.«cluster:» }} reaches its quota in {{ $value | humanizeDuration | reReplaceAll "( .+?) .*" "$1" }} {{- with printf "topk(1, label_replace(etcd_apiserver:writes:rate5m > 0, \"«cluster:»\", \"$1\", \"job\", \"(.+)\") and on («cluster:»«keep:, LABEL») ALERTS{«cluster:»=%q«keep:,LABEL=%q»,origin=\"apiserver\"})" $labels.«cluster:»«keep: $labels.LABEL» | query }}. The most written resource is {{ . | first | label "resource" }}{{ end }}.
+            At its current growth rate, the database of {{ $labels.«cluster:» }} will reach its quota in {{ $value | humanizeDuration | reReplaceAll "( .+?) .*" "$1" }} {{- with printf "topk(1, label_replace(etcd_apiserver:writes:rate5m > 0, \"«cluster:»\", \"$1\", \"job\", \"(.+)\") and on («cluster:»«keep:, LABEL») ALERTS{«cluster:»=%q«keep:,LABEL=%q»,origin=\"apiserver\"})" $labels.«cluster:»«keep: $labels.LABEL» | query }}. The most frequently written resource is {{ . | first | label "resource" }}{{ end }}.
           resolved: 'The database{{ with $labels.storage }} {{ . }}{{ end }} of etcd cluster {{ $labels.«cluster:» }} was filling up.'
           command: kubectl get --raw /metrics | awk '/^apiserver_(storage|resource)_objects/ {print $2, $1}' | sort -g | tail
           run_on: a machine whose kubectl reaches {{ $labels.«cluster:» }}
@@ -154,10 +154,10 @@ groups:
         for: 10m
         labels: {severity: warning, origin: apiserver, kind: apiserver_resource_large, type: disk_usage}
         annotations:
-          summary: 'The database of etcd cluster {{ $labels.«cluster:» }} is filled by {{ $labels.resource }}.'
+          summary: 'Much of the database of etcd cluster {{ $labels.«cluster:» }} is taken up by {{ $labels.resource }}.'
           description: >-
-            The API server of {{ $labels.«cluster:» }} estimates that {{ $labels.resource }} take {{ $value | printf "%.3g" | humanizePercentage }} of the database quota, without their old revisions.
-          resolved: 'The database of etcd cluster {{ $labels.«cluster:» }} was filled by {{ $labels.resource }}.'
+            The API server of {{ $labels.«cluster:» }} estimates that {{ $labels.resource }} take up {{ $value | printf "%.3g" | humanizePercentage }} of the database quota, not counting old revisions.
+          resolved: 'Much of the database of etcd cluster {{ $labels.«cluster:» }} was taken up by {{ $labels.resource }}.'
           command: kubectl get --raw /metrics | awk '/^apiserver_resource_size_estimate_bytes/ {print $2, $1}' | sort -g | tail
           run_on: a machine whose kubectl reaches {{ $labels.«cluster:» }}
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAPIServerDatabaseNearQuota.md
@@ -189,10 +189,10 @@ groups:
         for: 10m
         labels: {severity: warning, origin: apiserver, kind: apiserver_requests_slow, type: high_latency}
         annotations:
-          summary: 'The API server waits long for etcd cluster {{ $labels.«cluster:» }}.'
+          summary: 'API server requests to etcd cluster {{ $labels.«cluster:» }} are slow.'
           description: >-
-            One in a hundred requests for a single object from the API server of {{ $labels.«cluster:» }} to etcd takes about {{ $value | printf "%.3g" | humanizeDuration }} or longer.
-          resolved: 'The API server waited long for etcd cluster {{ $labels.«cluster:» }}.'
+            The slowest 1% of single-object requests from the API server of {{ $labels.«cluster:» }} to etcd are taking about {{ $value | printf "%.3g" | humanizeDuration }} or longer.
+          resolved: 'API server requests to etcd cluster {{ $labels.«cluster:» }} were slow.'
           command: kubectl get --raw /metrics | awk '/^apiserver_storage_list_fetched_objects_total/ {print $2, $1}' | sort -g | tail
           run_on: a machine whose kubectl reaches {{ $labels.«cluster:» }}
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAPIServerRequestsSlow.md
@@ -206,10 +206,10 @@ groups:
         for: 10m
         labels: {severity: warning, origin: apiserver, kind: apiserver_writes_failing, type: errors}
         annotations:
-          summary: 'Writes of the API server to etcd cluster {{ $labels.«cluster:» }} are failing.'
+          summary: 'Writes from the API server to etcd cluster {{ $labels.«cluster:» }} are failing.'
           description: >-
-            {{ $value | printf "%.3g" | humanizePercentage }} of the writes in {{ $labels.«cluster:» }} fail. Before Kubernetes 1.28, this includes failures of admission webhooks.
-          resolved: 'Writes of the API server to etcd cluster {{ $labels.«cluster:» }} were failing.'
+            {{ $value | printf "%.3g" | humanizePercentage }} of writes in {{ $labels.«cluster:» }} are failing. Before Kubernetes 1.28, the figure includes admission webhook failures.
+          resolved: 'Writes from the API server to etcd cluster {{ $labels.«cluster:» }} were failing.'
           command: kubectl get --raw /readyz/etcd
           run_on: a machine whose kubectl reaches {{ $labels.«cluster:» }}
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAPIServerWritesFailing.md
@@ -235,10 +235,10 @@ groups:
         for: 5m
         labels: {severity: critical, origin: apiserver, kind: apiserver_writes_failing, type: errors}
         annotations:
-          summary: 'Most writes of the API server to etcd cluster {{ $labels.«cluster:» }} are failing.'
+          summary: 'Most writes from the API server to etcd cluster {{ $labels.«cluster:» }} are failing.'
           description: >-
-            {{ if $value -}} {{ $value | printf "%.3g" | humanizePercentage }} of the writes in {{ $labels.«cluster:» }} fail. The database may be full, or etcd unavailable. Before Kubernetes 1.28, this includes failures of admission webhooks {{- else }}{{ $labels.«cluster:» }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
-          resolved: 'Most writes of the API server to etcd cluster {{ $labels.«cluster:» }} were failing.'
+            {{ if $value -}} {{ $value | printf "%.3g" | humanizePercentage }} of writes in {{ $labels.«cluster:» }} are failing. The database may be full, or etcd may be unavailable. Before Kubernetes 1.28, the figure includes admission webhook failures {{- else }}{{ $labels.«cluster:» }} cannot be measured right now. The alert keeps firing until recovery is confirmed{{ end }}.
+          resolved: 'Most writes from the API server to etcd cluster {{ $labels.«cluster:» }} were failing.'
           command: kubectl get --raw /readyz/etcd
           run_on: a machine whose kubectl reaches {{ $labels.«cluster:» }}
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAPIServerWritesFailing.md
@@ -269,10 +269,10 @@ groups:
         annotations:
           summary: 'Alerts for etcd cluster {{ $labels.«cluster:» }} cannot fire, because their input is missing: {{ $labels.missing }}.'
           description: >-
-            {{ if eq $labels.missing "quota" }}No quota is set for {{ $labels.«cluster:» }} in the rules {{- else if eq $labels.missing "requests" }}Prometheus has no metrics of requests to the API server {{- else }}The API server of {{ $labels.«cluster:» }} does not report this, or Prometheus drops it{{ end }}.
+            {{ if eq $labels.missing "quota" }}No quota is set for {{ $labels.«cluster:» }} in the rules {{- else if eq $labels.missing "requests" }}Prometheus has no request metrics from the API server {{- else }}The API server of {{ $labels.«cluster:» }} does not export this metric, or Prometheus is dropping it{{ end }}.
           resolved: 'The alerts for etcd cluster {{ $labels.«cluster:» }} lacked an input: {{ $labels.missing }}.'
           command: etcd-monitor check prometheus http://localhost:9090
-          run_on: the host of Prometheus
+          run_on: the Prometheus host
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAPIServerMetricsMissing.md
           dashboard_url: /d/etcd-monitor-apiserver?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
