@@ -164,7 +164,7 @@ spec:
           annotations:
             summary: 'etcd cluster {{ $labels.cluster }} has no leader.'
             description: >-
-              No scraped voting member of {{ $labels.cluster }} sees a leader, so writes and linearizable reads fail. Do not
+              No scraped voting member of {{ $labels.cluster }} sees a leader, so writes and linearizable reads are failing. Do not
               remove members or use --force-new-cluster.
             resolved: 'etcd cluster {{ $labels.cluster }} had lost its quorum.'
             command: etcd-monitor diagnose
@@ -214,7 +214,7 @@ spec:
           annotations:
             summary: 'No voting member of etcd cluster {{ $labels.cluster }} can be scraped.'
             description: >-
-              Prometheus cannot reach the voting members of {{ $labels.cluster }}. It is unknown whether clients can.
+              Prometheus cannot reach the voting members of {{ $labels.cluster }}. Clients may or may not be affected.
             resolved: 'etcd cluster {{ $labels.cluster }} was unreachable.'
             command: etcd-monitor diagnose
             run_on: the host of a member of {{ $labels.cluster }}, as root
@@ -261,7 +261,7 @@ spec:
           annotations:
             summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is down.'
             description: >-
-              Prometheus cannot scrape {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }}.
+              Prometheus cannot scrape {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }}.
               {{ if printf "label_replace(etcd_server:failure_tolerance > 0, \"cluster\", \"$1\", \"job\", \"(.+)\") and on (cluster, via) ALERTS{cluster=%q,alertname=\"EtcdServerMemberDown\"}" $labels.cluster | query -}}
               The cluster would keep its quorum after one more failure
               {{- else }}One more failure may cost the cluster its quorum{{ end }}.
@@ -282,8 +282,8 @@ spec:
           annotations:
             summary: 'Member {{ $labels.server_id }} of etcd cluster {{ $labels.cluster }} is not being scraped.'
             description: >-
-              Members of {{ $labels.cluster }} have a peer with the ID {{ $labels.server_id }} that is not a target of
-              Prometheus. It was never started, or it runs unmonitored and could fail without an alert.
+              Members of {{ $labels.cluster }} have a peer with the ID {{ $labels.server_id }} that is not a Prometheus target.
+              Either it was never started, or it is running unmonitored and could fail without an alert.
               {{ if printf "label_replace(etcd_server:failure_tolerance > 0, \"cluster\", \"$1\", \"job\", \"(.+)\") and on (cluster, via) ALERTS{cluster=%q,alertname=\"EtcdServerMemberMissing\"}" $labels.cluster | query -}}
               The cluster would keep its quorum after one more failure
               {{- else }}One more failure may cost the cluster its quorum{{ end }}.
@@ -332,8 +332,9 @@ spec:
           annotations:
             summary: 'etcd cluster {{ $labels.cluster }} has {{ if $value }}{{ $value | humanize }}{{ else }}several{{ end }} leaders.'
             description: >-
-              {{ if $value }}If more than one leader accepts writes, the data of {{ $labels.cluster }}
-              diverges{{ else }}{{ $labels.cluster }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
+              {{ if $value }}If more than one leader is accepting writes, the data in
+              {{ $labels.cluster }} is diverging{{ else }}{{ $labels.cluster }} cannot be measured right now.
+              The alert keeps firing until recovery is confirmed{{ end }}.
             resolved: 'etcd cluster {{ $labels.cluster }} had more than one leader.'
             command: etcd-monitor diagnose
             run_on: the host of a member of {{ $labels.cluster }}, as root
@@ -355,12 +356,12 @@ spec:
           for: 10m
           labels: {severity: warning, origin: native, kind: split_brain, type: leader_election}
           annotations:
-            summary: '{{ $value | humanize }} leaders are scraped under the name of etcd cluster {{ $labels.cluster }}.'
+            summary: '{{ $value | humanize }} leaders are being scraped as etcd cluster {{ $labels.cluster }}.'
             description: >-
               {{ $value | humanize }} members that are scraped as {{ $labels.cluster }} are leaders. If they belong to
-              different clusters, give each cluster its own `cluster` label. Until then, one cluster hides that the other
-              has lost its leader.
-            resolved: 'Several leaders were scraped under the name of etcd cluster {{ $labels.cluster }}.'
+              different clusters, give each cluster its own `cluster` label. Until then, one cluster can lose its leader
+              without an alert.
+            resolved: 'Several leaders were being scraped as etcd cluster {{ $labels.cluster }}.'
             command: etcd-monitor diagnose
             run_on: the host of a member of {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSplitBrain.md
@@ -392,8 +393,8 @@ spec:
           annotations:
             summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is still a learner.'
             description: >-
-              {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} has been a learner for more
-              than an hour. A learner does not vote: until it is promoted, it adds no fault tolerance.
+              {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} has been a learner for more
+              than an hour. A learner does not vote, so it adds no fault tolerance until it is promoted.
             resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was a learner for too long.'
             command: etcd-monitor ctl --local endpoint status --cluster -w table
             run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
@@ -487,8 +488,8 @@ spec:
           annotations:
             summary: 'The leader of etcd cluster {{ $labels.cluster }} keeps changing.'
             description: >-
-              The leader of {{ $labels.cluster }} changed {{ $value | printf "%.0f" }} times within an hour. Each change stops
-              writes for seconds.
+              The leader of {{ $labels.cluster }} changed {{ $value | printf "%.0f" }} times within an hour. Each change blocks
+              writes for a few seconds.
             resolved: 'The leader of etcd cluster {{ $labels.cluster }} changed too often.'
             command: journalctl -u etcd --since=-1h | etcd-monitor explain
             run_on: the host of a member of {{ $labels.cluster }}, as root
@@ -508,7 +509,7 @@ spec:
           annotations:
             summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} keeps restarting.'
             description: >-
-              {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} restarted
+              {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} restarted
               {{ $value | printf "%.0f" }} times within an hour.
             resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} restarted repeatedly.'
             command: journalctl -u etcd --since=-2h | etcd-monitor explain
@@ -564,11 +565,11 @@ spec:
           for: 10m
           labels: {severity: warning, origin: native, kind: wal_fsync_slow, type: high_latency}
           annotations:
-            summary: 'Syncs to the disk of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} are slow.'
+            summary: 'Disk syncs on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} are slow.'
             description: >-
-              WAL syncs on {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} take over
+              WAL syncs on {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} are taking over
               {{ $value | humanizeDuration }} (p99). Below 10ms is healthy. Every write waits for a sync.
-            resolved: 'Syncs to the disk of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} were slow.'
+            resolved: 'Disk syncs on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} were slow.'
             command: etcd-monitor diagnose
             run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
@@ -619,13 +620,13 @@ spec:
           for: 5m
           labels: {severity: critical, origin: native, kind: wal_fsync_slow, type: high_latency}
           annotations:
-            summary: 'Syncs to the disk of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} are very slow.'
+            summary: 'Disk syncs on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} are very slow.'
             description: >-
-              {{ if $value }}WAL syncs on {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} take
-              over {{ $value | humanizeDuration }} (p99). Expect elections and failed
-              writes{{ else }}{{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} cannot be measured
-              now. The alert stays until a repair is seen{{ end }}.
-            resolved: 'Syncs to the disk of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} were slow enough to cause elections.'
+              {{ if $value }}WAL syncs on {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} are
+              taking over {{ $value | humanizeDuration }} (p99). Expect elections and failed
+              writes{{ else }}{{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} cannot be measured
+              right now. The alert keeps firing until recovery is confirmed{{ end }}.
+            resolved: 'Disk syncs on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} were slow enough to cause elections.'
             command: etcd-monitor diagnose
             run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
@@ -665,10 +666,10 @@ spec:
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
           labels: {severity: warning, origin: native, kind: member_stalling, type: high_latency}
           annotations:
-            summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} stalls repeatedly.'
+            summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} keeps stalling.'
             description: >-
-              A WAL sync of {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} took more
-              than a second, {{ $value | printf "%.0f" }} times in the last hour. Each stall can expire leases and cause an
+              WAL syncs on {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} took more than
+              a second on {{ $value | printf "%.0f" }} occasions in the last hour. Each stall can expire leases and cause an
               election.
             resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} stalled repeatedly.'
             command: journalctl -u etcd --since=-1h | etcd-monitor explain
@@ -704,7 +705,7 @@ spec:
           annotations:
             summary: 'Database commits on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} are slow.'
             description: >-
-              Commits on {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} take over
+              Commits on {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} are taking over
               {{ $value | humanizeDuration }} (p99). Below 25ms is healthy.
             resolved: 'Database commits on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} were slow.'
             command: journalctl -u etcd --since=-30min | etcd-monitor explain
@@ -733,9 +734,9 @@ spec:
           annotations:
             summary: 'The network from member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} to its peer {{ $labels.peer }} is slow.'
             description: >-
-              Most round trips from {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} to the member
+              Most round trips from {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} to the member
               with the ID {{ $labels.peer }} take more than {{ $value | humanizeDuration }}, including the peer's response
-              time. They must fit the heartbeat interval (100ms by default).
+              time. They must fit within the heartbeat interval (100ms by default).
             resolved: 'The network from member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} to its peer {{ $labels.peer }} was slow.'
             command: etcd-monitor diagnose
             run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
@@ -753,10 +754,10 @@ spec:
           for: 6m
           labels: {severity: warning, origin: native, kind: heartbeat_send_failures, type: high_latency}
           annotations:
-            summary: 'Leader {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} sends heartbeats too late.'
+            summary: 'Leader {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is sending heartbeats too late.'
             description: >-
-              {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} sent {{ $value | printf "%.0f" }}
-              heartbeats too late within five minutes: its disk or CPU cannot keep up. Followers may elect a new leader.
+              {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} sent {{ $value | printf "%.0f" }}
+              late heartbeats within five minutes. Its disk or CPU cannot keep up. Followers may elect a new leader.
             resolved: 'Leader {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was sending heartbeats too late.'
             command: journalctl -u etcd --since=-30min | etcd-monitor explain
             run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
@@ -774,8 +775,8 @@ spec:
           annotations:
             summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is slow to apply requests.'
             description: >-
-              On {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }},
-              {{ $value | printf "%.2f" }} requests per second take more than 100ms to apply.
+              On {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }},
+              {{ $value | printf "%.2f" }} requests per second are taking more than 100ms to apply.
             resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was slow to apply requests.'
             command: journalctl -u etcd --since=-15min | etcd-monitor explain
             run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
@@ -794,8 +795,8 @@ spec:
           annotations:
             summary: 'Linearizable reads through member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} are slow.'
             description: >-
-              Within five minutes, {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} waited
-              too long {{ $value | printf "%.0f" }} times for the leader to confirm a linearizable read.
+              Within five minutes, {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} had
+              {{ $value | printf "%.0f" }} long waits for the leader to confirm a linearizable read.
             resolved: 'Linearizable reads through member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} were slow.'
             command: journalctl -u etcd --since=-30min | etcd-monitor explain
             run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
@@ -946,9 +947,9 @@ spec:
           annotations:
             summary: 'etcd cluster {{ $labels.cluster }} is failing {{ if $value }}{{ $value | printf "%.3g" | humanizePercentage }}{{ else }}many{{ end }} of its requests.'
             description: >-
-              {{ if $value }}Clients of {{ $labels.cluster }} get errors. That has used at least 2% of the month's error budget
-              within an hour{{ else }}{{ $labels.cluster }} cannot be measured now. The alert stays until a repair is
-              seen{{ end }}.
+              {{ if $value }}Clients of {{ $labels.cluster }} are getting errors, which have used up at least 2% of the month's error budget
+              within an hour{{ else }}{{ $labels.cluster }} cannot be measured right now. The alert keeps firing until recovery is
+              confirmed{{ end }}.
             resolved: 'Too many requests to etcd cluster {{ $labels.cluster }} were failing.'
             command: etcd-monitor diagnose
             run_on: the host of a member of {{ $labels.cluster }}, as root
@@ -987,11 +988,11 @@ spec:
           for: 15m
           labels: {severity: warning, origin: native, kind: grpc_errors_slow_burn, type: errors}
           annotations:
-            summary: 'Too many requests to etcd cluster {{ $labels.cluster }} have failed: the error budget is burning.'
+            summary: 'Failed requests to etcd cluster {{ $labels.cluster }} are using up the error budget.'
             description: >-
-              Within the last hours, {{ $value | printf "%.3g" | humanizePercentage }} of the requests to {{ $labels.cluster }}
-              failed. At this rate, the month's error budget (0.1% of requests) is used up within days.
-            resolved: 'Over hours, too many requests to etcd cluster {{ $labels.cluster }} failed.'
+              In recent hours, {{ $value | printf "%.3g" | humanizePercentage }} of the requests to {{ $labels.cluster }}
+              failed. At this rate, the month's error budget (0.1% of requests) will be used up within days.
+            resolved: 'Too many requests to etcd cluster {{ $labels.cluster }} failed over several hours.'
             command: etcd-monitor diagnose
             run_on: the host of a member of {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorsSlowBurn.md
@@ -1015,7 +1016,7 @@ spec:
             summary: 'Writes are queuing up on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }}.'
             description: >-
               At least {{ $value | printf "%.0f" }} writes have been pending on
-              {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} for minutes: the leader cannot
+              {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} for several minutes: the leader cannot
               commit them as fast as they arrive.
             resolved: 'Writes were queuing up on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }}.'
             command: etcd-monitor diagnose
@@ -1038,7 +1039,7 @@ spec:
           annotations:
             summary: 'Writes through member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} are failing.'
             description: >-
-              {{ $value | printf "%.0f" }} proposals through {{ or $labels.member $labels.pod $labels.instance }} of
+              {{ $value | printf "%.0f" }} proposals through {{ or $labels.member $labels.pod $labels.instance }} in
               {{ $labels.cluster }} failed within five minutes, although the member has a leader.
             resolved: 'Writes through member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} were failing.'
             command: journalctl -u etcd --since=-15min | etcd-monitor explain
@@ -1060,8 +1061,8 @@ spec:
           annotations:
             summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} cannot apply writes fast enough.'
             description: >-
-              {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} has a backlog of
-              {{ $value | printf "%.0f" }} committed entries that it has not applied. At 5000 it rejects writes.
+              {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} has a backlog of
+              {{ $value | printf "%.0f" }} committed entries that it has not applied. At 5000, it will reject writes.
             resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} did not apply writes fast enough.'
             command: journalctl -u etcd --since=-15min | etcd-monitor explain
             run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
@@ -1081,7 +1082,7 @@ spec:
           annotations:
             summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} cannot send a snapshot to {{ $labels.peer }}.'
             description: >-
-              {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} has repeatedly failed to send
+              {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} has repeatedly failed to send
               a snapshot to the member with the ID {{ $labels.peer }}, which cannot catch up without it.
             resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} failed to send a snapshot to {{ $labels.peer }}.'
             command: journalctl -u etcd | grep -E 'snapshot' | tail -20
@@ -1101,11 +1102,11 @@ spec:
           for: 10m
           labels: {severity: warning, origin: native, kind: database_near_quota, type: disk_usage}
           annotations:
-            summary: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is close to its quota.'
+            summary: 'The database on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is close to its quota.'
             description: >-
               {{ or $labels.member $labels.pod $labels.instance }} is at {{ $value | printf "%.3g" | humanizePercentage }} of
-              its quota. At 100%, {{ $labels.cluster }} rejects writes.
-            resolved: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was close to its quota.'
+              its quota. At 100%, {{ $labels.cluster }} will reject writes.
+            resolved: 'The database on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was close to its quota.'
             command: etcd-monitor diagnose
             run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
@@ -1133,13 +1134,13 @@ spec:
           for: 5m
           labels: {severity: critical, origin: native, kind: database_near_quota, type: disk_usage}
           annotations:
-            summary: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} has almost reached its quota.'
+            summary: 'The database on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} has almost reached its quota.'
             description: >-
               {{ if $value }}{{ or $labels.member $labels.pod $labels.instance }} is at
-              {{ $value | printf "%.3g" | humanizePercentage }} of its quota. At 100%, {{ $labels.cluster }} rejects
-              writes{{ else }}{{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} cannot be measured
-              now. The alert stays until a repair is seen{{ end }}.
-            resolved: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} had almost reached its quota.'
+              {{ $value | printf "%.3g" | humanizePercentage }} of its quota. At 100%, {{ $labels.cluster }} will
+              reject writes{{ else }}{{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} cannot be measured
+              right now. The alert keeps firing until recovery is confirmed{{ end }}.
+            resolved: 'The database on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} had almost reached its quota.'
             command: etcd-monitor diagnose
             run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
@@ -1156,11 +1157,11 @@ spec:
           for: 30m
           labels: {severity: info, origin: native, kind: database_fragmented, type: disk_usage}
           annotations:
-            summary: 'More than half of the database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is free space.'
+            summary: 'More than half of the database on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is free space.'
             description: >-
-              Defragmenting {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} would free
+              Defragmenting {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} would free
               {{ $value | humanize1024 }}B.
-            resolved: 'Much of the database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was free space.'
+            resolved: 'Much of the database on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was free space.'
             command: etcd-monitor diagnose
             run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFragmented.md
@@ -1234,17 +1235,17 @@ spec:
           keep_firing_for: 3m
           labels: {severity: critical, origin: native, kind: alarm_active, type: system_alarm}
           annotations:
-            summary: '{{ if eq $labels.alarm "NOSPACE" }}The database of etcd cluster {{ $labels.cluster }} is full{{ else }}The alarm {{ $labels.alarm }} is active in etcd cluster {{ $labels.cluster }}{{ end }}.'
+            summary: '{{ if eq $labels.alarm "NOSPACE" }}The database of etcd cluster {{ $labels.cluster }} is full{{ else }}The {{ $labels.alarm }} alarm is active in etcd cluster {{ $labels.cluster }}{{ end }}.'
             description: >-
-              {{ $labels.cluster }} rejects writes until the alarm {{ $labels.alarm }} on {{ $labels.server_id }} is disarmed.
+              {{ $labels.cluster }} will reject writes until the {{ $labels.alarm }} alarm on {{ $labels.server_id }} is disarmed.
               {{- if eq $labels.alarm "NOSPACE" }} {{- range printf
               "max(etcd_mvcc_db_total_size_in_bytes and on (cluster, job, instance) (etcd_debugging_server_alarms{cluster=%q} or etcd_debugging_server_alarms{job=%q,server_id=%q}))"
               $labels.cluster $labels.cluster $labels.server_id | query }} Size: {{ .Value | humanize1024 }}B {{- range printf
               "min(etcd_server_quota_backend_bytes > 0 and on (cluster, job, instance) (etcd_debugging_server_alarms{cluster=%q} or etcd_debugging_server_alarms{job=%q,server_id=%q}))"
               $labels.cluster $labels.cluster $labels.server_id | query }}, quota:
-              {{ .Value | humanize1024 }}B{{ end }}.{{ end }} Free space first {{- else }} Do not disarm it before the cause is
+              {{ .Value | humanize1024 }}B{{ end }}.{{ end }} Free space first {{- else }} Do not disarm it until the cause is
               fixed{{ end }}.
-            resolved: '{{ if eq $labels.alarm "NOSPACE" }}The database of etcd cluster {{ $labels.cluster }} was full{{ else }}The alarm {{ $labels.alarm }} was active in etcd cluster {{ $labels.cluster }}{{ end }}.'
+            resolved: '{{ if eq $labels.alarm "NOSPACE" }}The database of etcd cluster {{ $labels.cluster }} was full{{ else }}The {{ $labels.alarm }} alarm was active in etcd cluster {{ $labels.cluster }}{{ end }}.'
             command: etcd-monitor diagnose
             run_on: the host of a member of {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAlarmActive.md
@@ -1281,8 +1282,8 @@ spec:
           annotations:
             summary: 'Leases are piling up in etcd cluster {{ $labels.cluster }}.'
             description: >-
-              {{ $labels.cluster }} has {{ $value | printf "%.0f" }} more leases than an hour ago. Clients create leases and
-              neither reuse nor revoke them.
+              {{ $labels.cluster }} has {{ $value | printf "%.0f" }} more leases than an hour ago. Clients are creating leases
+              without reusing or revoking them.
             resolved: 'Leases were piling up in etcd cluster {{ $labels.cluster }}.'
             command: etcd-monitor ctl --local lease list | head -1
             run_on: the host of a member of {{ $labels.cluster }}, as root
@@ -1300,8 +1301,8 @@ spec:
           annotations:
             summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is being defragmented.'
             description: >-
-              {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} does not respond until its
-              defragmentation is finished.
+              {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} will not respond until its
+              defragmentation has finished.
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDefragRunning.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1384,11 +1385,11 @@ spec:
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
           labels: {severity: warning, origin: native, kind: database_filling_up, type: disk_usage}
           annotations:
-            summary: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is filling up.'
+            summary: 'The database on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is filling up.'
             description: >-
-              At this rate, {{ or $labels.member $labels.pod $labels.instance }} reaches its quota in about
-              {{ $value | humanizeDuration | reReplaceAll "( .+?) .*" "$1" }}. Then {{ $labels.cluster }} rejects writes.
-            resolved: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was filling up.'
+              At this rate, {{ or $labels.member $labels.pod $labels.instance }} will reach its quota in about
+              {{ $value | humanizeDuration | reReplaceAll "( .+?) .*" "$1" }}. Then {{ $labels.cluster }} will reject writes.
+            resolved: 'The database on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was filling up.'
             command: etcd-monitor ctl --local census --live=30s
             run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md
@@ -1424,13 +1425,13 @@ spec:
           keep_firing_for: 5m
           labels: {severity: critical, origin: native, kind: database_filling_up, type: disk_usage}
           annotations:
-            summary: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is about to reach its quota.'
+            summary: 'The database on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is about to reach its quota.'
             description: >-
-              {{ if $value }}At this rate, {{ or $labels.member $labels.pod $labels.instance }} is full in about
-              {{ $value | humanizeDuration | reReplaceAll "( .+?) .*" "$1" }}{{ else }}No repair of
-              {{ or $labels.member $labels.pod $labels.instance }} has been seen{{ end }}. At the quota, {{ $labels.cluster }}
-              rejects writes.
-            resolved: 'The database of member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was about to reach its quota.'
+              {{ if $value }}At this rate, {{ or $labels.member $labels.pod $labels.instance }} will be full in about
+              {{ $value | humanizeDuration | reReplaceAll "( .+?) .*" "$1" }}{{ else }}Recovery of
+              {{ or $labels.member $labels.pod $labels.instance }} has not been confirmed{{ end }}. At the quota, {{ $labels.cluster }}
+              will reject writes.
+            resolved: 'The database on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was about to reach its quota.'
             command: etcd-monitor ctl --local census --live=30s
             run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md
@@ -1449,8 +1450,8 @@ spec:
           annotations:
             summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is running out of file descriptors.'
             description: >-
-              {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} has used
-              {{ $value | printf "%.3g" | humanizePercentage }} of its file descriptors. At 100%, it rejects connections.
+              {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} is using
+              {{ $value | printf "%.3g" | humanizePercentage }} of its file descriptors. At 100%, it will reject connections.
             resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was running out of file descriptors.'
             command: etcd-monitor diagnose
             run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
@@ -1470,8 +1471,8 @@ spec:
           annotations:
             summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is short of CPU.'
             description: >-
-              {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} uses
-              {{ $value | printf "%.3g" | humanizePercentage }} of the CPUs available to it. Heartbeats will soon be late, and
+              {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} is
+              using {{ $value | printf "%.3g" | humanizePercentage }} of the CPUs available to it. Heartbeats will soon be late, and
               the cluster may lose its leader.
             resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was short of CPU.'
             command: etcd-monitor diagnose
@@ -1491,9 +1492,9 @@ spec:
           annotations:
             summary: 'Watchers on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} cannot keep up.'
             description: >-
-              At least {{ $value | printf "%.0f" }} watchers on {{ or $labels.member $labels.pod $labels.instance }} of
-              {{ $labels.cluster }} have been behind for minutes. The member keeps their pending events in memory.
-            resolved: 'Watchers on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} did not keep up.'
+              At least {{ $value | printf "%.0f" }} watchers on {{ or $labels.member $labels.pod $labels.instance }} in
+              {{ $labels.cluster }} have been behind for several minutes. The member is holding their pending events in memory.
+            resolved: 'Watchers on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} were not keeping up.'
             command: etcd-monitor diagnose
             run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSlowWatchers.md
@@ -1515,7 +1516,7 @@ spec:
           annotations:
             summary: 'The number of watchers on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} has doubled within a day.'
             description: >-
-              {{ or $labels.member $labels.pod $labels.instance }} of {{ $labels.cluster }} has {{ $value | printf "%.0f" }}
+              {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} has {{ $value | printf "%.0f" }}
               watchers, more than twice as many as a day ago.
             resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} had many more watchers than a day before.'
             command: etcd-monitor diagnose
@@ -1598,11 +1599,11 @@ spec:
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
           labels: {severity: warning, origin: native, kind: keys_fell, type: data_consistency}
           annotations:
-            summary: 'The number of keys in etcd cluster {{ $labels.cluster }} fell sharply.'
+            summary: 'The number of keys in etcd cluster {{ $labels.cluster }} has dropped sharply.'
             description: >-
-              {{ $labels.cluster }} lost at least {{ $value | printf "%.0f" }} keys within minutes. If that may be a mistake,
+              {{ $labels.cluster }} lost at least {{ $value | printf "%.0f" }} keys within minutes. If this could be a mistake,
               save a snapshot now: deleted keys stay in the history only until the next compaction.
-            resolved: 'The number of keys in etcd cluster {{ $labels.cluster }} fell sharply, and the alert has expired whether or not they are back.'
+            resolved: 'The number of keys in etcd cluster {{ $labels.cluster }} dropped sharply. The alert has expired, but the keys may still be missing.'
             command: etcd-monitor ctl --local snapshot save now.db
             run_on: the host of a member of {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdKeysFell.md
@@ -1623,11 +1624,11 @@ spec:
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
           labels: {severity: critical, origin: native, kind: revision_went_back, type: data_consistency}
           annotations:
-            summary: 'The revision of etcd cluster {{ $labels.cluster }} went back.'
+            summary: 'The revision of etcd cluster {{ $labels.cluster }} has gone backwards.'
             description: >-
-              Within the last hour, {{ $labels.cluster }} was restored or lost data. Watching clients miss changes until they
-              are restarted.
-            resolved: 'The revision of etcd cluster {{ $labels.cluster }} went back, and the alert has expired without checking the clients.'
+              Within the last hour, {{ $labels.cluster }} lost data or was restored. Clients with watches will miss changes
+              until they are restarted.
+            resolved: 'The revision of etcd cluster {{ $labels.cluster }} went backwards. The alert has expired, but clients may still need a restart.'
             command: etcd-monitor diagnose
             run_on: the host of a member of {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdRevisionWentBack.md
@@ -1667,11 +1668,11 @@ spec:
           keep_firing_for: 5m
           labels: {severity: critical, origin: native, kind: member_data_differs, type: data_consistency}
           annotations:
-            summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} has other data than its peers.'
+            summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} has different data from its peers.'
             description: >-
               {{ or $labels.member $labels.pod $labels.instance }} has applied as many entries as its peers in
               {{ $labels.cluster }}, but has a lower revision. What a client reads depends on the member it is connected to.
-            resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} had other data than its peers.'
+            resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} had different data from its peers.'
             command: etcd-monitor diagnose
             run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDataDiffers.md
@@ -1747,10 +1748,10 @@ spec:
             summary: 'Some alerts for etcd cluster {{ $labels.cluster }} cannot fire, because metrics are missing.'
             description: >-
               Prometheus has no {{ $labels.missing }} from {{ $value | humanize }} of the targets of {{ $labels.cluster }},
-              although every healthy member exports it. A filter probably drops it, with the rest of its family.
-            resolved: 'The alerts for etcd cluster {{ $labels.cluster }} lacked the metric {{ $labels.missing }}.'
+              although every healthy member exports it. A filter is probably dropping it and related metrics.
+            resolved: 'The alerts for etcd cluster {{ $labels.cluster }} were missing the {{ $labels.missing }} metric.'
             command: etcd-monitor check prometheus http://localhost:9090
-            run_on: the host of Prometheus
+            run_on: the Prometheus host
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMetricsMissing.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1772,11 +1773,11 @@ spec:
           annotations:
             summary: 'Prometheus has never reached the target {{ $labels.instance }} of etcd cluster {{ $labels.cluster }}.'
             description: >-
-              Every scrape of {{ $labels.instance }} has failed for 15 minutes, and no earlier one is known. Its address,
+              Every scrape of {{ $labels.instance }} has failed for 15 minutes, with no record of an earlier success. Its address,
               scheme or certificate is probably wrong. If it is a member of {{ $labels.cluster }}, it could fail without an alert.
             resolved: 'Prometheus had never reached the target {{ $labels.instance }} of etcd cluster {{ $labels.cluster }}.'
             command: etcd-monitor check prometheus http://localhost:9090
-            run_on: the host of Prometheus
+            run_on: the Prometheus host
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerTargetNeverUp.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1793,7 +1794,7 @@ spec:
             , "fault_severity", "$1", "severity", "(.*)"))
           labels: {severity: none, origin: native, type: monitoring}
           annotations:
-            summary: 'A fault of etcd cluster {{ $labels.cluster }} has its own alert ({{ $labels.kind }}).'
-            description: That alert fires, is about to, or has just ended. Alerts on its consequences are muted.
+            summary: 'A fault in etcd cluster {{ $labels.cluster }} has its own alert ({{ $labels.kind }}).'
+            description: That alert is firing, is pending or has just resolved. Alerts on its consequences are muted.
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdFaultKnown.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}

@@ -202,7 +202,7 @@ spec:
             description: >-
               {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='quorum_lost'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='quorum_lost'}[2m]))"
               $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
-              Writes to {{ $labels.cluster }} fail {{- range printf
+              Writes to {{ $labels.cluster }} are failing {{- range printf
               "max by (cluster) (last_over_time(etcd_monitor_cluster_voters_up{cluster=%q}[3m]))" $labels.cluster | query }}.
               Voting members up: {{ .Value | humanize }} {{- range printf
               "max by (cluster) (last_over_time(etcd_monitor_cluster_quorum_size{cluster=%q}[3m]))" $labels.cluster | query }},
@@ -233,11 +233,11 @@ spec:
           keep_firing_for: 5m
           labels: {severity: critical, origin: exporter, kind: cluster_unreachable, type: cluster_health}
           annotations:
-            summary: 'No member of etcd cluster {{ $labels.cluster }} responds.'
+            summary: 'No member of etcd cluster {{ $labels.cluster }} is responding.'
             description: >-
               {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='cluster_unreachable'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='cluster_unreachable'}[2m]))"
               $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
-              etcd-monitor cannot reach {{ $labels.cluster }}. It is unknown whether clients can.
+              etcd-monitor cannot reach {{ $labels.cluster }}. Clients may or may not be affected.
             resolved: 'etcd cluster {{ $labels.cluster }} was unreachable.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
@@ -259,7 +259,7 @@ spec:
           annotations:
             summary: 'etcd cluster {{ $labels.cluster }} is no longer monitored.'
             description: >-
-              {{ $labels.cluster }} was monitored before and is not any more. It was removed from the
+              {{ $labels.cluster }} is no longer being monitored. It was removed from the
               configuration, or its exporter is gone. No other alert can fire for this cluster.
             resolved: 'etcd cluster {{ $labels.cluster }} was not monitored.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
@@ -300,12 +300,12 @@ spec:
             description: >-
               {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='no_fault_tolerance'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='no_fault_tolerance'}[2m]))"
               $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
-              Voting members of {{ $labels.cluster }} that serve linearizable reads: {{ $value | humanize }} {{- range printf
+              Voting members of {{ $labels.cluster }} serving linearizable reads: {{ $value | humanize }} {{- range printf
               "max by (cluster) (last_over_time(etcd_monitor_cluster_voters{cluster=%q}[3m]))" $labels.cluster | query }} of
               {{ .Value | humanize }}{{ end }}. {{- range printf
               "max by (cluster) (last_over_time(etcd_monitor_cluster_failure_tolerance{cluster=%q}[3m])) >= 0" $labels.cluster
               | query }} {{ if value . }}Fewer members are up than min_available_nodes requires{{ else }}One more failure would
-              cost the cluster its quorum{{ end }}.{{ end }} Do not restart or defragment one that works.
+              cost the cluster its quorum{{ end }}.{{ end }} Do not restart or defragment a working member.
             resolved: 'Too few voting members of etcd cluster {{ $labels.cluster }} were working.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
@@ -330,7 +330,7 @@ spec:
             description: >-
               {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='network_partition',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='network_partition',member=%q}[2m]))"
               $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
-              {{ $labels.member }} of {{ $labels.cluster }} has no current leader, so its clients cannot write. {{ range printf
+              {{ $labels.member }} in {{ $labels.cluster }} has no current leader, so its clients cannot write. {{ range printf
               "max by (cluster) (last_over_time(etcd_monitor_cluster_failure_tolerance{cluster=%q}[3m]))" $labels.cluster |
               query -}} {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure
               {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum {{- else }}The cluster has lost
@@ -355,7 +355,7 @@ spec:
             description: >-
               {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='network_partition',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='network_partition',member=%q}[2m]))"
               $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
-              Writes to {{ $labels.cluster }} fail, although enough members are up. Do not restart or remove members yet.
+              Writes to {{ $labels.cluster }} are failing even though enough members are up. Do not restart or remove members yet.
             resolved: 'etcd cluster {{ $labels.cluster }} had no quorum, and members appeared to be cut off from their peers.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
@@ -379,11 +379,12 @@ spec:
           keep_firing_for: 3m
           labels: {severity: critical, origin: exporter, kind: clients_locked_out, type: cluster_health}
           annotations:
-            summary: 'New connections to etcd cluster {{ $labels.cluster }} fail.'
+            summary: 'New connections to etcd cluster {{ $labels.cluster }} are failing.'
             description: >-
               {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='clients_locked_out'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='clients_locked_out'}[2m]))"
               $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
-              Clients of {{ $labels.cluster }} may fail when they reconnect, as etcd-monitor does. Do not restart them.
+              etcd-monitor cannot open new connections to {{ $labels.cluster }}, so clients may be
+              unable to reconnect. Do not restart clients.
             resolved: 'New connections to etcd cluster {{ $labels.cluster }} were failing.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
@@ -397,11 +398,12 @@ spec:
           keep_firing_for: 3m
           labels: {severity: warning, origin: exporter, kind: connections_failing, type: cluster_health}
           annotations:
-            summary: 'New connections to member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} fail.'
+            summary: 'New connections to member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} are failing.'
             description: >-
               {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='connections_failing',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='connections_failing',member=%q}[2m]))"
               $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
-              Clients of {{ $labels.member }} of {{ $labels.cluster }} may fail when they reconnect, as etcd-monitor does.
+              etcd-monitor cannot open new connections to {{ $labels.member }} in {{ $labels.cluster }}, so clients may be
+              unable to reconnect.
             resolved: 'New connections to member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} were failing.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
@@ -425,11 +427,11 @@ spec:
           keep_firing_for: 3m
           labels: {severity: warning, origin: exporter, kind: exporters_disagree, type: network_partition}
           annotations:
-            summary: 'Two etcd-monitors disagree on whether etcd cluster {{ $labels.cluster }} has a quorum.'
+            summary: 'Two etcd-monitor instances disagree on whether etcd cluster {{ $labels.cluster }} has a quorum.'
             description: >-
-              One etcd-monitor sees a quorum in {{ $labels.cluster }} and another does not. The network between their
-              locations may be partitioned, and then clients on the wrong side cannot write.
-            resolved: 'Two etcd-monitors disagreed on whether etcd cluster {{ $labels.cluster }} had a quorum.'
+              One instance sees a quorum in {{ $labels.cluster }} and another does not. The network between their
+              locations may be partitioned, in which case clients on the wrong side cannot write.
+            resolved: 'Two etcd-monitor instances disagreed on whether etcd cluster {{ $labels.cluster }} had a quorum.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNetworkPartition.md
@@ -458,7 +460,7 @@ spec:
             description: >-
               {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='split_brain'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='split_brain'}[2m]))"
               $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
-              The data of {{ $labels.cluster }} diverges with every write. Stop all writes to both halves.
+              The data in {{ $labels.cluster }} diverges with every write. Stop all writes to both halves.
             resolved: 'etcd cluster {{ $labels.cluster }} had more than one leader.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
@@ -485,8 +487,8 @@ spec:
               {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='cluster_id_mismatch'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='cluster_id_mismatch'}[2m]))"
               $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
               {{ if $value }}A member of {{ $labels.cluster }} was started as a new cluster, or the configuration mixes
-              clusters. Clients may see different data{{ else }}Not all endpoints of {{ $labels.cluster }} can be checked now.
-              The alert stays until a repair is seen{{ end }}.
+              clusters. Clients may see different data{{ else }}Not all endpoints of {{ $labels.cluster }} can be checked right now.
+              The alert keeps firing until recovery is confirmed{{ end }}.
             resolved: 'The endpoints of etcd cluster {{ $labels.cluster }} belonged to different clusters.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
@@ -508,8 +510,8 @@ spec:
           annotations:
             summary: '{{ $value | humanize }} different clusters are monitored as etcd cluster {{ $labels.cluster }}.'
             description: >-
-              Several etcd-monitors use the name {{ $labels.cluster }}, but for {{ $value | humanize }} clusters with different
-              IDs. Alerts and dashboards cannot tell them apart. Give each cluster a name of its own.
+              Several etcd-monitor instances use the name {{ $labels.cluster }} for {{ $value | humanize }} clusters with different
+              IDs. Alerts and dashboards cannot tell them apart. Give each cluster a unique name.
             resolved: 'Different clusters were monitored as etcd cluster {{ $labels.cluster }}.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
@@ -542,8 +544,8 @@ spec:
             description: >-
               {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='leader_flapping'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='leader_flapping'}[2m]))"
               $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
-              The leader of {{ $labels.cluster }} changed {{ $value | printf "%.0f" }} times within an hour. Each change stops
-              writes for seconds.
+              The leader of {{ $labels.cluster }} changed {{ $value | printf "%.0f" }} times within an hour. Each change blocks
+              writes for a few seconds.
             resolved: 'The leader of etcd cluster {{ $labels.cluster }} changed too often.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
@@ -583,7 +585,7 @@ spec:
             description: >-
               {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='member_down',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='member_down',member=%q}[2m]))"
               $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
-              {{ $labels.member }} of {{ $labels.cluster }} has not responded for more than three minutes. {{ range printf
+              {{ $labels.member }} in {{ $labels.cluster }} has not responded for more than three minutes. {{ range printf
               "max by (cluster) (last_over_time(etcd_monitor_cluster_failure_tolerance{cluster=%q}[3m]))" $labels.cluster |
               query -}} {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure
               {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum {{- else }}The cluster has lost
@@ -617,7 +619,7 @@ spec:
           keep_firing_for: 3m
           labels: {severity: warning, origin: exporter, kind: endpoint_down, type: cluster_health}
           annotations:
-            summary: 'The endpoint {{ $labels.endpoint }} of etcd cluster {{ $labels.cluster }} does not respond.'
+            summary: 'The endpoint {{ $labels.endpoint }} of etcd cluster {{ $labels.cluster }} is not responding.'
             description: >-
               {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='endpoint_down'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='endpoint_down'}[2m]))"
               $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
@@ -630,7 +632,7 @@ spec:
               query -}} {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure
               {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum {{- else }}The cluster has lost
               its quorum. Do not remove members{{ end }} {{- else }}One more failure may cost the cluster its quorum{{ end }}.
-            resolved: 'The endpoint {{ $labels.endpoint }} of etcd cluster {{ $labels.cluster }} did not respond.'
+            resolved: 'The endpoint {{ $labels.endpoint }} of etcd cluster {{ $labels.cluster }} was not responding.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDown.md
@@ -644,7 +646,7 @@ spec:
           annotations:
             summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} keeps restarting.'
             description: >-
-              {{ $labels.member }} of {{ $labels.cluster }} restarted {{ $value | printf "%.0f" }} times within an hour.
+              {{ $labels.member }} in {{ $labels.cluster }} restarted {{ $value | printf "%.0f" }} times within an hour.
             resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} restarted repeatedly.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
@@ -662,7 +664,7 @@ spec:
             description: >-
               {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='member_unstarted'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='member_unstarted'}[2m]))"
               $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
-              The member list of {{ $labels.cluster }} has members that have never started: {{ $value | humanize }}. If they
+              Members of {{ $labels.cluster }} that have never started: {{ $value | humanize }}. If they
               are voting members, they raise the quorum size. {{ range printf
               "max by (cluster) (last_over_time(etcd_monitor_cluster_failure_tolerance{cluster=%q}[3m]))" $labels.cluster |
               query -}} {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure
@@ -681,8 +683,8 @@ spec:
           annotations:
             summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is still a learner.'
             description: >-
-              {{ $labels.member }} of {{ $labels.cluster }} has been a learner for an hour. A learner does not vote: until
-              it is promoted, it adds no fault tolerance.
+              {{ $labels.member }} in {{ $labels.cluster }} has been a learner for an hour. A learner does not vote, so
+              it adds no fault tolerance until it is promoted.
             resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was a learner for too long.'
             command: etcd-monitor ctl --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}' endpoint status --cluster -w table
             run_on: the exporter's host, as root
@@ -717,7 +719,7 @@ spec:
           annotations:
             summary: 'A downgrade of etcd cluster {{ $labels.cluster }} has been pending for a day.'
             description: >-
-              A downgrade of {{ $labels.cluster }} was enabled, but neither completed nor cancelled. Until then, no
+              A downgrade of {{ $labels.cluster }} was enabled, but neither completed nor cancelled. While it is pending, no
               upgrade takes effect, and new members can join only with the older version.
             resolved: 'A downgrade of etcd cluster {{ $labels.cluster }} was pending.'
             command: etcd-monitor ctl --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}' endpoint status --cluster -w table
@@ -758,7 +760,7 @@ spec:
             description: >-
               {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='revision_lag',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='revision_lag',member=%q}[2m]))"
               $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
-              {{ $labels.member }} of {{ $labels.cluster }} is {{ $value | printf "%.0f" }} revisions behind the other members.
+              {{ $labels.member }} in {{ $labels.cluster }} is {{ $value | printf "%.0f" }} revisions behind the other members.
               Serializable reads from it return stale data, and it cannot take over if another member fails.
             resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was behind the others.'
             command: etcd-monitor ctl --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}' endpoint status --cluster -w table
@@ -790,18 +792,18 @@ spec:
           keep_firing_for: 5m
           labels: {severity: critical, origin: exporter, kind: alarm_active, type: system_alarm}
           annotations:
-            summary: '{{ if eq $labels.alarm "NOSPACE" }}The database of etcd cluster {{ $labels.cluster }} is full{{ else }}The alarm {{ $labels.alarm }} is active in etcd cluster {{ $labels.cluster }}{{ end }}.'
+            summary: '{{ if eq $labels.alarm "NOSPACE" }}The database of etcd cluster {{ $labels.cluster }} is full{{ else }}The {{ $labels.alarm }} alarm is active in etcd cluster {{ $labels.cluster }}{{ end }}.'
             description: >-
               {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='alarm_active',member=%q,subject=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='alarm_active',member=%q,subject=%q}[2m]))"
               $labels.cluster $labels.member $labels.alarm $labels.cluster $labels.member $labels.alarm | query }}{{ .Labels.cause }} {{ end -}}
-              {{ $labels.cluster }} rejects writes until the alarm {{ $labels.alarm }}{{ with $labels.member }} on
+              {{ $labels.cluster }} will reject writes until the {{ $labels.alarm }} alarm{{ with $labels.member }} on
               {{ . }}{{ end }} is disarmed. {{- if eq $labels.alarm "NOSPACE" }} {{- range printf
               "max(etcd_monitor_member_db_size_bytes{cluster=%q,member=%q}) or max(last_over_time(etcd_monitor_member_db_size_bytes{cluster=%q}[1h]))"
               $labels.cluster $labels.member $labels.cluster | query }} Size: {{ .Value | humanize1024 }}B {{- range printf
               "min(etcd_monitor_member_db_quota_bytes{cluster=%q,member=%q}) or min(last_over_time(etcd_monitor_member_db_quota_bytes{cluster=%q}[1h]))"
               $labels.cluster $labels.member $labels.cluster | query }}, quota: {{ .Value | humanize1024 }}B{{ end }}.{{ end }}
-              Free space first {{- else }} Do not disarm it before the cause is fixed{{ end }}.
-            resolved: '{{ if eq $labels.alarm "NOSPACE" }}The database of etcd cluster {{ $labels.cluster }} was full{{ else }}The alarm {{ $labels.alarm }} was active in etcd cluster {{ $labels.cluster }}{{ end }}.'
+              Free space first {{- else }} Do not disarm it until the cause is fixed{{ end }}.
+            resolved: '{{ if eq $labels.alarm "NOSPACE" }}The database of etcd cluster {{ $labels.cluster }} was full{{ else }}The {{ $labels.alarm }} alarm was active in etcd cluster {{ $labels.cluster }}{{ end }}.'
             command: etcd-monitor {{ if eq $labels.alarm "NOSPACE" }}ctl repair nospace{{ else }}diagnose{{ end }} --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAlarmActive.md
@@ -859,13 +861,13 @@ spec:
           keep_firing_for: 5m
           labels: {severity: critical, origin: exporter, kind: revision_went_back, type: data_consistency}
           annotations:
-            summary: 'The revision of etcd cluster {{ $labels.cluster }} went back.'
+            summary: 'The revision of etcd cluster {{ $labels.cluster }} has gone backwards.'
             description: >-
               {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='revision_went_back'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='revision_went_back'}[2m]))"
               $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
-              Within the last hour, {{ $labels.cluster }} was restored or lost data. Watching clients miss changes until they
-              are restarted.
-            resolved: 'The revision of etcd cluster {{ $labels.cluster }} went back, and the alert has expired without checking the clients.'
+              Within the last hour, {{ $labels.cluster }} lost data or was restored. Clients with watches will miss changes
+              until they are restarted.
+            resolved: 'The revision of etcd cluster {{ $labels.cluster }} went backwards. The alert has expired, but clients may still need a restart.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdRevisionWentBack.md
@@ -885,12 +887,12 @@ spec:
           keep_firing_for: 5m
           labels: {severity: critical, origin: exporter, kind: member_data_differs, type: data_consistency}
           annotations:
-            summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} has other data than the rest.'
+            summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} has different data from its peers.'
             description: >-
               {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='member_data_differs',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='member_data_differs',member=%q}[2m]))"
               $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
-              Clients of {{ $labels.member }} may read different data than other clients of {{ $labels.cluster }}.
-            resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} had other data than its peers.'
+              Clients of {{ $labels.member }} may not see the same data as other clients of {{ $labels.cluster }}.
+            resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} had different data from its peers.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDataDiffers.md
@@ -905,11 +907,11 @@ spec:
           expr: max by (cluster) (max_over_time(etcd_monitor_cluster_keys_fell[45m])) > 0
           labels: {severity: warning, origin: exporter, kind: keys_fell, type: data_consistency}
           annotations:
-            summary: 'The number of keys in etcd cluster {{ $labels.cluster }} fell sharply.'
+            summary: 'The number of keys in etcd cluster {{ $labels.cluster }} has dropped sharply.'
             description: >-
-              {{ $labels.cluster }} lost {{ $value | printf "%.0f" }} keys within minutes. If that may be a mistake, save a
+              {{ $labels.cluster }} lost {{ $value | printf "%.0f" }} keys within minutes. If this could be a mistake, save a
               snapshot now: deleted keys stay in the history only until the next compaction.
-            resolved: 'The number of keys in etcd cluster {{ $labels.cluster }} fell sharply, and the alert has expired whether or not they are back.'
+            resolved: 'The number of keys in etcd cluster {{ $labels.cluster }} dropped sharply. The alert has expired, but the keys may still be missing.'
             command: etcd-monitor ctl snapshot save now.db --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdKeysFell.md
@@ -955,13 +957,13 @@ spec:
           for: 10m
           labels: {severity: warning, origin: exporter, kind: database_near_quota, type: disk_usage}
           annotations:
-            summary: 'The database of {{ $labels.member }} in etcd cluster {{ $labels.cluster }} is close to its quota.'
+            summary: 'The database on {{ $labels.member }} in etcd cluster {{ $labels.cluster }} is close to its quota.'
             description: >-
               {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='database_near_quota',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='database_near_quota',member=%q}[2m]))"
               $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
               {{ $labels.member }} is at {{ $value | printf "%.3g" | humanizePercentage }} of its quota. At 100%,
-              {{ $labels.cluster }} rejects writes.
-            resolved: 'The database of member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was close to its quota.'
+              {{ $labels.cluster }} will reject writes.
+            resolved: 'The database on member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was close to its quota.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
@@ -993,14 +995,14 @@ spec:
           for: 5m
           labels: {severity: critical, origin: exporter, kind: database_near_quota, type: disk_usage}
           annotations:
-            summary: 'The database of {{ $labels.member }} in etcd cluster {{ $labels.cluster }} has almost reached its quota.'
+            summary: 'The database on {{ $labels.member }} in etcd cluster {{ $labels.cluster }} has almost reached its quota.'
             description: >-
               {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='database_near_quota',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='database_near_quota',member=%q}[2m]))"
               $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
               {{ if $value }}{{ $labels.member }} is at {{ $value | printf "%.3g" | humanizePercentage }} of its quota. At
-              100%, {{ $labels.cluster }} rejects writes{{ else }}{{ $labels.member }} of {{ $labels.cluster }} cannot be
-              measured now. The alert stays until a repair is seen{{ end }}.
-            resolved: 'The database of member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} had almost reached its quota.'
+              100%, {{ $labels.cluster }} will reject writes{{ else }}{{ $labels.member }} in {{ $labels.cluster }} cannot be
+              measured right now. The alert keeps firing until recovery is confirmed{{ end }}.
+            resolved: 'The database on member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} had almost reached its quota.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
@@ -1014,14 +1016,14 @@ spec:
           for: 10m
           labels: {severity: warning, origin: exporter, kind: database_too_large, type: disk_usage}
           annotations:
-            summary: 'The database of {{ $labels.member }} in etcd cluster {{ $labels.cluster }} is larger than the configured limit.'
+            summary: 'The database on {{ $labels.member }} in etcd cluster {{ $labels.cluster }} is larger than the configured limit.'
             description: >-
               {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='database_too_large',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='database_too_large',member=%q}[2m]))"
               $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
-              The database of {{ $labels.member }} in {{ $labels.cluster }} is {{ $value | humanize1024 }}B, above the
-              configured limit. etcd recommends at most 8 GiB: the larger the database, the longer starts, snapshots and
+              The database on {{ $labels.member }} in {{ $labels.cluster }} is {{ $value | humanize1024 }}B, above the
+              configured limit. etcd recommends at most 8 GiB: the larger the database, the longer startups, snapshots and
               defragmentations take.
-            resolved: 'The database of member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was larger than the configured limit.'
+            resolved: 'The database on member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was larger than the configured limit.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
@@ -1039,11 +1041,11 @@ spec:
             time() - max by (cluster) (etcd_monitor_census_timestamp_seconds) < 172800
           labels: {severity: warning, origin: exporter, kind: database_resource_large, type: disk_usage}
           annotations:
-            summary: 'The database of etcd cluster {{ $labels.cluster }} is filled by {{ $labels.resource }}.'
+            summary: 'Much of the database of etcd cluster {{ $labels.cluster }} is taken up by {{ $labels.resource }}.'
             description: >-
               In the last backup of {{ $labels.cluster }}, {{ $labels.resource }} and its old revisions took
-              {{ $value | printf "%.3g" | humanizePercentage }} of the database quota.
-            resolved: 'The database of etcd cluster {{ $labels.cluster }} was filled by {{ $labels.resource }}.'
+              up {{ $value | printf "%.3g" | humanizePercentage }} of the database quota.
+            resolved: 'Much of the database of etcd cluster {{ $labels.cluster }} was taken up by {{ $labels.resource }}.'
             command: etcd-monitor ctl census --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseResourceLarge.md
@@ -1060,11 +1062,11 @@ spec:
           for: 30m
           labels: {severity: info, origin: exporter, kind: database_fragmented, type: disk_usage}
           annotations:
-            summary: 'More than half of the database of {{ $labels.member }} in etcd cluster {{ $labels.cluster }} is free space.'
+            summary: 'More than half of the database on {{ $labels.member }} in etcd cluster {{ $labels.cluster }} is free space.'
             description: >-
               Defragmenting {{ $labels.member }} in {{ $labels.cluster }} would free {{ $value | humanize1024 }}B, which
               counts towards the quota until then.
-            resolved: 'Much of the database of member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was free space.'
+            resolved: 'Much of the database on member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was free space.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFragmented.md
@@ -1188,13 +1190,13 @@ spec:
             , 60)
           labels: {severity: warning, origin: exporter, kind: database_filling_up, type: disk_usage}
           annotations:
-            summary: 'The database of {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is filling up.'
+            summary: 'The database on {{ $labels.member }} in etcd cluster {{ $labels.cluster }} is filling up.'
             description: >-
               {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='database_filling_up',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='database_filling_up',member=%q}[2m]))"
               $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
-              At this rate, {{ $labels.member }} reaches its quota in about
-              {{ $value | humanizeDuration | reReplaceAll "( .+?) .*" "$1" }}. Then {{ $labels.cluster }} rejects writes.
-            resolved: 'The database of member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was filling up.'
+              At this rate, {{ $labels.member }} will reach its quota in about
+              {{ $value | humanizeDuration | reReplaceAll "( .+?) .*" "$1" }}. Then {{ $labels.cluster }} will reject writes.
+            resolved: 'The database on member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was filling up.'
             command: etcd-monitor ctl census --live=30s --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md
@@ -1228,14 +1230,14 @@ spec:
           keep_firing_for: 5m
           labels: {severity: critical, origin: exporter, kind: database_filling_up, type: disk_usage}
           annotations:
-            summary: 'The database of {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is about to reach its quota.'
+            summary: 'The database on {{ $labels.member }} in etcd cluster {{ $labels.cluster }} is about to reach its quota.'
             description: >-
               {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='database_filling_up',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='database_filling_up',member=%q}[2m]))"
               $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
-              {{ if $value }}At this rate, {{ $labels.member }} is full in about
-              {{ $value | humanizeDuration | reReplaceAll "( .+?) .*" "$1" }}{{ else }}No repair of {{ $labels.member }} has
-              been seen{{ end }}. At the quota, {{ $labels.cluster }} rejects writes.
-            resolved: 'The database of member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was about to reach its quota.'
+              {{ if $value }}At this rate, {{ $labels.member }} will be full in about
+              {{ $value | humanizeDuration | reReplaceAll "( .+?) .*" "$1" }}{{ else }}Recovery of {{ $labels.member }} has not
+              been confirmed{{ end }}. At the quota, {{ $labels.cluster }} will reject writes.
+            resolved: 'The database on member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was about to reach its quota.'
             command: etcd-monitor ctl census --live=30s --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md
@@ -1255,12 +1257,12 @@ spec:
           for: 1h
           labels: {severity: warning, origin: exporter, kind: certificate_expiring, type: certificate}
           annotations:
-            summary: 'A certificate of etcd cluster {{ $labels.cluster }} {{ if lt $value 0.0 }}has expired{{ else }}expires in {{ $value | humanizeDuration | reReplaceAll "( .+?) .*" "$1" }}{{ end }}.'
+            summary: 'A certificate for etcd cluster {{ $labels.cluster }} {{ if lt $value 0.0 }}has expired{{ else }}expires in {{ $value | humanizeDuration | reReplaceAll "( .+?) .*" "$1" }}{{ end }}.'
             description: >-
               {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='certificate_expiring',subject=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='certificate_expiring',subject=%q}[2m]))"
               $labels.cluster (print $labels.subject " of " (or $labels.file $labels.endpoint)) $labels.cluster (print $labels.subject " of " (or $labels.file $labels.endpoint)) | query }}{{ .Labels.cause }} {{ end -}}
-              Renew {{ $labels.subject }} ({{ or $labels.file $labels.endpoint }}) of {{ $labels.cluster }}.
-            resolved: 'A certificate of etcd cluster {{ $labels.cluster }} was about to expire, or had expired.'
+              Renew {{ $labels.subject }} ({{ or $labels.file $labels.endpoint }}) for {{ $labels.cluster }}.
+            resolved: 'A certificate for etcd cluster {{ $labels.cluster }} was about to expire, or had expired.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdCertificateExpiring.md
@@ -1288,13 +1290,13 @@ spec:
           for: 10m
           labels: {severity: critical, origin: exporter, kind: certificate_expiring, type: certificate}
           annotations:
-            summary: 'A certificate of etcd cluster {{ $labels.cluster }} {{ if lt $value 0.0 }}has expired{{ else if $value }}expires in {{ $value | humanizeDuration | reReplaceAll "( .+?) .*" "$1" }}{{ else }}was about to expire when it was last seen{{ end }}.'
+            summary: 'A certificate for etcd cluster {{ $labels.cluster }} {{ if lt $value 0.0 }}has expired{{ else if $value }}expires in {{ $value | humanizeDuration | reReplaceAll "( .+?) .*" "$1" }}{{ else }}was about to expire when it was last seen{{ end }}.'
             description: >-
               {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='certificate_expiring',subject=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='certificate_expiring',subject=%q}[2m]))"
               $labels.cluster (print $labels.subject " of " (or $labels.file $labels.endpoint)) $labels.cluster (print $labels.subject " of " (or $labels.file $labels.endpoint)) | query }}{{ .Labels.cause }} {{ end -}}
-              TLS connections fail with an expired certificate. Renew {{ $labels.subject }}
-              ({{ or $labels.file $labels.endpoint }}) of {{ $labels.cluster }}.
-            resolved: 'A certificate of etcd cluster {{ $labels.cluster }} was about to expire, or had expired.'
+              TLS connections fail once a certificate has expired. Renew {{ $labels.subject }}
+              ({{ or $labels.file $labels.endpoint }}) for {{ $labels.cluster }}.
+            resolved: 'A certificate for etcd cluster {{ $labels.cluster }} was about to expire, or had expired.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdCertificateExpiring.md
@@ -1336,7 +1338,7 @@ spec:
             description: >-
               {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='snapshot_never_taken'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='snapshot_never_taken'}[2m]))"
               $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
-              The configured location for backups of {{ $labels.cluster }} is empty or cannot be read.
+              The configured backup location for {{ $labels.cluster }} is empty or cannot be read.
             resolved: 'etcd cluster {{ $labels.cluster }} had no known backup.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
@@ -1365,7 +1367,7 @@ spec:
             summary: 'No recent backup of etcd cluster {{ $labels.cluster }} has been tested by restoring it.'
             description: >-
               There are backups of {{ $labels.cluster }}, but none of the recent ones is known to have passed a test restore.
-            resolved: 'etcd cluster {{ $labels.cluster }} had no recent backup with a test restore.'
+            resolved: 'etcd cluster {{ $labels.cluster }} had no recent backup that was known to have passed a test restore.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSnapshotUnproven.md
@@ -1519,7 +1521,7 @@ spec:
             description: >-
               {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='latency_high',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='latency_high',member=%q}[2m]))"
               $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
-              The 99th percentile latency of {{ $labels.op }} probes through {{ $labels.member }} of {{ $labels.cluster }} is
+              The 99th percentile latency of {{ $labels.op }} probes through {{ $labels.member }} in {{ $labels.cluster }} is
               {{ $value | printf "%.3g" | humanizeDuration }}{{ range printf
               "etcd_monitor:threshold{cluster=%q,name=\"max_latency_seconds\"}" $labels.cluster | query }}; the limit is
               {{ .Value | humanizeDuration }}{{ end }}.
@@ -1561,13 +1563,13 @@ spec:
           for: 2m
           labels: {severity: critical, origin: exporter, kind: latency_slo_burn, type: high_latency}
           annotations:
-            summary: 'etcd cluster {{ $labels.cluster }} is slow or fails for many requests ({{ $labels.op }}).'
+            summary: 'Many requests to etcd cluster {{ $labels.cluster }} are slow or failing ({{ $labels.op }}).'
             description: >-
               {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='latency_slo_burn'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='latency_slo_burn'}[2m]))"
               $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
-              {{ if $value }}In the last hour, {{ $value | printf "%.3g" | humanizePercentage }} of the probes of
+              {{ if $value }}In the last hour, {{ $value | printf "%.3g" | humanizePercentage }} of probes to
               {{ $labels.cluster }} failed or were slow. The objective allows 0.1%{{ else }}{{ $labels.cluster }} cannot be
-              measured now. The alert stays until a repair is seen{{ end }}.
+              measured right now. The alert keeps firing until recovery is confirmed{{ end }}.
             resolved: 'Too many {{ $labels.op }} probes of etcd cluster {{ $labels.cluster }} were slow or failed.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
@@ -1589,11 +1591,11 @@ spec:
           for: 15m
           labels: {severity: warning, origin: exporter, kind: latency_slo_burn, type: high_latency}
           annotations:
-            summary: 'Over hours, etcd cluster {{ $labels.cluster }} has been slow or failed too often ({{ $labels.op }}).'
+            summary: 'In recent hours, too many requests to etcd cluster {{ $labels.cluster }} were slow or failed ({{ $labels.op }}).'
             description: >-
               {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='latency_slo_burn'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='latency_slo_burn'}[2m]))"
               $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
-              In the last six hours, {{ $value | printf "%.3g" | humanizePercentage }} of the probes of {{ $labels.cluster }}
+              In the last six hours, {{ $value | printf "%.3g" | humanizePercentage }} of probes to {{ $labels.cluster }}
               failed or were slow. The objective allows 0.1%.
             resolved: 'Too many {{ $labels.op }} probes of etcd cluster {{ $labels.cluster }} were slow or failed.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
@@ -1669,13 +1671,13 @@ spec:
           for: 10m
           labels: {severity: warning, origin: exporter, kind: wal_fsync_slow, type: high_latency}
           annotations:
-            summary: 'Syncs to the disk of {{ $labels.member }} of etcd cluster {{ $labels.cluster }} are slow.'
+            summary: 'Disk syncs on {{ $labels.member }} in etcd cluster {{ $labels.cluster }} are slow.'
             description: >-
               {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='wal_fsync_slow',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='wal_fsync_slow',member=%q}[2m]))"
               $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
-              WAL syncs on {{ $labels.member }} of {{ $labels.cluster }} take over {{ $value | humanizeDuration }} (p99). Below
+              WAL syncs on {{ $labels.member }} in {{ $labels.cluster }} are taking over {{ $value | humanizeDuration }} (p99). Below
               10ms is healthy. Every write waits for a sync.
-            resolved: 'Syncs to the disk of member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} were slow.'
+            resolved: 'Disk syncs on member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} were slow.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
@@ -1726,14 +1728,14 @@ spec:
           for: 1m
           labels: {severity: critical, origin: exporter, kind: wal_fsync_slow, type: high_latency}
           annotations:
-            summary: 'Syncs to the disk of {{ $labels.member }} of etcd cluster {{ $labels.cluster }} are very slow.'
+            summary: 'Disk syncs on {{ $labels.member }} in etcd cluster {{ $labels.cluster }} are very slow.'
             description: >-
               {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='wal_fsync_slow',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='wal_fsync_slow',member=%q}[2m]))"
               $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
-              {{ if $value }}WAL syncs on {{ $labels.member }} of {{ $labels.cluster }} take over
-              {{ $value | humanizeDuration }} (p99). Expect elections and failed writes{{ else }}{{ $labels.member }} of
-              {{ $labels.cluster }} cannot be measured now. The alert stays until a repair is seen{{ end }}.
-            resolved: 'Syncs to the disk of member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} were slow enough to cause elections.'
+              {{ if $value }}WAL syncs on {{ $labels.member }} in {{ $labels.cluster }} are taking over
+              {{ $value | humanizeDuration }} (p99). Expect elections and failed writes{{ else }}{{ $labels.member }} in
+              {{ $labels.cluster }} cannot be measured right now. The alert keeps firing until recovery is confirmed{{ end }}.
+            resolved: 'Disk syncs on member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} were slow enough to cause elections.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
@@ -1753,12 +1755,12 @@ spec:
           for: 5m
           labels: {severity: warning, origin: exporter, kind: member_stalling, type: high_latency}
           annotations:
-            summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} stalls repeatedly.'
+            summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} keeps stalling.'
             description: >-
               {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='member_stalling',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='member_stalling',member=%q}[2m]))"
               $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
-              {{ $labels.member }} of {{ $labels.cluster }} stood still for seconds, {{ $value | printf "%.0f" }} times in the
-              last hour. Each stall can expire leases and cause an election.
+              {{ $labels.member }} in {{ $labels.cluster }} stalled {{ $value | printf "%.0f" }} times in the last hour, for
+              seconds at a time. Each stall can expire leases and cause an election.
             resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} stalled repeatedly.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
@@ -1775,11 +1777,11 @@ spec:
           for: 10m
           labels: {severity: warning, origin: exporter, kind: backend_commit_slow, type: high_latency}
           annotations:
-            summary: 'Database commits on {{ $labels.member }} of etcd cluster {{ $labels.cluster }} are slow.'
+            summary: 'Database commits on {{ $labels.member }} in etcd cluster {{ $labels.cluster }} are slow.'
             description: >-
               {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='backend_commit_slow',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='backend_commit_slow',member=%q}[2m]))"
               $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
-              Commits on {{ $labels.member }} of {{ $labels.cluster }} take over {{ $value | humanizeDuration }} (p99). Below
+              Commits on {{ $labels.member }} in {{ $labels.cluster }} are taking over {{ $value | humanizeDuration }} (p99). Below
               25ms is healthy.
             resolved: 'Database commits on member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} were slow.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
@@ -1809,7 +1811,7 @@ spec:
               {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='peer_round_trip_slow',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='peer_round_trip_slow',member=%q}[2m]))"
               $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
               Most round trips from {{ $labels.member }} to {{ $labels.peer }} in {{ $labels.cluster }} take more than
-              {{ $value | humanizeDuration }}, including the peer's response time. They must fit the heartbeat interval (100ms
+              {{ $value | humanizeDuration }}, including the peer's response time. They must fit within the heartbeat interval (100ms
               by default).
             resolved: 'The network from member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} to its peer {{ $labels.peer }} was slow.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
@@ -1825,7 +1827,7 @@ spec:
           annotations:
             summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is being defragmented.'
             description: >-
-              {{ $labels.member }} of {{ $labels.cluster }} does not respond until its defragmentation is finished.
+              {{ $labels.member }} in {{ $labels.cluster }} will not respond until its defragmentation has finished.
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDefragRunning.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1844,8 +1846,8 @@ spec:
             description: >-
               {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='proposals_pending',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='proposals_pending',member=%q}[2m]))"
               $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
-              At least {{ $value | printf "%.0f" }} writes have been pending on {{ $labels.member }} of {{ $labels.cluster }}
-              for minutes.
+              At least {{ $value | printf "%.0f" }} writes have been pending on {{ $labels.member }} in {{ $labels.cluster }}
+              for several minutes.
             resolved: 'Writes were queuing up on member {{ $labels.member }} of etcd cluster {{ $labels.cluster }}.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
@@ -1864,11 +1866,11 @@ spec:
           keep_firing_for: 3m
           labels: {severity: warning, origin: exporter, kind: proposals_failing, type: proposal_queue}
           annotations:
-            summary: 'Writes through {{ $labels.member }} of etcd cluster {{ $labels.cluster }} are failing.'
+            summary: 'Writes through {{ $labels.member }} in etcd cluster {{ $labels.cluster }} are failing.'
             description: >-
               {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='proposals_failing',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='proposals_failing',member=%q}[2m]))"
               $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
-              {{ $value | printf "%.0f" }} proposals through {{ $labels.member }} of {{ $labels.cluster }} failed within five
+              {{ $value | printf "%.0f" }} proposals through {{ $labels.member }} in {{ $labels.cluster }} failed within five
               minutes, although the cluster has a quorum.
             resolved: 'Writes through member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} were failing.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
@@ -1891,8 +1893,8 @@ spec:
             description: >-
               {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='apply_lag',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='apply_lag',member=%q}[2m]))"
               $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
-              {{ $labels.member }} of {{ $labels.cluster }} has a backlog of {{ $value | printf "%.0f" }} committed entries
-              that it has not applied. At 5000 etcd rejects further proposals.
+              {{ $labels.member }} in {{ $labels.cluster }} has a backlog of {{ $value | printf "%.0f" }} committed entries
+              that it has not applied. At 5000, etcd will reject further proposals.
             resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} did not apply writes fast enough.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
@@ -1909,7 +1911,7 @@ spec:
             description: >-
               {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='slow_applies',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='slow_applies',member=%q}[2m]))"
               $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
-              On {{ $labels.member }} of {{ $labels.cluster }}, {{ $value | printf "%.2f" }} requests per second take more than
+              On {{ $labels.member }} in {{ $labels.cluster }}, {{ $value | printf "%.2f" }} requests per second are taking more than
               100ms to apply. The member's log shows them.
             resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was slow to apply requests.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
@@ -1994,8 +1996,8 @@ spec:
               {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='grpc_error_budget_burn'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='grpc_error_budget_burn'}[2m]))"
               $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
               {{ if $value }}In the last hour, {{ $value | printf "%.3g" | humanizePercentage }} of the requests to
-              {{ $labels.cluster }} failed. The objective allows 0.1%{{ else }}{{ $labels.cluster }} cannot be measured now.
-              The alert stays until a repair is seen{{ end }}.
+              {{ $labels.cluster }} failed. The objective allows 0.1%{{ else }}{{ $labels.cluster }} cannot be measured right now.
+              The alert keeps firing until recovery is confirmed{{ end }}.
             resolved: 'Too many requests to etcd cluster {{ $labels.cluster }} were failing.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
@@ -2014,7 +2016,7 @@ spec:
             description: >-
               {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='grpc_error_budget_burn'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='grpc_error_budget_burn'}[2m]))"
               $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
-              Within the last five minutes, {{ $value | printf "%.3g" | humanizePercentage }} of the requests to
+              In the last five minutes, {{ $value | printf "%.3g" | humanizePercentage }} of the requests to
               {{ $labels.cluster }} failed{{ range printf "etcd_monitor:threshold{cluster=%q,name=\"max_error_ratio\"}"
               $labels.cluster | query }}; the limit is {{ .Value | humanizePercentage }}{{ end }}.
             resolved: 'Too many requests to etcd cluster {{ $labels.cluster }} were failing.'
@@ -2043,11 +2045,11 @@ spec:
           for: 15m
           labels: {severity: warning, origin: exporter, kind: grpc_errors_slow_burn, type: errors}
           annotations:
-            summary: 'Too many requests to etcd cluster {{ $labels.cluster }} have failed: the error budget is burning.'
+            summary: 'Failed requests to etcd cluster {{ $labels.cluster }} are using up the error budget.'
             description: >-
-              Within the last hours, {{ $value | printf "%.3g" | humanizePercentage }} of the requests to {{ $labels.cluster }}
+              In recent hours, {{ $value | printf "%.3g" | humanizePercentage }} of the requests to {{ $labels.cluster }}
               failed. The objective allows 0.1%.
-            resolved: 'Over hours, too many requests to etcd cluster {{ $labels.cluster }} failed.'
+            resolved: 'Too many requests to etcd cluster {{ $labels.cluster }} failed over several hours.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorsSlowBurn.md
@@ -2069,8 +2071,8 @@ spec:
           annotations:
             summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is running out of file descriptors.'
             description: >-
-              {{ $labels.member }} of {{ $labels.cluster }} has used {{ $value | printf "%.3g" | humanizePercentage }} of its
-              file descriptors. At 100%, it rejects connections and cannot open its write-ahead log.
+              {{ $labels.member }} in {{ $labels.cluster }} is using {{ $value | printf "%.3g" | humanizePercentage }} of its
+              file descriptors. At 100%, it will reject connections and be unable to open its write-ahead log.
             resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was running out of file descriptors.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
@@ -2085,11 +2087,11 @@ spec:
           for: 10m
           labels: {severity: warning, origin: exporter, kind: memory_high, type: resource}
           annotations:
-            summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} uses too much memory.'
+            summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is using too much memory.'
             description: >-
-              {{ $labels.member }} of {{ $labels.cluster }} uses {{ $value | humanize1024 }}B of memory, above the
+              {{ $labels.member }} in {{ $labels.cluster }} is using {{ $value | humanize1024 }}B of memory, above the
               configured limit. This includes the database, which is memory-mapped.
-            resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} used too much memory.'
+            resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was using too much memory.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemoryHigh.md
@@ -2108,7 +2110,7 @@ spec:
             description: >-
               {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='cpu_high',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='cpu_high',member=%q}[2m]))"
               $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
-              {{ $labels.member }} of {{ $labels.cluster }} uses {{ $value | printf "%.3g" | humanizePercentage }} of the CPUs
+              {{ $labels.member }} in {{ $labels.cluster }} is using {{ $value | printf "%.3g" | humanizePercentage }} of the CPUs
               available to it. Heartbeats will soon be late, and the cluster may lose its leader.
             resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was short of CPU.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
@@ -2121,13 +2123,13 @@ spec:
           for: 5m
           labels: {severity: warning, origin: exporter, kind: slow_watchers, type: resource}
           annotations:
-            summary: 'Watchers on {{ $labels.member }} of etcd cluster {{ $labels.cluster }} cannot keep up.'
+            summary: 'Watchers on {{ $labels.member }} in etcd cluster {{ $labels.cluster }} cannot keep up.'
             description: >-
               {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='slow_watchers',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='slow_watchers',member=%q}[2m]))"
               $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
-              At least {{ $value | printf "%.0f" }} watchers on {{ $labels.member }} of {{ $labels.cluster }} have been behind
-              for more than ten minutes. Their clients act on stale data, and the member keeps the pending events in memory.
-            resolved: 'Watchers on member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} did not keep up.'
+              At least {{ $value | printf "%.0f" }} watchers on {{ $labels.member }} in {{ $labels.cluster }} have been behind
+              for more than ten minutes. Their clients are acting on stale data, and the member is holding the pending events in memory.
+            resolved: 'Watchers on member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} were not keeping up.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSlowWatchers.md
@@ -2147,10 +2149,10 @@ spec:
           for: 15m
           labels: {severity: warning, origin: exporter, kind: watcher_explosion, type: resource}
           annotations:
-            summary: 'The number of watchers on {{ $labels.member }} of etcd cluster {{ $labels.cluster }} has doubled within a day.'
+            summary: 'The number of watchers on {{ $labels.member }} in etcd cluster {{ $labels.cluster }} has doubled within a day.'
             description: >-
-              {{ $labels.member }} of {{ $labels.cluster }} has {{ $value | printf "%.0f" }} watchers, more than twice as many
-              as a day ago. Either a client leaks watchers, or there are many new clients.
+              {{ $labels.member }} in {{ $labels.cluster }} has {{ $value | printf "%.0f" }} watchers, more than twice as many
+              as a day ago. Either a client is leaking watchers, or there are many new clients.
             resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} had many more watchers than a day before.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
@@ -2211,15 +2213,15 @@ spec:
             )
           labels: {severity: warning, origin: exporter, kind: benchmark_slo_violated, type: benchmark}
           annotations:
-            summary: 'The benchmark {{ $labels.benchmark }} of etcd cluster {{ $labels.cluster }} missed its objective {{ $labels.slo }}.'
+            summary: 'The {{ $labels.benchmark }} benchmark of etcd cluster {{ $labels.cluster }} missed its {{ $labels.slo }} objective.'
             description: >-
-              When last measured, the benchmark {{ $labels.benchmark }} against {{ $labels.cluster }} missed the objective
-              {{ $labels.slo }}{{ range printf "max by (slo) (etcd_monitor_benchmark_slo_target{cluster=%q,type=%q,slo=%q})"
+              When last measured, the {{ $labels.benchmark }} benchmark against {{ $labels.cluster }} missed the {{ $labels.slo }}
+              objective{{ range printf "max by (slo) (etcd_monitor_benchmark_slo_target{cluster=%q,type=%q,slo=%q})"
               $labels.cluster $labels.benchmark $labels.slo | query }}; the target is
               {{ if match "latency" $labels.slo }}{{ .Value | humanizeDuration }}
               {{- else if eq $labels.slo "error_rate" }}{{ .Value | humanizePercentage }}
               {{- else }}{{ .Value | printf "%.0f" }} operations per second{{ end }}{{ end }}.
-            resolved: 'The benchmark {{ $labels.benchmark }} of etcd cluster {{ $labels.cluster }} missed its objective {{ $labels.slo }}.'
+            resolved: 'The {{ $labels.benchmark }} benchmark of etcd cluster {{ $labels.cluster }} missed its {{ $labels.slo }} objective.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBenchmarkSLOViolated.md
@@ -2242,13 +2244,13 @@ spec:
           keep_firing_for: 5m
           labels: {severity: warning, origin: exporter, kind: benchmark_failing, type: benchmark}
           annotations:
-            summary: 'The benchmark {{ $labels.benchmark }} of etcd cluster {{ $labels.cluster }} is failing.'
+            summary: 'The {{ $labels.benchmark }} benchmark of etcd cluster {{ $labels.cluster }} is failing.'
             description: >-
-              The last run of the benchmark {{ $labels.benchmark }} of {{ $labels.cluster }} failed, and no recent
-              success is known. Its log has the reason.
-            resolved: 'The benchmark {{ $labels.benchmark }} of etcd cluster {{ $labels.cluster }} was failing.'
+              The last run of the {{ $labels.benchmark }} benchmark against {{ $labels.cluster }} failed, and there is
+              no record of a recent success. See the benchmark's log for the reason.
+            resolved: 'The {{ $labels.benchmark }} benchmark of etcd cluster {{ $labels.cluster }} was failing.'
             command: curl -sS http://localhost:9091/metrics | grep benchmark_last_
-            run_on: the host of the Pushgateway
+            run_on: the Pushgateway host
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBenchmarkFailing.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -2259,12 +2261,12 @@ spec:
           for: 5m
           labels: {severity: warning, origin: exporter, kind: benchmark_stale, type: benchmark}
           annotations:
-            summary: 'The benchmark {{ $labels.benchmark }} of etcd cluster {{ $labels.cluster }} has stopped running.'
+            summary: 'The {{ $labels.benchmark }} benchmark of etcd cluster {{ $labels.cluster }} has stopped running.'
             description: >-
-              The benchmark {{ $labels.benchmark }} of {{ $labels.cluster }} last ran
+              The {{ $labels.benchmark }} benchmark against {{ $labels.cluster }} last ran
               {{ $value | humanizeDuration | reReplaceAll "( .+?) .*" "$1" }} ago, more than twice its interval. A drop in
               performance would go unnoticed.
-            resolved: 'The benchmark {{ $labels.benchmark }} of etcd cluster {{ $labels.cluster }} was overdue.'
+            resolved: 'The {{ $labels.benchmark }} benchmark of etcd cluster {{ $labels.cluster }} was overdue.'
             command: kubectl get cronjobs,jobs -A | grep benchmark
             run_on: a machine whose kubectl reaches the benchmark of {{ $labels.cluster }}
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBenchmarkStale.md
@@ -2282,13 +2284,13 @@ spec:
           for: 5m
           labels: {severity: warning, origin: exporter, kind: benchmark_push_failing, type: benchmark}
           annotations:
-            summary: 'The Pushgateway rejects results of the benchmark {{ $labels.benchmark }} of etcd cluster {{ $labels.cluster }}.'
+            summary: 'The Pushgateway is rejecting results from the {{ $labels.benchmark }} benchmark of etcd cluster {{ $labels.cluster }}.'
             description: >-
-              The Pushgateway rejected the latest results of the benchmark {{ $labels.benchmark }} of
-              {{ $labels.cluster }} at {{ $value | humanizeTimestamp }}. The figures it exposes are older.
-            resolved: 'The Pushgateway rejected results of the benchmark {{ $labels.benchmark }} of etcd cluster {{ $labels.cluster }}.'
+              The Pushgateway rejected the latest results from the {{ $labels.benchmark }} benchmark of
+              {{ $labels.cluster }} at {{ $value | humanizeTimestamp }}. It is still exposing older results.
+            resolved: 'The Pushgateway rejected results from the {{ $labels.benchmark }} benchmark of etcd cluster {{ $labels.cluster }}.'
             command: curl -sS http://localhost:9091/metrics | grep -E '^push_(failure_)?time_seconds'
-            run_on: the host of the Pushgateway
+            run_on: the Pushgateway host
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBenchmarkPushFailing.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -2442,9 +2444,9 @@ spec:
           keep_firing_for: 5m
           labels: {severity: none, origin: exporter, kind: monitor_down, type: monitoring}
           annotations:
-            summary: 'An etcd-monitor of etcd cluster {{ $labels.cluster }} does not respond.'
+            summary: 'An etcd-monitor instance for etcd cluster {{ $labels.cluster }} is not responding.'
             description: >-
-              Prometheus cannot scrape an etcd-monitor that monitors {{ $labels.cluster }}. Alerts about members that are
+              Prometheus cannot scrape an etcd-monitor instance that monitors {{ $labels.cluster }}. Alerts about members that are
               scraped through it are muted.
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorDown.md
             dashboard_url: /d/etcd-monitor-cluster
@@ -2481,14 +2483,14 @@ spec:
           keep_firing_for: 3m
           labels: {severity: critical, origin: exporter, kind: monitor_down, type: monitoring}
           annotations:
-            summary: 'etcd-monitor{{ with $labels.instance }} {{ . }}{{ end }} is down{{ with printf "etcd_monitor:exporter_missed{job=%q,instance=%q,cluster!=%q}" $labels.job $labels.instance $labels.cluster | query | sortByLabel "cluster" }}, so nothing monitors etcd cluster {{ (first .).Labels.cluster }}{{ if gt (len .) 1 }} and others{{ end }}{{ end }}.'
+            summary: 'etcd-monitor{{ with $labels.instance }} {{ . }}{{ end }} is down{{ with printf "etcd_monitor:exporter_missed{job=%q,instance=%q,cluster!=%q}" $labels.job $labels.instance $labels.cluster | query | sortByLabel "cluster" }}, so nothing is monitoring etcd cluster {{ (first .).Labels.cluster }}{{ if gt (len .) 1 }} and others{{ end }}{{ end }}.'
             description: >-
               Prometheus cannot scrape etcd-monitor{{ with $labels.instance }} at {{ . }}{{ end }}. Clusters that only
               this exporter monitors could fail without an
-              alert{{ with printf "etcd_monitor:exporter_missed{job=%q,instance=%q,cluster!=%q}" $labels.job $labels.instance $labels.cluster | query | sortByLabel "cluster" }}. Not monitored now:
+              alert{{ with printf "etcd_monitor:exporter_missed{job=%q,instance=%q,cluster!=%q}" $labels.job $labels.instance $labels.cluster | query | sortByLabel "cluster" }}. Currently unmonitored:
               {{ range $i, $c := . }}{{ if lt $i 20 }}{{ if $i }}, {{ end }}{{ .Labels.cluster }}{{ end }}{{ end }}{{ if gt (len .) 20 }}
               and others, {{ len . }} in total{{ end }}{{ end }}.
-            resolved: 'etcd-monitor{{ with $labels.instance }} {{ . }}{{ end }} was down{{ with printf "etcd_monitor:exporter_missed{job=%q,instance=%q,cluster!=%q}" $labels.job $labels.instance $labels.cluster | query | sortByLabel "cluster" }}, so nothing monitored etcd cluster {{ (first .).Labels.cluster }}{{ if gt (len .) 1 }} and others{{ end }}{{ end }}.'
+            resolved: 'etcd-monitor{{ with $labels.instance }} {{ . }}{{ end }} was down{{ with printf "etcd_monitor:exporter_missed{job=%q,instance=%q,cluster!=%q}" $labels.job $labels.instance $labels.cluster | query | sortByLabel "cluster" }}, so nothing was monitoring etcd cluster {{ (first .).Labels.cluster }}{{ if gt (len .) 1 }} and others{{ end }}{{ end }}.'
             command: journalctl -u etcd-monitor | tail -20
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorDown.md
@@ -2499,10 +2501,10 @@ spec:
           for: 15m
           labels: {severity: warning, origin: exporter, kind: monitor_down, type: monitoring}
           annotations:
-            summary: 'etcd-monitor {{ $labels.instance }} is down, but others still monitor its clusters.'
+            summary: 'etcd-monitor {{ $labels.instance }} is down, but other instances are still monitoring its clusters.'
             description: >-
-              Prometheus cannot scrape etcd-monitor at {{ $labels.instance }}. Every cluster that it monitors is still
-              monitored by another etcd-monitor.
+              Prometheus cannot scrape etcd-monitor at {{ $labels.instance }}. Each of its clusters is still monitored
+              by another instance.
             resolved: 'etcd-monitor{{ with $labels.instance }} {{ . }}{{ end }} was down.'
             command: journalctl -u etcd-monitor | tail -20
             run_on: the exporter's host, as root
@@ -2516,13 +2518,13 @@ spec:
           for: 10m
           labels: {severity: warning, origin: exporter, kind: labels_replaced, type: monitoring}
           annotations:
-            summary: 'All clusters of etcd-monitor {{ $labels.instance }} look like the one etcd cluster {{ $labels.cluster }}.'
+            summary: 'All clusters monitored by etcd-monitor {{ $labels.instance }} appear as etcd cluster {{ $labels.cluster }}.'
             description: >-
-              Prometheus replaces the label `cluster` of the metrics of etcd-monitor at {{ $labels.instance }} by a label of
-              the target. If it monitors several clusters, one that works hides the failure of another.
-            resolved: 'All clusters of etcd-monitor {{ $labels.instance }} looked like the one etcd cluster {{ $labels.cluster }}.'
+              Prometheus is overwriting the `cluster` label on metrics from etcd-monitor at {{ $labels.instance }} with a target label.
+              If the exporter monitors several clusters, a healthy one hides the failure of another.
+            resolved: 'All clusters monitored by etcd-monitor {{ $labels.instance }} appeared as etcd cluster {{ $labels.cluster }}.'
             command: etcd-monitor check prometheus http://localhost:9090
-            run_on: the host of Prometheus
+            run_on: the Prometheus host
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorLabelsReplaced.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -2536,8 +2538,8 @@ spec:
           annotations:
             summary: 'etcd-monitor {{ $labels.instance }} has rejected its new configuration.'
             description: >-
-              The configuration of etcd-monitor at {{ $labels.instance }} has a mistake. The previous one stays in use
-              until etcd-monitor is restarted, which then fails.
+              The configuration of etcd-monitor at {{ $labels.instance }} is invalid. The previous configuration is still in use,
+              but the next restart will fail.
             resolved: 'etcd-monitor {{ $labels.instance }} had rejected its new configuration.'
             command: etcd-monitor check config /etc/etcd-monitor/etcd-monitor.yml
             run_on: the exporter's host, as root
@@ -2550,11 +2552,11 @@ spec:
           keep_firing_for: 3m
           labels: {severity: warning, origin: exporter, kind: collector_failed, type: monitoring}
           annotations:
-            summary: 'The collector {{ $labels.collector }} of etcd-monitor fails for etcd cluster {{ $labels.cluster }}.'
+            summary: 'The {{ $labels.collector }} collector in etcd-monitor is failing for etcd cluster {{ $labels.cluster }}.'
             description: >-
-              The collector {{ $labels.collector }} fails for {{ $labels.cluster }}. Alerts that need its metrics cannot
+              The {{ $labels.collector }} collector is failing for {{ $labels.cluster }}. Alerts that need its metrics cannot
               fire.
-            resolved: 'The collector {{ $labels.collector }} of etcd-monitor failed for etcd cluster {{ $labels.cluster }}.'
+            resolved: 'The {{ $labels.collector }} collector in etcd-monitor was failing for etcd cluster {{ $labels.cluster }}.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorScrapeErrors.md
@@ -2574,7 +2576,7 @@ spec:
             description: >-
               {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='quorum_unknown'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='quorum_unknown'}[2m]))"
               $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
-              Members of {{ $labels.cluster }} respond, but etcd-monitor cannot confirm a quorum: {{ $labels.reason }}. If the
+              Members of {{ $labels.cluster }} are responding, but etcd-monitor cannot confirm a quorum: {{ $labels.reason }}. If the
               cluster loses its quorum, EtcdQuorumLost will not fire.
             resolved: 'It was unknown whether etcd cluster {{ $labels.cluster }} had a quorum.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
@@ -2623,7 +2625,7 @@ spec:
           keep_firing_for: 3m
           labels: {severity: warning, origin: exporter, kind: digest_failed, type: monitoring}
           annotations:
-            summary: 'etcd-monitor cannot read the metrics of {{ $labels.member }} of etcd cluster {{ $labels.cluster }} ({{ $labels.reason }}).'
+            summary: 'etcd-monitor cannot read metrics from {{ $labels.member }} in etcd cluster {{ $labels.cluster }} ({{ $labels.reason }}).'
             description: >-
               The member's own metrics cannot be read: {{ $labels.reason }}. Alerts on its disk, requests, watchers,
               memory and file descriptors cannot fire.
@@ -2674,8 +2676,8 @@ spec:
           annotations:
             summary: 'etcd-monitor {{ $labels.instance }} cannot write history to its database.'
             description: >-
-              For ten minutes, every attempt of etcd-monitor {{ $labels.instance }} (job {{ $labels.job }}) to write to its
-              database has failed. History waits in memory; when that is full, the oldest is lost.
+              For ten minutes, every attempt by etcd-monitor {{ $labels.instance }} (job {{ $labels.job }}) to write to its
+              database has failed. History is buffered in memory. Once the buffer is full, the oldest rows are lost.
             resolved: 'etcd-monitor {{ $labels.instance }} was unable to write history to its database.'
             command: journalctl -u etcd-monitor | grep 'history cannot be written' | tail -3
             run_on: the exporter's host, as root
@@ -2691,7 +2693,7 @@ spec:
             summary: 'etcd-monitor {{ $labels.instance }} is losing history.'
             description: >-
               etcd-monitor {{ $labels.instance }} (job {{ $labels.job }}) dropped {{ if $value }}{{ $value | printf "%.0f" }}
-              {{ end }}rows of history in the last 15 minutes: its database takes them too slowly, or not at all.
+              {{ end }}rows of history in the last 15 minutes. Its database is accepting them too slowly or not at all.
             resolved: 'etcd-monitor {{ $labels.instance }} was losing history.'
             command: journalctl -u etcd-monitor | grep history | tail -3
             run_on: the exporter's host, as root
@@ -2707,12 +2709,12 @@ spec:
           keep_firing_for: 3m
           labels: {severity: warning, origin: exporter, kind: storage_nearly_full, type: monitoring}
           annotations:
-            summary: 'The disk with the history of etcd-monitor {{ $labels.instance }} is nearly full.'
+            summary: 'The history disk of etcd-monitor {{ $labels.instance }} is nearly full.'
             description: >-
-              {{ if $value }}Only {{ $value | humanize1024 }}B{{ else }}Less than 512MiB{{ end }} are free
+              {{ if $value }}Only {{ $value | humanize1024 }}B{{ else }}Less than 512MiB{{ end }} is free
               where etcd-monitor {{ $labels.instance }} (job {{ $labels.job }}) keeps
-              its history. Once the disk is full, no more history is stored.
-            resolved: 'The disk with the history of etcd-monitor {{ $labels.instance }} was nearly full.'
+              its history. Once the disk is full, no more history can be stored.
+            resolved: 'The history disk of etcd-monitor {{ $labels.instance }} was nearly full.'
             command: df -h /var/lib/etcd-monitor
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorStorageNearlyFull.md
@@ -2726,11 +2728,11 @@ spec:
           keep_firing_for: 3m
           labels: {severity: info, origin: exporter, kind: remedy_proposed, type: monitoring}
           annotations:
-            summary: 'The remediation policy {{ $labels.policy }} proposes a remedy for etcd cluster {{ $labels.cluster }}.'
+            summary: 'The {{ $labels.policy }} remediation policy proposes a remedy for etcd cluster {{ $labels.cluster }}.'
             description: >-
-              The conditions of the policy {{ $labels.policy }} hold for {{ $labels.cluster }}. The page of the cluster shows
-              the steps, and the command that carries them out.
-            resolved: 'The remediation policy {{ $labels.policy }} proposed a remedy for etcd cluster {{ $labels.cluster }}.'
+              The conditions of the {{ $labels.policy }} policy are met for {{ $labels.cluster }}. The cluster's status page shows
+              the steps and the command that runs them.
+            resolved: 'The {{ $labels.policy }} remediation policy proposed a remedy for etcd cluster {{ $labels.cluster }}.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdRemedyProposed.md
@@ -2742,11 +2744,11 @@ spec:
           keep_firing_for: 5m
           labels: {severity: warning, origin: exporter, kind: remedy_failed, type: monitoring}
           annotations:
-            summary: 'The remediation policy {{ $labels.policy }} could not repair etcd cluster {{ $labels.cluster }}.'
+            summary: 'The {{ $labels.policy }} remediation policy could not repair etcd cluster {{ $labels.cluster }}.'
             description: >-
-              The last remedy of the policy {{ $labels.policy }} for {{ $labels.cluster }} has failed. The page of the cluster
+              The last remedy that the {{ $labels.policy }} policy ran on {{ $labels.cluster }} failed. The cluster's status page
               shows why.
-            resolved: 'The remediation policy {{ $labels.policy }} failed to repair etcd cluster {{ $labels.cluster }}.'
+            resolved: 'The {{ $labels.policy }} remediation policy failed to repair etcd cluster {{ $labels.cluster }}.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdRemedyFailed.md
@@ -2758,11 +2760,11 @@ spec:
           keep_firing_for: 3m
           labels: {severity: warning, origin: exporter, kind: lock_left_behind, type: monitoring}
           annotations:
-            summary: 'An operation has held the lock of etcd cluster {{ $labels.cluster }} for more than 15 minutes.'
+            summary: 'An operation has held the lock on etcd cluster {{ $labels.cluster }} for more than 15 minutes.'
             description: >-
-              No other operation or remedy can start on {{ $labels.cluster }}. The page of the cluster shows who holds the
+              No other operation or remedy can start on {{ $labels.cluster }}. The cluster's status page shows who holds the
               lock, and the command that releases it if that process has crashed.
-            resolved: 'An operation held the lock of etcd cluster {{ $labels.cluster }} for too long.'
+            resolved: 'An operation held the lock on etcd cluster {{ $labels.cluster }} for too long.'
             command: etcd-monitor ctl unlock --dry-run --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLockLeftBehind.md
@@ -2842,11 +2844,11 @@ spec:
           annotations:
             summary: 'Some alerts for etcd cluster {{ $labels.cluster }} cannot fire, because metrics are missing.'
             description: >-
-              Prometheus has no {{ $labels.missing }} for {{ $labels.cluster }}, although its collector is on. A filter
-              probably drops it, with the rest of its family.
-            resolved: 'The alerts for etcd cluster {{ $labels.cluster }} lacked the metric {{ $labels.missing }}.'
+              Prometheus has no {{ $labels.missing }} for {{ $labels.cluster }}, although its collector is enabled. A filter
+              is probably dropping it and related metrics.
+            resolved: 'The alerts for etcd cluster {{ $labels.cluster }} were missing the {{ $labels.missing }} metric.'
             command: etcd-monitor check prometheus http://localhost:9090
-            run_on: the host of Prometheus
+            run_on: the Prometheus host
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMetricsMissing.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -2862,11 +2864,11 @@ spec:
           annotations:
             summary: 'Prometheus has never reached etcd-monitor {{ $labels.instance }}.'
             description: >-
-              Every scrape of {{ $labels.instance }} (job {{ $labels.job }}) has failed for 15 minutes, and no earlier one is
-              known. Clusters that only this exporter monitors could fail without an alert.
+              Every scrape of {{ $labels.instance }} (job {{ $labels.job }}) has failed for 15 minutes, with no record of an
+              earlier success. Clusters that only this exporter monitors could fail without an alert.
             resolved: 'Prometheus had never reached etcd-monitor {{ $labels.instance }}.'
             command: etcd-monitor check prometheus http://localhost:9090
-            run_on: the host of Prometheus
+            run_on: the Prometheus host
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerTargetNeverUp.md
             dashboard_url: /d/etcd-monitor-cluster
 
@@ -2875,11 +2877,11 @@ spec:
           for: 15m
           labels: {severity: info, origin: exporter, kind: scrape_slow, type: monitoring}
           annotations:
-            summary: 'Checking etcd cluster {{ $labels.cluster }} takes {{ $value | printf "%.3g" | humanizeDuration }}.'
+            summary: 'Checking etcd cluster {{ $labels.cluster }} is taking {{ $value | printf "%.3g" | humanizeDuration }}.'
             description: >-
-              For at least 15 minutes, every round of checks of {{ $labels.cluster }} has taken
+              For at least 15 minutes, every round of checks on {{ $labels.cluster }} has taken
               {{ $value | printf "%.3g" | humanizeDuration }} or longer. A member that hangs delays each round until the
-              timeout, and alerts are delayed by as much.
+              timeout, which delays alerts by the same amount.
             resolved: 'The checks of etcd cluster {{ $labels.cluster }} were slow.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
@@ -2892,10 +2894,10 @@ spec:
           expr: vector(1)
           labels: {severity: none, origin: exporter, kind: watchdog, type: monitoring}
           annotations:
-            summary: 'The alerting pipeline of etcd-monitor works.'
+            summary: 'The etcd-monitor alerting pipeline is working.'
             description: >-
-              This alert always fires. If it stops arriving, either Prometheus no longer evaluates rules or Alertmanager
-              no longer delivers alerts.
+              This alert always fires. If it stops arriving, either Prometheus has stopped evaluating rules or Alertmanager
+              has stopped delivering alerts.
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorWatchdog.md
             dashboard_url: /d/etcd-monitor-cluster
 
@@ -2934,13 +2936,13 @@ spec:
           keep_firing_for: 3m
           labels: {severity: warning, origin: exporter, kind: finding_persists, type: cluster_health}
           annotations:
-            summary: 'etcd cluster {{ $labels.cluster }} has the finding {{ $labels.code }}.'
+            summary: 'etcd cluster {{ $labels.cluster }} has a persistent {{ $labels.code }} finding.'
             description: >-
               {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='finding_persists',member=%q,subject=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='finding_persists',member=%q,subject=%q}[2m]))"
               $labels.cluster $labels.member $labels.code $labels.cluster $labels.member $labels.code | query }}{{ .Labels.cause }} {{ end -}}
               {{ $labels.code }} has lasted for ten minutes{{ with $labels.member }} on {{ . }}{{ end }} in
               {{ $labels.cluster }}.
-            resolved: 'etcd cluster {{ $labels.cluster }} had the finding {{ $labels.code }}.'
+            resolved: 'etcd cluster {{ $labels.cluster }} had a persistent {{ $labels.code }} finding.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdFindingPersists.md
@@ -2959,7 +2961,7 @@ spec:
             , "fault_severity", "$1", "severity", "(.*)"))
           labels: {severity: none, origin: exporter, type: monitoring}
           annotations:
-            summary: 'A fault of etcd cluster {{ $labels.cluster }} has its own alert ({{ $labels.kind }}).'
-            description: That alert fires, is about to, or has just ended. Alerts on its consequences are muted.
+            summary: 'A fault in etcd cluster {{ $labels.cluster }} has its own alert ({{ $labels.kind }}).'
+            description: That alert is firing, is pending or has just resolved. Alerts on its consequences are muted.
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdFaultKnown.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
