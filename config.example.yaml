@@ -1,4 +1,4 @@
-# Configuration of etcd-monitor, with every key.
+# Example etcd-monitor configuration that lists every key.
 #
 # Active keys are set to their default. Keys that are commented out, as
 # "#key: value", have no default, cannot be combined with another key, or are
@@ -13,23 +13,24 @@ etcd:
   # One endpoint is enough: the other members are discovered. The scheme is https
   # if TLS is configured.
   endpoints: ["localhost:2379"]
-  # Instead of endpoints: a domain with SRV records, or a target file in the format
-  # of Prometheus file_sd, which is reloaded when it changes.
+  # Instead of endpoints: a domain with SRV records, or a target file in Prometheus
+  # file_sd format, which is reloaded when it changes.
   #dns_srv: example.com
   #file: targets.yml
   # The URLs at which the members serve their own metrics, one for each member. Needed
   # if the client port does not serve them (etcd with --listen-client-http-urls).
   #metrics_urls: ["http://10.0.0.1:2381"]
-  # Labels of the cluster. They are added to the targets in /sd and to
+  # Labels for the cluster. They are added to the targets in /sd and to
   # etcd_monitor_cluster_info.
   #labels: {env: prod}
   dial_timeout: 5s
-  # Also monitor members that are not in the endpoints. Defaults to false if a
+  # Also monitor members that are not listed as endpoints. Defaults to false if a
   # password is configured.
   discover_members: true
-  # Read the members' own metrics. Set it to false if the members cannot serve any.
+  # Read the members' own metrics. Disable this if the members cannot serve metrics.
   member_metrics: true
-  # What starts the members, for the commands in printed steps: see docs/platforms.md.
+  # Platform that runs the members, used to tailor suggested commands.
+  # See docs/platforms.md.
   #platform: kubeadm
   # The value of etcd's --quota-backend-bytes. It is used only if the members do not
   # report their quota. 0 means unknown.
@@ -60,7 +61,7 @@ etcd:
   # Location of the cluster's backups, to get a warning when they are too old: a directory,
   # a pattern, or an address in an object store such as s3://bucket/prefix.
   #backups: /var/lib/etcd-backup
-  # Thresholds of this cluster, overriding monitoring.thresholds.
+  # Thresholds for this cluster, overriding monitoring.thresholds.
   #thresholds:
   #  max_latency_ms: 50
 
@@ -75,7 +76,7 @@ etcd:
 #  - name: lab
 #    file: lab.yml
 
-# The cluster for API requests that do not name one. Defaults to the first.
+# The cluster for API requests that do not specify one. Defaults to the first.
 #default_cluster: default
 
 # The HTTP server. TLS, client certificates and passwords are configured in the file
@@ -83,7 +84,7 @@ etcd:
 api:
   host: 0.0.0.0
   port: 8080
-  # URL for access from outside; its path becomes the prefix of all routes.
+  # Externally reachable URL; its path becomes the prefix of all routes.
   #external_url: https://monitor.example.com/etcd
   # Allow API requests that modify a cluster or put load on it, such as benchmarks.
   enable_admin: false
@@ -91,22 +92,22 @@ api:
   enable_pprof: false
   timeout: 30s
   max_concurrent: 256
-  # The limit applies to each client: an authenticated user, otherwise an IP address.
+  # The limit applies per authenticated user, or otherwise per IP address.
   rate_limit:
     enabled: false
     requests_per_minute: 6000
     burst: 200
-  # Requests from web pages of other origins.
+  # Cross-origin requests from web pages.
   cors:
     enabled: false
     #allowed_origins: ["https://portal.example.com"]
     allowed_methods: [GET]
     #allowed_headers: [Authorization]
     allow_credentials: false
-  # Authentication, in addition to the passwords and certificates of
+  # Authentication, in addition to the passwords and certificates in
   # --web.config.file, and authorization: see docs/access.md.
   auth:
-    # Who may read: everybody, authenticated (any user), or bound (users with a binding).
+    # Read access: everybody, authenticated (any user), or bound (users with a binding).
     reading: everybody
     #bindings:
     #  - {role: operator, groups: ["oidc:sre"]}
@@ -143,7 +144,7 @@ monitoring:
   # How often to add a point to the history and to read the members' own metrics. The
   # latency probes are spread over this interval.
   metrics_interval: 10s
-  # Maximum duration of a scrape; 0s to use only the scrape timeout of Prometheus.
+  # Maximum duration of a scrape; 0s to use only Prometheus's scrape timeout.
   collector_timeout: 0s
   # With --collector.hash: how often to compare the members' data.
   hash_interval: 5m
@@ -152,19 +153,19 @@ monitoring:
     # Samples per member and metrics interval. 0 means 10, or fewer if there are more
     # than 200 members.
     samples: 0
-    # Also probe members that are not in the endpoints. Disable this if every member
+    # Also probe members that are not listed as endpoints. Disable this if every member
     # has its own exporter.
     discovered: true
     # Also measure write latency. This writes to etcd: one key, with a lease.
     write: false
     key_prefix: /etcd-monitor/probe
-  # Prefixes of keys to watch in every cluster. Changes become events.
+  # Key prefixes to watch in every cluster. Changes are recorded as events.
   #watch: {prefixes: [/config/]}
   # How many entries to keep in memory for each cluster.
   history:
     max_points: 1000
     leader_changes: 100
-    # These two limits are for all clusters together.
+    # These two limits apply across all clusters.
     alerts: 1000
     events: 1000
   # Thresholds for the bundled alerting rules.
@@ -198,7 +199,7 @@ logging:
   file: {path: /var/log/etcd-monitor/app.log, max_size_mb: 100, max_backups: 10, max_age_days: 30, compress: true}
 
 # Notification channels, from which `etcd-monitor render alertmanager` generates the
-# configuration of Alertmanager. File names are paths on the Alertmanager host.
+# Alertmanager configuration. File names are paths on the Alertmanager host.
 alerts:
   # If you set this, it also applies to critical alerts, which otherwise use 1m.
   #dedup_window: 5m
@@ -238,14 +239,14 @@ alerts:
   #  warning: [slack, email]
   #  info: [email]
 
-# How your Prometheus labels things. Metrics, rules, routes and dashboards follow it.
+# Label conventions in your Prometheus, used by metrics, rules, routes and dashboards.
 prometheus:
-  # Choose another name, such as etcd_cluster, if `cluster` already names the site.
+  # Choose a different name, such as etcd_cluster, if `cluster` already identifies the site.
   cluster_label: cluster
-  # Labels that every alert keeps, so that you can route and silence by them.
+  # Labels to keep on every alert, so that you can route and silence by them.
   #keep_labels: [team, namespace]
-  # false leaves out the alerts of severity none, so that Alertmanager needs no change.
-  # watchdog does too, but keeps the dead man's switch for a route of your own.
+  # "false" omits the alerts with severity none, so that Alertmanager needs no change.
+  # "watchdog" does the same but keeps the dead man's switch alert for you to route.
   helper_alerts: true
   # The rest is for the native rules, which read etcd's own metrics.
   #etcd_selector: job="kube-etcd"
@@ -266,7 +267,7 @@ prometheus:
 
 # The Alertmanager that handles the alerts.
 alertmanager:
-  # For alerts and silences in the API: the URL of each instance of Alertmanager.
+  # For alerts and silences in the API: the URL of each Alertmanager instance.
   #urls: ["http://alertmanager.example.com:9093"]
   #webhook_token_file: /etc/etcd-monitor/webhook-token
 
@@ -304,7 +305,7 @@ benchmark:
     p99_latency_ms: 100
     max_error_rate: 0
     enforce: false
-  # Maximum number of operations of a benchmark started through the API.
+  # Maximum number of operations in a benchmark started through the API.
   max_api_operations: 100000
 
 # When `etcd-monitor ctl defrag` defragments a member. Flags override this.
@@ -316,17 +317,17 @@ maintenance:
     #hours: "22:00-05:30"
     pause: 10s
 
-# Monitoring of backups, for all clusters. A cluster can name its own location with
+# Backup monitoring for all clusters. A cluster can set its own location with
 # "backups".
 backup:
-  # With several clusters, each has a subdirectory with its name.
+  # With several clusters, each has a subdirectory named after it.
   #directory: /var/lib/etcd-backup
   # Maximum age of the latest backup. Use it instead of
   # monitoring.thresholds.snapshot_max_age_seconds.
   #max_age: 24h
-  # Warn if no recent backup has been tested by restoring it.
+  # Warn if no recent backup has passed a test restore.
   verify: true
-  # The object store of addresses like s3://bucket/prefix, if it is not Amazon S3. For
+  # The object store for addresses like s3://bucket/prefix, if it is not Amazon S3. For
   # keys that are not set here, the usual AWS_ environment variables apply.
   s3:
     #endpoint: https://minio.example:9000
@@ -338,7 +339,7 @@ backup:
     # Access keys, in the format of ~/.aws/credentials.
     #credentials_file: /etc/etcd-monitor/minio-keys
     #profile: default
-    # Get credentials from the metadata service of the cloud.
+    # Get credentials from the cloud provider's instance metadata service.
     instance_role: false
     # Allow an unencrypted http endpoint that is not on this host.
     allow_http: false
@@ -377,7 +378,7 @@ storage:
     audit: 365d
     benchmarks: 365d
     backups: 365d
-  # The intervals of the summaries that are kept in addition to single measurements.
+  # The intervals of the summaries that are kept in addition to individual measurements.
   rollups: [1m, 1h, 1d]
   batch:
     size: 500

@@ -3,7 +3,8 @@ package collector
 import "github.com/etcd-monitor/etcd-monitor/internal/fleet"
 
 var alarmActive = gauge("etcd_monitor_member_alarm_active",
-	"Whether the alarm is active for the member. Any member that responds can report it, even without a quorum. An unknown member appears with its ID; member is empty if the alarm names none.", "cluster", "member", "alarm")
+	"Whether the alarm is active for the member. Any member that responds can report it, even without a quorum. "+
+		"An unknown member appears with its ID; the member label is empty if the alarm does not specify a member.", "cluster", "member", "alarm")
 
 var alarmFamilies = []*family{alarmActive}
 

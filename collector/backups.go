@@ -7,19 +7,28 @@ import (
 
 var (
 	snapshotsReadable = gauge("etcd_monitor_snapshots_readable",
-		"Whether the configured location for backups of the cluster can be read. Like all backup metrics, absent if none is configured.", "cluster")
+		"Whether the cluster's configured backup location is readable. "+
+			"Like all backup metrics, absent if no location is configured.", "cluster")
 	snapshots = gauge("etcd_monitor_snapshots",
 		"Number of backups of the cluster.", "cluster")
 	snapshotLast = gauge("etcd_monitor_snapshot_last_success_timestamp_seconds",
-		"When the newest backup was taken, as Unix time. It comes from the backup's record, or else from the name or the time of its file.", "cluster")
+		"When the newest backup was taken, as Unix time. "+
+			"The time comes from the backup's record if available, otherwise from the file's name or timestamp.", "cluster")
 	snapshotSize = gauge("etcd_monitor_snapshot_last_size_bytes",
 		"Size of the newest backup.", "cluster")
 	snapshotsLeftOut = gauge("etcd_monitor_snapshots_left_out",
-		"Number of files at the location that do not count as backups of the cluster. The reason is no_backup, incomplete, not_searched, link, unreadable, other_cluster, other_name or other_history. Absent for a reason without files.", "cluster", "reason")
+		"Number of files in the backup location that do not count as backups of the cluster. "+
+			"The reason is no_backup, incomplete, not_searched, link, unreadable, other_cluster, other_name or other_history. "+
+			"A reason has a series only if it applies to at least one file.", "cluster", "reason")
 	snapshotsUnread = gauge("etcd_monitor_snapshots_unread",
-		"Number of files at the location whose content is unknown, so that they are judged by name and size. The reason is denied, archived, sealed (encrypted, or packed in an unknown way) or failed; it is record if only the result of the test restore is unknown. Absent for a reason without files.", "cluster", "reason")
+		"Number of files in the backup location whose content is unknown and which are therefore judged by name and size. "+
+			"The reason is denied, archived, sealed (encrypted, or packed in an unknown format) or failed; "+
+			"it is record if only the result of the test restore is unknown. "+
+			"A reason has a series only if it applies to at least one file.", "cluster", "reason")
 	snapshotsProven = gauge("etcd_monitor_snapshots_proven",
-		"Number of backups that passed a test restore. Absent if the configuration does not require test restores, or if none is known to have passed and records cannot be read.", "cluster")
+		"Number of backups that passed a test restore. "+
+			"Absent if the configuration does not require test restores, "+
+			"or if no backup is known to have passed and records cannot be read.", "cluster")
 	snapshotProven = gauge("etcd_monitor_snapshot_last_proven_timestamp_seconds",
 		"When the newest backup that passed a test restore was taken, as Unix time.", "cluster")
 )

@@ -3,7 +3,8 @@ package collector
 import "github.com/etcd-monitor/etcd-monitor/internal/fleet"
 
 var blindSpot = gauge("etcd_monitor_cluster_blind_spot",
-	"1 while something cannot be checked. The log, the page and the API have the error. The label member is empty if it is not about one known member.",
+	"1 while something cannot be checked. The error is shown in the log, on the status page and in the API. "+
+		"The member label is empty unless the blind spot concerns a single known member.",
 	"cluster", "subject", "member", "reason")
 
 func collectBlindSpots(s *sink, view *fleet.View) {

@@ -6,7 +6,11 @@ import (
 )
 
 var certificateNotAfter = gauge("etcd_monitor_certificate_not_after_timestamp_seconds",
-	"When the certificate expires, as Unix time. kind: server and server_chain are what the endpoint presented in the last TLS handshake, trusted or not; peer and peer_chain are what a member presents to the others; client and ca are etcd-monitor's own files, without bundles of public CAs, and without an expired CA beside a valid one.",
+	"When the certificate expires, as Unix time. "+
+		"The server and server_chain kinds are the certificates that the endpoint presented in the last TLS handshake, trusted or not. "+
+		"The peer and peer_chain kinds are those that a member presents to its peers. "+
+		"The client and ca kinds are etcd-monitor's own files, excluding public CA bundles and any expired CA that is accompanied "+
+		"by a valid one.",
 	"cluster", "endpoint", "file", "kind", "subject")
 
 var certificateFamilies = []*family{certificateNotAfter}

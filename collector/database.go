@@ -7,15 +7,18 @@ import (
 
 var (
 	dbSize = gauge("etcd_monitor_member_db_size_bytes",
-		"Size of the member's database file. Only a defragmentation makes it smaller.", "cluster", "member")
+		"Size of the member's database file. Only defragmentation shrinks it.", "cluster", "member")
 	dbInUse = gauge("etcd_monitor_member_db_in_use_bytes",
 		"Size of the part of the database file that is in use. The rest is free space, which etcd reuses.", "cluster", "member")
 	dbQuota = gauge("etcd_monitor_member_db_quota_bytes",
-		"Database size at which etcd rejects writes; +Inf for no limit. source: status (etcd 3.6.6 and later), metrics (the member's own) or config.", "cluster", "member", "source")
+		"Database size at which etcd rejects writes; +Inf for no limit. "+
+			"The source label is status (etcd 3.6.6 and later), metrics (the member's own) or config.", "cluster", "member", "source")
 	dbGrowth = gauge("etcd_monitor_member_db_growth_bytes_per_second",
-		"How fast the database file has grown in the last two minutes, or on average if it grows in regular steps. Absent for a minute after the exporter starts or the member is defragmented.", "cluster", "member")
+		"Growth rate of the database file over the last two minutes, or the average rate if the file grows in regular steps. "+
+			"Absent for a minute after the exporter starts or the member is defragmented.", "cluster", "member")
 	dbInUseGrowth = gauge("etcd_monitor_member_db_in_use_growth_bytes_per_second",
-		"How fast the part of the database in use grows, calculated in the same way. With regular compactions, it is the growth from one to the next.", "cluster", "member")
+		"Growth rate of the in-use part of the database, calculated in the same way as for the file. "+
+			"With regular compactions, growth is measured from one compaction to the next.", "cluster", "member")
 	dbToQuota = gauge("etcd_monitor_member_db_seconds_to_quota",
 		"Time until the database file reaches its quota at the current growth rate; +Inf if it is not growing, 0 if it has reached the quota.", "cluster", "member")
 )

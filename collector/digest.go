@@ -22,13 +22,15 @@ var digestFamilies = []*family{
 		"Round-trip time from the member to a peer.", "cluster", "member", "peer"),
 	gauge("etcd_monitor_member_proposals_committed", "Raft proposals committed, as far as the member knows. A gauge, as in etcd.", "cluster", "member"),
 	gauge("etcd_monitor_member_proposals_applied", "Raft proposals that the member has applied.", "cluster", "member"),
-	gauge("etcd_monitor_member_proposals_pending", "Proposals of the member's clients that are still pending.", "cluster", "member"),
+	gauge("etcd_monitor_member_proposals_pending", "Proposals from the member's clients that are still pending.", "cluster", "member"),
 	counter("etcd_monitor_member_proposals_failed_total", "Failed proposals through the member.", "cluster", "member"),
 	counter("etcd_monitor_member_slow_applies_total", "Requests that took longer to apply than etcd expects.", "cluster", "member"),
 	counter("etcd_monitor_member_slow_reads_total", "Read index requests that took longer than etcd expects. Linearizable reads wait for them.", "cluster", "member"),
 	counter("etcd_monitor_member_heartbeat_send_failures_total", "Heartbeats that the member sent too late as the leader, because its disk or CPU was overloaded.", "cluster", "member"),
-	counter("etcd_monitor_member_grpc_requests_total", "Requests that the member has handled. Combinations of labels that never occurred have no series.", "cluster", "member", "service", "method", "code"),
-	counter("etcd_monitor_member_client_requests_total", "Requests, and streams that began, by the version of the client's etcd library, such as 3.6; unknown for clients that do not send it, such as etcd-monitor.", "cluster", "member", "client_version"),
+	counter("etcd_monitor_member_grpc_requests_total", "Requests that the member has handled. "+
+		"Label combinations that have never occurred have no series.", "cluster", "member", "service", "method", "code"),
+	counter("etcd_monitor_member_client_requests_total", "Requests and newly opened streams, by the client's etcd library version, "+
+		"such as 3.6. The version is unknown for clients that do not send it, such as etcd-monitor.", "cluster", "member", "client_version"),
 	counter("etcd_monitor_member_cpu_seconds_total", "CPU time of the member's process.", "cluster", "member"),
 	gauge("etcd_monitor_member_resident_memory_bytes", "Resident memory of the member's process.", "cluster", "member"),
 	gauge("etcd_monitor_member_open_fds", "Open file descriptors of the member's process.", "cluster", "member"),
@@ -37,19 +39,23 @@ var digestFamilies = []*family{
 	counter("etcd_monitor_member_network_transmit_bytes_total", "Bytes sent in the member's network namespace. etcd 3.6 and later.", "cluster", "member"),
 	counter("etcd_monitor_member_client_sent_bytes_total", "Bytes that the member sent to gRPC clients.", "cluster", "member"),
 	counter("etcd_monitor_member_client_received_bytes_total", "Bytes that the member received from gRPC clients.", "cluster", "member"),
-	counter("etcd_monitor_member_peer_sent_bytes_total", "Bytes that the member sent to all its peers. Absent if it has had none.", "cluster", "member"),
-	counter("etcd_monitor_member_peer_received_bytes_total", "Bytes that the member received from all its peers. Absent if it has had none.", "cluster", "member"),
+	counter("etcd_monitor_member_peer_sent_bytes_total", "Bytes that the member sent to all its peers. "+
+		"Absent if it has not had any peers.", "cluster", "member"),
+	counter("etcd_monitor_member_peer_received_bytes_total", "Bytes that the member received from all its peers. "+
+		"Absent if it has not had any peers.", "cluster", "member"),
 	gauge("etcd_monitor_member_watchers", "Watchers on the member.", "cluster", "member"),
-	gauge("etcd_monitor_member_watch_streams", "Watch streams on the member. One carries many watchers.", "cluster", "member"),
+	gauge("etcd_monitor_member_watch_streams", "Watch streams on the member. One stream can carry many watchers.", "cluster", "member"),
 	gauge("etcd_monitor_member_active_streams", "Open streams on the member: watches and lease keep-alives. etcd does not report its number of connections.", "cluster", "member"),
 	gauge("etcd_monitor_member_slow_watchers", "Watchers that are behind and still catching up.", "cluster", "member"),
-	gauge("etcd_monitor_member_pending_events", "Events that still have to be sent to watchers.", "cluster", "member"),
+	gauge("etcd_monitor_member_pending_events", "Events waiting to be sent to watchers.", "cluster", "member"),
 	gauge("etcd_monitor_member_keys", "Keys in the member's keyspace.", "cluster", "member"),
-	gauge("etcd_monitor_member_last_compaction_timestamp_seconds", "When the member last compacted its keyspace, as Unix time; 0 if it has not since it started. etcd 3.5 and later.", "cluster", "member"),
+	gauge("etcd_monitor_member_last_compaction_timestamp_seconds", "When the member last compacted its keyspace, as Unix time; "+
+		"0 if it has not compacted since it started. etcd 3.5 and later.", "cluster", "member"),
 	counter("etcd_monitor_member_leases_granted_total", "Leases granted since the member started.", "cluster", "member"),
 	counter("etcd_monitor_member_leases_revoked_total", "Leases revoked since the member started.", "cluster", "member"),
 	counter("etcd_monitor_member_leases_expired_total", "Leases that expired since the member started.", "cluster", "member"),
-	gauge("etcd_monitor_member_defrag_inflight", "Whether the member is being defragmented. It does not respond until that is finished.", "cluster", "member"),
+	gauge("etcd_monitor_member_defrag_inflight", "Whether the member is being defragmented. "+
+		"The member does not respond until defragmentation finishes.", "cluster", "member"),
 	gauge("etcd_monitor_member_start_time_seconds", "When the member's process started, as Unix time. It shifts when the host's clock is adjusted.", "cluster", "member"),
 	gauge("etcd_monitor_member_gomaxprocs", "Number of CPUs that the member's Go runtime may use (GOMAXPROCS). Recent builds of etcd only.", "cluster", "member"),
 	fsyncFloor, commitFloor, digestTime, digestTruncated, digestError,
@@ -57,16 +63,19 @@ var digestFamilies = []*family{
 
 var (
 	fsyncFloor = gauge("etcd_monitor_member_wal_fsync_p99_floor_seconds",
-		"Lower bound of the 99th percentile of WAL fsyncs in the last 5 to 10 minutes, from the histogram's sum and buckets. Absent without fsyncs.",
+		"Lower bound of the 99th percentile WAL fsync duration over the last 5 to 10 minutes, "+
+			"calculated from the histogram's sum and buckets. Absent if there were no fsyncs.",
 		"cluster", "member")
 	commitFloor = gauge("etcd_monitor_member_backend_commit_p99_floor_seconds",
-		"Lower bound of the 99th percentile of database commits, calculated in the same way. Absent without commits.", "cluster", "member")
+		"Lower bound of the 99th percentile database commit duration, calculated in the same way as for WAL fsyncs. "+
+			"Absent if there were no commits.", "cluster", "member")
 	digestTime = gauge("etcd_monitor_member_digest_timestamp_seconds",
 		"When the member's own metrics were last read, as Unix time.", "cluster", "member")
 	digestTruncated = gauge("etcd_monitor_member_digest_truncated",
 		"Whether the member exported more series than etcd-monitor keeps.", "cluster", "member")
 	digestError = gauge("etcd_monitor_member_digest_error",
-		"1 while the member's own metrics cannot be read; the label reason has the cause. The label member is empty if it is not known which member the endpoint belongs to.", "cluster", "member", "endpoint", "reason")
+		"1 while the member's own metrics cannot be read; the reason label gives the cause. "+
+			"The member label is empty if the endpoint cannot be matched to a member.", "cluster", "member", "endpoint", "reason")
 )
 
 // digestByName maps the names in cluster.Digest to their families.

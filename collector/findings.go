@@ -9,18 +9,22 @@ import (
 
 // The label is not called id, because a cluster or a site may already have a label of that name.
 var finding = gauge("etcd_monitor_cluster_finding",
-	"1 while a check finds something. The label code is its ID, and member is empty if it is not about one member. The page and the API have the text and the steps.",
+	"1 while a check is reporting a finding. The code label is the check's ID. "+
+		"The member label is empty unless the finding concerns a single member. "+
+		"The status page and the API show the description and next steps.",
 	"cluster", "code", "member", "severity")
 
 // These use only names of labels that other metrics have too, so no site can have chosen one for itself.
 var (
 	findingRank = gauge("etcd_monitor_cluster_finding_rank",
-		"Place of a present finding in the order of diagnose, from 1 to at most 20. The label status is fault, symptom or remark, "+
-			"cause is the code that explains it, and reason is a text for people, or empty without the collector prose.",
+		"Position of a current finding in the order used by diagnose, from 1 to at most 20. The status label is fault, symptom or remark. "+
+			"The cause label is the code that explains the finding. "+
+			"The reason label is human-readable text, or empty if the prose collector is disabled.",
 		"cluster", "code", "member", "severity", "status", "cause", "reason")
 	alertCause = gauge("etcd_monitor_cluster_cause",
-		"The deepest cause for the alert of this kind, member and subject, whether or not it fires. The label cause is the text for its "+
-			"description. Of two exporters, the one with the higher value sees more. At most 128 series for a cluster.",
+		"The deepest known cause of the alert with this kind, member and subject, whether or not the alert is firing. "+
+			"The cause label contains the text for the alert's description. "+
+			"If two exporters report a cause, the one with the higher value has the more complete view. At most 128 series per cluster.",
 		"cluster", "kind", "member", "subject", "code", "cause")
 )
 

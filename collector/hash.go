@@ -6,7 +6,7 @@ var (
 	hashMismatch = gauge("etcd_monitor_cluster_hash_mismatch",
 		"Whether members had different data at the same revision in the last comparison. Absent until two members have been compared.", "cluster")
 	hashTime = gauge("etcd_monitor_cluster_hash_timestamp_seconds",
-		"When the members' data were last compared, as Unix time.", "cluster")
+		"When the members' data was last compared, as Unix time.", "cluster")
 	hashMembers = gauge("etcd_monitor_cluster_hash_members",
 		"Members that returned a hash in the last comparison.", "cluster")
 )

@@ -3,7 +3,8 @@ package collector
 import "github.com/etcd-monitor/etcd-monitor/internal/fleet"
 
 var keysFell = gauge("etcd_monitor_cluster_keys_fell",
-	"Keys that were lost in the latest sharp fall of their number, for 15 minutes, and otherwise 0. Absent if the members' own metrics are not read.", "cluster")
+	"Number of keys lost in the latest sharp drop in the key count. Reported for 15 minutes after the drop; otherwise 0. "+
+		"Absent if the members' own metrics are not read.", "cluster")
 
 func collectKeyFall(s *sink, view *fleet.View) {
 	if lost, known := view.KeysLost.Get(); known {

@@ -6,7 +6,9 @@ var (
 	hasLeader = gauge("etcd_monitor_cluster_has_leader",
 		"Whether the cluster has a leader, confirmed by a linearizable read. For what members report themselves, see etcd_monitor_member_has_leader.", "cluster")
 	leaderClaims = gauge("etcd_monitor_cluster_leader_claims",
-		"Number of members that claim to be the leader. After an election it is 2 for about half a second, until the old leader notices, or longer if its disk hangs; that is not a split brain.", "cluster")
+		"Number of members that claim to be the leader. "+
+			"After an election, the value is 2 until the old leader notices, which takes about half a second, or longer if its disk hangs. "+
+			"This is not a split brain.", "cluster")
 	leaderChanges = counter("etcd_monitor_cluster_leader_changes_total",
 		"Observed changes of the confirmed leader or its term. Several elections between two observations count as one change.", "cluster")
 	leaderSince = gauge("etcd_monitor_cluster_leader_since_timestamp_seconds",

@@ -7,37 +7,48 @@ import (
 
 var (
 	memberUp = gauge("etcd_monitor_member_up",
-		"Whether the member responds to a Status request in time. Absent if no endpoint leads to it, if it has never responded at its advertised address, or if it is unknown (the TLS handshake failed, or permission was denied).", "cluster", "member")
+		"Whether the member responds to a Status request in time. "+
+			"Absent if no endpoint leads to it, if it has never responded at its advertised address, "+
+			"or if its state is unknown (the TLS handshake failed, or permission was denied).", "cluster", "member")
 	memberConfigured = gauge("etcd_monitor_member_configured",
-		"Whether a configured endpoint leads to this member and no other. 0: it is known only from the member list, or through a load balancer.", "cluster", "member")
+		"Whether a configured endpoint leads to this member and no other. "+
+			"0 means that the member is known only from the member list or through a load balancer.", "cluster", "member")
 	memberIsLeader = gauge("etcd_monitor_member_is_leader",
-		"Whether the member claims to be the leader. A deposed leader still does for a moment.", "cluster", "member")
+		"Whether the member claims to be the leader. A deposed leader briefly continues to do so.", "cluster", "member")
 	memberIsLearner = gauge("etcd_monitor_member_is_learner",
 		"Whether the member is a learner.", "cluster", "member")
 	memberHasLeader = gauge("etcd_monitor_member_has_leader",
-		"Whether the member reports that the cluster has a leader. This is its own view and may be seconds old; do not rely on that of a learner.", "cluster", "member")
+		"Whether the member reports that the cluster has a leader. This is the member's own view and may be several seconds old. "+
+			"Do not rely on it for learners.", "cluster", "member")
 	memberConfirmed = gauge("etcd_monitor_member_confirmed",
-		"Whether a linearizable read through the member succeeds. Voting members only; absent if not known.", "cluster", "member")
+		"Whether a linearizable read through the member succeeds. Voting members only; absent if unknown.", "cluster", "member")
 	memberPartition = gauge("etcd_monitor_member_partition_suspected",
-		"Whether the member responds to etcd-monitor but seems to be cut off from its peers. Only for voting members that respond; others are down or unreachable.", "cluster", "member")
+		"Whether the member responds to etcd-monitor but seems to be cut off from its peers. "+
+			"Present only for voting members that are responding; the others are down or unreachable.", "cluster", "member")
 	memberDowngrade = gauge("etcd_monitor_member_downgrade_enabled",
 		"Whether the member reports that a downgrade is in progress. etcd 3.6 and later.", "cluster", "member")
 	memberRTT = gauge("etcd_monitor_member_rtt_seconds",
-		"How long the member took to respond to a Status request, or how long we waited if that timed out.", "cluster", "member")
+		"How long the member took to respond to a Status request, "+
+			"or how long etcd-monitor waited if the request timed out.", "cluster", "member")
 	memberInfo = gauge("etcd_monitor_member_info",
-		"Always 1. IDs are hexadecimal, as etcdctl prints them; versions are empty while the member does not respond.", "cluster", "member", "member_id", "cluster_id", "version", "storage_version")
+		"Always 1. IDs are hexadecimal, as etcdctl prints them; versions are empty while the member is not responding.",
+		"cluster", "member", "member_id", "cluster_id", "version", "storage_version")
 	memberUnreachable = gauge("etcd_monitor_member_unreachable",
-		"1 for each endpoint that did not return its Status in this scrape; the label reason has the cause. The label member is empty if it is not known which member the endpoint belongs to.", "cluster", "member", "endpoint", "reason")
+		"1 for each endpoint that did not return its Status in this scrape; the reason label gives the cause. "+
+			"The member label is empty if the endpoint cannot be matched to a member.", "cluster", "member", "endpoint", "reason")
 	memberPermitted = gauge("etcd_monitor_member_rpc_permitted",
 		"Whether etcd-monitor has permission for this request, as far as this scrape shows.", "cluster", "member", "rpc")
 	memberAdvertised = gauge("etcd_monitor_member_advertised_reachable",
-		"Whether the member responds at the client URL it advertises, which clients use if they follow the member list. Checked every 5 minutes. Also 0 for a link-local or unspecified address, and for a loopback address unless a configured endpoint is one.", "cluster", "member", "endpoint")
+		"Whether the member responds at the client URL it advertises, which clients use if they follow the member list. "+
+			"Checked every 5 minutes. Also 0 for a link-local or unspecified address, "+
+			"and for a loopback address unless a configured endpoint is also a loopback address.", "cluster", "member", "endpoint")
 	discoverySuccess = gauge("etcd_monitor_cluster_discovery_success",
-		"Whether the last service discovery, through DNS or a target file, found endpoints. 0: the endpoints found earlier stay in use. Absent if the endpoints are configured directly.", "cluster", "source")
+		"Whether the last service discovery, through DNS or a target file, found endpoints. "+
+			"If 0, the previously discovered endpoints stay in use. Absent if the endpoints are configured directly.", "cluster", "source")
 	discoveredEndpoints = gauge("etcd_monitor_cluster_discovered_endpoints",
 		"Number of endpoints in use that were found through DNS or a target file.", "cluster", "source")
 	membershipChanges = counter("etcd_monitor_cluster_membership_changes_total",
-		"Observed changes of the member list: members added, removed or promoted.", "cluster")
+		"Observed changes to the member list: members added, removed or promoted.", "cluster")
 )
 
 var memberFamilies = []*family{

@@ -7,15 +7,16 @@ import (
 
 var (
 	memberAccepts = gauge("etcd_monitor_member_accepts_connections",
-		"Whether etcd-monitor can open a new connection to the member, with its TLS settings and without a login. Checked every minute. "+
-			"0: that failed twice while an older connection worked. Absent if the member is down, or if it is unknown.",
+		"Whether etcd-monitor can open a new connection to the member, with its TLS settings and without logging in. Checked every minute. "+
+			"0 means that two attempts failed while an existing connection still worked. "+
+			"Absent if the member is down or the result is unknown.",
 		"cluster", "member")
 	memberConnectionError = gauge("etcd_monitor_member_connection_error",
-		"1 while etcd_monitor_member_accepts_connections is 0; the label reason has the cause.",
+		"1 while etcd_monitor_member_accepts_connections is 0; the reason label gives the cause.",
 		"cluster", "member", "reason")
 	clusterAccepts = gauge("etcd_monitor_cluster_accepts_connections",
 		"Whether any voting member accepts new connections from etcd-monitor. "+
-			"0: at least one refuses them, and all others do too, or are down. Absent if unknown.",
+			"0 means that at least one is refusing them and all the others are either refusing them or down. Absent if unknown.",
 		"cluster")
 )
 

@@ -15,7 +15,9 @@ import (
 
 var (
 	probeDuration = histogram("etcd_monitor_probe_duration_seconds",
-		"Latency of answered probes through the member, counted from when they were due, as a classic and a native histogram. op: read_linearizable (confirmed by a quorum), read_serializable (served by the member alone), write.", "cluster", "member", "op")
+		"Latency of answered probes through the member, measured from their scheduled start, as both a classic and a native histogram. "+
+			"The op label is read_linearizable (confirmed by a quorum), read_serializable (served by the member alone) or write.",
+		"cluster", "member", "op")
 	// PromQL can add the counter of timeouts to classic buckets, but not to a native histogram.
 	probeWait = histogram("etcd_monitor_probe_wait_seconds",
 		"Latency of probes that were answered or timed out, as a native histogram without classic buckets.", "cluster", "member", "op")
@@ -25,10 +27,13 @@ var (
 	probesAnswered = counter("etcd_monitor_probes_answered_total",
 		"Probes that succeeded: the count of etcd_monitor_probe_duration_seconds.", "cluster", "member", "op")
 	probeErrors = counter("etcd_monitor_probe_errors_total",
-		"Failed probes, by reason. They are not in etcd_monitor_probe_duration_seconds, so add the timeouts to its last bucket for a percentile.", "cluster", "member", "op", "reason")
+		"Failed probes, by reason. They are not included in etcd_monitor_probe_duration_seconds, "+
+			"so add the timeouts to its last bucket when calculating a percentile.", "cluster", "member", "op", "reason")
 	probeLatency = &family{
-		name:   "etcd_monitor_probe_latency_seconds",
-		help:   "Latency of the last 1000 probes, at most 10 minutes old. A probe that timed out counts with the time that it waited. A quantile appears once there are enough samples: 0.5 needs 10, 0.95 needs 20, 0.99 needs 100. Meant for graphs; the rules use the histogram.",
+		name: "etcd_monitor_probe_latency_seconds",
+		help: "Latency of the last 1000 probes within the past 10 minutes. For a probe that timed out, the time spent waiting is used. " +
+			"A quantile appears once there are enough samples: 0.5 needs 10, 0.95 needs 20, 0.99 needs 100. " +
+			"Meant for graphs; the rules use the histogram.",
 		kind:   dto.MetricType_SUMMARY,
 		labels: []string{"cluster", "member", "op"},
 	}

@@ -7,31 +7,37 @@ import (
 
 var (
 	clusterUp = gauge("etcd_monitor_cluster_up",
-		"Whether any etcd of the cluster responds, even if only with an error such as permission denied. Present for every configured cluster, unless a scrape is too short to ask.", "cluster")
+		"Whether any etcd server in the cluster is responding, even if only with an error such as permission denied. "+
+			"Present for every configured cluster, unless the scrape timeout is too short to query it.", "cluster")
 	hasQuorum = gauge("etcd_monitor_cluster_has_quorum",
-		"Whether the cluster has a quorum, confirmed by a linearizable read. Absent if unknown; etcd_monitor_cluster_quorum_unknown has the reason.", "cluster")
+		"Whether the cluster has a quorum, confirmed by a linearizable read. "+
+			"Absent if unknown; etcd_monitor_cluster_quorum_unknown gives the reason.", "cluster")
 	quorumUnknown = gauge("etcd_monitor_cluster_quorum_unknown",
-		"1 while it is unknown whether there is a quorum; the label reason has the cause.", "cluster", "reason")
+		"1 while the quorum state is unknown; the reason label gives the cause.", "cluster", "reason")
 	voters = gauge("etcd_monitor_cluster_voters",
 		"Voting members in the member list, including those that have never started.", "cluster")
 	votersUp = gauge("etcd_monitor_cluster_voters_up",
-		"Voting members that respond.", "cluster")
+		"Voting members that are responding.", "cluster")
 	votersConfirmed = gauge("etcd_monitor_cluster_voters_confirmed",
-		"Voting members through which a linearizable read succeeds. Absent if it is unknown whether there is a quorum.", "cluster")
+		"Voting members through which a linearizable read succeeds. Absent if the quorum state is unknown.", "cluster")
 	quorumSize = gauge("etcd_monitor_cluster_quorum_size",
 		"Number of voting members needed for a quorum.", "cluster")
 	failureTolerance = gauge("etcd_monitor_cluster_failure_tolerance",
-		"How many more voting members may fail before the quorum is lost: confirmed voting members minus the quorum size. Negative if the quorum is lost; absent if that is unknown, and until every voting member has been reached once.", "cluster")
+		"How many more voting members can fail before the quorum is lost: confirmed voting members minus the quorum size. "+
+			"Negative if the quorum is lost. Absent if the quorum state is unknown, "+
+			"and until every voting member has been reached at least once.", "cluster")
 	learners = gauge("etcd_monitor_cluster_learners",
 		"Learners in the member list. They do not vote.", "cluster")
 	unstarted = gauge("etcd_monitor_cluster_unstarted",
-		"Members that were added but have never started. Voting members among them still raise the quorum size.", "cluster")
+		"Members that were added but have never started. Voting members among them still increase the quorum size.", "cluster")
 	membershipStale = gauge("etcd_monitor_cluster_membership_stale",
 		"Whether the member list may be outdated, because no quorum has confirmed it.", "cluster")
 	clusterIDs = gauge("etcd_monitor_cluster_ids",
-		"Number of different cluster IDs among the endpoints of this cluster. More than one means a split brain, or wrong endpoints in the configuration.", "cluster")
+		"Number of distinct cluster IDs among this cluster's endpoints. "+
+			"More than one means a split brain, or wrong endpoints in the configuration.", "cluster")
 	splitBrain = gauge("etcd_monitor_cluster_split_brain",
-		"Whether the cluster has split in two. cluster_id: its endpoints belong to different clusters. leaders: linearizable reads confirmed two leaders, twice in a row.", "cluster", "reason")
+		"Whether the cluster has split in two. The reason is cluster_id if its endpoints belong to different clusters, "+
+			"or leaders if linearizable reads confirmed two leaders, twice in a row.", "cluster", "reason")
 	truncated = gauge("etcd_monitor_cluster_members_truncated",
 		"Whether the member list is so long that some members have no series.", "cluster")
 )

@@ -13,11 +13,13 @@ var (
 	raftTerm = gauge("etcd_monitor_member_raft_term",
 		"Raft term of the last entry that the member has applied. A new leader still reports the old term for a moment.", "cluster", "member")
 	raftLag = gauge("etcd_monitor_member_raft_lag_entries",
-		"Entries that the member still has to apply, up to the highest raft index that any member knows. At 5000, etcd rejects proposals.", "cluster", "member")
+		"Entries that the member still has to apply, up to the highest raft index known to any member. "+
+			"At 5000, etcd rejects proposals.", "cluster", "member")
 	revision = gauge("etcd_monitor_member_revision",
 		"Revision of the member's keyspace.", "cluster", "member")
 	compactRevision = gauge("etcd_monitor_member_compact_revision",
-		"Revision up to which the member's keyspace has been compacted, 0 for never. It comes from the digest, or else from the hash collector.", "cluster", "member")
+		"Revision up to which the member's keyspace has been compacted; 0 if it has never been compacted. "+
+			"Taken from the digest if available, otherwise from the hash collector.", "cluster", "member")
 )
 
 var raftFamilies = []*family{raftIndex, raftApplied, raftTerm, raftLag, revision, compactRevision, revisionMark, revisionWentBack, dataDiffers}

@@ -1,16 +1,21 @@
 package collector
 
 var remedyProposed = gauge("etcd_monitor_remedy_proposed",
-	"Whether a remediation policy would act on the cluster now: 1 if nothing holds it back, otherwise 0. Absent while the conditions of the policy do not hold.", "cluster", "policy")
+	"Whether a remediation policy would act on the cluster now: 1 if nothing is blocking it, otherwise 0. "+
+		"Absent while the policy's conditions are not met.", "cluster", "policy")
 
 var remedyFailed = gauge("etcd_monitor_remedy_failed",
-	"Whether the last remedy of a policy has failed, whichever etcd-monitor carried it out: 1 for five minutes, and then until the problem is gone. Present for policies that may act or that propose a remedy.", "cluster", "policy")
+	"Whether the policy's last remedy failed, regardless of which etcd-monitor instance ran it. "+
+		"Stays 1 for five minutes, and after that for as long as the problem persists. "+
+		"Present for policies that may act or that propose a remedy.", "cluster", "policy")
 
 var remediesTotal = counter("etcd_monitor_remedies_total",
-	"Remedies of this etcd-monitor that have ended, by result: helped or failed. Present for policies that may act.", "cluster", "policy", "result")
+	"Remedies completed by this etcd-monitor instance, by result: helped or failed. Present for policies that may act.",
+	"cluster", "policy", "result")
 
 var lockLeftBehind = gauge("etcd_monitor_operation_lock_left_behind",
-	"Whether another process has held the lock for operations for 15 minutes, and so has probably crashed. Present if remediation is on, and the lock can be read with the login for operations.", "cluster")
+	"Whether another process has held the operations lock for 15 minutes and has therefore probably crashed. "+
+		"Present if remediation is enabled and the lock can be read with the operations credentials.", "cluster")
 
 var remedyFamilies = []*family{remedyProposed, remedyFailed, remediesTotal, lockLeftBehind}
 

@@ -4,11 +4,14 @@ import "github.com/etcd-monitor/etcd-monitor/internal/fleet"
 
 var (
 	revisionMark = gauge("etcd_monitor_cluster_revision_mark",
-		"Highest revision that the cluster has returned. It falls only if data was lost. Absent if no revision could be read.", "cluster", "cluster_id")
+		"Highest revision that the cluster has returned. It decreases only if data was lost. Absent if no revision could be read.",
+		"cluster", "cluster_id")
 	revisionWentBack = gauge("etcd_monitor_cluster_revision_went_back",
-		"Whether the cluster's revision fell within the last hour, as after a restore or a loss of all data. Absent if that is unknown.", "cluster")
+		"Whether the cluster's revision went backwards within the last hour, for example after a restore or total data loss. "+
+			"Absent if unknown.", "cluster")
 	dataDiffers = gauge("etcd_monitor_member_data_differs",
-		"Whether the member's revision contradicted that of the others within the last hour. Absent if it could not be compared, as for a learner.", "cluster", "member")
+		"Whether the member's revision was inconsistent with the other members' revisions within the last hour. "+
+			"Absent if it could not be compared, for example on a learner.", "cluster", "member")
 )
 
 func collectRevisionMark(s *sink, view *fleet.View) {

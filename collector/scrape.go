@@ -7,11 +7,11 @@ import (
 
 var (
 	scrapeDuration = gauge("etcd_monitor_scrape_duration_seconds",
-		"How long the round of checks took whose results this scrape shows.", "cluster")
+		"Duration of the round of checks that produced this scrape's results.", "cluster")
 	snapshotAge = gauge("etcd_monitor_scrape_snapshot_age_seconds",
 		"Age of the results in this scrape: the time since the round of checks began.", "cluster")
 	scrapeRounds = counter("etcd_monitor_scrape_rounds_total",
-		"Rounds of checks of the cluster. Concurrent scrapes share one round.", "cluster")
+		"Rounds of checks run against the cluster. Concurrent scrapes share one round.", "cluster")
 	scrapeRPCs = counter("etcd_monitor_scrape_rpcs_total",
 		"Requests sent to etcd, including probes.", "cluster", "method")
 	answersRejected = counter("etcd_monitor_scrape_answers_rejected_total",
@@ -19,7 +19,7 @@ var (
 	collectorSuccess = gauge("etcd_monitor_scrape_collector_success",
 		"Whether the collector succeeded.", "cluster", "collector")
 	collectorDuration = gauge("etcd_monitor_scrape_collector_duration_seconds",
-		"How long the collector took, without the round of checks.", "cluster", "collector")
+		"How long the collector took, excluding the round of checks.", "cluster", "collector")
 )
 
 var scrapeFamilies = []*family{

@@ -7,9 +7,11 @@ import (
 
 var (
 	memberStalls = counter("etcd_monitor_member_stalls_total",
-		"Stalls of the member: periods of seconds in which it did no work. The label cause is disk, other (a paused process, the CPU or the network) or unknown. Absent if both probes and digest are off.", "cluster", "member", "cause")
+		"Number of times the member stalled, doing no work for seconds at a time. "+
+			"The cause label is disk, other (a paused process, the CPU or the network) or unknown. "+
+			"Absent if both the probes and digest collectors are disabled.", "cluster", "member", "cause")
 	memberLastStall = gauge("etcd_monitor_member_last_stall_duration_seconds",
-		"Estimated length of the member's last stall. Absent until there was one.", "cluster", "member")
+		"Estimated length of the member's last stall. Absent until the first stall.", "cluster", "member")
 )
 
 func collectStalls(s *sink, view *fleet.View) {

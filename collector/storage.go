@@ -11,17 +11,17 @@ var (
 	storageUp = gauge("etcd_monitor_storage_up",
 		"Whether the last attempt to write history to the database succeeded. Like all storage metrics, present only if history is written to a database.")
 	storageRows = counter("etcd_monitor_storage_rows_total",
-		"Rows of history written, by kind: point (of a member or a cluster), event, alert, change, benchmark, backup.", "kind")
+		"History rows written, by kind: point (of a member or a cluster), event, alert, change, benchmark, backup.", "kind")
 	storageDropped = counter("etcd_monitor_storage_dropped_rows_total",
-		"Rows of history lost because the queue was full or the database rejected them, by kind.", "kind")
+		"History rows lost because the queue was full or the database rejected them, by kind.", "kind")
 	storageErrors = counter("etcd_monitor_storage_errors_total",
 		"Failed attempts to write history. The rows stay in the queue for the next attempt.")
 	storageQueue = gauge("etcd_monitor_storage_queue_ratio",
-		"How full the queue of rows to be written is, 0 to 1. At 1, the oldest rows are dropped.")
+		"How full the queue of rows to be written is, from 0 to 1. At 1, the oldest rows are dropped.")
 	storageSize = gauge("etcd_monitor_storage_size_bytes",
 		"Size of the database.")
 	storageFree = gauge("etcd_monitor_storage_free_bytes",
-		"Free space on the disk with the database. Only with storage.path, not for a database server.")
+		"Free space on the disk that holds the database. Present only with storage.path, not for a database server.")
 
 	storageFamilies = []*family{storageUp, storageRows, storageDropped, storageErrors, storageQueue, storageSize, storageFree}
 )

@@ -27,11 +27,11 @@ const proseName = "prose"
 var table = []row{
 	{
 		name: "quorum", onByDefault: true, families: quorumFamilies, collect: collectQuorum,
-		help: "whether the cluster has a quorum, how many more members may fail, and signs of a split brain",
+		help: "whether the cluster has a quorum, how many more members can fail, and signs of a split brain",
 	},
 	{
 		name: "leader", onByDefault: true, families: leaderFamilies, collect: collectLeader,
-		help: "the leader, how long it has led, and leader changes",
+		help: "the leader, how long it has been the leader, and leader changes",
 	},
 	{
 		name: "members", onByDefault: true, families: memberFamilies, collect: collectMembers,
@@ -55,15 +55,16 @@ var table = []row{
 	},
 	{
 		name: "digest", onByDefault: true, families: digestFamilies, collect: collectDigest,
-		help: "a selection of each member's own metrics; switch it off if Prometheus scrapes the members itself",
+		help: "a selection of each member's own metrics; disable it if Prometheus scrapes the members directly",
 	},
 	{
 		name: "hash", families: hashFamilies, collect: collectHash,
-		help: "whether all members have the same data; this reads the whole keyspace of each member, and needs root if authentication is on",
+		help: "whether all members have the same data; this reads each member's entire keyspace and requires the root role if " +
+			"authentication is enabled",
 	},
 	{
 		name: "certificates", onByDefault: true, families: certificateFamilies, collect: collectCertificates,
-		help: "expiry of the certificates that endpoints present, and of etcd-monitor's own",
+		help: "expiry of the certificates that endpoints present and of etcd-monitor's own certificates",
 	},
 	{
 		name: "backups", onByDefault: true, families: backupFamilies, collect: collectBackups,
@@ -75,7 +76,7 @@ var table = []row{
 	},
 	{
 		name: proseName, onByDefault: true, families: []*family{alertCause}, collect: collectCauses,
-		help: "sentences in labels, which explain causes in alerts and dashboards; alerts fire the same without them",
+		help: "text labels that explain causes in alerts and dashboards; they do not affect when alerts fire",
 	},
 	{
 		name: "scrape", onByDefault: true, alwaysOn: true, families: scrapeFamilies, collect: collectScrape,

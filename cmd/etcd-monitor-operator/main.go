@@ -36,21 +36,30 @@ func main() {
 }
 
 func run(ctx context.Context, args []string, stderr io.Writer) error {
-	app := kingpin.New("etcd-monitor-operator", "Lets the etcd-monitor in the same pod monitor the clusters that EtcdCluster objects describe. Part of the Helm chart.")
+	app := kingpin.New("etcd-monitor-operator", "Configures the etcd-monitor instance in the same pod to monitor the clusters described by "+
+		"EtcdCluster objects. Part of the Helm chart.")
 	app.Version(version.Print("etcd-monitor-operator"))
 	app.HelpFlag.Short('h')
 	o := operator.Options{}
-	app.Flag("config.file", "Configuration of etcd-monitor, to which the clusters are added.").Required().StringVar(&o.Config)
-	app.Flag("volume", "Directory for the resulting configuration and the credentials. etcd-monitor reads current/etcd-monitor.yml in it.").Required().StringVar(&o.Volume)
-	prepare := app.Flag("prepare", "Only write the configuration without any EtcdCluster, unless there is one already, so that etcd-monitor can start.").Bool()
-	app.Flag("namespace", "Namespace with EtcdCluster objects and their Secrets; can be repeated. Default: all namespaces.").StringsVar(&o.Namespaces)
+	app.Flag("config.file", "Base etcd-monitor configuration file, to which the clusters are added.").Required().StringVar(&o.Config)
+	app.Flag("volume", "Directory for the resulting configuration and the credentials. "+
+		"etcd-monitor reads current/etcd-monitor.yml from this directory.").Required().StringVar(&o.Volume)
+	prepare := app.Flag("prepare", "Write an initial configuration without any EtcdCluster so that etcd-monitor can start, then exit. "+
+		"An existing configuration is kept.").Bool()
+	app.Flag("namespace", "Namespace containing EtcdCluster objects and their Secrets; can be repeated. "+
+		"Default: all namespaces.").StringsVar(&o.Namespaces)
 	app.Flag("exporter.url", "URL of etcd-monitor.").Default("http://localhost:9379").StringVar(&o.Exporter.URL)
-	app.Flag("exporter.token-file", "File with a token for etcd-monitor, if reading requires one.").StringVar(&o.Exporter.TokenFile)
-	app.Flag("exporter.ca-file", "File with the certificate of the CA that verifies etcd-monitor. Not needed if it is on a loopback address.").StringVar(&o.Exporter.CAFile)
-	app.Flag("exporter.server-name", "Name that the certificate of etcd-monitor must have. Default: the host of its URL.").StringVar(&o.Exporter.ServerName)
-	app.Flag("web.listen-address", "Address for /-/healthy, /-/ready and /metrics of the operator. Default: none.").StringVar(&o.Listen)
-	lease := app.Flag("lease", "Lease that decides which of several instances writes the status of the objects, as NAMESPACE/NAME.").Default("kube-system/etcd-monitor").String()
-	account := app.Flag("service-account", "Directory with the files token and ca.crt for the API server.").Default("/var/run/secrets/kubernetes.io/serviceaccount").String()
+	app.Flag("exporter.token-file", "File containing a token for etcd-monitor, if read access requires one.").StringVar(&o.Exporter.TokenFile)
+	app.Flag("exporter.ca-file", "File containing the CA certificate used to verify etcd-monitor. "+
+		"Not needed if etcd-monitor is on a loopback address.").StringVar(&o.Exporter.CAFile)
+	app.Flag("exporter.server-name", "Name to expect in etcd-monitor's certificate. "+
+		"Default: the host in its URL.").StringVar(&o.Exporter.ServerName)
+	app.Flag("web.listen-address", "Address on which the operator serves /-/healthy, "+
+		"/-/ready and /metrics. Default: none.").StringVar(&o.Listen)
+	lease := app.Flag("lease", "Lease used to elect the instance that writes object status, "+
+		"as NAMESPACE/NAME.").Default("kube-system/etcd-monitor").String()
+	account := app.Flag("service-account", "Directory containing the token and ca.crt files for "+
+		"the API server.").Default("/var/run/secrets/kubernetes.io/serviceaccount").String()
 	log := logging.Options{Writer: stderr}
 	app.Flag("log.level", "Log level: debug, info, warn or error.").Default("info").StringVar(&log.Level)
 	app.Flag("log.format", "Log format: logfmt or json.").Default("logfmt").StringVar(&log.Format)

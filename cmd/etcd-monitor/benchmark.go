@@ -40,8 +40,9 @@ func newBenchmarkFlags(cmd *kingpin.CmdClause) *benchmarkFlags {
 	sections := append([]string{"etcd", "benchmark"}, labelKeys...)
 	f := &benchmarkFlags{settings: addSettings(cmd, sections...), overrides: addOverrides(cmd)}
 	f.settings.addLocal(cmd)
-	cmd.Flag("cluster", "Name of the cluster to use. Required if the configuration has several.").NoEnvar().StringVar(&f.cluster)
-	cli.SetFlag(cmd, &f.engine, "engine", benchmark.EngineAuto, "Client implementation: h2 is a lightweight client, grpc uses grpc-go. auto uses h2 after checking that it works with the server.",
+	cmd.Flag("cluster", "Name of the cluster to use. Required if several clusters are configured.").NoEnvar().StringVar(&f.cluster)
+	cli.SetFlag(cmd, &f.engine, "engine", benchmark.EngineAuto, "Client implementation: h2 (a lightweight client), grpc (grpc-go) or auto, "+
+		"which uses h2 after checking that it works with the server.",
 		cli.OneOf(benchmark.Engines()...)).NoEnvar()
 	cli.SetFlag(cmd, &f.format, "format", "text", "Output format: text or json.", cli.OneOf("text", "json")).NoEnvar()
 	cmd.Flag("output", "Also write the report to this file, as JSON.").NoEnvar().StringVar(&f.output)
@@ -54,12 +55,13 @@ func newBenchmarkFlags(cmd *kingpin.CmdClause) *benchmarkFlags {
 // addBenchmark adds the command benchmark, with a subcommand for each type of load, one
 // for a disk and one that compares results.
 func addBenchmark(app *kingpin.Application) []verb {
-	cmd := app.Command("benchmark", "Run a benchmark against etcd. It writes keys below a prefix of its own and deletes them afterwards.")
+	cmd := app.Command("benchmark", "Run a benchmark against etcd. "+
+		"The benchmark writes keys under a dedicated prefix and deletes them afterwards.")
 	f := newBenchmarkFlags(cmd)
 
 	var verbs []verb
 	for _, t := range []struct{ name, help string }{
-		{name: benchmark.Write, help: "Benchmark writes, to sequential or random keys."},
+		{name: benchmark.Write, help: "Benchmark writes to sequential or random keys."},
 		{name: benchmark.Read, help: "Benchmark reads. The keys are written before the measurement."},
 		{name: benchmark.Mixed, help: "Benchmark a mix of reads and writes."},
 		{name: benchmark.Ranges, help: "Benchmark range reads."},
@@ -75,7 +77,7 @@ func addBenchmark(app *kingpin.Application) []verb {
 		}})
 	}
 
-	sub := cmd.Command("run", "Run the type of benchmark given by the configuration (the default).").Default()
+	sub := cmd.Command("run", "Run the benchmark type set in the configuration (the default).").Default()
 	verbs = append(verbs, verb{name: sub.FullCommand(), run: func(ctx context.Context, stdout, stderr io.Writer) error {
 		return f.run(ctx, "", stdout, stderr)
 	}})

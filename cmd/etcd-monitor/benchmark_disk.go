@@ -28,13 +28,15 @@ type diskFlags struct {
 }
 
 func addDisk(benchmarkCmd *kingpin.CmdClause, common *benchmarkFlags) verb {
-	cmd := benchmarkCmd.Command("disk", "Measure whether a disk is fast enough for etcd, by writing and syncing as its log does. It needs no etcd. "+
-		"It runs for --duration (30s), and the exit code is 3 if the 99th percentile of syncs is above --slo-p99-ms (10).")
+	cmd := benchmarkCmd.Command("disk", "Measure whether a disk is fast enough for etcd by writing and syncing the way etcd's write-ahead "+
+		"log does. etcd itself is not required. The test runs for --duration (default: 30s). "+
+		"The exit code is 3 if the 99th percentile sync latency exceeds --slo-p99-ms (default: 10).")
 
 	f := &diskFlags{benchmarkFlags: common}
-	cmd.Arg("DIR", "Existing directory on the disk. Nothing is left in it.").Required().StringVar(&f.dir)
-	cmd.Flag("force", "Run even on the disk of a running member, which can cause elections.").NoEnvar().BoolVar(&f.force)
-	cmd.Flag("disk-name", "Name of the disk in the Pushgateway, where the label type is disk-NAME (the name of this host).").NoEnvar().StringVar(&f.name)
+	cmd.Arg("DIR", "Existing directory on the disk to test. The benchmark leaves no files behind.").Required().StringVar(&f.dir)
+	cmd.Flag("force", "Run even if a running member is using the disk. This can cause leader elections.").NoEnvar().BoolVar(&f.force)
+	cmd.Flag("disk-name", "Name of the disk in the Pushgateway, where the type label is set to disk-NAME. "+
+		"Default: this host's name.").NoEnvar().StringVar(&f.name)
 	return verb{name: cmd.FullCommand(), run: f.run}
 }
 

@@ -33,17 +33,19 @@ type pushFlags struct {
 
 func (f *pushFlags) add(cmd *kingpin.CmdClause) {
 	cli.SetFlag(cmd, &f.URL, "pushgateway.url", "", "URL of the Pushgateway to push the results to.", gatewayURL)
-	cmd.Flag("pushgateway.job", "Value of the label job (etcd-monitor-benchmark).").StringVar(&f.Job)
+	cmd.Flag("pushgateway.job", "Value of the job label. Default: etcd-monitor-benchmark.").StringVar(&f.Job)
 	cmd.Flag("pushgateway.username", "User name for basic authentication.").StringVar(&f.Username)
-	cmd.Flag("pushgateway.password-file", "File with the password for basic authentication.").StringVar(&f.PasswordFile)
-	cmd.Flag("pushgateway.ca-file", "File with the CA certificates to verify the Pushgateway with.").StringVar(&f.CAFile)
-	cmd.Flag("pushgateway.cert-file", "File with the client certificate.").StringVar(&f.CertFile)
-	cmd.Flag("pushgateway.key-file", "File with the private key of the client certificate.").StringVar(&f.KeyFile)
-	cli.SetFlag(cmd, &f.InsecureSkipVerify, "pushgateway.insecure-skip-verify", "", "Do not verify the certificate of the Pushgateway.", cli.Bool)
-	cli.SetFlag(cmd, &f.interval, "pushgateway.expected-interval", "", "How often this benchmark is supposed to run. "+
+	cmd.Flag("pushgateway.password-file", "File containing the password for basic authentication.").StringVar(&f.PasswordFile)
+	cmd.Flag("pushgateway.ca-file", "File containing the CA certificates used to verify the Pushgateway.").StringVar(&f.CAFile)
+	cmd.Flag("pushgateway.cert-file", "File containing the client certificate.").StringVar(&f.CertFile)
+	cmd.Flag("pushgateway.key-file", "File containing the client certificate's private key.").StringVar(&f.KeyFile)
+	cli.SetFlag(cmd, &f.InsecureSkipVerify, "pushgateway.insecure-skip-verify", "", "Do not verify the Pushgateway's certificate.", cli.Bool)
+	cli.SetFlag(cmd, &f.interval, "pushgateway.expected-interval", "", "How often this benchmark is expected to run. "+
 		"An alert fires if results are overdue.", cli.Duration(0))
-	cmd.Flag("pushgateway.delete", "Do not run a benchmark, but delete the results of this cluster and type from the Pushgateway.").NoEnvar().BoolVar(&f.delete)
-	cmd.Flag("push-required", "Exit with code 5 if the results cannot be pushed. By default, that is only a warning.").NoEnvar().BoolVar(&f.required)
+	cmd.Flag("pushgateway.delete", "Delete the results for this cluster and benchmark type from the Pushgateway instead of "+
+		"running a benchmark.").NoEnvar().BoolVar(&f.delete)
+	cmd.Flag("push-required", "Exit with code 5 if the results cannot be pushed. "+
+		"By default, a failed push only causes a warning.").NoEnvar().BoolVar(&f.required)
 }
 
 // gatewayURL checks the URL of the Pushgateway. It rejects credentials in the URL, because
@@ -195,9 +197,9 @@ func addCompare(benchmarkCmd *kingpin.CmdClause, in *cli.Input) verb {
 	var allowed float64
 	var differ bool
 	cmd.Arg("BEFORE", "Result file written by --output.").Required().StringVar(&before)
-	cmd.Arg("AFTER", "Result file to compare with it.").Required().StringVar(&after)
-	cli.SetFlag(cmd, &allowed, "allowed", "0.05", "Fraction by which a value may get worse.", cli.Number).NoEnvar()
-	cmd.Flag("allow-differences", "Also compare results that were measured with different settings.").NoEnvar().BoolVar(&differ)
+	cmd.Arg("AFTER", "Result file to compare with the first one.").Required().StringVar(&after)
+	cli.SetFlag(cmd, &allowed, "allowed", "0.05", "Maximum allowed regression in each value, as a fraction.", cli.Number).NoEnvar()
+	cmd.Flag("allow-differences", "Compare the results even if they were measured with different settings.").NoEnvar().BoolVar(&differ)
 
 	return verb{name: cmd.FullCommand(), run: func(ctx context.Context, stdout, stderr io.Writer) error {
 		in.Warn(stderr, cli.NoEffect{When: true, Flags: "* !allowed !allow-differences", Why: "compare only reads two files, and prints text"})

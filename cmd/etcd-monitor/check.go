@@ -19,7 +19,8 @@ import (
 )
 
 func addCheck(app *kingpin.Application) []verb {
-	check := app.Command("check", "Validate configuration files, or check a running Prometheus. All problems are listed. For files, the exit code is 1 if there are any.")
+	check := app.Command("check", "Validate configuration files, or check a running Prometheus. All problems are listed. "+
+		"When validating files, the exit code is 1 if any problem is found.")
 	return []verb{addCheckConfig(check), addCheckRules(check), addCheckAlertmanager(check), addCheckPrometheus(check)}
 }
 
@@ -32,7 +33,7 @@ type checkConfig struct {
 }
 
 func addCheckConfig(check *kingpin.CmdClause) verb {
-	cmd := check.Command("config", "Validate a configuration file, together with the flags of serve and the ETCD_MONITOR_* variables.")
+	cmd := check.Command("config", "Validate a configuration file, together with any serve flags and the ETCD_MONITOR_* variables.")
 	c := &checkConfig{serve: newServeFlags(cmd)}
 	cmd.GetFlag("config.file").IsSetByUser(&c.flagGiven)
 	cmd.Flag("print", "Print every setting with its value and where it was set. Secrets are masked.").NoEnvar().BoolVar(&c.print)

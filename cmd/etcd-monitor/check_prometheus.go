@@ -25,8 +25,8 @@ type checkPrometheus struct {
 
 func addCheckPrometheus(check *kingpin.CmdClause) verb {
 	cmd := check.Command("prometheus", "Ask a running Prometheus, Thanos, Mimir or VictoriaMetrics which targets are down, "+
-		"which rules are missing, which alerts cannot fire, and where each alert would go. This only reads. "+
-		"Exit codes: 0 no problem, 1 the check failed, 2 invalid flags, 3 warnings, 4 critical problems, 5 not all could be checked.")
+		"which rules are missing, which alerts cannot fire, and where each alert would go. The check is read-only. "+
+		"Exit codes: 0 no problems, 1 the check failed, 2 invalid flags, 3 warnings, 4 critical problems, 5 not everything could be checked.")
 	return verb{name: cmd.FullCommand(), run: newCheckPrometheus(cmd).run}
 }
 
@@ -34,8 +34,8 @@ func newCheckPrometheus(cmd *kingpin.CmdClause) *checkPrometheus {
 	c := &checkPrometheus{settings: addSiteSettings(cmd, "prometheus")}
 	cmd.Arg("URL", "URL of the server, without /api/v1.").Required().StringVar(&c.options.Prometheus.URL)
 	cli.SetFlag(cmd, &c.format, "format", "text", "Output format: text or json.", cli.OneOf("text", "json")).NoEnvar()
-	cli.SetFlag(cmd, &c.timeout, "timeout", "1m", "Timeout of the whole check.", cli.Duration(time.Second)).NoEnvar()
-	cmd.Flag("allow-unchecked", "Do not exit with 5 if this cannot be checked: one of "+strings.Join(promcheck.Subjects, ", ")+
+	cli.SetFlag(cmd, &c.timeout, "timeout", "1m", "Timeout for the whole check.", cli.Duration(time.Second)).NoEnvar()
+	cmd.Flag("allow-unchecked", "Do not exit with code 5 if this item cannot be checked: one of "+strings.Join(promcheck.Subjects, ", ")+
 		". Can be repeated.").PlaceHolder("SUBJECT").NoEnvar().EnumsVar(&c.options.AllowUnchecked, promcheck.Subjects...)
 	addServerFlags(cmd, "Prometheus", &c.options.Prometheus)
 
@@ -50,13 +50,13 @@ func addServerFlags(cmd *kingpin.CmdClause, program string, s *promcheck.Server)
 	flag := func(name, value, help string) *kingpin.FlagClause {
 		return cmd.Flag(strings.ToLower(program)+"."+name, fmt.Sprintf(help, program)).PlaceHolder(value).NoEnvar()
 	}
-	flag("username", "NAME", "User name for basic authentication at %s.").StringVar(&s.Username)
-	flag("password-file", "FILE", "File with the password for %s.").StringVar(&s.PasswordFile)
-	flag("token-file", "FILE", "File with a bearer token for %s.").StringVar(&s.TokenFile)
+	flag("username", "NAME", "User name for basic authentication to %s.").StringVar(&s.Username)
+	flag("password-file", "FILE", "File containing the password for %s.").StringVar(&s.PasswordFile)
+	flag("token-file", "FILE", "File containing a bearer token for %s.").StringVar(&s.TokenFile)
 	flag("tenant", "NAME", "Tenant, sent to %s as X-Scope-OrgID.").StringVar(&s.Tenant)
-	flag("ca-file", "FILE", "File with the CA certificates to verify %s.").StringVar(&s.CAFile)
-	flag("cert-file", "FILE", "File with the client certificate for %s.").StringVar(&s.CertFile)
-	flag("key-file", "FILE", "File with the key of the client certificate for %s.").StringVar(&s.KeyFile)
+	flag("ca-file", "FILE", "File containing the CA certificates used to verify %s.").StringVar(&s.CAFile)
+	flag("cert-file", "FILE", "File containing the client certificate for %s.").StringVar(&s.CertFile)
+	flag("key-file", "FILE", "File containing the client certificate's private key for %s.").StringVar(&s.KeyFile)
 	flag("insecure-skip-verify", "", "Do not verify the certificate of %s.").BoolVar(&s.InsecureSkipVerify)
 }
 

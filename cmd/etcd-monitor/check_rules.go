@@ -17,7 +17,8 @@ import (
 )
 
 func addCheckRules(check *kingpin.CmdClause) verb {
-	cmd := check.Command("rules", "Check Prometheus rule files or PrometheusRule objects for unknown etcd-monitor metrics, unknown severities, missing annotations and invalid templates. Use promtool check rules as well, to check the expressions.")
+	cmd := check.Command("rules", "Check Prometheus rule files or PrometheusRule objects for unknown etcd-monitor metrics, "+
+		"unknown severities, missing annotations and invalid templates. To check the expressions, also run promtool check rules.")
 	return checkFiles(cmd, func(file string, _ io.Writer) error { return rules.CheckRules(file, isMetric) })
 }
 

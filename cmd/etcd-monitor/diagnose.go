@@ -57,17 +57,18 @@ type diagnoseFlags struct {
 
 func addDiagnose(a *kingpin.Application) verb {
 	cmd := a.Command("diagnose", "Observe clusters for a few seconds, then print what is wrong and what to do next. "+
-		"Unless an endpoint is named, it finds the etcd on this host, and says why that does not start. "+
-		"This does not write to etcd. Exit codes: 0 healthy, 1 diagnosis failed, 2 invalid flags, 3 degraded, 4 unhealthy, 5 unknown. "+
-		"With several clusters, the worst one counts.")
+		"If no endpoint is given, the command finds the etcd on this host and, if etcd is failing to start, reports why. "+
+		"Nothing is written to etcd. Exit codes: 0 healthy, 1 diagnosis failed, 2 invalid flags, 3 degraded, 4 unhealthy, 5 unknown. "+
+		"With several clusters, the worst result determines the exit code.")
 	f := &diagnoseFlags{settings: addSettings(cmd, "etcd", "monitoring.thresholds")}
-	cmd.Flag("cluster", "Diagnose only this cluster of the configuration.").NoEnvar().StringVar(&f.cluster)
+	cmd.Flag("cluster", "Diagnose only this cluster from the configuration.").NoEnvar().StringVar(&f.cluster)
 	cli.SetFlag(cmd, &f.format, "format", "text", "Output format: text, markdown or json.", cli.OneOf(diagnose.Formats...)).NoEnvar()
 	cmd.Flag("hash", "Also check that all members have the same data. "+
-		"Members are checked one at a time; each reads its whole database and does not apply any writes meanwhile.").NoEnvar().BoolVar(&f.hash)
+		"Members are checked one at a time; each reads its whole database and does not apply any writes "+
+		"while doing so.").NoEnvar().BoolVar(&f.hash)
 	cli.SetFlag(cmd, &f.duration, "duration", "5s", "How long to observe the clusters.", cli.Duration(2*time.Second)).NoEnvar()
-	cmd.Flag("log", "Add the log of a member to the evidence, in any form that explain reads; - is standard input. Can be repeated. "+
-		"A log can show a cause, but never changes the health.").PlaceHolder("FILE").NoEnvar().StringsVar(&f.logs)
+	cmd.Flag("log", "Use a member's log as additional evidence, in any format that the explain command accepts; - for standard input. "+
+		"Can be repeated. A log can reveal a cause but never changes the reported health.").PlaceHolder("FILE").NoEnvar().StringsVar(&f.logs)
 	return verb{name: cmd.FullCommand(), run: f.run}
 }
 

@@ -197,7 +197,7 @@ func TestDiagnoseExpired(t *testing.T) {
 // There is a report even if no endpoint responds.
 func TestDiagnoseNothing(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
-		diagnosis(t, exitUnhealthy, "--endpoints=127.0.0.1:1", "No endpoint answers", "nothing listens on that port")
+		diagnosis(t, exitUnhealthy, "--endpoints=127.0.0.1:1", "No endpoint answers", "nothing is listening on that port")
 	})
 }
 

@@ -28,15 +28,17 @@ type explainFlags struct {
 }
 
 func addExplain(a *kingpin.Application) verb {
-	cmd := a.Command("explain", "Read etcd's log, and print why the cluster was slow or a member did not start, "+
-		"a timeline, and the expensive requests. This needs no configuration and no running member. "+
-		"Exit codes: 0 the log was read, 1 it cannot be read or has no line or error of etcd, 2 invalid flags.")
+	cmd := a.Command("explain", "Read etcd's log and report why the cluster was slow or a member failed to start, "+
+		"along with a timeline and the expensive requests. No configuration or running member is required. "+
+		"Exit codes: 0 the log was read, 1 the log is unreadable or contains no etcd log lines or errors, 2 invalid flags.")
 	f := &explainFlags{}
 	cli.SetFlag(cmd, &f.format, "format", "text", "Output format: text, markdown or json.", cli.OneOf(explain.Formats...)).NoEnvar()
-	cli.SetFlag(cmd, &f.platform, "platform", "", "What starts the members, for the commands in printed steps. By default, the logs may show it.",
+	cli.SetFlag(cmd, &f.platform, "platform", "", "Platform that runs the members, used to tailor suggested commands. "+
+		"By default, it is inferred from the logs if possible.",
 		cli.OneOf(platform.Names()...))
-	cmd.Arg("file", "Logs of the members of one cluster, also compressed with gzip, zstd or bzip2. "+
-		"Without any, or for -, standard input is read. If that is a terminal, the log of the etcd on this host is.").StringsVar(&f.files)
+	cmd.Arg("file", "Member logs from one cluster, optionally compressed with gzip, zstd or bzip2. "+
+		"With no file, or with -, standard input is read. "+
+		"If standard input is a terminal, the log of the etcd on this host is read instead.").StringsVar(&f.files)
 	return verb{name: cmd.FullCommand(), run: f.run}
 }
 

@@ -19,11 +19,11 @@ import (
 // addHistory adds the commands that move history from one database to another.
 func addHistory(app *kingpin.Application) []verb {
 	export := app.Command("export", "Export the stored history.")
-	format := export.Flag("format", "jsonl for one JSON object per line, csv for spreadsheets.").
+	format := export.Flag("format", "Output format: jsonl (one JSON object per line) or csv (for spreadsheets).").
 		Default(string(sql.JSONLines)).Enum(string(sql.JSONLines), string(sql.CSV))
 	from := addSettings(export, "storage")
 
-	importCmd := app.Command("import", "Import exported history into a database, in either format. Existing data is kept.")
+	importCmd := app.Command("import", "Import exported history into a database. Both export formats are accepted. Existing data is kept.")
 	to := addSettings(importCmd, "storage")
 	file := importCmd.Arg("file", "File to import; - for standard input.").Default("-").String()
 

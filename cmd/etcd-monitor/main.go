@@ -160,7 +160,7 @@ func newApp(stdout, stderr io.Writer) (*kingpin.Application, []verb) {
 	app := cli.NewApp("Monitors etcd clusters: metrics for Prometheus, a status page, an API, and tools for diagnosis and benchmarks.",
 		overview, examples, stdout, stderr)
 	app.Version(version.Print("etcd-monitor")).VersionFlag.NoEnvar()
-	app.HelpFlag.Short('h').Help("Show help. With a command, show the help of that command.").NoEnvar()
+	app.HelpFlag.Short('h').Help("Show help. With a command, show help for that command.").NoEnvar()
 	app.DefaultEnvars()
 
 	verbs := slices.Concat([]verb{addServe(app), addToken(app), addVersion(app)}, addCheck(app), addBenchmark(app), addRender(app),
@@ -172,6 +172,6 @@ func newApp(stdout, stderr io.Writer) (*kingpin.Application, []verb) {
 // addCtl adds ctl to the program's help. Kingpin does not parse its arguments,
 // because most of them are for etcdctl.
 func addCtl(app *kingpin.Application) {
-	cmd := app.Command("ctl", "All commands of etcdctl, for the clusters of the configuration, with safer versions of the risky ones.")
+	cmd := app.Command("ctl", "Run any etcdctl command against a configured cluster, with safer versions of the risky ones.")
 	cmd.Arg("command", "The command; etcd-monitor ctl --help lists them all.").Strings()
 }

@@ -18,7 +18,8 @@ var update = flag.Bool("update", false, "rewrite docs/commands.md")
 
 const commandsPreface = "# Commands\n\n" +
 	"This page lists every command with its arguments and flags. It is generated from the program's help by `make docs`. " +
-	"The flags of a command also apply to its subcommands. Flags that set a key, such as `--endpoints`, are in [Configuration](configuration.md).\n"
+	"A command's flags also apply to its subcommands. " +
+	"Flags that set a configuration key, such as `--endpoints`, are listed in [Configuration](configuration.md).\n"
 
 // TestManualReferenceOfCommands compares docs/commands.md with what the program declares.
 func TestManualReferenceOfCommands(t *testing.T) {
@@ -71,7 +72,7 @@ func describeCommand(b *strings.Builder, c *kingpin.CmdModel, inherited []*kingp
 		}
 	}
 	if len(rows) > 0 {
-		b.WriteString("\n| argument or flag | default | meaning |\n|---|---|---|\n" + strings.Join(rows, ""))
+		b.WriteString("\n| Argument or flag | Default | Description |\n|---|---|---|\n" + strings.Join(rows, ""))
 	}
 
 	for _, sub := range c.Commands {

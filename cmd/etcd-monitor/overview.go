@@ -8,32 +8,32 @@ Monitor:
   check       Check a configuration, rule files, or a running Prometheus
 
 Find out what is wrong:
-  diagnose    Print the health, the cause of a fault, and what to do next
-  explain     Read etcd's log, and say why it was slow or did not start
-  top         Show live health in the terminal
+  diagnose    Report cluster health, the cause of a fault, and what to do next
+  explain     Find out from etcd's log why etcd was slow or failed to start
+  top         Show live cluster health in the terminal
 
 Measure:
-  benchmark   Put load on etcd or a disk, and push the result to a Pushgateway
+  benchmark   Load-test etcd or a disk and push the results to a Pushgateway
 
 Operate:
-  ctl         Back up, defragment and repair; also all commands of etcdctl
-  remedies    Test or reset the policies that repair automatically
+  ctl         Back up, defragment and repair, or run any etcdctl command
+  remedies    Test or reset the automatic remediation policies
 
 Administer etcd-monitor:
   export      Export the stored history
   import      Import exported history into a database
-  token       Create an access token for a program, such as Prometheus
+  token       Create an access token for a program such as Prometheus
   version     Print the version
 
-The usual flags:
+Common flags:
   --endpoints=URL,...          Client URLs of the members
-  --cacert, --cert, --key      Files for TLS
-  --config.file=FILE           A configuration file, for several clusters
-  --web.listen-address=:8080   Where serve listens
+  --cacert, --cert, --key      TLS certificate and key files
+  --config.file=FILE           Configuration file (needed for several clusters)
+  --web.listen-address=:8080   Address to listen on
 
-"etcd-monitor <command> --help" shows its subcommands and all its flags.
+"etcd-monitor <command> --help" lists a command's subcommands and flags.
 
-Shell completion (put the line into ~/.bashrc or ~/.zshrc):
+Shell completion (add the matching line to ~/.bashrc or ~/.zshrc):
   eval "$(etcd-monitor --completion-script-bash)"
   eval "$(etcd-monitor --completion-script-zsh)"
 `

@@ -12,15 +12,15 @@ import (
 )
 
 func addRemedies(a *kingpin.Application) []verb {
-	remedies := a.Command("remedies", "Remediation policies.")
+	remedies := a.Command("remedies", "Test or reset remediation policies.")
 	return []verb{addRemediesTest(remedies), addRemediesReset(remedies)}
 }
 
 func addRemediesReset(remedies *kingpin.CmdClause) verb {
 	cmd := remedies.Command("reset",
-		"Forget the last remedies of a cluster, so that policies which have failed too often can act again. Repair the cluster first.")
+		"Clear the record of a cluster's recent remedies so that policies that have failed too often can act again. Repair the cluster first.")
 	s := addSettings(cmd, "etcd")
-	name := cmd.Flag("cluster", "Name of the cluster, if the configuration has several.").NoEnvar().String()
+	name := cmd.Flag("cluster", "Name of the cluster, if several are configured.").NoEnvar().String()
 
 	return verb{name: cmd.FullCommand(), run: func(ctx context.Context, stdout, stderr io.Writer) error {
 		s.Warn(stderr, cli.NoEffect{When: true, Flags: "db-quota-bytes metrics-urls member-metrics", Why: "this command only deletes a key"})

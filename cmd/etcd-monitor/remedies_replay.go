@@ -33,13 +33,14 @@ type testRemedies struct {
 
 func addRemediesTest(remedies *kingpin.CmdClause) verb {
 	cmd := remedies.Command("test",
-		"Show what the remediation policies would have proposed in the past, according to the stored history. "+
-			"This works before remediation is enabled, and changes nothing. Quotas, versions and thresholds are those of today. "+
-			"The exit code is 3 if a policy could not be tested.")
+		"Show what the remediation policies would have proposed in the past, based on the stored history. "+
+			"The command changes nothing and works even before remediation is enabled. "+
+			"It uses the current quotas, versions and thresholds. The exit code is 3 if a policy could not be tested.")
 	r := &testRemedies{settings: addSettings(cmd, "storage")}
-	cmd.Flag("cluster", "Only this cluster.").NoEnvar().StringVar(&r.cluster)
-	cli.SetFlag(cmd, &r.from, "from", "7d", "Begin at this time, such as 2026-01-31T12:00:00Z, or this long ago.", parseTime).NoEnvar()
-	cli.SetFlag(cmd, &r.to, "to", "0s", "End at this time, or this long ago.", parseTime).NoEnvar()
+	cmd.Flag("cluster", "Test only this cluster.").NoEnvar().StringVar(&r.cluster)
+	cli.SetFlag(cmd, &r.from, "from", "7d", "Start of the period, as a timestamp such as 2026-01-31T12:00:00Z or a "+
+		"duration before now.", parseTime).NoEnvar()
+	cli.SetFlag(cmd, &r.to, "to", "0s", "End of the period, as a timestamp or a duration before now.", parseTime).NoEnvar()
 
 	return verb{name: cmd.FullCommand(), run: func(ctx context.Context, stdout, stderr io.Writer) error {
 		return withHistory(ctx, r.settings, true, stderr, func(h *sql.History, c *config.File) error {

@@ -27,17 +27,17 @@ type renderAlertmanager struct {
 }
 
 func addRenderAlertmanager(render *kingpin.CmdClause) verb {
-	cmd := render.Command("alertmanager", "Generate a configuration for Alertmanager from the section alerts of the configuration file. "+
-		"It refers to secrets by file name and does not contain them.")
+	cmd := render.Command("alertmanager", "Generate an Alertmanager configuration from the alerts section of the configuration file. "+
+		"The result refers to secrets by file name and does not contain them.")
 	r := &renderAlertmanager{settings: addSettings(cmd, labelKeys...)}
-	cmd.Flag("out", "Write alertmanager.yml and the directories templates and secrets to this directory instead of printing the configuration. "+
-		"The secrets are those from the configuration file.").PlaceHolder("DIR").NoEnvar().StringVar(&r.out)
+	cmd.Flag("out", "Write alertmanager.yml and the templates and secrets directories to this directory instead of printing the "+
+		"configuration. The secrets are taken from the configuration file.").PlaceHolder("DIR").NoEnvar().StringVar(&r.out)
 	addSecretsDir(cmd, &r.secretsDir)
 	return verb{name: cmd.FullCommand(), run: r.run}
 }
 
 func addSecretsDir(cmd *kingpin.CmdClause, dir *string) {
-	cmd.Flag("secrets-dir", "Path of the directory secrets on the Alertmanager host, if it is not the same as here.").
+	cmd.Flag("secrets-dir", "Path to the secrets directory on the Alertmanager host, if it differs from the local path.").
 		PlaceHolder("DIR").NoEnvar().StringVar(dir)
 }
 

@@ -25,8 +25,8 @@ type renderAll struct {
 }
 
 func addRenderAll(render *kingpin.CmdClause, runbooks *string) verb {
-	cmd := render.Command("all", "Write all that one site needs: scrape job, rules, Alertmanager's configuration, dashboards, "+
-		"and a filter for their series. Print what to add to an existing Prometheus and Alertmanager.")
+	cmd := render.Command("all", "Write everything a site needs: the scrape job, rules, Alertmanager configuration, dashboards, "+
+		"and a filter for the series they use. Then print what to add to an existing Prometheus and Alertmanager.")
 	r := &renderAll{settings: addSiteSettings(cmd, "prometheus", "api.external_url"), rules: addRuleFlags(cmd, runbooks)}
 	cmd.Flag("out", "Write to this directory, which is created if it does not exist. Required.").
 		PlaceHolder("DIR").NoEnvar().StringVar(&r.out)

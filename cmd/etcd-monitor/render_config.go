@@ -12,7 +12,7 @@ import (
 )
 
 func addRenderConfig(parent *kingpin.CmdClause) verb {
-	cmd := parent.Command("config", "Print a configuration for the etcd on this host, for a permanent installation.")
+	cmd := parent.Command("config", "Print a configuration for the etcd on this host, for use in a permanent installation.")
 	s := addSiteSettings(cmd, "etcd.name", "etcd.platform", "storage.path")
 	s.addLocal(cmd)
 

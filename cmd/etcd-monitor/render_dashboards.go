@@ -18,7 +18,8 @@ import (
 
 func addRenderDashboards(render *kingpin.CmdClause, runbooks *string) verb {
 	cmd := render.Command("dashboards", "Print a Grafana dashboard, or write all dashboards to a directory.")
-	out := cmd.Flag("out", "Write all dashboards to this directory, as NAME.json. It is created if it does not exist.").NoEnvar().PlaceHolder("DIR").String()
+	out := cmd.Flag("out", "Write all dashboards to this directory as NAME.json. "+
+		"The directory is created if it does not exist.").NoEnvar().PlaceHolder("DIR").String()
 	name := cmd.Arg("NAME", "Name of the dashboard to print.").String()
 	s := addSiteSettings(cmd, append([]string{"prometheus.etcd_selector"}, labelKeys...)...)
 

@@ -28,8 +28,8 @@ type ruleFlags struct {
 
 func addRuleFlags(cmd *kingpin.CmdClause, runbooks *string) ruleFlags {
 	f := ruleFlags{runbooks: runbooks}
-	f.quotas = cmd.Flag("quota", "Set the quota of etcd's database, such as 8GiB, which the rule set apiserver requires. "+
-		"CLUSTER=SIZE sets it for one cluster. Can be repeated.").PlaceHolder("SIZE").NoEnvar().Strings()
+	f.quotas = cmd.Flag("quota", "Set etcd's database quota, such as 8GiB. Required for the apiserver rule set. "+
+		"Use CLUSTER=SIZE to set the quota for one cluster. Can be repeated.").PlaceHolder("SIZE").NoEnvar().Strings()
 	f.grafana = cmd.Flag("dashboard-base-url", "Base URL of Grafana, for links to dashboards.").PlaceHolder("URL").NoEnvar().String()
 	return f
 }
@@ -60,8 +60,8 @@ func (f ruleFlags) options(c *config.File, path string) (rules.Options, error) {
 // ruleSetVerb completes a command that prints one rule set in a format.
 func ruleSetVerb(cmd *kingpin.CmdClause, runbooks *string, format func(string, rules.Options) ([]byte, error)) verb {
 	flags, s := addRuleFlags(cmd, runbooks), addSiteSettings(cmd, "prometheus", "api.external_url")
-	name := cmd.Arg("NAME", "Rule set: exporter uses the metrics of etcd-monitor, native uses only etcd's own metrics, "+
-		"apiserver only those of Kubernetes' API server.").Default(rules.Exporter).Enum(rules.Names...)
+	name := cmd.Arg("NAME", "Rule set: exporter uses etcd-monitor's metrics, native uses only etcd's own metrics, "+
+		"and apiserver uses only the Kubernetes API server's metrics.").Default(rules.Exporter).Enum(rules.Names...)
 
 	return printVerb(cmd, func(ctx context.Context, stderr io.Writer) ([]byte, error) {
 		s.Warn(stderr, cli.NoEffect{
@@ -95,7 +95,7 @@ func addRenderPrometheusRule(render *kingpin.CmdClause, runbooks *string) verb {
 	m := rules.Manifest{Labels: map[string]string{}}
 	cmd.Flag("name", "Name of the object.").NoEnvar().StringVar(&m.Name)
 	cmd.Flag("namespace", "Namespace of the object.").NoEnvar().StringVar(&m.Namespace)
-	cmd.Flag("label", "Label of the object, such as release=kube-prometheus, which Prometheus uses to select rules. "+
+	cmd.Flag("label", "Label to add to the object, such as release=kube-prometheus. Prometheus uses labels to select rules. "+
 		"Can be repeated.").PlaceHolder("KEY=VALUE").NoEnvar().StringMapVar(&m.Labels)
 	return ruleSetVerb(cmd, runbooks, func(name string, o rules.Options) ([]byte, error) { return m.Render(name, o) })
 }
@@ -120,8 +120,9 @@ func addRenderTemplates(render *kingpin.CmdClause) verb {
 }
 
 func addRenderRunbook(render *kingpin.CmdClause) verb {
-	cmd := render.Command("runbook", "Print the runbook of an alert. Without a name, list all runbooks.")
-	name := cmd.Arg("ALERT", "Name of the alert, such as EtcdQuorumLost, or README for what the commands of all runbooks need.").String()
+	cmd := render.Command("runbook", "Print the runbook for an alert. Without a name, list all runbooks.")
+	name := cmd.Arg("ALERT", "Name of the alert, such as EtcdQuorumLost, "+
+		"or README for the prerequisites of the commands in all runbooks.").String()
 	return printVerb(cmd, func(context.Context, io.Writer) ([]byte, error) {
 		switch *name {
 		case "":

@@ -40,9 +40,9 @@ type serveFlags struct {
 }
 
 func addServe(a *kingpin.Application) verb {
-	cmd := a.Command("serve", "Monitor clusters, and serve metrics, the status page and the API (the default).").Default()
+	cmd := a.Command("serve", "Monitor clusters and serve metrics, the status page and the API (the default).").Default()
 	f := newServeFlags(cmd)
-	cmd.Flag("run-benchmark", "Run the configured benchmark and exit, like the command benchmark.").NoEnvar().BoolVar(&f.benchmark)
+	cmd.Flag("run-benchmark", "Run the configured benchmark and exit, like the benchmark command.").NoEnvar().BoolVar(&f.benchmark)
 	return verb{name: cmd.FullCommand(), run: f.run}
 }
 
@@ -51,7 +51,8 @@ func newServeFlags(cmd *kingpin.CmdClause) *serveFlags {
 	f.settings = addSettings(cmd)
 	f.settings.collectors = f.collectorSwitches
 	f.settings.addLocal(cmd)
-	cli.SetFlag(cmd, &f.poll, "config.poll-interval", "0s", "How often to check the configuration file for changes, and reload it if it has changed; 0s to reload only on SIGHUP and POST /-/reload.", cli.OrZero(cli.Duration(time.Second)))
+	cli.SetFlag(cmd, &f.poll, "config.poll-interval", "0s", "How often to check the configuration file for changes and reload it. "+
+		"With 0s, it is reloaded only on SIGHUP and POST /-/reload.", cli.OrZero(cli.Duration(time.Second)))
 	f.web = kingpinflag.AddFlags(cmd, defaultListen)
 	cmd.GetFlag("web.listen-address").IsSetByUser(&f.listen)
 	for _, c := range collector.Infos() {

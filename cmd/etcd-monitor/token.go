@@ -17,10 +17,10 @@ import (
 )
 
 func addToken(app *kingpin.Application) verb {
-	cmd := app.Command("token", "Create a token for a program, such as Prometheus, and print it. "+
-		"It is shown only once: the tokens file (api.auth.tokens_file) keeps a hash of it.")
-	name := cmd.Arg("NAME", "Name of the program. Bindings in api.auth.bindings call it token:NAME.").Required().String()
-	groups := cmd.Flag("group", "Put the token into a group, which bindings call token:GROUP. Can be repeated.").NoEnvar().Strings()
+	cmd := app.Command("token", "Create and print a token for a program such as Prometheus. "+
+		"The token is shown only once, because the tokens file (api.auth.tokens_file) stores only its hash.")
+	name := cmd.Arg("NAME", "Name of the program. Bindings in api.auth.bindings refer to it as token:NAME.").Required().String()
+	groups := cmd.Flag("group", "Add the token to a group, which bindings refer to as token:GROUP. Can be repeated.").NoEnvar().Strings()
 	file := cmd.Flag("file", "Tokens file to add the hash to; created if it does not exist. "+
 		"Without this flag, the line to add is printed to standard error.").NoEnvar().PlaceHolder("FILE").String()
 

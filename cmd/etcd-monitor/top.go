@@ -16,7 +16,8 @@ import (
 )
 
 func addTop(a *kingpin.Application) verb {
-	cmd := a.Command("top", "Show live cluster health in the terminal, worst first, with details for each cluster and member. This does not write to etcd.")
+	cmd := a.Command("top", "Show live cluster health in the terminal, worst first, with details for each cluster and member. "+
+		"Nothing is written to etcd.")
 	s := addSettings(cmd, "etcd", "monitoring.thresholds")
 	return verb{name: cmd.FullCommand(), run: func(ctx context.Context, stdout, stderr io.Writer) error {
 		s.Warn(stderr, unusedThresholds()...)

@@ -96,7 +96,7 @@ func TestEverySwitchShowsItsDefault(t *testing.T) {
 func TestHelpBeginsWithOwnFlags(t *testing.T) {
 	for command, groups := range map[string][]string{
 		"diagnose":          {"Flags:", "--hash", "Cluster:", "--endpoints", "TLS to etcd:", "--cacert", "Alerting thresholds:", "--max-error-rate", "Global flags:", "--help"},
-		"benchmark compare": {"Arguments:", "Flags:", "--allowed", "Flags of all subcommands:", "--ops", "Objectives and limits:", "--max-error-rate", "Pushgateway:"},
+		"benchmark compare": {"Arguments:", "Flags:", "--allowed", "Flags for all subcommands:", "--ops", "Objectives and limits:", "--max-error-rate", "Pushgateway:"},
 		"serve":             {"Configuration:", "--config.file", "Web server:", "--web.listen-address", "Logging:", "--log.level", "Collectors:", "--[no-]collector.quorum"},
 	} {
 		var stdout, stderr bytes.Buffer

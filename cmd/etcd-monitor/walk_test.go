@@ -203,7 +203,7 @@ func (k documentedKey) random(random *rand.Rand) any {
 	switch k.kind {
 	case "boolean":
 		return random.IntN(2) == 0
-	case "whole number", "number":
+	case "integer", "number":
 		return number("")
 	case "size":
 		return number("", "KiB", "MiB")
@@ -213,9 +213,9 @@ func (k documentedKey) random(random *rand.Rand) any {
 		return one("text", "empty", "targets.yml", "directory", "directory/new", "new/file", "text/x", "d*", "[a-", "")
 	case "word":
 		return one("auto", "true", "false")
-	case "list of texts":
+	case "list of strings":
 		return slices.Repeat([]string{text()}, random.IntN(3))
-	case "mapping of texts", "mapping of secrets":
+	case "mapping of strings", "mapping of secrets":
 		return map[string]string{one("a", "env", "a-b"): text()}
 	}
 	return text()

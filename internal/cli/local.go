@@ -16,7 +16,8 @@ import (
 )
 
 // LocalHelp is the help of the flag --local.
-const LocalHelp = "Use the etcd on this host: find its endpoint, certificates and platform in its unit, manifest or process. This usually needs root."
+const LocalHelp = "Use the etcd on this host. Its endpoint, certificates and platform are detected from its unit, manifest or process, " +
+	"which usually requires root."
 
 // Local returns the configuration with the clusters that have a member on this host, for --local, and a line that
 // says what was found.

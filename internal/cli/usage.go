@@ -57,7 +57,7 @@ type flagGroup struct {
 // those of the command above it.
 const (
 	ownFlags       = "Flags"
-	inheritedFlags = "Flags of all subcommands"
+	inheritedFlags = "Flags for all subcommands"
 )
 
 // flagGroups are the groups of flags in the order of the help text. A flag belongs to the
@@ -81,7 +81,7 @@ var flagGroups = []struct {
 	{title: "Collectors", names: []string{"collector."}},
 	{title: "Alerting thresholds", keys: []string{"monitoring.thresholds."}},
 	{title: "Your Prometheus", keys: []string{"prometheus."}},
-	{title: "Limits of the native rules", keys: []string{"prometheus.native_limits."}},
+	{title: "Limits for the native rules", keys: []string{"prometheus.native_limits."}},
 	{title: "Configured benchmarks", keys: []string{"benchmark."}, names: []string{"run-benchmark"}},
 	{title: "Global flags", names: []string{"help", "version"}},
 }

@@ -9,36 +9,88 @@ import (
 
 // clusterKeys are the keys of one cluster: below etcd, and in each element of clusters.
 var clusterKeys = []key{
-	{path: "name", kind: kindText, def: "default", check: clusterName, flag: "cluster.name", doc: "Name of the cluster, by default in the label `cluster`. Names must be unique. History is stored under this name."},
+	{
+		path: "name", kind: kindText, def: "default", check: clusterName, flag: "cluster.name",
+		doc: "Name of the cluster, exported in the `cluster` label by default. Names must be unique. History is stored under this name.",
+	},
 	{path: "endpoints", kind: kindList, def: DefaultEndpoint, flag: "endpoints", etcdctl: "ETCDCTL_ENDPOINTS", doc: "Client endpoints, as `host:port` or as http or https URLs. One is enough: the other members are discovered."},
-	{path: "dns_srv", kind: kindText, check: domain, doc: "Domain to discover the endpoints from, using the SRV records `_etcd-client-ssl._tcp` and `_etcd-client._tcp`. Use instead of `endpoints`."},
-	{path: "file", kind: kindFile, doc: "File to read the endpoints from, in the format of Prometheus file_sd (YAML or JSON). It is reloaded when it changes. Use instead of `endpoints`."},
-	{path: "metrics_urls", kind: kindList, check: each(webURL), flag: "metrics-urls", doc: "URLs where the members serve their own metrics, if not on the client port (etcd with --listen-client-http-urls). List all members: the client ports are no longer used for this."},
-	{path: "member_metrics", kind: kindBool, def: "true", flag: "member-metrics", doc: "Read the members' own metrics. Set it to false if the members cannot serve their metrics: disks, requests and watchers are then not checked, and that is not reported as a blind spot."},
-	{path: "platform", kind: kindText, check: oneOf(platform.Names()...), flag: "platform", doc: "What starts the members, for the commands in printed steps: " + strings.Join(platform.Names(), ", ") + ". By default, it is inferred from paths and addresses."},
-	{path: "labels", kind: kindMap, check: labelPairs, doc: "Labels of the cluster. They are added to its targets in `/sd` and to `etcd_monitor_cluster_info`. Those in `prometheus.keep_labels` are added to all its series and alerts."},
+	{
+		path: "dns_srv", kind: kindText, check: domain,
+		doc: "Domain to discover the endpoints from, using the `_etcd-client-ssl._tcp` and `_etcd-client._tcp` SRV records. " +
+			"Use instead of `endpoints`.",
+	},
+	{
+		path: "file", kind: kindFile,
+		doc: "File to read the endpoints from, in Prometheus file_sd format (YAML or JSON). It is reloaded when it changes. " +
+			"Use instead of `endpoints`.",
+	},
+	{
+		path: "metrics_urls", kind: kindList, check: each(webURL), flag: "metrics-urls",
+		doc: "URLs where the members serve their own metrics, if not on the client port (etcd with --listen-client-http-urls). " +
+			"List every member, because metrics are then no longer read from the client ports.",
+	},
+	{
+		path: "member_metrics", kind: kindBool, def: "true", flag: "member-metrics",
+		doc: "Read the members' own metrics. Disable this if the members cannot serve metrics. " +
+			"Disks, requests and watchers are then neither checked nor reported as a blind spot.",
+	},
+	{path: "platform", kind: kindText, check: oneOf(platform.Names()...), flag: "platform", doc: "Platform that runs the members, " +
+		"used to tailor suggested commands: " + strings.Join(platform.Names(), ", ") + ". By default, it is inferred from paths and addresses."},
+	{
+		path: "labels", kind: kindMap, check: labelPairs,
+		doc: "Labels for the cluster. They are added to its targets in `/sd` and to `etcd_monitor_cluster_info`. " +
+			"Labels listed in `prometheus.keep_labels` are added to all of the cluster's series and alerts.",
+	},
 	{path: "dial_timeout", kind: kindDuration, def: "5s", check: durationWithin(10*time.Millisecond, time.Minute), flag: "dial-timeout", doc: "Timeout for establishing a connection."},
-	{path: "discover_members", kind: kindBool, derived: "true; false with a password", flag: "discover-members", doc: "Also monitor members that are not in the endpoints, using the client URLs that they advertise."},
-	{path: "db_quota_bytes", kind: kindSize, def: "0", flag: "db-quota-bytes", doc: "The --quota-backend-bytes of the members, for etcd versions that do not report it; 0 if not known."},
+	{
+		path: "discover_members", kind: kindBool, derived: "true; false with a password", flag: "discover-members",
+		doc: "Also monitor members that are not listed as endpoints, using the client URLs that they advertise.",
+	},
+	{
+		path: "db_quota_bytes", kind: kindSize, def: "0", flag: "db-quota-bytes",
+		doc: "The members' --quota-backend-bytes value, for etcd versions that do not report it; 0 if unknown.",
+	},
 	{path: "tls", kind: kindSection, doc: "TLS for connections to etcd. The files are read again for each handshake, so renewed certificates are picked up."},
-	{path: "tls.enabled", kind: kindBool, derived: "true if another key of `tls` is given", needs: encrypted, doc: "Use https for endpoints without a scheme. If false, the other `tls` keys are ignored."},
-	{path: "tls.ca_file", kind: kindFile, flag: "cacert", etcdctl: "ETCDCTL_CACERT", doc: "File with the CA certificates to verify etcd with. Default: the system's CAs."},
-	{path: "tls.cert_file", kind: kindFile, flag: "cert", etcdctl: "ETCDCTL_CERT", doc: "File with the client certificate."},
-	{path: "tls.key_file", kind: kindFile, flag: "key", etcdctl: "ETCDCTL_KEY", doc: "File with the private key of the client certificate."},
-	{path: "tls.server_name", kind: kindText, check: domain, flag: "tls-server-name", needs: encrypted, doc: "Name to expect in etcd's certificate, instead of the host name of the endpoint."},
+	{
+		path: "tls.enabled", kind: kindBool, derived: "true if any other `tls` key is set",
+		needs: encrypted,
+		doc:   "Use https for endpoints without a scheme. If false, the other `tls` keys are ignored.",
+	},
+	{
+		path: "tls.ca_file", kind: kindFile, flag: "cacert", etcdctl: "ETCDCTL_CACERT",
+		doc: "File containing the CA certificates used to verify etcd. Default: the system's CAs.",
+	},
+	{path: "tls.cert_file", kind: kindFile, flag: "cert", etcdctl: "ETCDCTL_CERT", doc: "File containing the client certificate."},
+	{path: "tls.key_file", kind: kindFile, flag: "key", etcdctl: "ETCDCTL_KEY", doc: "File containing the client certificate's private key."},
+	{
+		path: "tls.server_name", kind: kindText, check: domain, flag: "tls-server-name", needs: encrypted,
+		doc: "Name to expect in etcd's certificate, instead of the endpoint's host name.",
+	},
 	{path: "tls.insecure_skip_verify", kind: kindBool, def: "false", flag: "insecure-skip-tls-verify", needs: encrypted, doc: "Do not verify etcd's certificate."},
-	{path: "auth", kind: kindSection, doc: "Authentication with user name and password. Prefer a client certificate with the user as its common name: it also works without a quorum."},
+	{
+		path: "auth", kind: kindSection,
+		doc: "Authentication with user name and password. " +
+			"Prefer a client certificate with the user name as its common name, " +
+			"because certificate authentication also works without a quorum.",
+	},
 	{path: "auth.username", kind: kindText, flag: "username", etcdctl: "ETCDCTL_USER", doc: "User name for etcd."},
-	{path: "auth.password_file", kind: kindFile, flag: "password-file", doc: "File with the password. It is read again for each login."},
+	{path: "auth.password_file", kind: kindFile, flag: "password-file", doc: "File containing the password. It is read again for each login."},
 	{path: "auth.password", kind: kindSecret, etcdctl: "ETCDCTL_PASSWORD", doc: "Password. Prefer `password_file`."},
 	{path: "operations", kind: kindSection, needs: on("enabled"), doc: "Separate credentials for API requests that modify the cluster. Without this section, such requests are rejected."},
-	{path: "operations.enabled", kind: kindBool, derived: "true if another key of `operations` is given", doc: "Allow such requests. Set only this key if etcd requires no authentication."},
-	{path: "operations.cert_file", kind: kindFile, needs: encrypted, doc: "File with the client certificate."},
-	{path: "operations.key_file", kind: kindFile, needs: encrypted, doc: "File with the private key of the client certificate."},
+	{
+		path: "operations.enabled", kind: kindBool, derived: "true if any other `operations` key is set",
+		doc: "Allow API requests that modify the cluster. If etcd does not require authentication, this is the only key you need to set.",
+	},
+	{path: "operations.cert_file", kind: kindFile, needs: encrypted, doc: "File containing the client certificate."},
+	{path: "operations.key_file", kind: kindFile, needs: encrypted, doc: "File containing the client certificate's private key."},
 	{path: "operations.username", kind: kindText, doc: "User name for etcd."},
-	{path: "operations.password_file", kind: kindFile, doc: "File with the password."},
-	{path: "backups", kind: kindLocation, derived: "`backup.directory`", doc: "Location of the cluster's backups, whatever tool creates them: a directory, a pattern like `/backups/east-*`, or an address in an object store like `s3://bucket/east`. It is checked every minute."},
-	{path: "thresholds", kind: kindSection, doc: "Thresholds of this cluster. They override `monitoring.thresholds` and have the same keys."},
+	{path: "operations.password_file", kind: kindFile, doc: "File containing the password."},
+	{
+		path: "backups", kind: kindLocation, derived: "`backup.directory`",
+		doc: "Location of the cluster's backups, which can come from any tool: a directory, a pattern like `/backups/east-*`, " +
+			"or an address in an object store like `s3://bucket/east`. It is checked every minute.",
+	},
+	{path: "thresholds", kind: kindSection, doc: "Thresholds for this cluster. They override `monitoring.thresholds` and have the same keys."},
 }
 
 // ownThresholds are the thresholds of a single cluster. They have no defaults of their

@@ -28,10 +28,17 @@ func (d *document) defragment() Defragment {
 // maintenanceKeys are the defaults of operations on clusters.
 var maintenanceKeys = []key{
 	{path: "maintenance", kind: kindSection, doc: "Defaults for operations on clusters. Flags and API requests can override them."},
-	{path: "maintenance.defragment", kind: kindSection, doc: "When to defragment a member. While the alarm NOSPACE is active, only `pause` applies."},
+	{
+		path: "maintenance.defragment", kind: kindSection,
+		doc: "When to defragment a member. While the NOSPACE alarm is active, only `pause` applies.",
+	},
 	{path: "maintenance.defragment.min_gain", kind: kindSize, def: "64MiB", doc: "Minimum space that the defragmentation must free."},
 	{path: "maintenance.defragment.min_quota_share", kind: kindNumber, def: "0", check: ratio, doc: "Minimum size of the database file, as a fraction of the space quota from 0 to 1."},
-	{path: "maintenance.defragment.hours", kind: kindText, check: hoursOfDay, doc: "Hours of the day when defragmentation is allowed, such as `22:00-05:30`, in the time zone of the process. If empty, it is always allowed."},
+	{
+		path: "maintenance.defragment.hours", kind: kindText, check: hoursOfDay,
+		doc: "Hours of the day when defragmentation is allowed, such as `22:00-05:30`, in the process's time zone. " +
+			"If empty, defragmentation is always allowed.",
+	},
 	{path: "maintenance.defragment.pause", kind: kindDuration, def: "10s", check: durationWithin(0, time.Hour), doc: "Pause between members."},
 }
 

@@ -11,30 +11,38 @@ import (
 
 // prometheusKeys describe the Prometheus that we stand in. The exporter and all that is rendered follow them.
 var prometheusKeys = []key{
-	{path: "prometheus", kind: kindSection, doc: "How your Prometheus labels things. Metrics, rules, routes and dashboards " +
-		"all follow this section. See [Your labels](fleet.md)."},
+	{
+		path: "prometheus", kind: kindSection,
+		doc: "Label conventions in your Prometheus. Metrics, rules, routes and dashboards all follow this section. " +
+			"See [Your labels](fleet.md).",
+	},
 	{
 		path: "prometheus.cluster_label", kind: kindText, def: promql.Cluster, check: freeLabel, flag: "prometheus.cluster-label", atStart: true,
-		doc: "Label that names the etcd cluster. Choose another, such as `etcd_cluster`, if `cluster` already names the site.",
+		doc: "Label that identifies the etcd cluster. " +
+			"Choose a different name, such as `etcd_cluster`, if you already use `cluster` to identify the site.",
 	},
 	{
 		path: "prometheus.keep_labels", kind: kindList, check: each(freeLabel), flag: "prometheus.keep-labels", atStart: true,
-		doc: "Labels that every alert and recorded series keeps, such as `team`. They come from the targets, or from the `labels` of a cluster.",
+		doc: "Labels to keep on every alert and recorded series, such as `team`. They come from the targets or from a cluster's `labels`.",
 	},
 	{
 		path: "prometheus.etcd_selector", kind: kindText, check: selector, flag: "prometheus.etcd-selector", atStart: true,
 		doc: "Matchers that select etcd's own targets for the native rules and dashboard, such as `job=\"kube-etcd\"`. " +
-			"By default, every target with etcd's metrics counts.",
+			"By default, every target that exposes etcd metrics is selected.",
 	},
 	{
 		path: helperAlerts, kind: kindWord, def: "true", check: oneOf("true", "false", "watchdog"), flag: "prometheus.helper-alerts",
-		doc: "Whether rendered rules include the alerts of severity `none`, which Alertmanager must discard. With `false`, " +
-			"only the dead man's switch stays, and only if the section `alerts` has a receiver for it. " +
-			"With `watchdog`, it stays in any case, for a route of your own.",
+		doc: "Whether rendered rules include the alerts with severity `none`, which Alertmanager must discard. " +
+			"With `false`, only the dead man's switch alert is kept, and only if the `alerts` section has a receiver for it. " +
+			"With `watchdog`, that alert is always kept so that you can route it yourself.",
 	},
-	{path: nativeLimits, kind: kindSection, doc: "Limits of the native rules, which cannot read the exporter's thresholds. " +
-		"They are written into the rules when those are rendered. " +
-		"A duration acts like the next bound of a histogram bucket, which `check config` prints if you change it."},
+	{
+		path: nativeLimits, kind: kindSection,
+		doc: "Limits for the native rules, which cannot read the exporter's thresholds. " +
+			"The limits are written into the rules at render time. " +
+			"A duration is effectively rounded up to the next histogram bucket boundary; " +
+			"`check config` prints that boundary if you change the duration.",
+	},
 }
 
 const (
@@ -56,15 +64,15 @@ var nativeLimitSpecs = append(
 		ThresholdWatchers, ThresholdKeysFallRatio, ThresholdKeysFallMin),
 	thresholdSpec{
 		Threshold: Threshold{Name: LimitLeasesPerHour, Value: 100_000}, kind: kindNumber, def: "100000", check: positive,
-		doc: "Maximum growth of the number of leases within an hour.",
+		doc: "Maximum increase in the number of leases within an hour.",
 	},
 	thresholdSpec{
 		Threshold: Threshold{Name: LimitPeerRoundTrip, Value: 0.15}, kind: kindSeconds, def: "150ms", check: positive,
-		doc: "Maximum time of most round trips between members.",
+		doc: "Maximum round-trip time between members. The alert fires if most round trips take longer.",
 	},
 	thresholdSpec{
 		Threshold: Threshold{Name: LimitRequestDuration, Value: 1}, kind: kindSeconds, def: "1s", check: positive,
-		doc: "Maximum 99th percentile latency of requests.",
+		doc: "Maximum 99th percentile request latency.",
 	},
 )
 

@@ -17,7 +17,7 @@ var row = regexp.MustCompile("(?m)^\\| `([a-z0-9_.\\[\\]]+)` \\| ([a-z ]+) \\|")
 var types = map[string]object{
 	"section":            {"type": "object"},
 	"list of sections":   {"type": "array", "items": object{"type": "object"}},
-	"text":               {"type": "string"},
+	"string":             {"type": "string"},
 	"file":               {"type": "string"},
 	"secret":             {"type": "string"},
 	"word":               {"type": []string{"string", "boolean"}}, // auto, true, false
@@ -26,9 +26,9 @@ var types = map[string]object{
 	"size":               {"type": []string{"string", "integer"}},
 	"boolean":            {"type": "boolean"},
 	"number":             {"type": "number"},
-	"whole number":       {"type": "integer"},
-	"list of texts":      {"type": "array", "items": object{"type": "string"}},
-	"mapping of texts":   {"type": "object", "additionalProperties": object{"type": "string"}},
+	"integer":            {"type": "integer"},
+	"list of strings":    {"type": "array", "items": object{"type": "string"}},
+	"mapping of strings": {"type": "object", "additionalProperties": object{"type": "string"}},
 	"mapping of secrets": {"type": "object", "additionalProperties": object{"type": "string"}},
 }
 

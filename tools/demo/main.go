@@ -38,15 +38,15 @@ func parse(args []string, stderr io.Writer) (options, error) {
 	set := flag.NewFlagSet("demo", flag.ContinueOnError)
 	set.SetOutput(stderr)
 	set.StringVar(&o.root, "root", ".", "root of the repository")
-	set.StringVar(&o.exporter, "exporter", "bin/etcd-monitor", "path of the exporter")
-	set.StringVar(&o.prometheus, "prometheus", "", "path of prometheus")
-	set.StringVar(&o.alertmanager, "alertmanager", "", "path of alertmanager")
-	set.StringVar(&o.pushgateway, "pushgateway", "", "path of pushgateway")
+	set.StringVar(&o.exporter, "exporter", "bin/etcd-monitor", "path to the exporter")
+	set.StringVar(&o.prometheus, "prometheus", "", "path to prometheus")
+	set.StringVar(&o.alertmanager, "alertmanager", "", "path to alertmanager")
+	set.StringVar(&o.pushgateway, "pushgateway", "", "path to pushgateway")
 	set.StringVar(&o.exporterAddr, "listen-address", "127.0.0.1:8080", "listen address of the exporter")
 	set.StringVar(&o.prometheusAddr, "prometheus-address", "127.0.0.1:9090", "listen address of Prometheus")
 	set.StringVar(&o.alertAddr, "alertmanager-address", "127.0.0.1:9093", "listen address of Alertmanager")
 	set.StringVar(&o.pushAddr, "pushgateway-address", "127.0.0.1:9091", "listen address of Pushgateway")
-	set.BoolVar(&o.fast, "fast", true, "shorten the waiting times of alerts to a twelfth, but at least 10 s")
+	set.BoolVar(&o.fast, "fast", true, "divide alert waiting times by 12, with a minimum of 10s")
 	if err := set.Parse(args); err != nil {
 		return o, err
 	}

@@ -61,24 +61,24 @@ func (s *system) guide() {
   Prometheus    %[2]s/api/v1/alerts
   Alertmanager  %[3]s/api/v2/alerts
   Pushgateway   %[4]s/metrics
-  dashboards    import dashboards/*.json into a Grafana with Prometheus at %[2]s
+  dashboards    import dashboards/*.json into Grafana, with %[2]s as the data source
 
-Alerts appear below as log lines of the exporter, once Alertmanager has sent them.
+Alerts appear below in the exporter's log once Alertmanager has sent them.
 
 `, local.URL(s.o.exporterAddr), local.URL(s.o.prometheusAddr), local.URL(s.o.alertAddr), local.URL(s.o.pushAddr))
 	s.members(context.Background())
 	fmt.Fprintln(s.stdout, `
-  tour               a guided tour of ten minutes: a fault, an alert, a safe
+  tour               a ten-minute guided tour: a fault, an alert, a safe
                      defragmentation, a verified backup and a benchmark
 
   members            show all members
   kill N             kill member N               restart N    start it again
-  freeze N           make member N hang          thaw N       let it continue
-  isolate N          cut member N off its peers  split        cut all members off each other
+  freeze N           make member N hang          thaw N       let it resume
+  isolate N          block N's peer traffic      split        isolate every member
   heal               restore all connections     fill N       write N MiB of data
-  defrag             defragment all members    backup       save a backup and restore it once
-  benchmark          measure the cluster
-  quit               or Ctrl-C: stop everything and delete all data`)
+  defrag             defragment all members      backup       save and test-restore a backup
+  benchmark          benchmark the cluster
+  quit               stop everything and delete all data (same as Ctrl-C)`)
 }
 
 // do executes a command.

@@ -21,36 +21,36 @@ var tour = []stop{
 	{nil, `1 of 7: a healthy cluster. Open %s/ and click on "demo".`},
 	{
 		func(_ context.Context, s *system) error { return s.cluster.Member(1).Freeze() },
-		`2 of 7: member 1 hangs. Its process runs and its port is open, but it does not respond.
-The page reports this within three seconds, and that the cluster cannot lose another member.
+		`2 of 7: member 1 is hung. Its process is running and its port is open, but it is not responding.
+The status page reports this within three seconds and warns that the cluster cannot tolerate another failure.
 Within a minute, EtcdMemberDown and EtcdNoFaultTolerance appear below, sent by Alertmanager.
-The page links to the runbook of each.`,
+The page links to each alert's runbook.`,
 	},
 	{
 		func(_ context.Context, s *system) error { return s.cluster.Member(1).Thaw() },
-		`3 of 7: member 1 continues. The page shows that the cluster is healthy again, and Alertmanager
+		`3 of 7: member 1 has resumed. The page shows that the cluster is healthy again, and Alertmanager
 reports that the alerts are resolved.`,
 	},
 	{
 		func(ctx context.Context, s *system) error { return s.cluster.Waste(ctx, 100) },
-		`4 of 7: 100 MiB of data were replaced and compacted. The database files keep their size:
-see "Database" on the page. Only a defragmentation makes them smaller.`,
+		`4 of 7: 100 MiB of data has been overwritten and compacted. The database files keep their size:
+see "Database" on the page. Only defragmentation shrinks them.`,
 	},
 	{
 		func(ctx context.Context, s *system) error { return s.ctl(ctx, "defrag", "--yes", "--pause=1s") },
-		`5 of 7: the members were defragmented one after the other, the leader last. Above are the plan,
-what it gained, and how long clients had to wait.`,
+		`5 of 7: the members were defragmented one at a time, with the leader last. The output above shows
+the plan, how much space was freed, and how long clients had to wait.`,
 	},
 	{
 		func(ctx context.Context, s *system) error {
 			return s.ctl(ctx, "snapshot", "save", s.path("backup.db"))
 		},
-		`6 of 7: a backup that has been restored once, so it is known to work.`,
+		`6 of 7: a backup was saved and passed a test restore, so it is known to work.`,
 	},
 	{
 		func(ctx context.Context, s *system) error { return s.measure(ctx) },
-		`7 of 7: how much load the cluster can take, and what limits it.
-That was the tour. The other commands still work: "split" cuts all members off from each other.`,
+		`7 of 7: the benchmark shows how much load the cluster can handle and what limits it.
+That concludes the tour. Try the other commands: for example, "split" cuts all members off from each other.`,
 	},
 }
 

@@ -21,7 +21,7 @@ func MemberPort(want int, free func(addr string) error, stdout io.Writer) (int, 
 	if err == nil {
 		return want, nil
 	}
-	fmt.Fprintf(stdout, "NOTE: client port %d is not available (%v): that member gets another one, see below\n", want, err)
+	fmt.Fprintf(stdout, "NOTE: client port %d is not available (%v): that member will use a different port (see below)\n", want, err)
 	return 0, nil
 }
 
@@ -53,7 +53,7 @@ func Addr(what, want string, free func(addr string) error, stdout io.Writer) (st
 			continue
 		}
 		if taken != nil {
-			fmt.Fprintf(stdout, "NOTE: %s cannot listen on %s (%v): it listens on %s instead\n", what, want, taken, addr)
+			fmt.Fprintf(stdout, "NOTE: %s cannot listen on %s (%v): using %s instead\n", what, want, taken, addr)
 		}
 		return addr, nil
 	}

@@ -67,15 +67,15 @@ func breakages(members []member) []breakage {
 	all := strings.Join(pids, " ")
 	lost := strings.Join(pids[:(len(pids)+1)/2], " ") // the smallest number of members that breaks the quorum
 	if len(members) < 3 {
-		return []breakage{{"-STOP " + lost, "the quorum is lost"}, {"-CONT " + all, "all members continue"}}
+		return []breakage{{"-STOP " + lost, "the quorum is lost"}, {"-CONT " + all, "all members resume"}}
 	}
 	pid := strconv.Itoa(follower.pid)
 	return []breakage{
 		{"-STOP " + pid, follower.name + " hangs"},
-		{"-CONT " + pid, "it continues"},
+		{"-CONT " + pid, follower.name + " resumes"},
 		{"-STOP " + pids[0], "the leader hangs, and a new one is elected"},
 		{"-STOP " + lost, "another member hangs, and the quorum is lost"},
-		{"-CONT " + all, "all members continue"},
+		{"-CONT " + all, "all members resume"},
 		{"-KILL " + pid, follower.name + " is killed"},
 	}
 }

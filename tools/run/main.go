@@ -32,11 +32,11 @@ func parse(args []string, stderr io.Writer) (options, error) {
 	var o options
 	set := flag.NewFlagSet("run", flag.ContinueOnError)
 	set.SetOutput(io.Discard) // the caller prints the error
-	set.StringVar(&o.exporter, "exporter", "bin/etcd-monitor", "path of the exporter")
+	set.StringVar(&o.exporter, "exporter", "bin/etcd-monitor", "path to the exporter")
 	ports := set.String("client-ports", "2379,22379,32379", "client ports of the members, one per member; 0 means any free port")
 	set.StringVar(&o.listen, "listen-address", ":8080", "listen address of the exporter, as [host]:port; port 0 means any free port")
 	set.Usage = func() {
-		fmt.Fprintln(stderr, "usage: run [flags] [-- flags of etcd-monitor serve]")
+		fmt.Fprintln(stderr, "usage: run [flags] [-- flags for etcd-monitor serve]")
 		set.SetOutput(stderr)
 		set.PrintDefaults()
 		set.SetOutput(io.Discard)

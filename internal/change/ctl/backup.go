@@ -27,8 +27,8 @@ type backupFlags struct {
 func addBackupFlags(cmd *kingpin.CmdClause, t *target, workHelp string) *backupFlags {
 	b := &backupFlags{target: t}
 	cmd.Flag("work-dir", workHelp).PlaceHolder("DIR").StringVar(&b.work)
-	cli.SetFlag(cmd, &b.minFree, "min-free", "", "Space to leave free on the disk, such as 2GiB, because etcd may use the same one. "+
-		"Default: 5 %, between 192 MiB and 1 GiB.", func(text string) (int64, error) {
+	cli.SetFlag(cmd, &b.minFree, "min-free", "", "Space to leave free on the disk, such as 2GiB, because etcd may be using the same disk. "+
+		"Default: 5%, but at least 192 MiB and at most 1 GiB.", func(text string) (int64, error) {
 		n, err := config.ParseSize(text)
 		return cmp.Or(n, -1), err // 0 would mean the default
 	}).PlaceHolder("SIZE")

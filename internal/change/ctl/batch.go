@@ -31,8 +31,8 @@ type batch struct {
 
 func addBatch(cmd *kingpin.CmdClause, t *target) cli.Action {
 	b := &batch{target: t}
-	cmd.Arg("FILE", "The commands; - for standard input.").Default("-").StringVar(&b.file)
-	cmd.Flag("continue-on-error", "Continue after a command that failed.").BoolVar(&b.continueOnError)
+	cmd.Arg("FILE", "File containing the commands; - for standard input.").Default("-").StringVar(&b.file)
+	cmd.Flag("continue-on-error", "Continue after a command fails.").BoolVar(&b.continueOnError)
 	return b.run
 }
 

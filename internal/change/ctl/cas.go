@@ -32,7 +32,8 @@ type cas struct {
 func addCAS(cmd *kingpin.CmdClause, t *target) cli.Action {
 	c := &cas{target: t}
 	cmd.Arg("KEY", "The key.").Required().StringVar(&c.key)
-	cmd.Arg("VALUES", "OLD and NEW; with --absent or --prev-revision only NEW. If NEW is missing, it is read from standard input.").StringsVar(&c.values)
+	cmd.Arg("VALUES", "OLD and NEW, or only NEW with --absent or --prev-revision. "+
+		"If NEW is omitted, it is read from standard input.").StringsVar(&c.values)
 	cmd.Flag("absent", "Write only if the key does not exist.").BoolVar(&c.absent)
 	cmd.Flag("prev-revision", "Write only if the key was last modified at this revision (mod_revision in the output of get -w json).").
 		PlaceHolder("N").IsSetByUser(&c.given).Int64Var(&c.revision)

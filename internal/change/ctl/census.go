@@ -20,10 +20,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/pushgateway"
 )
 
-const censusHelp = "Count what a database holds, from a backup. " +
-	"Shows what its space is used for, by prefix or by resource and namespace of Kubernetes, with the largest and the most rewritten keys, and what can be cleaned up. " +
-	"With --live, it shows who writes now. " +
-	"It prints names and sizes, and never values."
+const censusHelp = "Summarise a database's contents from a backup. " +
+	"Shows space usage by prefix or by Kubernetes resource and namespace, the largest and most frequently rewritten keys, " +
+	"and what can be cleaned up. With --live, shows who is currently writing. The output contains names and sizes but never values."
 
 // maxCensus is the maximum size of a census in JSON, in bytes.
 const maxCensus = 64 << 20
@@ -38,13 +37,17 @@ type censusCommand struct {
 
 func addCensus(cmd *kingpin.CmdClause, t *target) cli.Action {
 	c := &censusCommand{}
-	cmd.Arg("FILE", "The backup, whatever tool created it, packed or not. It can also be in an object store: s3://bucket/name. "+
-		"Default: a new snapshot of the cluster, which is removed afterwards. It is refused if it could fill the database.").StringVar(&c.file)
-	cmd.Flag("since", "Also show what grew since an earlier census, which was written to this file with -w json.").PlaceHolder("FILE").StringVar(&c.since)
-	c.backupFlags = addBackupFlags(cmd, t, "Directory for a temporary copy, if the backup is packed or in an object store, or there is none. Default: the directory of the backup, or that of temporary files.")
-	cmd.Flag("push", "Also push the sizes of the largest resources to the Pushgateway in the configuration (benchmark.pushgateway).").BoolVar(&c.push)
-	cli.SetFlag(cmd, &c.live, "live", "", "Watch the cluster for this long, such as 30s, and count what is written meanwhile, instead of what is stored. "+
-		"It takes no snapshot. The user must be allowed to read all keys.", cli.Duration(time.Second)).PlaceHolder("DURATION")
+	cmd.Arg("FILE", "The backup. It can come from any tool and can be compressed, in an archive file or in an object store: "+
+		"s3://bucket/name. Default: a new snapshot of the cluster, which is removed afterwards. "+
+		"The command refuses to take a snapshot if doing so could fill the database.").StringVar(&c.file)
+	cmd.Flag("since", "Also show what has grown since an earlier census that was saved to this "+
+		"file with -w json.").PlaceHolder("FILE").StringVar(&c.since)
+	c.backupFlags = addBackupFlags(cmd, t, "Directory for a temporary copy, if no backup is given or the backup is compressed, "+
+		"in an archive file or in an object store. Default: the backup's directory, or the system's temporary directory.")
+	cmd.Flag("push", "Also push the sizes of the largest resources to the configured Pushgateway (benchmark.pushgateway).").BoolVar(&c.push)
+	cli.SetFlag(cmd, &c.live, "live", "", "Watch the cluster for this long, such as 30s, "+
+		"and count the writes during that time instead of the stored data. No snapshot is taken. The user must be allowed to read all keys.",
+		cli.Duration(time.Second)).PlaceHolder("DURATION")
 	return c.run
 }
 

@@ -15,7 +15,8 @@ import (
 )
 
 const compactionHelp = "Compact the history: delete old revisions of the keys and keep the latest ones. " +
-	"This is refused while watchers are behind, because they would miss events. The database files keep their size until they are defragmented."
+	"The command refuses to run while watchers are lagging, because they would miss events. " +
+	"The database files keep their size until they are defragmented."
 
 func addCompaction(cmd *kingpin.CmdClause, t *target) cli.Action {
 	change := addChange(cmd, t)
@@ -25,8 +26,8 @@ func addCompaction(cmd *kingpin.CmdClause, t *target) cli.Action {
 	var chosen bool
 	cmd.Flag("keep-revisions", fmt.Sprintf("Minimum number of revisions to keep. "+
 		"The default is %d, unless --keep or a revision is given.", ops.KeepRevisions)).IsSetByUser(&chosen).Int64Var(&c.Keep)
-	cli.SetFlag(cmd, &keep, "keep", "", "Keep all revisions of this period, such as 5m. "+
-		"The command waits that long, because etcd does not record the age of revisions.", cli.Duration(0)).PlaceHolder("5m")
+	cli.SetFlag(cmd, &keep, "keep", "", "Keep all revisions newer than this duration, such as 5m. "+
+		"The command waits that long because etcd does not record the age of revisions.", cli.Duration(0)).PlaceHolder("5m")
 	addIgnoreWatchers(cmd, &c.Behind)
 	cmd.Flag("physical", "Accepted for compatibility with etcdctl. The command always waits until the revisions are removed.").Hidden().Bool()
 
@@ -58,7 +59,7 @@ func addCompaction(cmd *kingpin.CmdClause, t *target) cli.Action {
 }
 
 func addIgnoreWatchers(cmd *kingpin.CmdClause, to *bool) {
-	cmd.Flag("ignore-watchers", "Proceed even if watchers that are behind would miss events.").BoolVar(to)
+	cmd.Flag("ignore-watchers", "Proceed even if lagging watchers would miss events.").BoolVar(to)
 }
 
 // revisionBefore reads the current revision and returns it after the time keep has

@@ -18,19 +18,20 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 )
 
-const ctlHelp = `All commands of etcdctl, for the clusters in the configuration of etcd-monitor, and
-safer versions of the risky ones. Without a configuration: localhost:2379.
+const ctlHelp = `Run any etcdctl command against a cluster configured in etcd-monitor, with safer
+versions of the risky ones. Without a configuration, ctl uses localhost:2379.
 
 usage: etcd-monitor ctl [--config.file=FILE] [--cluster=NAME] [--login=monitor] <command> ...
 
   --config.file=FILE  Configuration file. (ETCD_MONITOR_CONFIG_FILE)
-  --cluster=NAME      Name of the cluster, if the file has several.
-  --login=monitor     Use the login for monitoring, even if the cluster has a
-                      separate one for operations.
+  --cluster=NAME      Name of the cluster, if several are configured.
+  --login=monitor     Use the monitoring credentials, even if the cluster has
+                      separate credentials for operations.
   --local             Use the etcd on this host, with its certificates.
-  --platform=NAME     What starts the members, for the commands in printed steps.
+  --platform=NAME     Platform that runs the members, used to tailor suggested
+                      commands.
 
-These flags come before the command. The rest is the same as for etcdctl:
+Put these flags before the command. Everything else works as in etcdctl:
 
   etcd-monitor ctl --cluster=east get /foo --prefix -w json
 
@@ -78,7 +79,7 @@ func (t *target) run(ctx context.Context, args []string, stdout, stderr io.Write
 
 // usage prints the help of ctl, followed by that of etcdctl.
 func (t *target) usage(ctx context.Context, stdout, stderr io.Writer) int {
-	if _, err := io.WriteString(stdout, ctlHelp+ourCommands("")+"Commands of etcdctl:\n\n"); err != nil {
+	if _, err := io.WriteString(stdout, ctlHelp+ourCommands("")+"etcdctl commands:\n\n"); err != nil {
 		return cli.Fail(stderr, fmt.Errorf("standard output: %w", err))
 	}
 	return etcdctl(ctx, os.Environ(), []string{"help"}, nil, stdout, stderr)
@@ -95,7 +96,7 @@ func ourCommands(prefix string) string {
 	if b.Len() == 0 {
 		return ""
 	}
-	return "Commands of etcd-monitor (to run etcdctl's command of the same name, use \"ctl raw\"):\n" + b.String() + "\n"
+	return "etcd-monitor commands (to run the etcdctl command of the same name, use \"ctl raw\"):\n" + b.String() + "\n"
 }
 
 func firstSentence(s string) string {

@@ -12,9 +12,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-const defragHelp = "Defragment the members' databases to free disk space, one member at a time. " +
-	"Prints the plan first. A member does not serve requests while it is being defragmented. " +
-	"Therefore learners and unhealthy members are skipped, the leader comes last, " +
+const defragHelp = "Defragment the members' databases to free disk space, one member at a time. Prints the plan first. " +
+	"A member does not serve requests while it is being defragmented. " +
+	"For this reason, learners and unhealthy members are skipped, the leader goes last, " +
 	"each member must catch up before the next one starts, and any problem stops the operation."
 
 func addDefrag(cmd *kingpin.CmdClause, t *target) cli.Action {
@@ -22,10 +22,12 @@ func addDefrag(cmd *kingpin.CmdClause, t *target) cli.Action {
 	var d ops.Defragment
 	var given struct{ gain, fraction, hours, pause bool }
 	var own config.Defragment
-	cmd.Arg("member", "Names or IDs of members; all of them if there are none.").StringsVar(&d.Members)
-	cli.SetFlag(cmd, &own.MinGain, "min-gain", "", "Skip members if less than this would be freed, such as 100MiB. (maintenance.defragment.min_gain)", config.ParseSize).PlaceHolder("SIZE").IsSetByUser(&given.gain)
+	cmd.Arg("member", "Member names or IDs. Default: all members.").StringsVar(&d.Members)
+	cli.SetFlag(cmd, &own.MinGain, "min-gain", "", "Skip a member if less than this much space would be freed, such as 100MiB. "+
+		"(maintenance.defragment.min_gain)", config.ParseSize).PlaceHolder("SIZE").IsSetByUser(&given.gain)
 	cli.SetFlag(cmd, &own.MinQuotaShare, "min-quota-share", "", "Skip members whose database uses less than this fraction of the quota, from 0 to 1. (maintenance.defragment.min_quota_share)", fraction).PlaceHolder("FRACTION").IsSetByUser(&given.fraction)
-	cli.SetFlag(cmd, &own.Hours, "hours", "", "Run only at these hours of the day, such as 22:00-05:30. (maintenance.defragment.hours)", config.ParseHours).PlaceHolder("HOURS").IsSetByUser(&given.hours)
+	cli.SetFlag(cmd, &own.Hours, "hours", "", "Run only during these hours, such as 22:00-05:30. (maintenance.defragment.hours)",
+		config.ParseHours).PlaceHolder("HOURS").IsSetByUser(&given.hours)
 	cli.SetFlag(cmd, &own.Pause, "pause", "", "Pause between members. (maintenance.defragment.pause)", cli.Duration(0)).PlaceHolder("10s").IsSetByUser(&given.pause)
 	addOutage(cmd, &d.Outage)
 
@@ -54,7 +56,8 @@ func addDefrag(cmd *kingpin.CmdClause, t *target) cli.Action {
 
 func addOutage(cmd *kingpin.CmdClause, to *bool) {
 	cmd.Flag("allow-outage", "Accept an outage for all clients. "+
-		"It cannot be avoided in clusters with one or two voting members, or if members have failed while the alarm NOSPACE is active.").BoolVar(to)
+		"An outage is unavoidable in clusters with one or two voting members, "+
+		"or if members have failed while the NOSPACE alarm is active.").BoolVar(to)
 }
 
 // fraction parses a fraction between 0 and 1.

@@ -6,8 +6,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 )
 
-const downgradeHelp = "Prepare the members for a restart with the previous minor version of etcd, if the cluster is ready for it. " +
-	"Waits until they can be restarted, and prints what to do then. Like etcdctl, it does not ask for confirmation."
+const downgradeHelp = "Prepare the members for a restart with the previous minor version of etcd, if the cluster is ready. " +
+	"Waits until the members can be restarted, then prints the next steps. Like etcdctl, it does not ask for confirmation."
 
 func enableDowngrade(cmd *kingpin.CmdClause, a *ops.AllowDowngrade) {
 	confirmByDefault(cmd)

@@ -70,25 +70,27 @@ func (l *endpointList) String() string { return strings.Join(*l, ",") }
 // returns by name.
 func (t *target) addFlags(cmd *kingpin.CmdClause) map[string]*globalFlag {
 	t.discoverInsecure, t.insecure, t.output = true, true, "simple"
-	cmd.Flag("cluster", "Name of the cluster, if the configuration has several.").StringVar(&t.name)
+	cmd.Flag("cluster", "Name of the cluster, if several are configured.").StringVar(&t.name)
 	cmd.Flag("config.file", "Configuration file.").PlaceHolder("FILE").StringVar(&t.file)
 	cmd.Flag("local", cli.LocalHelp).BoolVar(&t.local)
-	cli.SetFlag(cmd, &t.platform, "platform", "", "What starts the members, for the commands in printed steps.", cli.OneOf(platform.Names()...))
+	cli.SetFlag(cmd, &t.platform, "platform", "", "Platform that runs the members, used to tailor suggested commands.",
+		cli.OneOf(platform.Names()...))
 
 	own := len(cmd.Model().Flags)
-	cmd.Flag("endpoints", "Endpoints, separated by commas. "+
-		"Default: those of the configuration, or localhost:2379.").PlaceHolder("LIST").SetValue((*endpointList)(&t.endpoints))
-	cmd.Flag("cacert", "File with the CA certificates to verify etcd with.").PlaceHolder("FILE").StringVar(&t.cacert)
-	cmd.Flag("cert", "File with the client certificate.").PlaceHolder("FILE").StringVar(&t.cert)
-	cmd.Flag("key", "File with the private key of the client certificate.").PlaceHolder("FILE").StringVar(&t.key)
+	cmd.Flag("endpoints", "Comma-separated list of endpoints. "+
+		"Default: the configured endpoints, or localhost:2379.").PlaceHolder("LIST").SetValue((*endpointList)(&t.endpoints))
+	cmd.Flag("cacert", "File containing the CA certificates used to verify etcd.").PlaceHolder("FILE").StringVar(&t.cacert)
+	cmd.Flag("cert", "File containing the client certificate.").PlaceHolder("FILE").StringVar(&t.cert)
+	cmd.Flag("key", "File containing the client certificate's private key.").PlaceHolder("FILE").StringVar(&t.key)
 	cmd.Flag("user", "User to log in as: name, or name:password.").PlaceHolder("NAME").StringVar(&t.user)
-	cmd.Flag("password", "Password of --user. "+
-		"Prefer ETCDCTL_PASSWORD: other users of this host can see the flag in the process list.").PlaceHolder("TEXT").StringVar(&t.password)
+	cmd.Flag("password", "Password for --user. Prefer ETCDCTL_PASSWORD: "+
+		"other users of this host can see the flag in the process list.").PlaceHolder("TEXT").StringVar(&t.password)
 	cmd.Flag("insecure-skip-tls-verify", "Do not verify etcd's certificate.").BoolVar(&t.skipVerify)
 	cmd.Flag("dial-timeout", "Timeout for establishing a connection.").DurationVar(&t.dialTimeout)
-	cmd.Flag("command-timeout", "Timeout of cas and snapshot save. Other commands ignore it, with a warning.").DurationVar(&t.commandTimeout)
-	cmd.Flag("write-out", "Output format: simple or json. "+
-		"Some commands also print other formats of etcdctl; the rest warn and print simple.").
+	cmd.Flag("command-timeout", "Timeout for cas and snapshot save. "+
+		"Other commands ignore it and print a warning.").DurationVar(&t.commandTimeout)
+	cmd.Flag("write-out", "Output format: simple or json. Some commands also support other etcdctl formats; "+
+		"the rest print a warning and fall back to simple.").
 		Short('w').PlaceHolder("simple").EnumVar(&t.output, "simple", "json", "table", "fields", "protobuf")
 
 	cmd.Flag("insecure-transport", "").Hidden().BoolVar(&t.insecure)

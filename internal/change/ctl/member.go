@@ -22,16 +22,17 @@ func addMember(cmd *kingpin.CmdClause, a *ops.AddToCluster) {
 	cmd.Flag("learner", "Accepted for compatibility with etcdctl. New members are always added as learners.").Hidden().Bool()
 }
 
-const memberPromoteHelp = "Promote a learner to a voting member, if it has caught up and the cluster keeps its quorum."
+const memberPromoteHelp = "Promote a learner to a voting member if it has caught up and the cluster would keep its quorum."
 
 func promoteMember(cmd *kingpin.CmdClause, p *ops.Promote) { addName(cmd, &p.Member) }
 
-const memberRemoveHelp = "Remove a member, unless the remaining ones would have no quorum. In that case, prints which members can be removed."
+const memberRemoveHelp = "Remove a member, unless that would leave the cluster without a quorum. " +
+	"In that case, the command lists the members that can be removed."
 
 func removeMember(cmd *kingpin.CmdClause, r *ops.RemoveFromCluster) { addName(cmd, &r.Member) }
 
-const memberReplaceHelp = "Replace a member with a new one. " +
-	"A working member is removed last, a failed or corrupt one first. Waits until you have started the new member."
+const memberReplaceHelp = "Replace a member with a new one. A working member is removed after its replacement has joined; " +
+	"a failed or corrupt member is removed first. Waits until you have started the new member."
 
 func replaceMember(cmd *kingpin.CmdClause, r *ops.Replace) {
 	addName(cmd, &r.Member)
@@ -39,7 +40,8 @@ func replaceMember(cmd *kingpin.CmdClause, r *ops.Replace) {
 	addPeerURLs(cmd, &r.By.PeerURLs)
 }
 
-const memberUpdateHelp = "Change the peer URLs of a member, unless the quorum would be at risk. Like etcdctl, it does not ask for confirmation."
+const memberUpdateHelp = "Change a member's peer URLs, unless that would put the quorum at risk. " +
+	"Like etcdctl, it does not ask for confirmation."
 
 func updateMember(cmd *kingpin.CmdClause, u *ops.UpdatePeerURLs) {
 	confirmByDefault(cmd)
@@ -48,7 +50,7 @@ func updateMember(cmd *kingpin.CmdClause, u *ops.UpdatePeerURLs) {
 }
 
 func addPeerURLs(cmd *kingpin.CmdClause, to *[]string) {
-	cli.SetFlag(cmd, to, "peer-urls", "", "Peer URLs of the member, such as https://10.0.0.4:2380, separated by commas.", peerURLs).
+	cli.SetFlag(cmd, to, "peer-urls", "", "Comma-separated list of the member's peer URLs, such as https://10.0.0.4:2380.", peerURLs).
 		PlaceHolder("URLS").Required()
 }
 

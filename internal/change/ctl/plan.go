@@ -50,8 +50,8 @@ func planned[O ops.Operation](declare func(*kingpin.CmdClause, *O)) func(*kingpi
 // withTrust adds --trust to a command that compares the data of the members.
 func withTrust(add func(*kingpin.CmdClause, *target) cli.Action) func(*kingpin.CmdClause, *target) cli.Action {
 	return func(cmd *kingpin.CmdClause, t *target) cli.Action {
-		cmd.Flag("trust", "Take the data of this member for the right ones if no majority of the members has the same. "+
-			"What only the others have will be lost.").
+		cmd.Flag("trust", "Treat this member's data as correct if no majority of members has identical data. "+
+			"Data that exists only on other members will be lost.").
 			PlaceHolder("MEMBER").StringVar(&t.trust)
 		return add(cmd, t)
 	}

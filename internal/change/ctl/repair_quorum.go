@@ -21,8 +21,7 @@ import (
 )
 
 const repairQuorumHelp = "Print how to recover a cluster that has lost its quorum permanently. " +
-	"Compares running members, data directories and backups, and shows what would be lost and the commands for every step. " +
-	"Changes nothing."
+	"Compares running members, data directories and backups, then shows what would be lost and the commands for each step. Changes nothing."
 
 type repairQuorum struct {
 	target                *target
@@ -36,9 +35,9 @@ func addRepairQuorum(cmd *kingpin.CmdClause, t *target) cli.Action {
 		PlaceHolder("DIR").StringsVar(&q.directories)
 	cmd.Flag("snapshot", "Backup, or copy of a member's database. Can be repeated.").
 		PlaceHolder("FILE").StringsVar(&q.backups)
-	cmd.Flag("use", "Running member, data directory or backup to recover from. By default, the one that loses least.").
+	cmd.Flag("use", "Running member, data directory or backup to recover from. Default: the source that loses the least data.").
 		PlaceHolder("SOURCE").StringVar(&q.use)
-	dataDir := addDataDir(cmd, "member-data-dir", "Data directory of etcd on the members, for the printed commands.")
+	dataDir := addDataDir(cmd, "member-data-dir", "Path to etcd's data directory on the members, used in the printed commands.")
 	addInitialCluster(cmd, &q.initial)
 	return func(ctx context.Context, stdout, stderr io.Writer) error {
 		if _, err := t.config(ctx); err != nil {

@@ -17,8 +17,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 )
 
-const snapshotCheckHelp = "Verify an existing backup, whatever tool created it. " +
-	"This checks its hash and restores it to a temporary directory. The result is recorded where serve finds it, and the other tool does not."
+const snapshotCheckHelp = "Verify an existing backup created by any tool. This checks its hash and restores it to a temporary directory. " +
+	"The result is recorded where the serve command will find it but the tool that created the backup will not."
 
 type snapshotCheck struct {
 	*backupFlags
@@ -32,8 +32,10 @@ type snapshotCheck struct {
 
 func addSnapshotCheck(cmd *kingpin.CmdClause, t *target) cli.Action {
 	s := &snapshotCheck{}
-	cmd.Arg("FILE", "The backup, or several. They can also be in an object store: s3://bucket/name.").Required().StringsVar(&s.files)
-	s.backupFlags = addBackupFlags(cmd, t, "Directory for the test restore. Default: the directory of the backup, or that of temporary files if the backup is in an object store or belongs to k3s, RKE2, Gardener, OpenShift or kubespray.")
+	cmd.Arg("FILE", "One or more backup files. They can also be in an object store: s3://bucket/name.").Required().StringsVar(&s.files)
+	s.backupFlags = addBackupFlags(cmd, t, "Directory for the test restore. "+
+		"Default: the backup's directory, or the system's temporary directory if the backup is in an object store or belongs to k3s, RKE2, "+
+		"Gardener, OpenShift or kubespray.")
 	cmd.Flag("no-record", "Do not write a record of the result, and do not move or remove records.").BoolVar(&s.noRecord)
 	return s.run
 }

@@ -18,8 +18,8 @@ import (
 )
 
 const snapshotDiffHelp = "Show what was added, changed and deleted between two backups. " +
-	"It counts keys and bytes by prefix, or by resource and namespace of Kubernetes. " +
-	"It prints names and sizes, and never values. The exit code is 0 whether or not they differ."
+	"Keys and bytes are counted by prefix, or by Kubernetes resource and namespace. The output contains names and sizes but never values. " +
+	"The exit code is 0 whether or not the backups differ."
 
 type snapshotDiff struct {
 	*backupFlags
@@ -33,11 +33,13 @@ type snapshotDiff struct {
 
 func addSnapshotDiff(cmd *kingpin.CmdClause, t *target) cli.Action {
 	s := &snapshotDiff{}
-	cmd.Arg("OLD", "The earlier backup, whatever tool created it, packed or not. It can also be in an object store: s3://bucket/name.").Required().StringVar(&s.files[0])
+	cmd.Arg("OLD", "The earlier backup. It can come from any tool and can be compressed, in an archive file or in an object store: "+
+		"s3://bucket/name.").Required().StringVar(&s.files[0])
 	cmd.Arg("NEW", "The later backup.").Required().StringVar(&s.files[1])
 	cmd.Flag("keys", "Also list each key that differs, sorted by name.").BoolVar(&s.listKeys)
-	cmd.Flag("prefix", "Compare only the keys that begin with this.").PlaceHolder("PREFIX").StringVar(&s.prefix)
-	s.backupFlags = addBackupFlags(cmd, t, "Directory for a temporary copy of one backup at a time, if it is packed or in an object store. Default: the directory of the backup, or that of temporary files.")
+	cmd.Flag("prefix", "Compare only the keys with this prefix.").PlaceHolder("PREFIX").StringVar(&s.prefix)
+	s.backupFlags = addBackupFlags(cmd, t, "Directory for a temporary copy of one backup at a time, if it is compressed, "+
+		"in an archive file or in an object store. Default: the backup's directory, or the system's temporary directory.")
 	s.several = true
 	return s.run
 }

@@ -20,8 +20,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 )
 
-const snapshotRestoreHelp = "Print the commands for restoring a cluster from a backup, for each member. " +
-	"This does not change anything. The members are taken from the backup, unless --initial-cluster is given."
+const snapshotRestoreHelp = "Print the commands to run on each member to restore a cluster from a backup. This does not change anything. " +
+	"The members are taken from the backup, unless --initial-cluster is given."
 
 type snapshotRestore struct {
 	target                        *target
@@ -32,11 +32,13 @@ type snapshotRestore struct {
 
 func addSnapshotRestore(cmd *kingpin.CmdClause, t *target) cli.Action {
 	s := &snapshotRestore{target: t}
-	cmd.Arg("FILE", "The backup. One in an object store, s3://bucket/name, is downloaded to the current directory.").Required().StringVar(&s.file)
-	dataDir := addDataDir(cmd, "data-dir", "Data directory of etcd on the members.")
+	cmd.Arg("FILE", "Backup file. A backup in an object store (s3://bucket/name) is downloaded to the "+
+		"current directory.").Required().StringVar(&s.file)
+	dataDir := addDataDir(cmd, "data-dir", "Path to etcd's data directory on the members.")
 	addInitialCluster(cmd, &s.initial)
 	cmd.Flag("initial-cluster-token", "Token of the new cluster. By default, a new one is generated.").PlaceHolder("TEXT").StringVar(&s.token)
-	cmd.Flag("kubernetes", "Whether the cluster belongs to Kubernetes, whose clients must be made aware of the restore: yes, no, or auto to detect it by its keys.").
+	cmd.Flag("kubernetes", "Whether Kubernetes uses the cluster: yes, no, or auto to detect this from the keys. "+
+		"Kubernetes clients must be made aware of the restore.").
 		Default("auto").EnumVar(&s.kubernetes, "auto", "yes", "no")
 	return func(ctx context.Context, stdout, stderr io.Writer) error {
 		site, err := t.site(ctx, dataDir, s.file)

@@ -41,14 +41,16 @@ type snapshotSave struct {
 func addSnapshotSave(cmd *kingpin.CmdClause, t *target) cli.Action {
 	s := &snapshotSave{}
 	cmd.Arg("FILE", "File to save the backup to, or its address in an object store, such as s3://bucket/prefix. "+
-		"In a directory, the file is named after the cluster and the time. - writes to standard output, without a test restore. "+
-		"Default: the directory set as backups in the configuration.").StringVar(&s.file)
-	cmd.Flag("keep", "Afterwards, keep only this many of the newest backups of the cluster in the directory. "+
+		"If you give a directory, the file is named after the cluster and the time. "+
+		"Use - to write to standard output, which skips the test restore. "+
+		"Default: the directory set by the backups configuration key.").StringVar(&s.file)
+	cmd.Flag("keep", "After saving, keep only this many of the cluster's most recent backups in the directory. "+
 		"Only backups created by ctl are deleted.").PlaceHolder("N").IntVar(&s.keep)
-	s.backupFlags = addBackupFlags(cmd, t, "Directory for the test restore, which needs as much space as the backup. Default: the directory of the backup, or that of temporary files if the backup is in an object store.")
+	s.backupFlags = addBackupFlags(cmd, t, "Directory for the test restore, which needs as much space as the backup. "+
+		"Default: the backup's directory, or the system's temporary directory if the backup is in an object store.")
 	cmd.Flag("no-proof", "Skip the test restore.").BoolVar(&s.skipTest)
-	cmd.Flag("census", "Afterwards, count what the backup holds, as ctl census does. "+
-		"If the configuration has a Pushgateway (benchmark.pushgateway), push the result.").BoolVar(&s.census)
+	cmd.Flag("census", "After saving, summarise the backup's contents as ctl census does. "+
+		"If a Pushgateway is configured (benchmark.pushgateway), also push the result.").BoolVar(&s.census)
 	return s.run
 }
 

@@ -17,11 +17,13 @@ import (
 )
 
 const snapshotStatusHelp = "Print the hash, revision, number of keys, size and storage version of a backup, as etcdutl does. " +
-	"Unlike etcdutl, this also fails if the file was changed or truncated, and reads packed backups. To test whether it can be restored, use snapshot check."
+	"Unlike etcdutl, this command can read compressed backups and archive files, and it fails if the file has been modified or truncated. " +
+	"To test whether a backup can be restored, use snapshot check."
 
 func addSnapshotStatus(cmd *kingpin.CmdClause, t *target) cli.Action {
-	file := cmd.Arg("FILE", "The backup. It can also be in an object store: s3://bucket/name.").Required().String()
-	flags := addBackupFlags(cmd, t, "Directory for a temporary copy, if the backup is packed or in an object store. Default: the directory of the backup, or that of temporary files.")
+	file := cmd.Arg("FILE", "Backup file. It can also be in an object store: s3://bucket/name.").Required().String()
+	flags := addBackupFlags(cmd, t, "Directory for a temporary copy, if the backup is compressed, "+
+		"in an archive file or in an object store. Default: the backup's directory, or the system's temporary directory.")
 	return func(ctx context.Context, stdout, stderr io.Writer) error {
 		t.Warn(stderr, withoutConfiguration(*file))
 		return flags.read(ctx, *file, stderr, func(_, database string) error {

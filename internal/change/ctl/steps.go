@@ -48,7 +48,7 @@ func asOperand(file string) string {
 }
 
 func addInitialCluster(cmd *kingpin.CmdClause, list *string) {
-	cmd.Flag("initial-cluster", "Members of the new cluster, in the format of etcd: m1=https://10.0.0.1:2380,m2=...").
+	cmd.Flag("initial-cluster", "Members of the new cluster, in etcd's format: m1=https://10.0.0.1:2380,m2=...").
 		PlaceHolder("LIST").StringVar(list)
 }
 
@@ -193,7 +193,7 @@ func resolved(dir string) string {
 // the site by default.
 func addDataDir(cmd *kingpin.CmdClause, flag, help string) func(platform.Site) string {
 	given := false
-	typed := cmd.Flag(flag, help+" With --local or --platform, the default is that of the member or the platform.").
+	typed := cmd.Flag(flag, help+" With --local or --platform, the default is the member's or the platform's data directory.").
 		Default(usualDataDir).IsSetByUser(&given).String()
 
 	return func(site platform.Site) string {

@@ -70,7 +70,7 @@ const (
 func (t *target) declare() *kingpin.CmdClause {
 	cmd := kingpin.New("etcd-monitor", "").Command("ctl", "")
 	t.addFlags(cmd)
-	cli.SetFlag(cmd, &t.login, "login", "", "", cli.OneOf(loginOperations, loginMonitor))
+	cli.SetFlag(cmd, &t.login, "login", "", "Credentials to use: operations or monitor.", cli.OneOf(loginOperations, loginMonitor))
 	return cmd
 }
 

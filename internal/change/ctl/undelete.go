@@ -20,11 +20,10 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 )
 
-const undeleteHelp = "Bring back deleted keys, from the history of the cluster or from a backup. " +
-	"By default, these are the keys of the latest deletion, with their last values. " +
-	"If another deletion may be meant, it prints a command for each, and refuses --yes. " +
-	"It fails if keys are still missing at the end. " +
-	"It never changes a key that exists, and never prints values."
+const undeleteHelp = "Restore deleted keys from the cluster's history or from a backup. " +
+	"By default, the keys removed by the most recent deletion are restored with their last values. " +
+	"If it is unclear which deletion you mean, undelete prints a command for each candidate and rejects --yes. " +
+	"The command fails if any keys are still missing at the end. It never changes an existing key and never prints values."
 
 // A selection returns the chooser that its flags and arguments ask for, or nil if none of them was given.
 type selection func() (undelete.Chooser, error)
@@ -41,7 +40,7 @@ var undeleteSelections = []struct {
 func selectByKey(cmd *kingpin.CmdClause) selection {
 	var keys undelete.ByKey
 	given := false // An empty prefix selects all keys.
-	cmd.Arg("KEY", "The key, or with --prefix the beginning of the keys.").
+	cmd.Arg("KEY", "Key to restore, or a key prefix if --prefix is given.").
 		Action(func(*kingpin.ParseContext) error { given = true; return nil }).StringVar(&keys.Key)
 	cmd.Flag("prefix", "Select all keys that begin with KEY.").BoolVar(&keys.Prefix)
 
@@ -81,17 +80,22 @@ func addUndelete(cmd *kingpin.CmdClause, t *target) cli.Action {
 		u.selections = append(u.selections, s.declare(cmd))
 	}
 
-	cli.SetFlag(cmd, &u.from, "from", "", "Take the values from this backup, whatever tool created it, packed or not. It can also be in an object store: s3://bucket/name. "+
-		"Default: the history of the cluster.", parseBackupName).PlaceHolder("BACKUP")
-	cli.SetFlag(cmd, &u.request.Revision, "rev", "", "Bring back all selected keys that existed at this revision and were deleted after it, with the values that they had then. "+
-		"Default: the revision before the latest deletion.", parseRevision).PlaceHolder("REVISION")
-	cli.SetFlag(cmd, &u.request.Deletion, "deletion", "", "Undo only the deletion at this revision in the table of the plan, "+
-		"or those in a range such as 12-40. Default: the latest one, or with --rev all after it.",
+	cli.SetFlag(cmd, &u.from, "from", "", "Take the values from this backup. "+
+		"It can come from any tool and can be compressed, in an archive file or in an object store: s3://bucket/name. "+
+		"Default: the cluster's history.",
+		parseBackupName).PlaceHolder("BACKUP")
+	cli.SetFlag(cmd, &u.request.Revision, "rev", "", "Restore all selected keys that existed at this revision and were deleted after it, "+
+		"with the values they had at that revision. Default: the revision before the latest deletion.", parseRevision).PlaceHolder("REVISION")
+	cli.SetFlag(cmd, &u.request.Deletion, "deletion", "", "Undo only the deletion at this revision, as listed in the plan, "+
+		"or the deletions in a range such as 12-40. Default: the latest deletion or, with --rev, all deletions after that revision.",
 		undelete.ParseSpan).PlaceHolder("REVISIONS")
-	cmd.Flag("without-lease", "Also bring back keys whose lease is gone. They get no lease, and never expire.").BoolVar(&u.request.WithoutLease)
-	cmd.Flag("force", "Override the refusals that name this flag, such as that of a backup of another cluster.").BoolVar(&u.request.Force)
-	u.backupFlags = addBackupFlags(cmd, t, "Directory for a temporary snapshot of the cluster, and for a copy of a backup that is packed or in an object store. "+
-		"Default: that of temporary files, and for a packed backup its own.")
+	cmd.Flag("without-lease", "Also restore keys whose lease no longer exists. "+
+		"They are restored without a lease and never expire.").BoolVar(&u.request.WithoutLease)
+	cmd.Flag("force", "Override the safety checks whose error messages mention this flag, "+
+		"for example to use a backup of a different cluster.").BoolVar(&u.request.Force)
+	u.backupFlags = addBackupFlags(cmd, t, "Directory for a temporary snapshot of the cluster, "+
+		"and for a copy of a backup that is compressed, in an archive file or in an object store. "+
+		"Default: the system's temporary directory, or the backup's own directory for a compressed backup or an archive file.")
 	u.several = true // The snapshot always needs the flags for temporary files.
 	return u.run
 }

@@ -11,13 +11,14 @@ import (
 
 func selectByObject(cmd *kingpin.CmdClause) selection {
 	var objects undelete.ByObject
-	cli.SetFlag(cmd, &objects.Namespace, "namespace", "", "Select this namespace of Kubernetes with its content, or with --resource only objects in it.",
+	cli.SetFlag(cmd, &objects.Namespace, "namespace", "", "Select this Kubernetes namespace and its contents. "+
+		"With --resource, select only that resource's objects in this namespace.",
 		parseSelector).PlaceHolder("NAMESPACE")
-	cli.SetFlag(cmd, &objects.Resource, "resource", "", "Select objects of this resource of Kubernetes, such as deployments, crd or widgets.example.com, "+
-		"with all that was deleted along with them.", parseSelector).PlaceHolder("RESOURCE")
-	cli.SetFlag(cmd, &objects.Name, "name", "", "Select only the object of --resource that has this name.", parseSelector).PlaceHolder("NAME")
-	cli.SetFlag(cmd, &objects.Prefix, "etcd-prefix", "", "Select among the objects of the API server that has this --etcd-prefix. "+
-		"Default: the only one in the database.", parseSelector).PlaceHolder("PREFIX")
+	cli.SetFlag(cmd, &objects.Resource, "resource", "", "Select objects of this Kubernetes resource, such as deployments, "+
+		"crd or widgets.example.com, and everything that was deleted along with them.", parseSelector).PlaceHolder("RESOURCE")
+	cli.SetFlag(cmd, &objects.Name, "name", "", "With --resource, select only the object with this name.", parseSelector).PlaceHolder("NAME")
+	cli.SetFlag(cmd, &objects.Prefix, "etcd-prefix", "", "Select only objects stored by the API server that uses this --etcd-prefix. "+
+		"Default: the only such prefix in the database.", parseSelector).PlaceHolder("PREFIX")
 
 	return func() (undelete.Chooser, error) {
 		if objects == (undelete.ByObject{}) {

@@ -12,8 +12,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 )
 
-const unlockHelp = "Release the lock of an operation that has crashed. The lock prevents two operations on the same cluster. " +
-	"Prints the owner first: make sure that its operation has ended."
+const unlockHelp = "Release the lock left behind by a crashed operation. The lock prevents concurrent operations on the same cluster. " +
+	"The lock's owner is printed first; make sure that its operation is no longer running."
 
 // Unlocked is the output of unlock in JSON.
 type Unlocked struct {

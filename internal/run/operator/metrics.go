@@ -9,9 +9,9 @@ var (
 	clustersDesc = prometheus.NewDesc("etcd_monitor_operator_clusters",
 		"EtcdCluster objects by state: configured, stale_secret (configured with an earlier copy of its Secret) or invalid. Absent until the first configuration is written.", []string{"state"}, nil)
 	writtenDesc = prometheus.NewDesc("etcd_monitor_operator_configuration_current",
-		"Whether the last attempt to write the exporter's configuration has succeeded; 0 before the first one.", nil, nil)
+		"Whether the last attempt to write the exporter's configuration succeeded; 0 before the first attempt.", nil, nil)
 	leaderDesc = prometheus.NewDesc("etcd_monitor_operator_leader",
-		"Whether this instance writes the status of the objects.", nil, nil)
+		"Whether this instance is the leader, which writes object status.", nil, nil)
 )
 
 // metrics are those of the operator itself. They name no object, so they need no login.
@@ -25,7 +25,7 @@ func newMetrics(o *operator) *metrics {
 	m := &metrics{of: o, registry: prometheus.NewRegistry()}
 	m.errors = prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "etcd_monitor_operator_errors_total",
-		Help: "Failures of the operator, by operation.",
+		Help: "Operator failures, by operation.",
 	}, []string{"operation"})
 	for _, operation := range []string{"read_secret", "write_configuration", "write_status", "create_inspection"} {
 		m.errors.WithLabelValues(operation)
