@@ -101,7 +101,7 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: 'a "b" {c}', severity: critical, origin: exporter, kind: cluster_unreachable, type: cluster_health}
             exp_annotations:
-              summary: No member of etcd cluster a "b" {c} responds.
+              summary: No member of etcd cluster a "b" {c} is responding.
               description: >-
                 etcd-monitor cannot reach a "b" {c}. Clients may or may not be affected.
               resolved: etcd cluster a "b" {c} was unreachable.
