@@ -63,66 +63,67 @@ type wording struct {
 	summary string
 }
 
-const metricsOff = "If the members cannot offer their metrics, set member_metrics: false (--no-member-metrics)."
+const metricsOff = "If the members cannot expose their metrics, set member_metrics: false (--no-member-metrics)."
 
 var subjectWording = map[Subject]wording{
 	SubjectEndpoints: {
 		"The endpoints cannot be discovered, so changes to them go unnoticed.",
-		"Check the SRV records of dns_srv, or the file of endpoints.", "changes of the endpoints",
+		"Check the SRV records for dns_srv, or the endpoints file.", "endpoint changes",
 	},
 	SubjectMembers: {
-		"The members are not known, because the server does not return their list.",
-		"Check the log of the member, and the permissions of the user.", "",
+		"The members are not known because the server is not returning the member list.",
+		"Check the member's log and the user's permissions.", "",
 	},
 	SubjectStatus: {
-		"A member serves reads, but returns no status, so its alarms, its database and its version are not checked.",
-		"Check the log of the member, and the permissions of the user.", "alarms and databases",
+		"A member is serving reads but not returning its status, so its alarms, database and version are not checked.",
+		"Check the member's log and the user's permissions.", "alarms and databases",
 	},
 	SubjectRead: {
-		"A linearizable read fails in a way that is no evidence about the quorum.",
-		"Check the log of the member, and the login.", "",
+		"A linearizable read is failing in a way that does not show whether there is a quorum.",
+		"Check the member's log and the credentials.", "",
 	},
 	SubjectLogin: {"The configured login is not used.", "", ""},
 	SubjectMemberMetrics: {
 		"A member's own metrics cannot be read, so its disk, requests and watchers are not checked.",
-		"Set metrics_urls (--metrics-urls) to the URLs, with http or https, that etcd has in --listen-metrics-urls or --listen-client-http-urls. " + metricsOff,
+		"Set metrics_urls (--metrics-urls) to the URLs in etcd's --listen-metrics-urls or --listen-client-http-urls, " +
+			"including http or https. " + metricsOff,
 		"disks, requests and watchers",
 	},
 	SubjectHash: {
-		"A member returns no hash, so its data is not compared with that of the others.",
-		"If authentication is enabled, this needs the role root.", "whether all members have the same data",
+		"A member is not returning a hash, so its data is not compared with the other members' data.",
+		"If authentication is enabled, this requires the root role.", "whether all members have the same data",
 	},
 	SubjectPeerCertificate: {
 		"The certificate that a member presents to its peers cannot be read, so its expiry is not checked.",
 		"Allow connections from etcd-monitor to the peer port, or monitor that certificate in another way.", "",
 	},
 	SubjectWriteProbe: {
-		"The write probe fails, so the latency of writes is not measured.",
-		"If authentication is enabled, the user needs permission to write below monitoring.probe.key_prefix.", "writes",
+		"The write probe is failing, so write latency is not measured.",
+		"If authentication is enabled, the user needs permission to write under monitoring.probe.key_prefix.", "writes",
 	},
 	SubjectWatch: {
-		"A prefix cannot be watched, so changes to its keys do not become events.",
-		"If authentication is enabled, the user needs permission to read all keys below monitoring.watch.prefixes.", "",
+		"A prefix cannot be watched, so changes to its keys are not recorded as events.",
+		"If authentication is enabled, the user needs permission to read all keys under monitoring.watch.prefixes.", "",
 	},
 	SubjectKubernetes: {
 		"It is not known whether Kubernetes uses the cluster, so its compaction and its API servers are not checked.",
-		"If Kubernetes uses it and authentication is enabled, the user needs permission to read that key.", "",
+		"If Kubernetes uses the cluster and authentication is enabled, the user needs permission to read that key.", "",
 	},
 }
 
 // reasonWording overrides the wording of the subject.
 var reasonWording = map[Reason]wording{
 	ReasonProxy: {
-		text:   "A proxy answers, such as etcd's grpc-proxy or a load balancer, so members behind it can fail unnoticed.",
+		text:   "A proxy is responding, such as etcd's grpc-proxy or a load balancer, so members behind it can fail unnoticed.",
 		advice: "Set endpoints (--endpoints) to the client URLs of the members themselves.",
 	},
 	ReasonNoSpace: {
-		text:    "A database is too full for the write probe, so the latency of writes is not measured.",
-		advice:  "Make room: `etcd-monitor diagnose` says how.",
+		text:    "A database is too full for the write probe, so write latency is not measured.",
+		advice:  "Free up space: `etcd-monitor diagnose` shows how.",
 		summary: "writes",
 	},
 	ReasonNotEtcd: {
-		text:   "The server only imitates etcd, as kine does, so there is no quorum, member or alarm to check.",
+		text:   "The server only emulates etcd, as kine does, so there is no quorum, member or alarm to check.",
 		advice: "Monitor the database behind that server instead.",
 	},
 	ReasonAuthDisabled: {
@@ -158,7 +159,7 @@ func (b BlindSpot) Advice() string {
 	// The other subjects have addresses of their own, at which a timeout is usually a firewall.
 	onOpenConnection := !slices.Contains([]Subject{SubjectEndpoints, SubjectMemberMetrics, SubjectPeerCertificate}, b.Subject)
 	if b.Reason == ReasonTimeout && onOpenConnection {
-		return "The answer did not arrive in time. Check the log, the disk and the load of the member."
+		return "The response did not arrive in time. Check the member's log, disk and load."
 	}
 	return b.wording().advice
 }
@@ -229,7 +230,8 @@ func (v *Verdict) blindSpots(o Observation, list trustedList) {
 		case a.imitation():
 			v.addBlindSpot(SubjectMembers, "", a, Failure{Reason: ReasonNotEtcd, Text: withSyntheticName(o, a.Endpoint, a.StatusFailure.Text)})
 		case answered && hidden && a.unattributable(list):
-			v.addBlindSpot(SubjectMembers, "", a, Failure{Reason: ReasonProxy, Text: withSyntheticName(o, a.Endpoint, "the answers do not come from one known member")})
+			v.addBlindSpot(SubjectMembers, "", a, Failure{Reason: ReasonProxy, Text: withSyntheticName(o, a.Endpoint,
+				"the responses do not come from one known member")})
 		case answered && !list.ok && a.ListFailure != nil && !a.Status.IsLearner:
 			v.addBlindSpot(SubjectMembers, v.LabelOf(a.Status.MemberID), a, *a.ListFailure)
 		}
@@ -264,7 +266,7 @@ func (v *Verdict) memberAt(endpoint string) string {
 func withSyntheticName(o Observation, endpoint, text string) string {
 	for _, l := range o.Lists {
 		if l.Endpoint == endpoint && l.From == 0 && len(l.Members) > 0 {
-			return fmt.Sprintf("%s, and the member list is made up: it names %q", text, SafeLabel(l.Members[0].Name))
+			return fmt.Sprintf("%s, and the member list is synthetic: it lists %q", text, SafeLabel(l.Members[0].Name))
 		}
 	}
 	return text

@@ -81,15 +81,16 @@ func (f KeyFall) Lost() int64 { return f.Before.Keys - f.After.Keys }
 // Describe returns the fall in a sentence or two.
 func (f KeyFall) Describe() string {
 	if f.Replaced {
-		return fmt.Sprintf("The number of keys fell from %d to %d, and the cluster has a new ID: it has lost its data, or was restored from an older backup.",
+		return fmt.Sprintf("The number of keys dropped from %d to %d, and the cluster has a new ID: "+
+			"it has lost its data, or was restored from an older backup.",
 			f.Before.Keys, f.After.Keys)
 	}
 
 	numbers := fmt.Sprintf("from %d to %d between revisions %d and %d", f.Before.Keys, f.After.Keys, f.Before.Revision, f.After.Revision)
 	if f.Continued {
-		return "The number of keys went on falling, in all " + numbers + "."
+		return "The number of keys kept dropping, in total " + numbers + "."
 	}
-	return "The number of keys fell " + numbers + ". If that is a mistake, save a snapshot now, before the next compaction."
+	return "The number of keys dropped " + numbers + ". If this was unintended, save a snapshot now, before the next compaction."
 }
 
 // KeyHistory follows the number of keys of one cluster, and finds sharp falls. The zero value is

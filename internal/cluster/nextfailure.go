@@ -15,18 +15,18 @@ func (v *Verdict) NextFailure() string {
 	case IsFalse(v.HasQuorum):
 		return v.missing()
 	case v.Voters == Known(1):
-		return "This is the only voting member. If it fails, the cluster is down."
+		return "This is the only voting member. If it fails, the cluster goes down."
 	case tolerance < 1:
-		return "If one more member fails, the quorum is lost: writes and linearizable reads will fail."
+		return "If one more member fails, the quorum will be lost: writes and linearizable reads will fail."
 	case tolerance == 1:
-		return "The cluster survives one more failure. If two members fail, the quorum is lost."
+		return "The cluster can survive one more failure. If two members fail, the quorum will be lost."
 	}
-	return fmt.Sprintf("The cluster survives %d failures. The quorum is lost when %d members fail.", tolerance, tolerance+1)
+	return fmt.Sprintf("The cluster can survive %d failures. The quorum will be lost if %d members fail.", tolerance, tolerance+1)
 }
 
 // missing says what a cluster without a quorum needs to regain it.
 func (v *Verdict) missing() string {
-	const stopped = "Writes and linearizable reads fail until "
+	const stopped = "Writes and linearizable reads will fail until "
 	needed, neededKnown := v.QuorumSize.Get()
 	up, upKnown := v.VotersUp.Get()
 	switch short := needed - up; {

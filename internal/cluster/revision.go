@@ -58,9 +58,11 @@ func (f RevisionFinding) Describe(member string) string {
 	case f.Member == 0:
 		return fmt.Sprintf("The revision went back from %d to %d, as after a restore or a loss of all data", f.Expected, f.Revision)
 	case f.Ahead():
-		return fmt.Sprintf("Member %s has other data than the majority: it returned revision %d, and they returned %d after that", member, f.Revision, f.Expected)
+		return fmt.Sprintf("Member %s has different data from the majority: it returned revision %d, and the majority then returned %d",
+			member, f.Revision, f.Expected)
 	}
-	return fmt.Sprintf("Member %s has other data than the rest: it returned revision %d after the cluster had reached %d", member, f.Revision, f.Expected)
+	return fmt.Sprintf("Member %s has different data from the rest: it returned revision %d after the cluster had reached %d",
+		member, f.Revision, f.Expected)
 }
 
 // At returns the mark without the findings that have expired by then.

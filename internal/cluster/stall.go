@@ -238,13 +238,13 @@ func (s Stall) Why() string {
 
 	switch {
 	case s.Cause == StallDisk:
-		return "Its disk stood still: " + strings.Join(long, " and ") + "."
+		return "Its disk stalled: " + strings.Join(long, " and ") + "."
 	case s.Cause == StallOther:
 		return "Its syncs were fast, which points to a paused process, a lack of CPU time, or the network."
 	case len(long) > 0:
 		return "It had " + strings.Join(long, " and ") + ", but the whole process may have been paused."
 	}
-	return "The cause is unknown, because its own metrics were not read."
+	return "The cause is unknown because the member's own metrics were not read."
 }
 
 func seconds(s float64) time.Duration { return time.Duration(s * float64(time.Second)) }

@@ -84,16 +84,16 @@ func workFigures(m Member) []string {
 		}
 	}
 	if len(busiest) > 0 {
-		figures = append(figures, m.figure("its busiest methods, in calls a second: %s", strings.Join(busiest, ", ")))
+		figures = append(figures, m.figure("busiest methods, in calls per second: %s", strings.Join(busiest, ", ")))
 	}
 
 	if events := l.WatchEvents.Or(0); events >= manyEvents/10 {
-		figures = append(figures, m.figure("sends %.0f events a second to watchers", events))
+		figures = append(figures, m.figure("sends %.0f events per second to watchers", events))
 	}
 
 	switch used, known := l.CPU.Get(); {
 	case known && l.Cores.OK:
-		figures = append(figures, m.figure("uses %.2f cores, and has threads for %.0f", used, l.Cores.Or(0)))
+		figures = append(figures, m.figure("uses %.2f cores and has threads for %.0f", used, l.Cores.Or(0)))
 	case known:
 		figures = append(figures, m.figure("uses %.2f cores", used))
 	}

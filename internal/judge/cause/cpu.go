@@ -26,7 +26,7 @@ var starvedProcess = sign{
 		p := s.Serializable
 		delayed := s.figure("%d of %d serializable reads waited for %s or longer", p.Delayed, p.Count, display.Seconds(noticeable))
 		return s.finding(slices.Concat([]string{delayed}, workFigures(s.Member), syncFigures(s.Member)),
-			"Member %s is slow because it does not get enough CPU time: "+
+			"Member %s is slow because it is not getting enough CPU time: "+
 				"1 in 10 reads that need neither its disk nor its peers takes %s or longer, instead of %s.",
 			s.Label, display.Seconds(p.P90), display.Seconds(p.Min))
 	},
@@ -38,7 +38,7 @@ var saturatedCPU = sign{
 	seen:   func(s suspect) bool { return s.load.Cores.OK && s.load.CPU.Or(0) > busyCPU*s.load.Cores.Or(0) },
 	unless: []condition{maintained, servesLargeReads, flooded},
 	describe: func(s suspect) Finding {
-		return s.finding(workFigures(s.Member), "Member %s has no CPU time to spare: it keeps %.1f of its %.0f cores busy.",
+		return s.finding(workFigures(s.Member), "Member %s has no CPU time to spare: it is keeping %.1f of its %.0f cores busy.",
 			s.Label, s.load.CPU.Or(0), s.load.Cores.Or(0))
 	},
 }

@@ -38,7 +38,8 @@ var stoppedDisk = sign{
 	seen:   func(s suspect) bool { return s.load.longestSync() >= longSync },
 	unless: []condition{maintained, mayHaveBeenPaused, queuesForCPU},
 	describe: func(s suspect) Finding {
-		return s.finding(s.comparedSyncs(), "The disk of member %s stood still: one sync took about %s.", s.Label, display.Seconds(s.load.longestSync()))
+		return s.finding(s.comparedSyncs(),
+			"The disk of member %s stalled: one sync took about %s.", s.Label, display.Seconds(s.load.longestSync()))
 	},
 }
 
@@ -50,9 +51,9 @@ var hangingDisk = sign{
 	},
 	unless: []condition{maintained, sentSnapshot, works, servesClients},
 	describe: func(s suspect) Finding {
-		timedOut := s.figure("%s timed out, while its metrics were read", display.Count(s.Serializable.TimedOut, "serializable read"))
+		timedOut := s.figure("%s timed out, although its metrics were readable", display.Count(s.Serializable.TimedOut, "serializable read"))
 		return s.finding(append([]string{timedOut}, s.comparedSyncs()...),
-			"The disk of member %s seems to hang: its process answers, but finishes no sync and no read.", s.Label)
+			"The disk of member %s seems to be hung: the process is responding but is not completing any syncs or reads.", s.Label)
 	},
 }
 
@@ -85,7 +86,7 @@ var saturatedDisk = sign{
 	seen:   func(s suspect) bool { return s.load.FsyncBusy.Or(0) > busyDisk },
 	unless: []condition{slowsSomeSyncs, stoppedDisk.seen, waitsForMoreThanSyncs},
 	describe: func(s suspect) Finding {
-		return s.finding(syncFigures(s.Member), "The disk of member %s limits its writes: it spends %.0f %% of the time on WAL fsyncs.",
+		return s.finding(syncFigures(s.Member), "The disk of member %s is limiting its writes: it spends %.0f %% of the time on WAL fsyncs.",
 			s.Label, 100*s.load.FsyncBusy.Or(0))
 	},
 }
@@ -185,10 +186,10 @@ func syncFigures(m Member) []string {
 	l := m.load()
 	var parts []string
 	if l.Fsyncs.Count > 0 {
-		parts = append(parts, fmt.Sprintf("%s of %s on average", display.Count(int(l.Fsyncs.Count), "WAL fsync"), display.Seconds(mean(l.Fsyncs))))
+		parts = append(parts, fmt.Sprintf("%s averaging %s", display.Count(int(l.Fsyncs.Count), "WAL fsync"), display.Seconds(mean(l.Fsyncs))))
 	}
 	if l.Commits.Count > 0 {
-		parts = append(parts, fmt.Sprintf("%s of %s on average", display.Count(int(l.Commits.Count), "backend commit"), display.Seconds(mean(l.Commits))))
+		parts = append(parts, fmt.Sprintf("%s averaging %s", display.Count(int(l.Commits.Count), "backend commit"), display.Seconds(mean(l.Commits))))
 	}
 	if len(parts) == 0 {
 		return nil

@@ -14,7 +14,7 @@ var defragmenting = sign{
 	seen: func(s suspect) bool { return s.load.Defragmenting },
 	describe: func(s suspect) Finding {
 		return s.finding([]string{s.figure("a defragmentation is running")},
-			"Member %s is being defragmented, and serves no requests until that has ended.", s.Label)
+			"Member %s is being defragmented and cannot serve requests until it finishes.", s.Label)
 	},
 }
 
@@ -33,7 +33,7 @@ var longMaintenance = sign{
 		if slowest := max(s.Serializable.Max, s.Linearizable.Max); slowest >= noticeable {
 			figures = append(figures, s.figure("the slowest read took %s", display.Seconds(slowest)))
 		}
-		return s.finding(figures, "Member %s was %s for %s, and its requests waited for that.", s.Label, operation, display.Seconds(took))
+		return s.finding(figures, "Member %s was %s for %s, and its requests had to wait.", s.Label, operation, display.Seconds(took))
 	},
 }
 
@@ -43,7 +43,7 @@ var backup = sign{
 	seen:   func(s suspect) bool { return sentSnapshot(s) && s.load.SentBytes.Or(0) >= manyReadBytes },
 	unless: []condition{nothingWaited},
 	describe: func(s suspect) Finding {
-		return s.finding([]string{s.figure("sends %s a second to clients", display.Bytes(s.load.SentBytes.Or(0)))},
+		return s.finding([]string{s.figure("sends %s per second to clients", display.Bytes(s.load.SentBytes.Or(0)))},
 			"Member %s was sending a snapshot of its database, as it does for a backup.", s.Label)
 	},
 }

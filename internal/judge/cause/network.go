@@ -22,16 +22,17 @@ var cutOff = sign{
 		labels := s.cluster.isolated()
 		var f Finding
 		for _, label := range labels {
-			f.Figures = append(f.Figures, label+": answers, but has no leader")
+			f.Figures = append(f.Figures, label+": responding, but has no leader")
 		}
 
 		switch {
 		case len(labels) == 1:
-			return s.finding(f.Figures, "Member %s is cut off from its peers: it answers, but has no leader.", s.Label)
+			return s.finding(f.Figures, "Member %s is cut off from its peers: it is responding but has no leader.", s.Label)
 		case s.cluster.hasLeader():
-			f.Text = fmt.Sprintf("Members %s are cut off from their peers: they answer, but have no leader.", display.List(labels))
+			f.Text = fmt.Sprintf("Members %s are cut off from their peers: they are responding but have no leader.", display.List(labels))
 		default:
-			f.Text = fmt.Sprintf("Members %s answer, but elect no leader: they are cut off from each other, unless all their disks stand still.", display.List(labels))
+			f.Text = fmt.Sprintf("Members %s are responding but cannot elect a leader: "+
+				"they are cut off from each other, unless all their disks are stalled.", display.List(labels))
 		}
 		return f
 	},

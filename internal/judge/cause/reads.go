@@ -32,7 +32,8 @@ var largeResponses = sign{
 	},
 	unless: []condition{sentSnapshot, replaysHistory, listsLeases},
 	describe: func(s suspect) Finding {
-		return s.finding(s.readerFigures(), "Clients make large reads on member %s: it returns %s a second.", s.Label, display.Bytes(s.load.readBytes()))
+		return s.finding(s.readerFigures(),
+			"Clients are making large reads on member %s: it is returning %s per second.", s.Label, display.Bytes(s.load.readBytes()))
 	},
 }
 
@@ -44,7 +45,8 @@ var longReads = sign{
 	},
 	unless: []condition{holdsFewKeys, hasOtherWork, diskHoldsUp, smallReadsTakeAsLong},
 	describe: func(s suspect) Finding {
-		return s.finding(s.readerFigures(), "Clients make large reads on member %s: one takes %s on average.", s.Label, display.Seconds(s.load.meanRead()))
+		return s.finding(s.readerFigures(),
+			"Clients are making large reads on member %s: each takes %s on average.", s.Label, display.Seconds(s.load.meanRead()))
 	},
 }
 
@@ -60,7 +62,7 @@ var costlyReads = sign{
 	},
 	unless: []condition{holdsFewKeys, hasOtherWork, diskHoldsUp},
 	describe: func(s suspect) Finding {
-		return s.finding(s.readerFigures(), "Clients make large reads on member %s: it uses %s of CPU time for each.",
+		return s.finding(s.readerFigures(), "Clients are making large reads on member %s: it uses %s of CPU time per read.",
 			s.Label, display.Seconds(s.load.CPU.Or(0)/s.load.Ranges.Or(0)))
 	},
 }
@@ -119,7 +121,7 @@ func (l Load) readBytes() float64 {
 func (s suspect) readerFigures() []string {
 	figures := workFigures(s.Member)
 	if sent, known := s.load.SentBytes.Get(); known {
-		figures = append(figures, s.figure("sends %s a second to clients", display.Bytes(sent)))
+		figures = append(figures, s.figure("sends %s per second to clients", display.Bytes(sent)))
 	}
 	return figures
 }

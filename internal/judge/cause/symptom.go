@@ -38,10 +38,10 @@ func Explain(e Evidence, symptom string, at time.Time) Verdict {
 func OfStall(member string, s cluster.Stall, symptom string) Verdict {
 	f := Finding{
 		Kind: Unknown, Member: member, Figures: []string{s.Describe(member) + "."},
-		Text: fmt.Sprintf("The cause is unknown: %s has not stalled for minutes, and only its log shows what happened then.", member),
+		Text: fmt.Sprintf("The cause is unknown: %s last stalled minutes ago, and only its log shows what happened then.", member),
 	}
 	if s.Cause == cluster.StallDisk {
-		f.Kind, f.Text = Disk, fmt.Sprintf("The disk of member %s stood still for about %s.", member, display.Seconds(s.Length.Seconds()))
+		f.Kind, f.Text = Disk, fmt.Sprintf("The disk of member %s stalled for about %s.", member, display.Seconds(s.Length.Seconds()))
 	}
 	return Verdict{At: s.Ended, Symptom: symptom, Findings: []Finding{f}}
 }
@@ -76,13 +76,13 @@ func (e Evidence) slowness() string {
 		case max(p.Max, m.Serializable.Max) >= max(1, 10*e.Limits.Read):
 			return fmt.Sprintf("A read through member %s took %s.", m.Label, display.Seconds(max(p.Max, m.Serializable.Max)))
 		case l.Fsyncs.Longest() >= 1 || l.Commits.Longest() >= 2:
-			return fmt.Sprintf("A sync of member %s took about %s.", m.Label, display.Seconds(l.longestSync()))
+			return fmt.Sprintf("A disk sync on member %s took about %s.", m.Label, display.Seconds(l.longestSync()))
 		case l.SlowRequests.Or(0) >= manySlowRequests:
 			return fmt.Sprintf("Member %s took more than 100 ms for each of %.0f requests.", m.Label, l.SlowRequests.Or(0))
 		case l.fsyncP99Above(e.Limits.FsyncP99), e.Limits.FsyncP99 > 0 && mostlySlow(l.Fsyncs) && mean(l.Fsyncs) > e.Limits.FsyncP99:
-			return fmt.Sprintf("The syncs of member %s are slow.", m.Label)
+			return fmt.Sprintf("Disk syncs on member %s are slow.", m.Label)
 		case l.Defragmenting:
-			return fmt.Sprintf("Member %s does not serve requests.", m.Label)
+			return fmt.Sprintf("Member %s is not serving requests.", m.Label)
 		}
 	}
 	return ""
@@ -112,19 +112,20 @@ func unknownCause(e Evidence) Finding {
 	case len(unstarted) > 0:
 		why = display.List(unstarted) + " never started, and only the log shows why"
 	case len(stopped) > 0:
-		why = display.List(stopped) + " stopped answering, and only the log shows why"
+		why = display.List(stopped) + " stopped responding, and only the log shows why"
 	case len(unmeasured) > 0:
-		why = "the metrics of " + display.List(unmeasured) + " were not read, which would show disks, load and maintenance"
+		why = "the metrics of " + display.List(unmeasured) + " were not read; they would show disk latency, load and maintenance"
 	case len(paused) > 0:
-		why = display.List(paused) + " did not answer for a while, as if the process or the network had been paused; the log would show which"
+		why = display.List(paused) + " did not respond for a while, as if the process or the network had been paused; the log would show which"
 	case len(unprobed) > 0:
-		why = "there are too few latency probes of " + display.List(unprobed) + ", which would show a lack of CPU time and a slow network"
+		why = "there are too few latency probes of " + display.List(unprobed) + " to detect a lack of CPU time or a slow network"
 	case len(fewSlowSyncs) > 0:
-		why = "the few syncs of " + display.List(fewSlowSyncs) + " were slow, which is too little to blame the disk; a longer observation would decide it"
+		why = "the few syncs on " + display.List(fewSlowSyncs) + " were slow, but that is too little evidence to blame the disk; " +
+			"observing for longer would settle it"
 	case e.Election:
-		why = "no measurement accounts for it; the log would show whether the leadership was moved on purpose"
+		why = "no measurement accounts for it; the log would show whether leadership was transferred on purpose"
 	default:
-		why = "the measurements fit none of the known causes; the log would show which requests are slow, and what they wait for"
+		why = "the measurements fit none of the known causes; the log would show which requests are slow and what they are waiting for"
 	}
 	f.Text = "The cause is unknown: " + why + "."
 

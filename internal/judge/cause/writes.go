@@ -26,12 +26,12 @@ var writeFlood = sign{
 		source := s.cluster.writeSource()
 		rate := fmt.Sprintf("%.0f writes", source.load().writes())
 		if written, known := source.load().WrittenBytes.Get(); known {
-			rate += " with " + display.Bytes(written)
+			rate += " totalling " + display.Bytes(written)
 		}
 
 		f := Finding{
-			Text:    fmt.Sprintf("Clients flood the cluster with writes: %s a second.", rate),
-			Figures: []string{source.figure("commits %s a second", rate)},
+			Text:    fmt.Sprintf("Clients are flooding the cluster with writes: %s per second.", rate),
+			Figures: []string{source.figure("commits %s per second", rate)},
 		}
 		for _, m := range s.cluster.Members {
 			if pending := m.load().Pending.Or(0); pending > 0 {

@@ -24,24 +24,25 @@ var unseen = []ID{QuorumUnknown, MembersUnknown, ToleranceUnknown, MemberUnknown
 
 var access = subject{name: Access, detectors: []func(*search){findMissingPermissions}, checks: []Check{
 	{
-		ID: LoginRejected, Meaning: "etcd requires a login, and we have none or a wrong one.", Needs: []Source{ClientAPI},
+		ID: LoginRejected, Meaning: "etcd requires a login, and our credentials are missing or wrong.", Needs: []Source{ClientAPI},
 		Explains: unseen, Steps: logIn,
 		Alert: CatchAll,
 	},
 	{
-		ID: LoginUnanswered, Meaning: "etcd requires a login, and has neither accepted nor rejected ours.", Needs: []Source{ClientAPI},
+		ID: LoginUnanswered, Meaning: "etcd requires a login but has neither accepted nor rejected our credentials.", Needs: []Source{ClientAPI},
 		Explains: unseen, Steps: findOutWhyLoginsWait,
 		Alert: CatchAll,
 	},
 	{
-		ID: StatusDenied, Meaning: "Our user may not read the status or the member list.", Needs: []Source{ClientAPI}, Explains: unseen,
-		Steps: grantRoot("In this release, only root can read the status or the member list. In 3.5.32, 3.6.12, 3.7.0 and later, any user can. " +
-			"Log in as a user who has the role root, or upgrade, or grant that role:"),
+		ID: StatusDenied, Meaning: "Our user is not permitted to read the status or the member list.", Needs: []Source{ClientAPI}, Explains: unseen,
+		Steps: grantRoot("In this release, only root can read the status or the member list. " +
+			"In 3.5.32, 3.6.12, 3.7.0 and later, any user can. Log in as a user with the root role, upgrade etcd, or grant that role:"),
 		Alert: CatchAll,
 	},
 	{
-		ID: HashDenied, Meaning: "Our user may not read the hashes of the members' data.", Needs: []Source{ClientAPI}, Explains: []ID{DataNotCompared},
-		Steps: grantRoot("A comparison needs the role root in every release. Run this check as a user who has it, or grant it:"),
+		ID: HashDenied, Meaning: "Our user is not permitted to read the hashes of the members' data.",
+		Needs: []Source{ClientAPI}, Explains: []ID{DataNotCompared},
+		Steps: grantRoot("Comparing data requires the root role in every release. Run this check as a user with that role, or grant the role:"),
 		Alert: CatchAll,
 	},
 }}
@@ -59,9 +60,9 @@ func findMissingPermissions(s *search) {
 
 	switch {
 	case slices.ContainsFunc(v.Failed, rejected), slices.ContainsFunc(v.Members, readRejected):
-		s.add(LoginRejected, cluster.Warning, "", "etcd rejects our requests, because the login is missing or wrong.")
+		s.add(LoginRejected, cluster.Warning, "", "etcd is rejecting our requests because the credentials are missing or wrong.")
 	case len(unanswered) > 0:
-		f := s.add(LoginUnanswered, cluster.Warning, "", "Our login does not finish, so etcd has neither accepted nor rejected it.")
+		f := s.add(LoginUnanswered, cluster.Warning, "", "Our login is not completing, so etcd has neither accepted nor rejected it.")
 		f.Figures = failures(unanswered)
 	}
 
@@ -73,7 +74,7 @@ func findMissingPermissions(s *search) {
 	if slices.ContainsFunc(s.BlindSpots, func(b cluster.BlindSpot) bool {
 		return b.Subject == cluster.SubjectHash && (b.Reason == cluster.ReasonDenied || b.Reason == cluster.ReasonAuth)
 	}) {
-		s.add(HashDenied, cluster.Warning, "", "The data could not be compared, because our user is not permitted to read their hashes.")
+		s.add(HashDenied, cluster.Warning, "", "The data could not be compared because our user is not permitted to read the hashes.")
 	}
 }
 
@@ -84,17 +85,18 @@ func (s *Situation) user() string {
 
 func logIn(s *Situation, _ Finding) []display.Step {
 	if s.Config.Auth.Username == "" {
-		return do("etcd requires authentication. Set --username and --password-file, or --cert and --key to a certificate with a user "+
-			"as its common name. If there is no user for monitoring yet, create one without any role:", "ETCDCTL_USER=root etcdctl user add "+s.user())
+		return do("etcd requires authentication. Set --username and --password-file, or --cert and --key to a certificate whose common "+
+			"name is an etcd user. If there is no monitoring user yet, "+
+			"create one without any role:", "ETCDCTL_USER=root etcdctl user add "+s.user())
 	}
-	return do("etcd rejects the login. Check --username and the password that we were given. If both are as intended, check that the user "+
-		"exists, and as a last resort set its password again:",
+	return do("etcd is rejecting the login. Check --username and the configured password. If both are correct, check that the user exists. "+
+		"As a last resort, reset the password:",
 		"ETCDCTL_USER=root etcdctl user get "+s.user(), "ETCDCTL_USER=root etcdctl user passwd "+s.user())
 }
 
 func findOutWhyLoginsWait(s *Situation, _ Finding) []display.Step {
-	return []display.Step{s.lookAtMember("A login needs a quorum, a sync of the disks, and CPU time to check the password. "+
-		"A client certificate needs none of these. On the members' hosts, see what is missing:", showDisk)}
+	return []display.Step{s.lookAtMember("A login needs a quorum, a disk sync, and CPU time to check the password. "+
+		"A client certificate needs none of these. On the members' hosts, check which is missing:", showDisk)}
 }
 
 func grantRoot(text string) func(*Situation, Finding) []display.Step {

@@ -14,8 +14,9 @@ const (
 
 // Reasons that several entries have for raising no alert.
 const (
-	namedByEffects = "It is judged over seconds. If it lasts, the alerts on latency, disks and stalls fire, and name it as their cause."
-	onlyUnknown    = "It is a gap in what we see, not a fault. A quorum that is unknown has an alert."
+	namedByEffects = "This check covers only a few seconds. If the problem persists, the latency, " +
+		"disk and stall alerts fire and report it as their cause."
+	onlyUnknown = "This is a gap in visibility, not a fault. There is an alert for an unknown quorum state."
 )
 
 // alertKind says which findings bear on the exporter's alerts of one kind.

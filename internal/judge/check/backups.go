@@ -34,18 +34,20 @@ type Hazard struct {
 
 var backups = subject{name: Backup, detectors: []func(*search){findMissingBackups}, checks: []Check{
 	{
-		ID: BackupsUnreadable, Meaning: "The place of the backups cannot be read.", Needs: []Source{BackupFiles}, Alert: "EtcdSnapshotNeverTaken",
+		ID: BackupsUnreadable, Meaning: "The backup location cannot be read.", Needs: []Source{BackupFiles}, Alert: "EtcdSnapshotNeverTaken",
 	},
 	{
-		ID: SnapshotNeverTaken, Meaning: "The place of the backups has none of this cluster.", Needs: []Source{BackupFiles}, Alert: "EtcdSnapshotNeverTaken",
-		Steps: fixed("This says how to take a backup, and why an existing one may not be found:", showRunbook+"EtcdSnapshotNeverTaken"),
+		ID: SnapshotNeverTaken, Meaning: "The backup location contains no backup of this cluster.",
+		Needs: []Source{BackupFiles}, Alert: "EtcdSnapshotNeverTaken",
+		Steps: fixed("The runbook explains how to take a backup, and why an existing one may not be found:", showRunbook+"EtcdSnapshotNeverTaken"),
 	},
 	{
 		ID: SnapshotTooOld, Meaning: "The newest backup is older than the limit.", Needs: []Source{BackupFiles},
 		Thresholds: []string{config.ThresholdSnapshotMaxAge}, Alert: "EtcdSnapshotTooOld",
 	},
 	{
-		ID: BackupsEndangered, Meaning: "Another tool would delete its backups because our records lie beside them.", Needs: []Source{BackupFiles},
+		ID: BackupsEndangered, Meaning: "Another tool would delete its backups because our records are stored alongside them.",
+		Needs: []Source{BackupFiles},
 		Steps: moveRecords,
 		Alert: CatchAll,
 	},

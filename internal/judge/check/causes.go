@@ -40,16 +40,17 @@ var (
 
 var causes = subject{name: Causes, checks: []Check{
 	{
-		ID: SlowDisk, Meaning: "The disk of a member is slow, or stands still.", Needs: inMetricsOrLog, Traits: Cause,
+		ID: SlowDisk, Meaning: "A member's disk is slow or stalled.", Needs: inMetricsOrLog, Traits: Cause,
 		Runbook: "EtcdWALFsyncSlow", Explains: slices.Concat(whenHeldUp, []ID{QuorumLost}), Steps: lookAtDisk,
 		NoAlert: namedByEffects,
 	},
 	{
-		ID: ShortOfCPU, Meaning: "The process of a member gets too little CPU time.", Needs: inMetricsOrLog, Traits: Cause,
+		ID: ShortOfCPU, Meaning: "A member is not getting enough CPU time.", Needs: inMetricsOrLog, Traits: Cause,
 		Runbook: "EtcdCPUHigh", Explains: whenHeldUp,
 		Steps: func(_ *Situation, f Finding) []display.Step {
-			return do(onHost(f.Member)+", see whether other programs (us, sy), other virtual machines (st) or swapping (si) are in the way. "+
-				"If not, raise its CPU limit, or find the clients that keep it busy, as many logins with a password do:", showCPU)
+			return do(onHost(f.Member)+", check whether other programs (us, sy), other virtual machines (st) or swapping (si) are slowing "+
+				"etcd down. If not, raise its CPU limit or find the clients that are keeping it busy, "+
+				"for example with frequent password logins:", showCPU)
 		},
 		NoAlert: namedByEffects,
 	},
@@ -59,31 +60,32 @@ var causes = subject{name: Causes, checks: []Check{
 		NoAlert: namedByEffects,
 	},
 	{
-		ID: LargeReads, Meaning: "Clients read many keys at once, and keep a member busy.", Needs: inMetricsOrLog, Traits: Cause,
+		ID: LargeReads, Meaning: "Large reads by clients are keeping a member busy.", Needs: inMetricsOrLog, Traits: Cause,
 		Runbook: "EtcdSlowApplies", Explains: whenBusy, Steps: findTheReader,
 		NoAlert: namedByEffects,
 	},
 	{
-		ID: WriteFlood, Meaning: "Clients write more, or larger values, than the cluster can take.", Needs: inMetricsOrLog, Traits: Cause,
+		ID: WriteFlood, Meaning: "Client writes are too frequent or too large for the cluster.", Needs: inMetricsOrLog, Traits: Cause,
 		Runbook: "EtcdProposalsPending", Explains: whenBusy,
 		Steps: func(s *Situation, _ Finding) []display.Step {
-			return do("While it lasts, find out which keys are written, and by which program:", s.ctl("census --live=30s"))
+			return do("While the load lasts, find out which keys are being written and by which program:", s.ctl("census --live=30s"))
 		},
 		NoAlert: namedByEffects,
 	},
 	{
-		ID: Maintenance, Meaning: "A defragmentation, compaction, hash or backup holds a member up.", Needs: inMetricsOrLog, Traits: Cause,
+		ID: Maintenance, Meaning: "A defragmentation, compaction, hash or backup is delaying a member.", Needs: inMetricsOrLog, Traits: Cause,
 		Runbook: "EtcdDefragRunning", Explains: whenHeldUp,
 		Steps: func(s *Situation, _ Finding) []display.Step {
-			return do("Find the job that asks for it, and move it to a quiet hour. Compact more often, so that each run is short. "+
-				"Defragment more rarely, and one member at a time, as in this plan:", s.ctl("defrag --dry-run"))
+			return do("Find the job that requests this maintenance and move it to a quiet hour. "+
+				"Compact more often, so that each run is short. "+
+				"Defragment less often, and one member at a time, as in this plan:", s.ctl("defrag --dry-run"))
 		},
 		NoAlert: namedByEffects,
 	},
 	{
-		ID: CauseUnknown, Meaning: "The cluster is slow or has elected a leader, and nothing that was found bears on it.", Needs: inMetricsOrLog,
+		ID: CauseUnknown, Meaning: "The cluster is slow or has elected a leader, and no finding explains why.", Needs: inMetricsOrLog,
 		Traits: Cause, Runbook: "EtcdLatencySLOBurn", Steps: getOtherEvidence,
-		NoAlert: "Slowness that lasts and elections that repeat have alerts of their own, to which it adds nothing.",
+		NoAlert: "Persistent slowness and repeated elections have their own alerts, and this finding adds nothing to them.",
 	},
 }}
 
@@ -113,7 +115,7 @@ func CauseFindings(v *cause.Verdict, now time.Time) []Finding {
 
 		if c.FromMonitor {
 			f.Detail = FromMonitor
-			f.briefs = []string{"The network from the host of etcd-monitor is slow."}
+			f.briefs = []string{"The network from etcd-monitor's host is slow."}
 		}
 		if now.Sub(v.At) >= causeLasts || (c.OfRound && now.After(v.At)) {
 			f.Ended = v.At
@@ -135,10 +137,10 @@ func pingPeers(s *Situation, f Finding) []display.Step {
 		target = m.ID
 	}
 
-	step := display.Do("From the host of another member, measure delay and loss on the way to " + cmp.Or(f.Member, "the leader") + ":")
+	step := display.Do("From another member's host, measure latency and packet loss to " + cmp.Or(f.Member, "the leader") + ":")
 	urls := cluster.Listed(v.List, target).PeerURLs
 	if f.Detail == FromMonitor {
-		step.Text = "From the host of etcd-monitor, measure delay and loss on the way to " + f.Member + ":"
+		step.Text = "From etcd-monitor's host, measure latency and packet loss to " + f.Member + ":"
 		urls = cluster.Listed(v.List, target).ClientURLs
 	}
 
@@ -149,15 +151,15 @@ func pingPeers(s *Situation, f Finding) []display.Step {
 		}
 	}
 	if len(step.Commands) == 0 {
-		return do("From the host of each member, measure delay and loss on the way to the others:", "ping -c 10 HOST")
+		return do("From each member's host, measure latency and packet loss to the other members:", "ping -c 10 HOST")
 	}
 	return []display.Step{step}
 }
 
 func findTheReader(s *Situation, f Finding) []display.Step {
-	text := "Find the client, and make it read in pages, read less often, or watch."
+	text := "Find the client and make it paginate, read less often or use a watch."
 	if f.Source == Log {
-		return do(text + " explain lists the callers of expensive requests.")
+		return do(text + " The explain command lists the callers of expensive requests.")
 	}
 	return s.readLog(text + " " + onHost(f.Member) + ", this lists the keys and their callers:")
 }
@@ -168,9 +170,9 @@ func getOtherEvidence(s *Situation, f Finding) []display.Step {
 		return s.readLog(onHost(f.Member) + ", read the log:")
 	}
 
-	text := "etcd logs no sync of less than 1 s, no CPU time and no round trips. Its metrics have them, so run this while it is slow:"
+	text := "etcd does not log CPU time, round trips or syncs shorter than 1 s. Its metrics include them, so run this while the cluster is slow:"
 	if len(s.Logs.Members) == 1 {
-		text = "Add the logs of the other members, if there are any. " + text
+		text = "Add the other members' logs, if there are any. " + text
 	}
 	return do(text, askMembers)
 }

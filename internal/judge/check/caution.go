@@ -76,7 +76,7 @@ func (e *Evidence) signOfSlowness(m *cluster.Member) string {
 	digest := e.Digests[m.ID]
 	syncs := digest.HistogramIncrease(cluster.Digest{}, cluster.DigestWALFsync)
 	if long := syncs.Above(1); long >= fewSamples && !digest.SinceStart(0.99, cluster.DigestWALFsync).OK {
-		return fmt.Sprintf("Since member %s started, %d of its %d syncs to the disk took longer than 1 s.", m.Label, long, syncs.Count)
+		return fmt.Sprintf("Since member %s started, %d of its %d disk syncs took longer than 1 s.", m.Label, long, syncs.Count)
 	}
 	return ""
 }

@@ -45,22 +45,23 @@ var certificates = subject{name: Certificates, detectors: []func(*search){findEx
 		Thresholds: []string{config.ThresholdCertificateWarning, config.ThresholdCertificateCritical}, Alert: "EtcdCertificateExpiring", Steps: renew,
 	},
 	{
-		ID: CertificateWrongName, Meaning: "The certificate of a member does not name its address.", Needs: []Source{Handshakes, Log},
+		ID: CertificateWrongName, Meaning: "A member's certificate does not cover its address.", Needs: []Source{Handshakes, Log},
 		Runbook: rejectedCertificates, Explains: whenRejected, Steps: mendNames,
 		Traits: Steady, Alert: CatchAll,
 	},
 	{
-		ID: CertificateWrongUsage, Meaning: "The certificate of a member does not allow both server and client authentication.",
+		ID: CertificateWrongUsage, Meaning: "A member's certificate does not allow both server and client authentication.",
 		Needs: []Source{Handshakes, Log}, Runbook: rejectedCertificates, Explains: whenRejected,
-		Steps: fixed("Issue that certificate again, for both server and client authentication. This shows what it allows:",
+		Steps: fixed("Reissue that certificate for both server and client authentication. This shows which usages it allows:",
 			"openssl x509 -noout -ext extendedKeyUsage -in FILE"),
 		Traits: Steady, Alert: CatchAll,
 	},
 	{
-		ID: CertificateOtherCA, Meaning: "The certificate of a member is from another CA than that of its peers, or than ours.",
+		ID: CertificateOtherCA, Meaning: "A member's certificate is from a different CA than its peers use, or than we trust.",
 		Needs: []Source{Handshakes, Log}, Runbook: rejectedCertificates, Explains: whenRejected,
-		Steps: oursFirst(trustItsCA, "Compare the files of --trusted-ca-file and --peer-trusted-ca-file on all hosts. "+
-			"While a CA is being replaced, each needs both. A host that has a CA of its own needs the CA of the cluster, and then new certificates:",
+		Steps: oursFirst(trustItsCA, "Compare the --trusted-ca-file and --peer-trusted-ca-file files on all hosts. "+
+			"During a CA rotation, each file must contain both CAs. "+
+			"A host with a separate CA needs the cluster's CA first, then new certificates:",
 			"openssl x509 -noout -fingerprint -sha256 -in FILE"),
 		Traits: Steady, Alert: CatchAll,
 	},
@@ -68,16 +69,17 @@ var certificates = subject{name: Certificates, detectors: []func(*search){findEx
 
 // These steps change a setting of ours, and leave etcd as it is.
 const (
-	expectItsName = "Use a name or an address that the certificate has in --endpoints, or set --tls-server-name to one that all members have."
-	trustItsCA    = "Set --cacert to the certificate of the CA that has issued those of the members."
+	expectItsName = "In --endpoints, use a name or address that the certificate covers, " +
+		"or set --tls-server-name to a name that all members' certificates share."
+	trustItsCA = "Set --cacert to the certificate of the CA that issued the members' certificates."
 )
 
 const showNames = "openssl x509 -noout -subject -ext subjectAltName -in FILE"
 
 // mendNames offers NAT as a reason only if no handshake has shown that a certificate lacks the address of its own URL.
 func mendNames(s *Situation, f Finding) []display.Step {
-	const reissue = "Issue a new certificate from the CA of the cluster, with the addresses of that host; " +
-		"renewing keeps the wrong ones. There, this shows what it names:"
+	const reissue = "Issue a new certificate for that host's addresses from the cluster's CA; renewing would keep the wrong addresses. " +
+		"On that host, this lists the names in the certificate:"
 
 	// The name that we expect has worked before, so it is the certificate that has changed.
 	if f.forClients && slices.Contains(s.membersWith(ConnectionsFailing), f.presenter) {
@@ -88,9 +90,10 @@ func mendNames(s *Situation, f Finding) []display.Step {
 	}
 
 	return []display.Step{
-		display.Do("On the host that presents the certificate, see what it names. If it lacks the address of the member's URL, "+
-			"issue a new one from the CA of the cluster; renewing keeps the wrong ones:", showNames),
-		display.Do("If the line has another address than that URL, the peer connects through NAT or a second interface. " +
+		display.Do("On the host that presents the certificate, list the names it covers. "+
+			"If the address in the member's URL is missing, issue a new certificate from the cluster's CA; "+
+			"renewing would keep the wrong addresses:", showNames),
+		display.Do("If the log line shows a different address from that URL, the peer is connecting through NAT or a second interface. " +
 			"etcd checks that address too: let the peer connect directly, or add the address to its certificate."),
 	}
 }
@@ -105,7 +108,7 @@ func (s *Situation) peersPresent(f Finding) bool {
 // oursFirst returns the steps for a certificate that does not fit. If it is we who reject it, other clients may well
 // accept it, and the change to etcd comes second.
 func oursFirst(ours, ofEtcd string, commands ...string) func(*Situation, Finding) []display.Step {
-	second := "Only if other clients fail, too: " + strings.ToLower(ofEtcd[:1]) + ofEtcd[1:]
+	second := "Only if other clients are failing too: " + strings.ToLower(ofEtcd[:1]) + ofEtcd[1:]
 	return func(s *Situation, f Finding) []display.Step {
 		switch {
 		case !f.forClients:
@@ -191,7 +194,7 @@ func findMismatches(s *search) {
 		}
 
 		if c.MissingName != "" && ((server && s.rejectsName(c)) || (peer && !guessed)) {
-			addMismatch(s, CertificateWrongName, c, fmt.Sprintf("does not name %s. It names %s.", c.MissingName, c.Names))
+			addMismatch(s, CertificateWrongName, c, fmt.Sprintf("does not cover %s. It is valid for %s.", c.MissingName, c.Names))
 		}
 		if c.NotForServers {
 			addMismatch(s, CertificateWrongUsage, c, "does not allow server authentication.")
@@ -199,8 +202,8 @@ func findMismatches(s *search) {
 		if peer && c.NotForClients {
 			f := addMismatch(s, CertificateWrongUsage, c, "does not allow client authentication, which a peer needs unless it has --peer-client-cert-file.")
 			if !s.mayConnectWith(c) {
-				f.Severity, f.mend = cluster.Info, do("If the member has --peer-client-cert-file, nothing is to be done. "+
-					"Otherwise, issue that certificate again, for both server and client authentication.")
+				f.Severity, f.mend = cluster.Info, do("If the member has --peer-client-cert-file, no action is needed. "+
+					"Otherwise, reissue that certificate for both server and client authentication.")
 			}
 		}
 		if server && c.Foreign {
@@ -258,7 +261,7 @@ func addMismatch(s *search, id ID, c cluster.Certificate, what string) *Finding 
 }
 
 var mismatchBriefs = map[ID]string{
-	CertificateWrongName:  "does not name the member's address.",
+	CertificateWrongName:  "does not cover the member's address.",
 	CertificateWrongUsage: "lacks an extended key usage.",
 	CertificateOtherCA:    "is from a different CA.",
 }
@@ -322,7 +325,7 @@ func findOddIssuers(s *search, ofPeers []cluster.Certificate) {
 		if c.Issuer == usual.Issuer {
 			consequence = "these are two CAs with the same name"
 		}
-		addMismatch(s, CertificateOtherCA, c, fmt.Sprintf("was issued by %s, but that at %s by %s: %s.",
+		addMismatch(s, CertificateOtherCA, c, fmt.Sprintf("was issued by %s, but the one at %s by %s: %s.",
 			authority(c.Issuer, c.IssuerKeyID), cluster.SafeEndpoint(usual.Endpoint), authority(usual.Issuer, usual.IssuerKeyID), consequence))
 	}
 }
@@ -352,12 +355,12 @@ func renew(s *Situation, f Finding) []display.Step {
 	showFile := "openssl x509 -noout -subject -issuer -dates -in " + display.ShellQuote(c.File)
 	switch {
 	case c.Kind == "ca":
-		return do("This is a CA. Let all members and clients trust the new one beside it, which takes a restart of each member. "+
-			"Only then renew the certificates that it has issued:", showFile)
+		return do("This is a CA certificate. Make all members and clients trust both the old and the new CA, "+
+			"which requires restarting each member. Only then renew the certificates that the old CA issued:", showFile)
 	case c.File != "":
-		return do("Renew the certificate. The new one is used from the next handshake on:", showFile)
+		return do("Renew the certificate. The new one takes effect at the next handshake:", showFile)
 	}
-	return do("Renew the certificate in the way in which it was issued. Peers may use another one. This shows the one that expires first:",
+	return do("Renew the certificate the same way it was issued. Peers may use a separate certificate. This shows the one that expires first:",
 		showCertificate(c.Endpoint))
 }
 
@@ -378,18 +381,20 @@ func mendHandshakes(s *Situation, failed []cluster.EndpointFailure) (steps []dis
 		case r == cluster.ReasonTLSNameMismatch && s.has(CertificateWrongName): // That finding says what it names.
 			steps = append(steps, display.Do(expectItsName))
 		case r == cluster.ReasonTLSNameMismatch:
-			steps = append(steps, display.Do(expectItsName+" This shows what it has:", showCertificate(f.Endpoint)))
+			steps = append(steps, display.Do(expectItsName+" This lists the names in the certificate:", showCertificate(f.Endpoint)))
 		case r == cluster.ReasonTLS:
 			steps = append(steps, display.Do("Try "+otherScheme(f.Endpoint)+" in --endpoints, in case only one side uses TLS. "+
 				"Otherwise, check the certificate that the member presents:", showCertificate(f.Endpoint)))
 		case r != cluster.ReasonTLSClientCertRejected:
-			steps = append(steps, display.Do(r.Help()+" Check the clock of this host, and the certificate that the member presents:", showCertificate(f.Endpoint)))
+			steps = append(steps, display.Do(r.Help()+" Check this host's clock and the certificate that the member presents:",
+				showCertificate(f.Endpoint)))
 		case own == "":
 			steps = append(steps, display.Do("The members require a client certificate. Set --cert and --key."))
 		default:
-			steps = append(steps, display.Do("The members reject our client certificate. Set --cert and --key to one that is valid, allows client "+
-				"authentication, and is signed by a CA in the file that etcd's --trusted-ca-file names. "+
-				"If other CAs are between the two, append their certificates to ours:",
+			steps = append(steps, display.Do("The members are rejecting our client certificate. "+
+				"Set --cert and --key to one that is valid, allows client authentication, "+
+				"and is signed by a CA in etcd's --trusted-ca-file. If there are intermediate CAs, "+
+				"append their certificates to the client certificate:",
 				"openssl x509 -noout -subject -issuer -dates -ext extendedKeyUsage -in "+display.ShellQuote(own)))
 		}
 	}

@@ -19,15 +19,15 @@ const (
 
 // claimWords has the words with which a text makes each claim.
 var claimWords = map[string]string{
-	NothingListens: " Nothing listens at its address.",
-	StillLeads:     " The others follow it as their leader, so it runs, but we do not reach its client port.",
+	NothingListens: " Nothing is listening at its address.",
+	StillLeads:     " It is running, since the others follow it as leader, but we cannot reach its client port.",
 
 	CannotStart:        " cannot start",
 	MayNotStart:        " may be kept from starting",
-	WillNotRestart:     " will not start the next time",
+	WillNotRestart:     " will fail at its next start",
 	MayUseWrongData:    " may start with the wrong data",
 	CannotServeClients: " cannot serve its clients",
-	MayFailClients:     " may fail the next connection of a client",
+	MayFailClients:     " may fail when a client next connects",
 	CannotReachPeers:   " cannot talk to its peers",
 	MayLosePeers:       " may lose its peers at the next restart or reconnect",
 }

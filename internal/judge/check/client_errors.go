@@ -67,14 +67,15 @@ const (
 var clientErrors = subject{name: ClientErrors, checks: logged([]Check{
 	{
 		ID:      RevisionCompacted,
-		Meaning: "A client asked for history that etcd has compacted, and has to read the current state again.",
-		Steps:   fixed("Nothing, even if it comes every few minutes. Only if the client shows outdated data, restart it, or keep more history."),
+		Meaning: "A client asked for history that etcd has compacted. The client has to read the current state again.",
+		Steps: fixed("No action is needed, even if this happens every few minutes. " +
+			"If the client shows stale data, restart it or keep more history."),
 	},
 	{
 		ID: RevisionInFuture, Runbook: "EtcdRevisionWentBack",
-		Meaning: "A client asked for a revision that the member has not reached: the cluster was restored, the member is behind or has other " +
-			"data than the rest, or the number is wrong.",
-		Steps: fixed("Compare the revisions of the members. If they agree and the cluster was restored, restart the client:", showRevisions),
+		Meaning: "A client asked for a revision that the member has not reached: " +
+			"the cluster was restored, the member is behind or its data differs from the rest, or the number is wrong.",
+		Steps: fixed("Compare the members' revisions. If they agree and the cluster was restored, restart the client:", showRevisions),
 	},
 	{
 		ID: NoLeader, Runbook: "EtcdQuorumLost", Steps: askFromClient,
@@ -82,101 +83,103 @@ var clientErrors = subject{name: ClientErrors, checks: logged([]Check{
 	},
 	{
 		ID: LeaderChanged, Runbook: "EtcdLeaderFlapping", Steps: askFromClient,
-		Meaning: "The leader changed during a request, or one for the leader reached a follower. Once is normal when a member restarts; often is not.",
+		Meaning: "The leader changed during a request, or a request meant for the leader reached a follower. " +
+			"This is normal when a member restarts, but should not happen often.",
 	},
 	{
 		ID: RequestTimedOut, Runbook: "EtcdProposalsFailing", Steps: askFromClient,
-		Meaning: "The member took a request but could not finish it in time: a slow disk, overload, a slow link or no quorum. A write may " +
-			"still have happened.",
+		Meaning: "The member accepted a request but could not finish it in time because of a slow disk, overload, " +
+			"a slow link or a lost quorum. A write may still have been applied.",
 	},
 	{
 		ID: TooManyRequests, Runbook: "EtcdApplyLag", Steps: askFromClient,
-		Meaning: "The member is too far behind with applying writes, and rejects new ones.",
+		Meaning: "The member is too far behind in applying writes and is rejecting new ones.",
 	},
 	{
 		ID:      RequestTooLarge,
-		Meaning: "A write is larger than --max-request-bytes, by default 1.5 MiB.",
-		Steps:   fixed("Store less in one request, or raise that flag on all members."),
+		Meaning: "A write is larger than --max-request-bytes (1.5 MiB by default).",
+		Steps:   fixed("Store less data per request, or raise that flag on all members."),
 	},
 	{
 		ID:      MessageTooLarge,
-		Meaning: "A message exceeds a size limit of gRPC, in the client or in etcd.",
-		Steps: fixed("For a read, use pages or raise the client's receive limit. For a write, send less, or raise its send limit and " +
-			"--max-request-bytes."),
+		Meaning: "A message exceeds a gRPC size limit in the client or in etcd.",
+		Steps: fixed("For a read, paginate or raise the client's receive limit. " +
+			"For a write, send less data, or raise the client's send limit and --max-request-bytes."),
 	},
 	{
 		ID:      TooManyOperations,
-		Meaning: "A transaction has more operations than --max-txn-ops, by default 128.",
-		Steps:   fixed("Split it, or raise that flag on all members."),
+		Meaning: "A transaction has more operations than --max-txn-ops (128 by default).",
+		Steps:   fixed("Split the transaction, or raise that flag on all members."),
 	},
 	{
 		ID: LeaseNotFound, Steps: askFromClient,
-		Meaning: "A lease has expired or was revoked, with its keys, or its ID is wrong. If its client was still renewing it, that was " +
-			"paused or cut off, or etcd stalled.",
+		Meaning: "A lease expired or was revoked, which deleted its keys, or the lease ID is wrong. " +
+			"If the client was still renewing the lease, the client was paused or cut off, or etcd stalled.",
 	},
 	{
 		ID: TokenExpired,
-		Meaning: "The client's token has expired (--auth-token-ttl, by default after 300 s without use), or is from before a restart or a change " +
-			"of users. That does no harm if the client logs in again.",
-		Steps: fixed("If the client keeps failing, restart it. Each member counts that time for itself, so a client that changes between " +
-			"members meets this more often. To see it less, raise --auth-token-ttl. With JWT, the time is ttl in --auth-token, " +
-			"and all members need the same keys."),
+		Meaning: "The client's token has expired (--auth-token-ttl, by default after 300 s without use), " +
+			"or predates a restart or a change to the users. This is harmless if the client logs in again.",
+		Steps: fixed("If the client keeps failing, restart it. Each member tracks token expiry separately, " +
+			"so a client that switches between members sees this error more often. Raise --auth-token-ttl to make it rarer. " +
+			"With JWT, the lifetime is the ttl option of --auth-token, and all members need the same keys."),
 	},
 	{
 		ID: GatewayRejectsCommonName,
-		Meaning: "Authentication is on, and the gRPC gateway rejects a client certificate that has a common name (CN). etcdctl does not use the " +
-			"gateway, and so works with it.",
+		Meaning: "Authentication is enabled, and the gRPC gateway rejects a client certificate that has a common name (CN). " +
+			"etcdctl does not use the gateway, so the same certificate works there.",
 		Steps: fixed("Give this client a certificate whose subject has no CN, and a user with a password."),
 	},
 	{
 		ID:      ClientLoginFailed,
-		Meaning: "Authentication is on, and the client sent no user, or a wrong name or password.",
+		Meaning: "Authentication is enabled, and the client sent no user, or a wrong name or password.",
 		Steps:   fixed("Correct the client's user and password. The name in its certificate counts as a user only with --client-cert-auth."),
 	},
 	{
 		ID:      ClientPermissionDenied,
 		Meaning: "The user has no role that allows this request.",
 		Steps: fixed("Compare the key with the user's roles: etcdctl user get USER, etcdctl role get ROLE. " +
-			"Without a password, the user is the name in its certificate (CN)."),
+			"Without a password, the user is the common name (CN) in the client's certificate."),
 	},
 	{
 		ID:      AuthNotEnabled,
-		Meaning: "The client has a password, but etcd asks for none.",
-		Steps:   fixed("If etcd should ask for one, give every client a user first, and then enable authentication."),
+		Meaning: "The client has a password, but etcd does not require one.",
+		Steps:   fixed("If etcd should require a password, give every client a user first, and then enable authentication."),
 	},
 	{
 		ID: ClientUsesLearner, Runbook: "EtcdLearnerStuck",
-		Meaning: "The client talks to a learner, which serves almost no requests.",
-		Steps:   fixed("Take it out of the client's endpoints, or promote it."),
+		Meaning: "The client is connected to a learner, which serves almost no requests.",
+		Steps:   fixed("Remove the learner from the client's endpoints, or promote it."),
 	},
 	{
 		ID: LearnerNotPromoted, Runbook: "EtcdLearnerStuck", Steps: askFromClient,
-		Meaning: "The member to promote is still behind or votes already, or a learner has to be promoted or removed before the next can join.",
+		Meaning: "The member to promote is still behind or is already a voting member, " +
+			"or a learner has to be promoted or removed before another can join.",
 	},
 	{
 		ID: MemberChangeRejected, Runbook: "EtcdMemberDown", Steps: askFromClient,
-		Meaning: "etcd rejected a change of members that would endanger the quorum: a member is down or has only just connected.",
+		Meaning: "etcd rejected a membership change that would endanger the quorum: a member is down or has only just connected.",
 	},
 	{
 		ID: MemberExists, Runbook: replaceAMember,
 		Meaning: "The cluster already has a member with that address.",
-		Steps: fixed("Look it up with etcdctl member list. If it is unstarted, it was added already: start it. If it runs, correct the address. " +
-			"Remove it only if its data is lost."),
+		Steps: fixed("Look the member up with etcdctl member list. If it is unstarted, it has already been added: start it. " +
+			"If it is running, correct the address. Remove it only if its data is lost."),
 	},
 	{
 		ID:      MemberNotFound,
-		Meaning: "No member has that ID: it was removed already, or the ID is not the hexadecimal one of the member list.",
-		Steps:   fixed("Look it up with etcdctl member list."),
+		Meaning: "No member has that ID: it has already been removed, or the ID is not the hexadecimal one shown in the member list.",
+		Steps:   fixed("Look up the ID with etcdctl member list."),
 	},
 	{
 		ID:      MemberURLInvalid,
 		Meaning: "A peer URL is malformed.",
-		Steps:   fixed("Write it with scheme and port, and without a path, as in https://10.0.0.4:2380."),
+		Steps:   fixed("Write the URL with a scheme and a port but no path, as in https://10.0.0.4:2380."),
 	},
 	{
 		ID:      BadLeaderTransferee,
-		Meaning: "The leadership can only go to a voting member, named by its ID.",
-		Steps:   fixed("Look it up with etcdctl member list."),
+		Meaning: "Leadership can only be transferred to a voting member, specified by its ID.",
+		Steps:   fixed("Look up the ID with etcdctl member list."),
 	},
 	{
 		ID: VersionNotAgreed, Runbook: "EtcdVersionSkew", Steps: askFromClient,
@@ -184,33 +187,35 @@ var clientErrors = subject{name: ClientErrors, checks: logged([]Check{
 	},
 	{
 		ID: DowngradeRejected, Runbook: "EtcdDowngradeOpen", Steps: askFromClient,
-		Meaning: "A downgrade goes to the minor version before the cluster's, written as 3.5, and only one can be open.",
+		Meaning: "The downgrade target must be one minor version below the cluster's, in the form 3.5. " +
+			"Only one downgrade can be in progress at a time.",
 	},
 	{
 		ID:      RootUserMissing,
-		Meaning: "Authentication can only be turned on with a user root that has the role root.",
+		Meaning: "Authentication can only be enabled once a root user with the root role exists.",
 		Steps:   fixed("Run etcdctl user add root and etcdctl user grant-role root root first."),
 	},
 	{
 		ID:      RootUserNeeded,
-		Meaning: "While authentication is on, the user root and its role cannot be removed.",
-		Steps:   fixed("Keep both. To lock out those who know its password, change that with etcdctl user passwd root."),
+		Meaning: "While authentication is enabled, the root user and its role cannot be removed.",
+		Steps:   fixed("Keep both. To lock out anyone who knows the root password, change it with etcdctl user passwd root."),
 	},
 	{
 		ID:      RequestCanceled,
-		Meaning: "The client ended a request or a watch, or its connection was closed.",
-		Steps:   fixed("Nothing, unless that client also reports timeouts."),
+		Meaning: "The client cancelled a request or a watch, or its connection was closed.",
+		Steps:   fixed("No action is needed unless that client also reports timeouts."),
 	},
 	{
 		ID:      ServiceUnknown,
-		Meaning: "The server speaks gRPC, but lacks that part of etcd's API: it is another program, or an imitation such as kine.",
+		Meaning: "The server speaks gRPC but does not implement that part of etcd's API: it is another program, or an emulation such as kine.",
 		Steps:   fixed("Check the address and the port."),
 	},
 	{
 		ID: PathNotFound,
-		Meaning: "The client asked for an HTTP path that etcd does not serve: the v2 API, which is off by default since 3.4 and gone in 3.6, " +
-			"/v3alpha, the gRPC gateway while that is off, or any API at the port for peers or metrics.",
-		Steps: fixed("Make the client use /v3 at the client port, and check enable-grpc-gateway."),
+		Meaning: "The client asked for an HTTP path that etcd does not serve: " +
+			"the v2 API (off by default since 3.4, removed in 3.6), /v3alpha, the gRPC gateway while it is disabled, " +
+			"or any API on the peer or metrics port.",
+		Steps: fixed("Make the client use /v3 on the client port, and check enable-grpc-gateway."),
 	},
 	{
 		ID: ServerStopped, Runbook: "EtcdMemberRestarting", Steps: askFromClient,
@@ -218,10 +223,10 @@ var clientErrors = subject{name: ClientErrors, checks: logged([]Check{
 	},
 	{
 		ID: ServerNotInList, Runbook: "platforms#k3s-and-rke2",
-		Meaning: "k3s or RKE2 does not find this server with its name and peer URL in etcd's member list: its address or name has changed, or it " +
-			"was removed.",
-		Steps: fixed("Compare the list after \"Found\" with what follows \"expect\". If only the address differs, give the server the listed " +
-			"one again; with IPv4 and IPv6, check the order in node-ip."),
+		Meaning: "k3s or RKE2 cannot find this server's name and peer URL in etcd's member list: " +
+			"its address or name has changed, or it was removed.",
+		Steps: fixed("Compare the list after \"Found\" with what follows \"expect\". " +
+			"If only the address differs, change the server back to the listed address. With both IPv4 and IPv6, check the order in node-ip."),
 	},
 	{
 		ID: EndpointUnhealthy, Steps: askFromClient,
@@ -229,50 +234,51 @@ var clientErrors = subject{name: ClientErrors, checks: logged([]Check{
 	},
 	{
 		ID: HealthCheckNeedsCurl, Runbook: "tasks#health-checks",
-		Meaning: "A health check calls curl, which the image does not have. etcd's own images have neither curl nor a shell, so the check fails " +
-			"whether or not etcd is well.",
+		Meaning: "A health check calls curl, which the image does not have. " +
+			"etcd's own images have neither curl nor a shell, so the check fails whether or not etcd is healthy.",
 		Steps: fixed("Use etcdctl endpoint health as the check, and see whether it passes."),
 	},
 	{
 		ID: CurlMissing, Runbook: "tasks#health-checks",
-		Meaning: "A script calls curl, which is not installed. If that is a health check, it fails whether or not etcd is well.",
+		Meaning: "A script calls curl, which is not installed. If the script is a health check, it fails whether or not etcd is healthy.",
 		Steps:   fixed("Use etcdctl endpoint health as the check, and see whether it passes."),
 	},
 	{
 		ID: ClientRequestSlow, Steps: askFromClient,
-		Meaning: "A request of the client took long. That does not say why.",
+		Meaning: "A client request took a long time. The message does not show why.",
 	},
 	{
 		ID: ControllerLostLease, Runbook: "EtcdWALFsyncSlow", Steps: askFromClient,
-		Meaning: "A controller of Kubernetes could not renew its lease through the API server in time, and exits. That is its own election, not " +
-			"etcd's. The usual reasons are a slow etcd, an API server that is down or out of reach, and too little CPU time.",
+		Meaning: "A Kubernetes controller could not renew its lease through the API server in time and is exiting. " +
+			"This is the controller's own leader election, not etcd's. " +
+			"The usual reasons are a slow etcd, an API server that is down or unreachable, and too little CPU time.",
 	},
 	{
 		ID:      ClientTLSRejected,
-		Meaning: "One side did not accept the certificate of the other, or got none.",
-		Steps:   fixed("Check the client's CA, certificate and key, and that etcd's certificate names the address."),
+		Meaning: "One side rejected the other's certificate or did not receive one.",
+		Steps:   fixed("Check the client's CA, certificate and key, and that etcd's certificate covers the address."),
 	},
 	{
 		ID:      TLSOnOneSide,
-		Meaning: "The connection ended before any request, usually because only one side uses TLS.",
-		Steps:   fixed("Check http:// or https://, the port and the client's certificate."),
+		Meaning: "The connection was closed before any request, usually because only one side uses TLS.",
+		Steps:   fixed("Check the scheme (http:// or https://), the port and the client's certificate."),
 	},
 	{
 		ID: ConnectionRefused, Runbook: "EtcdMemberDown", Steps: askFromClient,
-		Meaning: "Nothing listens at that address: the member is down, the address is wrong or not in its --listen-client-urls, " +
-			"or a firewall rejects the client.",
+		Meaning: "Nothing is listening at that address: the member is down, the address is wrong or not in its --listen-client-urls, " +
+			"or a firewall is rejecting the client.",
 	},
 	{
 		ID: AddressUnreachable, Runbook: "EtcdClusterUnreachable", Steps: askFromClient,
-		Meaning: "The address cannot be resolved or does not answer.",
+		Meaning: "The address cannot be resolved or is not responding.",
 	},
 	{
 		ID: ClientGaveUp, Steps: askFromClient,
-		Meaning: "The client has given up on all of its endpoints for now. That does not say why: look at its errors just before.",
+		Meaning: "The client has given up on all of its endpoints for now. The message does not show why, so look at the errors just before it.",
 	},
 	{
 		ID:      CiliumCheckFailed,
-		Meaning: "This is Cilium's own check, which waits for a change of its heartbeat key. It does not show that etcd has lost its quorum.",
+		Meaning: "This is Cilium's own check, which waits for its heartbeat key to change. It does not show that etcd has lost its quorum.",
 		Steps: fixed("If diagnose finds etcd healthy, restart that agent; if all agents report it, check cilium-operator or " +
 			"clustermesh-apiserver, which write the key."),
 	},
@@ -283,59 +289,61 @@ var clientErrors = subject{name: ClientErrors, checks: logged([]Check{
 	},
 	{
 		ID: ClientDeadline, Steps: askFromClient,
-		Meaning: "The client gave up waiting. That does not say why: etcd is unreachable, has no quorum or is slow, or TLS failed.",
+		Meaning: "The client gave up waiting. The message does not show why: " +
+			"etcd may be unreachable, slow or without a quorum, or TLS may have failed.",
 	},
 	{
 		ID:      ClientCanceled,
-		Meaning: "The client ended a request or a watch itself.",
-		Steps:   fixed("Nothing, unless that client also reports timeouts."),
+		Meaning: "The client itself cancelled a request or a watch.",
+		Steps:   fixed("No action is needed unless that client also reports timeouts."),
 	},
 	{
 		ID: ConnectionClosed,
-		Meaning: "The connection was closed. If that happens every time, probably only one side uses TLS; if now and then, a member restarted or " +
-			"a proxy closed it.",
-		Steps: fixed("Check http:// or https:// and the port. The log of etcd for the same time says which it is."),
+		Meaning: "The connection was closed. If that happens every time, probably only one side uses TLS. " +
+			"If it happens occasionally, a member restarted or a proxy closed it.",
+		Steps: fixed("Check the scheme (http:// or https://) and the port. etcd's log for the same period shows which cause applies."),
 	},
 	{
 		ID: KineInUse, Runbook: "platforms#k3s-and-rke2",
-		Meaning: "This server keeps its data in SQLite or another SQL database, through kine. There is no etcd, so it has no metrics, and alerts " +
-			"about it are false.",
+		Meaning: "This server keeps its data in SQLite or another SQL database, through kine. " +
+			"There is no etcd, so there are no etcd metrics and any etcd alerts are false alarms.",
 		Steps: fixed("Turn off the job that scrapes etcd, or move the server to etcd."),
 	},
 	{
 		ID: CertificatePathMissing, Runbook: "platforms",
-		Meaning: "A certificate or key is not at that path.",
-		Steps:   fixed("Look up the files of your platform. In a container, check that their directory is mounted."),
+		Meaning: "There is no certificate or key at that path.",
+		Steps:   fixed("Look up where your platform keeps these files. In a container, check that their directory is mounted."),
 	},
 	{
 		ID:      RequestRejected,
-		Meaning: "etcd answered, and rejected the request for the reason in that line.",
+		Meaning: "etcd responded but rejected the request for the reason given in that line.",
 		Steps:   fixed("Correct the request."),
 	},
 	{
 		ID:      ScrapeWithoutTLS,
-		Meaning: "Metrics were requested with http://, and the connection was closed without an answer: that port probably requires TLS.",
-		Steps:   fixed("Use https:// with a client certificate, or the port of --listen-metrics-urls, which is 2381 on kubeadm."),
+		Meaning: "Metrics were requested over http://, and the connection was closed without a response: that port probably requires TLS.",
+		Steps:   fixed("Use https:// with a client certificate, or the --listen-metrics-urls port, which is 2381 on kubeadm."),
 		Runbook: "prometheus#scrape-etcd-itself",
 	},
 	{
 		ID: OtherTimeout, Runbook: "platforms", Steps: askFromClient,
-		Meaning: "Another program names a timeout in a line about etcd: something did not answer in time. That does not say why: etcd may be " +
-			"slow, unreachable or without a quorum, or the fault may be in a proxy, the gRPC gateway or that program.",
+		Meaning: "Another program reports a timeout in a line about etcd. The message does not show why: " +
+			"etcd may be slow, unreachable or without a quorum, or the fault may be in a proxy, the gRPC gateway or that program.",
 	},
 	{
 		ID: OtherRefusal, Runbook: "platforms", Steps: askFromClient,
-		Meaning: "Another program says in a line about etcd that something was refused. If it was a connection, the member is down, the address " +
-			"is wrong, or a firewall rejects it.",
+		Meaning: "Another program reports in a line about etcd that something was refused. " +
+			"If it was a connection, the member is down, the address is wrong, or a firewall is rejecting the connection.",
 	},
 	{
 		ID: OtherTLSFailure, Runbook: "platforms", Steps: askFromClient,
-		Meaning: "Another program names TLS or a certificate in a failure about etcd. The usual reasons are a missing or wrong CA, certificate or " +
-			"key, or TLS on only one side.",
+		Meaning: "Another program mentions TLS or a certificate in an error about etcd. " +
+			"The usual reasons are a missing or wrong CA, certificate or key, or TLS on only one side.",
 	},
 	{
 		ID: OtherFailure, Runbook: "platforms", Steps: askFromClient,
-		Meaning: "Another program reports a failure that mentions etcd. There is no rule for it, and it does not show whether etcd is at fault.",
+		Meaning: "Another program reports a failure that mentions etcd. " +
+			"The message matches no known pattern and does not show whether etcd is at fault.",
 	},
 })}
 
@@ -350,7 +358,7 @@ func logged(checks []Check) []Check {
 // askFromClient is for errors that show only that something is wrong between a client and etcd.
 func askFromClient(s *Situation, _ Finding) []display.Step {
 	if len(s.Logs.Members) == 0 {
-		return do("Give explain the log of etcd itself, or ask the members, from the client's host and with its certificates:", askMembers)
+		return do("Run explain on etcd's own log, or query the members from the client's host, using the client's certificates:", askMembers)
 	}
-	return do("Ask the members, from the client's host and with its certificates:", askMembers)
+	return do("Query the members from the client's host, using the client's certificates:", askMembers)
 }

@@ -27,29 +27,30 @@ const (
 
 var clients = subject{name: Clients, detectors: []func(*search){eachMember(findSlowWatchers), findIdleMembers, eachMember(findExhaustedStreams)}, checks: []Check{
 	{
-		ID: WatchersSlow, Meaning: "Watchers on a member have been behind for minutes.", Needs: []Source{MemberMetrics},
+		ID: WatchersSlow, Meaning: "Watchers on a member have been lagging for minutes.", Needs: []Source{MemberMetrics},
 		Traits: DecidesHealth, Alert: "EtcdSlowWatchers", Kinds: []string{"slow_watchers"},
 	},
 	{
-		ID: MembersIdle, Meaning: "Some voting members carry nearly all the load of the clients.", Needs: []Source{MemberMetrics},
-		Limits: fmt.Sprintf("One has at least %d requests a second or watchers, and another less than %.0f %% of that.", busyMember, 100*idleFraction),
-		Steps:  spreadClients,
+		ID: MembersIdle, Meaning: "Some voting members are carrying nearly all the client load.", Needs: []Source{MemberMetrics},
+		Limits: fmt.Sprintf("One member has at least %d watchers or requests per second, and another has less than %.0f %% of that.",
+			busyMember, 100*idleFraction),
+		Steps: spreadClients,
 	},
 	{
 		ID: StreamsExhausted, Meaning: "A member has nearly as many watch streams as its release allows on one TLS connection.",
-		Needs: []Source{MemberMetrics}, Limits: fmt.Sprintf("It takes 90 %% of %d streams.", StreamLimit), Steps: upgrade,
+		Needs: []Source{MemberMetrics}, Limits: fmt.Sprintf("Reported at 90 %% of %d streams.", StreamLimit), Steps: upgrade,
 	},
 	byRule("watcher_explosion", "EtcdWatcherExplosion", "The number of watchers has doubled within a day."),
 	byRule("lease_explosion", "EtcdLeaseExplosion", "There are too many leases."),
-	byRule("grpc_error_budget_burn", "EtcdGRPCErrorBudgetBurn", "Many requests fail now."),
-	byRule("grpc_errors_slow_burn", "EtcdGRPCErrorsSlowBurn", "Too many requests have failed over hours."),
-	byRule("apiserver_writes_failing", "EtcdAPIServerWritesFailing", "Writes of the API server fail."),
+	byRule("grpc_error_budget_burn", "EtcdGRPCErrorBudgetBurn", "Many requests are failing."),
+	byRule("grpc_errors_slow_burn", "EtcdGRPCErrorsSlowBurn", "Too many requests have failed over several hours."),
+	byRule("apiserver_writes_failing", "EtcdAPIServerWritesFailing", "The API server's writes are failing."),
 }}
 
 func findSlowWatchers(s *search, m *cluster.Member) {
 	if n := s.SlowWatchers[m.ID]; n >= 1 {
 		s.add(WatchersSlow, cluster.Warning, m.Label,
-			"Watchers on member %s cannot keep up: at least %.0f have been behind for minutes. Their clients act on old data.", m.Label, n)
+			"Watchers on member %s cannot keep up: at least %.0f have been behind for minutes. Their clients are acting on stale data.", m.Label, n)
 	}
 }
 
@@ -76,10 +77,11 @@ func findIdleMembers(s *search) {
 
 func spreadClients(s *Situation, _ Finding) []display.Step {
 	if cluster.IsTrue(s.Kubernetes) {
-		return do("If each API server uses only the member on its own host, as with kubeadm, check that the one beside the idle member runs. " +
-			"Otherwise, check that their --etcd-servers has all members.")
+		return do("If each API server uses only the member on its own host, as with kubeadm, " +
+			"check that the API server on the idle member's host is running. Otherwise, check that their --etcd-servers lists all members.")
 	}
-	return do("Clients stay with the member to which they connected: check that they know all endpoints, and restart them to spread the load.")
+	return do("Clients stay with the member they connected to. Check that they are configured with all endpoints, " +
+		"and restart them to spread the load.")
 }
 
 // clientLoad is the larger of the requests a second and the watchers of a voting member.
@@ -107,7 +109,8 @@ func findExhaustedStreams(s *search, m *cluster.Member) {
 	release, _ := cluster.ParseRelease(m.Status.Version) // One that cannot be parsed has no known bug.
 	if fixed, affected := LimitedStreams.FixedIn(release).Get(); affected {
 		s.add(StreamsExhausted, cluster.Info, m.Label, "Member %s has %.0f watch streams, and etcd %s allows %d on one TLS connection. "+
-			"All clients of its gRPC gateway, such as APISIX, share one. If they use TLS and their requests hang, upgrade to %s or later.",
+			"All clients of its gRPC gateway, such as APISIX, share one connection. "+
+			"If they use TLS and their requests hang, upgrade to %s or later.",
 			m.Label, streams, release, StreamLimit, fixed)
 	}
 }

@@ -25,31 +25,31 @@ var data = subject{name: Data, detectors: []func(*search){findInconsistency, fin
 		Traits: DecidesHealth | Consistency, Alert: "EtcdDataInconsistent", Steps: findTheMinority,
 	},
 	{
-		ID: DataNotCompared, Meaning: "A comparison of the data that was asked for is incomplete.", Needs: []Source{ClientAPI},
+		ID: DataNotCompared, Meaning: "A requested data comparison is incomplete.", Needs: []Source{ClientAPI},
 		Traits: DecidesHealth, Runbook: "EtcdDataInconsistent",
-		Steps: fixed("Repeat the comparison when all members answer. If authentication is enabled, it needs the role root."),
+		Steps: fixed("Repeat the comparison when all members are responding. If authentication is enabled, the comparison requires the root role."),
 	},
 	{
-		ID: RevisionUnconfirmed, Meaning: "A member returned a lower revision than the cluster had, and did not answer again.",
+		ID: RevisionUnconfirmed, Meaning: "A member returned a lower revision than the cluster had reached, then stopped responding.",
 		Needs: []Source{ClientAPI}, Traits: DecidesHealth, Alert: "EtcdRevisionWentBack", Steps: fixed(compareRevisions, showRevisions),
-		AlertDiffers: "The alert waits until the lower revision is confirmed, because it pages.",
+		AlertDiffers: "Because the alert pages, it waits until the lower revision is confirmed.",
 	},
 	{
-		ID: RevisionWentBack, Meaning: "The revision of the whole cluster fell, as after a restore.", Needs: []Source{ClientAPI},
+		ID: RevisionWentBack, Meaning: "The whole cluster's revision went backwards, as after a restore.", Needs: []Source{ClientAPI},
 		Traits: DecidesHealth | Consistency, Alert: "EtcdRevisionWentBack", Limits: lastsAnHour, Steps: restartWatchers,
 	},
 	{
-		ID: MemberDataDiffers, Meaning: "The revision of a member contradicts that of the others.", Needs: []Source{ClientAPI},
+		ID: MemberDataDiffers, Meaning: "A member's revision is inconsistent with the others.", Needs: []Source{ClientAPI},
 		Traits: DecidesHealth | Consistency, Alert: "EtcdMemberDataDiffers", Limits: lastsAnHour,
 		Explains: []ID{DataInconsistent}, Steps: replaceTheOddMember,
 	},
-	byRule("keys_fell", "EtcdKeysFell", "The number of keys fell sharply."),
+	byRule("keys_fell", "EtcdKeysFell", "The number of keys dropped sharply."),
 }}
 
-var lastsAnHour = "It is reported for " + display.Duration(cluster.FindingLasts) + " after it was last confirmed."
+var lastsAnHour = "Reported for " + display.Duration(cluster.FindingLasts) + " after it was last confirmed."
 
 const (
-	compareRevisions = "Compare the revisions of the members. At the same applied index they must be equal:"
+	compareRevisions = "Compare the members' revisions. At the same applied index they must be equal:"
 	showRevisions    = `etcdctl endpoint status --cluster -w fields | grep -E '"(Endpoint|Revision|RaftAppliedIndex)"'`
 )
 
@@ -70,12 +70,13 @@ func NotCompared(failure string) Finding {
 
 func findLowerRevision(s *search) {
 	if s.Mark.Unconfirmed() {
-		s.add(RevisionUnconfirmed, cluster.SeverityUnknown, "", "A member returned a revision below %d, which the cluster had reached before, "+
-			"and did not answer again. Data may have been lost.", s.Mark.Revision)
+		s.add(RevisionUnconfirmed, cluster.SeverityUnknown, "", "A member returned a revision below %d, which the cluster had already "+
+			"reached, then stopped responding. Data may have been lost.", s.Mark.Revision)
 	}
 
 	if back, found := s.Mark.At(s.Now).Finding(0); found {
-		f := s.add(RevisionWentBack, cluster.Critical, "", "%s. Clients that were watching miss changes until they are restarted.", back.Describe(""))
+		f := s.add(RevisionWentBack, cluster.Critical, "",
+			"%s. Clients that were watching will miss changes until they are restarted.", back.Describe(""))
 		f.Since = back.First
 	}
 }
@@ -90,13 +91,15 @@ func findOtherData(s *search, m *cluster.Member) {
 // no step has to guess which member is corrupt.
 func findTheMinority(s *Situation, _ Finding) []display.Step {
 	if s.LogAlone {
-		return diagnoseFirst("Do not disarm an alarm with etcdctl, and do not rely on the member that the log names.")
+		return diagnoseFirst("Do not disarm an alarm with etcdctl, and do not assume that the member named in the log is the faulty one.")
 	}
 	if s.alarm(cluster.Corrupt) {
-		return do("Do not disarm the alarm with etcdctl, and do not rely on the member that it names. This command compares the members' data. "+
-			"It prints how to replace a member that differs from the majority, and offers to disarm the alarm if none does:", s.ctl("repair corrupt"))
+		return do("Do not disarm the alarm with etcdctl, and do not assume that the member it names is the faulty one. "+
+			"This command compares the members' data. It prints how to replace a member that differs from the majority, "+
+			"and offers to disarm the alarm if none does:", s.ctl("repair corrupt"))
 	}
-	return do("Find the member whose data differ from those of the majority. This command prints how to replace it; a restart does not repair it:",
+	return do("Find the member whose data differs from the majority's. This command prints how to replace that member; "+
+		"a restart will not repair it:",
 		s.ctl("repair corrupt"))
 }
 
@@ -109,14 +112,14 @@ func restartWatchers(*Situation, Finding) []display.Step {
 	return []display.Step{
 		display.Do("Check that all members have the lower revision, and find out who restored the cluster or why its data was lost:", showRevisions),
 		display.Do("If this is the data that you want, restart every client that watches or caches keys. " +
-			"For Kubernetes, these are the API servers, then the controllers and kubelets."),
+			"For Kubernetes, restart the API servers, then the controllers and kubelets."),
 	}
 }
 
 func replaceTheOddMember(s *Situation, f Finding) []display.Step {
 	return []display.Step{
 		display.Do(compareRevisions, showRevisions),
-		display.Do("Keep clients away from "+f.Member+"; a restart does not repair it. "+
-			"This command checks it against the majority, and prints how to replace it:", s.ctl("repair corrupt")),
+		display.Do("Keep clients away from "+f.Member+"; a restart will not repair it. This command checks it against the majority, "+
+			"and prints how to replace it:", s.ctl("repair corrupt")),
 	}
 }

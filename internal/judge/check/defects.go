@@ -38,7 +38,7 @@ const StreamLimit = 250
 // LimitedStreams hangs the gRPC gateway, which sends the requests of all its clients over one connection.
 var LimitedStreams = Defect{
 	Fixed: []cluster.Release{{3, 4, 20}, {3, 5, 5}}, Link: pull + "14169",
-	Text: "A TLS connection carries at most 250 streams. All clients of the gRPC gateway share one, so their requests hang once they have that many watches.",
+	Text: "A TLS connection carries at most 250 streams. All clients of the gRPC gateway share one connection, so their requests hang once they have that many watches.",
 }
 
 var divergence = []ID{DataInconsistent, MemberDataDiffers}
@@ -54,26 +54,26 @@ var Defects = []Defect{
 	{Fixed: []cluster.Release{{3, 4, 4}}, Defragmenting: true, MayCause: divergenceOr(CorruptDatabase), Text: "A defragmentation after an interrupted one can corrupt the database.", Link: pull + "11613"},
 	{Fixed: []cluster.Release{{3, 4, 8}}, MayCause: divergence, Text: "A restart can leave members with different data." + withAuth, Link: pull + "11652"},
 	LimitedStreams,
-	{Fixed: []cluster.Release{{3, 4, 21}, {3, 5, 5}}, MayCause: []ID{RevisionWentBack}, Text: "A cluster with a single member can lose confirmed writes if it crashes.", Link: pull + "14424"},
+	{Fixed: []cluster.Release{{3, 4, 21}, {3, 5, 5}}, MayCause: []ID{RevisionWentBack}, Text: "A single-member cluster can lose acknowledged writes if it crashes.", Link: pull + "14424"},
 	{Fixed: []cluster.Release{{3, 5, 6}}, Defragmenting: true, MayCause: divergenceOr(MissingSnapshot), Text: "A crash during a defragmentation can leave members with different revisions.", Link: pull + "14733"},
-	{Fixed: []cluster.Release{{3, 4, 22}, {3, 5, 6}}, MayCause: divergence, Text: "A member that recovers from a snapshot can end up with other data than the rest." + withAuth, Link: pull + "14648"},
-	{Fixed: []cluster.Release{{3, 4, 25}, {3, 5, 8}}, Text: "Watches over TLS can starve under heavy reads. Only --listen-client-http-urls, which comes with the fix, rules that out.", Link: pull + "15452"},
+	{Fixed: []cluster.Release{{3, 4, 22}, {3, 5, 6}}, MayCause: divergence, Text: "A member that recovers from a snapshot can end up with different data from the rest." + withAuth, Link: pull + "14648"},
+	{Fixed: []cluster.Release{{3, 4, 25}, {3, 5, 8}}, Text: "Watches over TLS can starve under heavy reads. Only --listen-client-http-urls, which comes with the fix, prevents this.", Link: pull + "15452"},
 	{Fixed: []cluster.Release{{3, 4, 25}, {3, 5, 8}}, Text: "A watch can go back in time when its member catches up from a snapshot.", Link: pull + "15515"},
 	{Fixed: []cluster.Release{{3, 4, 25}, {3, 5, 8}}, Text: "Passwords are not cleared after a login, and can leak (CVE-2021-28235)." + withAuth, Link: pull + "15653"},
-	{Fixed: []cluster.Release{{3, 4, 26}, {3, 5, 9}}, Text: "A user can list the keys of a lease without permission to read them." + withAuth, Link: pull + "15815"},
-	{Fixed: []cluster.Release{{3, 4, 31}, {3, 5, 13}}, Text: "A leader that was cut off can delete keys whose leases are still renewed.", Link: pull + "17425"},
-	{Fixed: []cluster.Release{{3, 4, 31}, {3, 5, 13}}, Text: "A watcher that is behind can lose events in a compaction, without an error.", Link: pull + "17612"},
+	{Fixed: []cluster.Release{{3, 4, 26}, {3, 5, 9}}, Text: "A user can list the keys attached to a lease without permission to read them." + withAuth, Link: pull + "15815"},
+	{Fixed: []cluster.Release{{3, 4, 31}, {3, 5, 13}}, Text: "A leader that was cut off can delete keys whose leases are still being renewed.", Link: pull + "17425"},
+	{Fixed: []cluster.Release{{3, 4, 31}, {3, 5, 13}}, Text: "A lagging watcher can lose events during a compaction, without an error.", Link: pull + "17612"},
 	{Fixed: []cluster.Release{{3, 4, 32}, {3, 5, 14}}, MayCause: []ID{RevisionWentBack, MemberDataDiffers}, Text: "The revision can decrease if a member crashes during a compaction.", Link: pull + "17865"},
 	{Fixed: []cluster.Release{{3, 4, 34}, {3, 5, 16}}, Text: "A compaction at the revision of a deletion can hide that deletion from watchers.", Link: pull + "18474"},
 	{Fixed: []cluster.Release{{3, 5, 17}}, MayCause: divergenceOr(TransactionFailed), Text: "A transaction with writes can be applied partially.", Link: pull + "18799"},
 	{Fixed: []cluster.Release{{3, 4, 36}, {3, 5, 18}}, Text: "A watch that begins at a revision that is being compacted can miss a deletion.", Link: pull + "19249"},
 	{Fixed: []cluster.Release{{3, 4, 38}, {3, 5, 22}, {3, 6, 2}}, Text: "A watch that begins at a future revision can return earlier events.", Link: pull + "20290"},
 	{Fixed: []cluster.Release{{3, 4, 38}, {3, 5, 23}, {3, 6, 5}}, Defragmenting: true, MayCause: divergenceOr(CorruptDatabase), Text: "The database can be corrupted if a snapshot arrives during a defragmentation.", Link: pull + "20653"},
-	{Fixed: []cluster.Release{{3, 4, 42}, {3, 5, 28}, {3, 6, 9}}, Since: cluster.Release{3, 4, 20}, Text: "A member whose process was paused can return old data as current.", Link: pull + "21417"},
+	{Fixed: []cluster.Release{{3, 4, 42}, {3, 5, 28}, {3, 6, 9}}, Since: cluster.Release{3, 4, 20}, Text: "A member whose process was paused can return stale data as current.", Link: pull + "21417"},
 	{Fixed: []cluster.Release{{3, 4, 42}, {3, 5, 28}, {3, 6, 9}}, Text: "Some calls do not check permissions (CVE-2026-33413)." + withAuth, Link: advisory + "GHSA-q8m4-xhhv-38mg"},
-	{Fixed: []cluster.Release{{3, 4, 42}, {3, 5, 28}, {3, 6, 9}}, Text: "Nested transactions bypass the permissions on keys (CVE-2026-33343)." + withAuth, Link: advisory + "GHSA-rfx7-8w68-q57q"},
+	{Fixed: []cluster.Release{{3, 4, 42}, {3, 5, 28}, {3, 6, 9}}, Text: "Nested transactions bypass key permissions (CVE-2026-33343)." + withAuth, Link: advisory + "GHSA-rfx7-8w68-q57q"},
 	{Fixed: []cluster.Release{{3, 4, 44}, {3, 5, 30}, {3, 6, 11}}, Text: "A write in a transaction can read a key without permission, through PrevKv, or attach a lease." + withAuth, Link: pull + "21681"},
-	{Fixed: []cluster.Release{{3, 5, 32}, {3, 6, 13}}, Text: "With --listen-client-http-urls, the gRPC listener accepts certificates that the revocation list names.", Link: advisory + "GHSA-3wh4-j44w-pg92"},
+	{Fixed: []cluster.Release{{3, 5, 32}, {3, 6, 13}}, Text: "With --listen-client-http-urls, the gRPC listener accepts certificates that are on the revocation list.", Link: advisory + "GHSA-3wh4-j44w-pg92"},
 	{Fixed: []cluster.Release{{3, 5, 33}, {3, 6, 14}, {3, 7, 1}}, Text: "A user who can read one key can watch all keys after it." + withAuth, Link: advisory + "GHSA-xg4h-6gfc-h4m8"},
 }
 

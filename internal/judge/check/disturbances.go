@@ -19,58 +19,61 @@ const (
 
 var disturbances = subject{name: Disturbances, checks: []Check{
 	{
-		ID: PeerDown, Meaning: "A peer refuses the connections of a member.", Needs: inLog, Runbook: "EtcdMemberDown",
+		ID: PeerDown, Meaning: "A peer is refusing a member's connections.", Needs: inLog, Runbook: "EtcdMemberDown",
 		Steps: func(s *Situation, f Finding) []display.Step {
 			if f.ExplainedBy != "" {
 				return nil
 			}
-			return s.readLog("On the host of that member, read its log:")
+			return s.readLog("Read the log on that member's host:")
 		},
 	},
 	{
-		ID: PeerSchemeDiffers, Meaning: "A member and its peer do not connect, because only one of them uses TLS.", Needs: inLog,
+		ID: PeerSchemeDiffers, Meaning: "A member and its peer cannot connect because only one of them uses TLS.", Needs: inLog,
 		Runbook: "tasks#turn-on-tls", Explains: whenRejected,
 		Steps: func(_ *Situation, f Finding) []display.Step {
 			if f.ExplainedBy != "" {
 				return nil
 			}
-			return do("Members connect to the peer URLs in the member list, which new settings do not change. " +
-				"Let each member listen with the scheme that the list has for it (--listen-peer-urls), and then change one at a time.")
+			return do("Members connect to the peer URLs in the member list, and new settings do not change that list. " +
+				"Make each member listen with its listed scheme (--listen-peer-urls), then switch the members over one at a time.")
 		},
 	},
 	{
 		ID: ClockDrift, Meaning: "The clocks of two members differ by more than a second, or a probe between them took that long.", Needs: inLog,
 		Runbook: "EtcdPeerRoundTripSlow",
-		Steps:   fixed("On each host, see whether the clock is synchronised. If so, one of the members or the link between them is overloaded:", "timedatectl"),
+		Steps: fixed("On each host, check whether the clock is synchronised. "+
+			"If it is, one of the members or the link between them is overloaded:", "timedatectl"),
 	},
 	{
-		ID: AuthRevisionOld, Meaning: "A member rejects writes as older than its users and roles, which other members may have applied.", Needs: inLog,
+		ID: AuthRevisionOld, Meaning: "A member is rejecting writes that predate its latest user or role change. " +
+			"Other members may have applied them.", Needs: inLog,
 		Runbook: "EtcdMemberDataDiffers", Explains: []ID{MemberDataDiffers, DataInconsistent},
-		Steps: fixed("See whether a member has another revision:", askMembers),
+		Steps: fixed("Check whether any member has a different revision:", askMembers),
 	},
 	{
 		ID: FileDescriptorsExhausted, Meaning: "A member has run out of file descriptors.", Needs: inLog,
 		Runbook: "EtcdFileDescriptorsNearLimit", Explains: []ID{MemberDown, Unreachable},
-		Steps: fixed("Raise its limit. If its connections keep growing in number, find the client that leaks them."),
+		Steps: fixed("Raise the member's open file limit. If the number of connections keeps growing, find the client that is leaking them."),
 	},
 	{
-		ID: CertificateNotAllowed, Meaning: "A member rejects a certificate whose name is not among those that it allows.", Needs: inLog,
+		ID: CertificateNotAllowed, Meaning: "A member is rejecting a certificate whose name is not on its allowlist.", Needs: inLog,
 		Runbook: rejectedCertificates, Explains: whenRejected,
-		Steps: fixed("Compare its names with --peer-cert-allowed-cn, --peer-cert-allowed-hostname and --client-cert-allowed-hostname:",
+		Steps: fixed("Compare the certificate's names with --peer-cert-allowed-cn, "+
+			"--peer-cert-allowed-hostname and --client-cert-allowed-hostname:",
 			showNames),
 	},
 	{
-		ID: CertificateRejected, Meaning: "Connections of a member fail because a certificate is missing or rejected.", Needs: inLog,
+		ID: CertificateRejected, Meaning: "A member's connections are failing because a certificate is missing or rejected.", Needs: inLog,
 		Runbook: rejectedCertificates, Explains: whenRejected,
 		Steps: func(*Situation, Finding) []display.Step {
 			return []display.Step{
-				display.Do("The side that rejects it logs the reason, so give explain that log too."),
+				display.Do("The side that rejects the certificate logs the reason, so run explain on that log too."),
 				display.Do("Or compare the certificates of all members:", askMembers),
 			}
 		},
 	},
 	{
-		ID: ErrorSurvived, Meaning: "A member ran on after an error that can stop etcd.", Needs: inLog, Runbook: "EtcdMemberDown",
-		Steps: fixed("Correct what that line names before the member restarts."),
+		ID: ErrorSurvived, Meaning: "A member kept running after an error that can stop etcd.", Needs: inLog, Runbook: "EtcdMemberDown",
+		Steps: fixed("Fix the problem reported in that line before the member restarts."),
 	},
 }}

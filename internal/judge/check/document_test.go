@@ -18,17 +18,20 @@ var update = flag.Bool("update", false, "rewrite docs/checks.md")
 
 const introduction = `# Checks
 
-Everything that etcd-monitor can find has an ID, which never changes. It is the same in ` + "`diagnose`, `explain`, `top`" + `, the page, ` +
-	`the API, the operator, the refusals of operations and the label ` + "`code` of `etcd_monitor_cluster_finding`" + `. ` +
-	`[Diagnosis](diagnose.md#findings) says how to read them.
+This page lists the checks for etcd clusters, their hosts, logs and monitoring. ` +
+	"`check prometheus` has separate codes, which are listed in [Check your Prometheus](check-prometheus.md#what-it-checks)." + `
 
-This page is generated from ` + "`internal/judge/check`" + `. The first steps are those for an example with the members m1 to m3; ` +
-	`the program chooses them for the situation that it finds. [Alerts](alerts.md) has the limits of the rules.
+Each check has an ID that never changes. The same ID appears in ` + "`diagnose`, `explain`, `top`" + `, the status page, the API, ` +
+	"the operator, the messages of refused operations and the `code` label of `etcd_monitor_cluster_finding`. " +
+	`[Diagnosis](diagnose.md#findings) explains how to read findings.
+
+This page is generated from ` + "`internal/judge/check`" + `. The first steps shown are for an example cluster with members m1 to m3; ` +
+	`etcd-monitor adapts them to the situation it finds. [Alerts](alerts.md) lists the thresholds of the alerting rules.
 `
 
 var sourceNames = map[check.Source]string{
 	check.ClientAPI: "requests to the members", check.MemberMetrics: "the members' own metrics", check.PeerPorts: "connections to the peer ports",
-	check.Handshakes: "certificates", check.BackupFiles: "the place of the backups", check.Log: "a log", check.Host: "the host of the member",
+	check.Handshakes: "certificates", check.BackupFiles: "the backup location", check.Log: "a log", check.Host: "the member's host",
 	check.Rules: "the alerting rules",
 }
 
@@ -68,14 +71,14 @@ func writeSubject(page *strings.Builder, checks []check.Check) {
 	}
 
 	if len(byRules) > 0 {
-		fmt.Fprintf(page, "\n### %s: only in the rules\n\n| ID | meaning | alert |\n|---|---|---|\n%s", checks[0].Subject, strings.Join(byRules, ""))
+		fmt.Fprintf(page, "\n### %s: only in the rules\n\n| ID | Meaning | Alert |\n|---|---|---|\n%s", checks[0].Subject, strings.Join(byRules, ""))
 	}
 }
 
 func writeEntry(page *strings.Builder, c check.Check) {
 	fmt.Fprintf(page, "\n### %s\n\n%s", c.ID, c.Meaning)
 	if c.ID.Has(check.DecidesHealth) {
-		page.WriteString(" It decides the health.")
+		page.WriteString(" This finding affects the health status.")
 	}
 	page.WriteString("\n\n")
 

@@ -54,7 +54,7 @@ func (h Health) Summary() string {
 	reasons := h.Reasons()
 	switch {
 	case len(reasons) == 0:
-		return "There is a quorum, and every member answers." + h.unchecked
+		return "There is a quorum, and every member is responding." + h.unchecked
 	case reasons[0].ExplainedBy == "":
 		return reasons[0].Text
 	}

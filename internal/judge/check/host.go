@@ -43,95 +43,100 @@ var onHostOnly = []Source{Host}
 
 var thisHost = subject{name: ThisHost, checks: slices.Concat([]Check{
 	{
-		ID: MemberStopped, Meaning: "A member of this host does not run.", Needs: onHostOnly, Traits: DecidesHealth | Outage,
+		ID: MemberStopped, Meaning: "A member on this host is not running.", Needs: onHostOnly, Traits: DecidesHealth | Outage,
 		Runbook: "EtcdMemberDown", Explains: whenNotRunning, Steps: startAgain,
 	},
 	{
-		ID: ContainerEnds, Meaning: "A container of etcd on this host keeps restarting, or has just ended.", Needs: onHostOnly, Traits: Cause,
+		ID: ContainerEnds, Meaning: "An etcd container on this host keeps restarting or has just exited.", Needs: onHostOnly, Traits: Cause,
 		Runbook: "EtcdMemberRestarting", Explains: whenNotRunning, Steps: fixed("Read the end of its log."),
 	},
 	{
-		ID: NoEtcdHere, Meaning: "The distribution of Kubernetes on this host keeps its data elsewhere than in etcd.", Needs: onHostOnly,
-		Traits: DecidesHealth, Runbook: "platforms", Steps: fixed("If you mean an etcd on another host, name it with --endpoints."),
+		ID: NoEtcdHere, Meaning: "The Kubernetes distribution on this host does not store its data in etcd.", Needs: onHostOnly,
+		Traits: DecidesHealth, Runbook: "platforms", Steps: fixed("To check etcd on another host, specify it with --endpoints."),
 	},
 	{
-		ID: HostDenied, Meaning: "The files of a member can only be read by root.", Needs: onHostOnly, Traits: DecidesHealth,
+		ID: HostDenied, Meaning: "Only root can read a member's files.", Needs: onHostOnly, Traits: DecidesHealth,
 		Steps: fixed("Run this command as root:", "sudo etcd-monitor diagnose"),
 	},
 	{
-		ID: NoAcceptedCertificate, Meaning: "A member asks for a client certificate, and none on its host is accepted.", Needs: onHostOnly,
+		ID: NoAcceptedCertificate, Meaning: "A member requires a client certificate but accepts none of those on its host.", Needs: onHostOnly,
 		Traits: DecidesHealth, Runbook: "etcd-permissions#a-certificate-instead-of-a-password",
-		Steps: fixed("Name the certificate of a client. If that file is not the authority of its clients, put the right one back instead, "+
-			"and restart the member:", "etcd-monitor diagnose --cert=FILE --key=FILE"),
+		Steps: fixed("Specify a client certificate. If the member's CA file does not contain its clients' CA, "+
+			"restore the right file instead and restart the member:", "etcd-monitor diagnose --cert=FILE --key=FILE"),
 	},
 	{
-		ID: OtherMemberHere, Meaning: "This host has a member that is not of the cluster in the report.", Needs: onHostOnly,
-		Steps: fixed("To look at its cluster, name it with --endpoints."),
+		ID: OtherMemberHere, Meaning: "This host has a member that does not belong to the cluster in the report.", Needs: onHostOnly,
+		Steps: fixed("To check that member's cluster, specify it with --endpoints."),
 	},
 	{
-		ID: ClusterNotChosen, Meaning: "No endpoint was named, and the cluster that was found may stand in for one that does not run.",
+		ID: ClusterNotChosen, Meaning: "No endpoint was specified, and the cluster that was found may be the wrong one, " +
+			"because another is not running.",
 		Needs: onHostOnly, Traits: DecidesHealth, Runbook: "diagnose#which-cluster", Steps: chooseCluster,
 	},
 	{
-		ID: CertificateUnusable, Meaning: "A certificate of a member is out of date, lacks its address, or is not for its purpose.", Needs: onHostOnly,
-		Runbook: "tasks#members-reject-certificates", Steps: fixed("Issue a new one. etcd reads it again for each connection."),
+		ID: CertificateUnusable, Meaning: "A member's certificate is outside its validity period, does not cover the member's address, " +
+			"or is unsuitable for its purpose.", Needs: onHostOnly,
+		Runbook: "tasks#members-reject-certificates", Steps: fixed("Issue a new certificate. etcd reloads it for each connection."),
 		Explains: slices.Concat(whenNotRunning, []ID{CertificateExpired, QuorumUnknown, PartitionSuspected}),
 	},
 	{
-		ID: MemberWaitsForPeers, Meaning: "A member of this host runs and does not answer, as after a start until it has a quorum, or under overload.", Needs: onHostOnly,
+		ID: MemberWaitsForPeers, Meaning: "A member on this host is running but not responding. " +
+			"This happens while it waits for a quorum after starting, or when it is overloaded.", Needs: onHostOnly,
 		Runbook: "EtcdQuorumLost", Explains: []ID{Unreachable, CauseUnknown}, Steps: startThePeers,
 	},
 	{
-		ID: PeersThroughProxy, Meaning: "The environment of a member sends its requests to peers through a proxy.", Needs: onHostOnly,
+		ID: PeersThroughProxy, Meaning: "A member's environment variables route its peer requests through a proxy.", Needs: onHostOnly,
 		Explains: slices.Concat(whenStopped, []ID{JoinPeersUnreachable, MemberWaitsForPeers, QuorumUnknown, PartitionSuspected}),
-		Steps:    fixed("Add the addresses of all members to NO_PROXY, on each of them, and restart them."),
+		Steps:    fixed("On each member, add the addresses of all members to NO_PROXY, then restart it."),
 	},
 	{
-		ID: InitialClusterIgnored, Meaning: "A member has the data of another cluster than the one in its --initial-cluster.", Needs: onHostOnly,
+		ID: InitialClusterIgnored, Meaning: "A member's data belongs to a different cluster from the one in its --initial-cluster.",
+		Needs:   onHostOnly,
 		Runbook: "EtcdClusterIDMismatch",
-		Steps: fixed("If the others were removed, as in a recovery from a lost quorum, this is expected: keep its data, and add those that should be members. " +
-			"If its data directory has changed, put that setting back. " +
-			"If it should be a member of that cluster, and its own keys are not needed: stop it, move its data aside, and start it again. " +
-			"If that cluster runs already, add the member there first. Otherwise, correct the flag."),
+		Steps: fixed("This is expected if the other members were removed, for example to recover from a lost quorum: " +
+			"keep this member's data and add the members you need. If its data directory has changed, revert that setting. " +
+			"If it should belong to the listed cluster and its own keys are not needed, stop it, move its data aside and start it again. " +
+			"If that cluster is already running, add the member there first. In any other case, correct the flag."),
 	},
 	{
-		ID: AdvertisedNotServed, Meaning: "A member tells others an address of its host at which it does not listen.", Needs: onHostOnly,
-		Explains: slices.Concat(whenNotRunning, []ID{QuorumUnknown, PartitionSuspected}), Steps: fixed("Let it listen there, or advertise where it listens."),
+		ID: AdvertisedNotServed, Meaning: "A member advertises one of its host's addresses but is not listening on it.", Needs: onHostOnly,
+		Explains: slices.Concat(whenNotRunning, []ID{QuorumUnknown, PartitionSuspected}), Steps: fixed("Make the member listen on that " +
+			"address, or advertise the address it listens on."),
 	},
 	{
-		ID: SettingIgnored, Meaning: "etcd, or what starts it, passes over a setting.", Needs: onHostOnly,
-		Steps: fixed("Write it where etcd reads it, or remove it."),
+		ID: SettingIgnored, Meaning: "A setting is ignored by etcd or by the program that starts it.", Needs: onHostOnly,
+		Steps: fixed("Move the setting to where etcd reads it, or remove it."),
 	},
 	{
-		ID: SettingsChanged, Meaning: "The settings in the files of a member are not those with which it runs.", Needs: onHostOnly,
-		Steps: fixed("If the change is meant, restart the member while the others are healthy."),
+		ID: SettingsChanged, Meaning: "A member is running with different settings from those in its files.", Needs: onHostOnly,
+		Steps: fixed("If the change is intended, restart the member while the others are healthy."),
 	},
 	{
-		ID: PeerURLChanged, Meaning: "The peer URL in the settings of a member is not the one in the member list.", Needs: onHostOnly,
+		ID: PeerURLChanged, Meaning: "A member's configured peer URL differs from the one in the member list.", Needs: onHostOnly,
 		Explains: slices.Concat(whenRejected, []ID{PeerSchemeDiffers, PeerPortClosed, SlowNetwork, CauseUnknown}),
 		Runbook:  newAddress, Steps: fixed("If the member has moved, update the member list. etcd reads that flag only at its first start."),
 	},
 	{
-		ID: DataOnWrongDisk, Meaning: "The data of a member is in memory, or on a network file system.", Needs: onHostOnly,
-		Runbook: "platforms#where-the-data-is", Steps: fixed("Move the data directory to a local disk, while the member is stopped."),
+		ID: DataOnWrongDisk, Meaning: "A member's data is stored in memory or on a network file system.", Needs: onHostOnly,
+		Runbook: "platforms#where-the-data-is", Steps: fixed("Move the data directory to a local disk while the member is stopped."),
 	},
 }, stopping(0, "EtcdMemberDown", []Check{
 	{
-		ID: DefinitionInvalid, Meaning: "systemd or the kubelet cannot start a member as its unit or manifest says.",
-		Steps: fixed("Correct what systemd names after the status: for EXEC, the program of ExecStart= or its permissions; for USER, the user; " +
-			"for CHDIR, the WorkingDirectory=."),
+		ID: DefinitionInvalid, Meaning: "systemd or the kubelet cannot start a member from its unit or manifest.",
+		Steps: fixed("Fix what systemd reports after the status code: for EXEC, the ExecStart= program or its permissions; " +
+			"for USER, the user; for CHDIR, WorkingDirectory=."),
 	},
 	{
-		ID: SecondManifest, Meaning: "Two files in the kubelet's directory describe the pod of a member.", Needs: onHostOnly,
+		ID: SecondManifest, Meaning: "Two files in the kubelet's manifest directory define the same member's pod.", Needs: onHostOnly,
 		Steps: fixed("Move the copy out of that directory."),
 	},
 	{
-		ID: PathNotMounted, Meaning: "A path in the settings of a static pod is in none of its volumes.", Needs: onHostOnly,
-		Steps: fixed("Use a path in one of its volumes, or mount that directory of the host."),
+		ID: PathNotMounted, Meaning: "A path in a static pod's settings is outside the pod's volumes.", Needs: onHostOnly,
+		Steps: fixed("Use a path inside one of the pod's volumes, or mount that host directory."),
 	},
 	{
-		ID: DataDiskMissing, Meaning: "The disk that /etc/fstab has for the data of a member is not mounted.", Needs: onHostOnly,
-		Steps: fixed("Mount it while the member is stopped."),
+		ID: DataDiskMissing, Meaning: "A member's data disk is listed in /etc/fstab but is not mounted.", Needs: onHostOnly,
+		Steps: fixed("Mount the disk while the member is stopped."),
 	},
 }))}
 
@@ -155,13 +160,14 @@ func startAgain(s *Situation, f Finding) []display.Step {
 		return []display.Step{site.Do("Then start "+f.Member+":", func(site platform.Site) []string { return slices.Concat(site.Reload(), site.Resume()) })}
 	}
 
-	return []display.Step{site.Do("Unless it was stopped on purpose, correct any error that its log ends with, start it, and run this command again:",
+	return []display.Step{site.Do("Unless the member was stopped on purpose, fix any error at the end of its log, "+
+		"start it and run this command again:",
 		func(site platform.Site) []string { return slices.Concat(site.Resume(), s.status(site)) })}
 }
 
 func startThePeers(s *Situation, f Finding) []display.Step {
 	if s.has(ClusterIDMismatch) { // Its peers run, and this directory may be the wrong one to go on from.
-		return do("Its peers have another cluster ID, so it may have started without its data. " + checkPaths)
+		return do("Its peers have a different cluster ID, so it may have started without its data. " + checkPaths)
 	}
 	if f.ExplainedBy != "" { // Peers that fail in a handshake run.
 		return nil
@@ -173,10 +179,13 @@ func startThePeers(s *Situation, f Finding) []display.Step {
 	}
 
 	return []display.Step{
-		display.Do("See whether it is busy or stopped. Many logins with a password, for example, use up its processors:", "top -b -n 1 | head -n 15"),
-		s.lookAtMember("If it is idle, see whether the other members run. Start any that does not, also one that was added and has never run: none can be " +
-			"removed without a quorum. If they run, check the network to their peer URLs, also with large packets. On their hosts:"),
-		display.Do("If they are lost for good, this prints how to go on without them. It changes nothing:", s.ctl("repair quorum --data-dir="+dir)),
+		display.Do("Check whether the process is busy or suspended. Frequent password logins, for example, can use up its CPU time:",
+			"top -b -n 1 | head -n 15"),
+		s.lookAtMember("If it is idle, check whether the other members are running. " +
+			"Start any that are not, including any that were added but never started, because no member can be removed without a quorum. " +
+			"If they are running, test the network to their peer URLs, including with large packets. On their hosts:"),
+		display.Do("If they are lost for good, this prints how to continue without them. It changes nothing:",
+			s.ctl("repair quorum --data-dir="+dir)),
 	}
 }
 

@@ -50,7 +50,8 @@ func (in *inspection) checkProxy() {
 	_, peers := in.initialPeers()
 	for _, peer := range peers {
 		if variable, proxied := in.Settings.ProxyFor(peer); proxied && !peer.Unix() {
-			in.add(PeersThroughProxy, does, nil, "%s (%v) sends its requests for %s to a proxy, because NO_PROXY lacks that address", variable.Text, variable.Origin, peer)
+			in.add(PeersThroughProxy, does, nil, "%s (%v) sends its requests for %s to a proxy because NO_PROXY does not include that address",
+				variable.Text, variable.Origin, peer)
 			return
 		}
 	}
@@ -64,7 +65,8 @@ func (in *inspection) checkStoredCluster() bool {
 	if len(members) != 1 || len(others) == 0 || in.Forced != nil {
 		return true
 	}
-	in.add(InitialClusterIgnored, stopsNothing, nil, "it is a cluster of its own, without %s. %s has the data of an earlier start, so etcd ignores %v",
+	in.add(InitialClusterIgnored, stopsNothing, nil,
+		"it forms a separate cluster, without %s. %s contains data from an earlier start, so etcd ignores %v",
 		display.List(others), in.Data.OnHost, in.Settings.Get("initial-cluster"))
 	return false
 }
@@ -96,8 +98,8 @@ func (in *inspection) checkSockets() {
 					missing = append(missing, setting.String())
 				}
 			case twice >= 0 && in.Settings.Get("socket-reuse-port").Off() && in.Process == nil:
-				in.add(AddressInUse, stopsStart, in.edit(setting, "Give each its own port, and do not list an address beside 0.0.0.0,"),
-					"%s of %v overlaps %s of %v", socket, setting, earlier[twice].socket, earlier[twice].by)
+				in.add(AddressInUse, stopsStart, in.edit(setting, "Give each URL its own port, and do not combine 0.0.0.0 with another address,"),
+					"%s in %v overlaps %s in %v", socket, setting, earlier[twice].socket, earlier[twice].by)
 			case held && !in.runs() || held && in.Process != nil && holder.PID != 0 && holder.PID != in.Process.PID:
 				in.portIsHeld(setting, socket, holder)
 			}
@@ -110,7 +112,7 @@ func (in *inspection) checkSockets() {
 		does = mayStop
 	}
 	if len(missing) > 0 {
-		in.add(AddressNotOfHost, does, nil, "this host does not have the address %s of %s; it has %s",
+		in.add(AddressNotOfHost, does, nil, "this host does not have the address %s used in %s; it has %s",
 			absent, display.List(missing), in.addressesLike(absent))
 	}
 }
@@ -137,7 +139,7 @@ func (in *inspection) checkAdvertised() {
 					mend = in.edit(advertised, "Add that URL to "+listen.String()+" only if others may connect without TLS. "+
 						"Otherwise, correct "+advertised.Written)
 				}
-				in.add(AdvertisedNotServed, does, mend, "%v has %s, but %v is %s", advertised, u, listen, listen.Quoted())
+				in.add(AdvertisedNotServed, does, mend, "%v contains %s, but %v is %s", advertised, u, listen, listen.Quoted())
 				break
 			}
 		}
@@ -151,7 +153,7 @@ func (in *inspection) addressesLike(absent netip.Addr) string {
 			like = append(like, a.String())
 		}
 	}
-	return cmp.Or(display.List(like), "none of that family")
+	return cmp.Or(display.List(like), "none in that address family")
 }
 
 func (in *inspection) portIsHeld(setting host.Setting, socket netip.AddrPort, holder host.Listener) {
@@ -159,13 +161,13 @@ func (in *inspection) portIsHeld(setting host.Setting, socket netip.AddrPort, ho
 		return
 	}
 
-	who, look := "another program, which root could name,", fmt.Sprintf("sudo ss -ltnp sport = :%d", socket.Port())
+	who, look := "another program (run as root to see which)", fmt.Sprintf("sudo ss -ltnp sport = :%d", socket.Port())
 	if holder.PID != 0 {
 		who, look = fmt.Sprintf("%s (process %d)", holder.Program, holder.PID), fmt.Sprintf("ps -o pid,user,unit,args -p %d", holder.PID)
 	}
-	mend := do("See what that program is: another etcd may be the one that serves the clients. If it is not needed, "+
-		"stop it and keep it from starting again. Otherwise, give one of the two another port:", look)
-	in.add(AddressInUse, stopsStart, mend, "%s listens at %s, which it needs for %v", who, holder.Address, setting)
+	mend := do("Identify that program: it may be another etcd that is serving the clients. If it is not needed, stop and disable it. "+
+		"Otherwise, move one of the two to a different port:", look)
+	in.add(AddressInUse, stopsStart, mend, "%s is listening on %s, which the member needs for %v", who, holder.Address, setting)
 }
 
 // isOwnList reports whether --initial-cluster has a list. etcd takes its default for none, even if it is written out.
@@ -180,7 +182,7 @@ func (in *inspection) checkInitialCluster() {
 		return
 	}
 	wrong := func(format string, args ...any) {
-		in.add(InitialClusterWrong, stopsStart, in.edit(list, "Give this member exactly its name and its peer URLs"), format, args...)
+		in.add(InitialClusterWrong, stopsStart, in.edit(list, "List this member with its exact name and peer URLs"), format, args...)
 	}
 
 	var all, its []host.URL
@@ -193,7 +195,7 @@ func (in *inspection) checkInitialCluster() {
 				wrong("the URL of %s in %v %v", config.Quote(member), list, err)
 				return
 			case slices.Contains(all, u):
-				wrong("%v has %s twice", list, u)
+				wrong("%v lists %s twice", list, u)
 				return
 			case name.Value.Is(member):
 				its = append(its, u)
@@ -215,6 +217,6 @@ func (in *inspection) checkInitialCluster() {
 	case len(its) == 0:
 		wrong("%v is %s, which is not in %v", name, name.Quoted(), list)
 	case !slices.Equal(ports(its), ports(advertised)), !named && !slices.Equal(host.Texts(its), host.Texts(advertised)):
-		wrong("%v has %s for it, but %v is %s", list, strings.Join(host.Texts(its), ","), own, own.Quoted())
+		wrong("%v lists %s for this member, but %v is %s", list, strings.Join(host.Texts(its), ","), own, own.Quoted())
 	}
 }

@@ -14,7 +14,7 @@ func (in *inspection) checkChanges() {
 	if in.Process == nil || in.Process.Settings.Partial || in.Settings.Partial {
 		return
 	}
-	restart := []display.Step{in.Site.Do("If the change is meant, restart the member while the others are healthy:",
+	restart := []display.Step{in.Site.Do("If the change is intended, restart the member while the others are healthy:",
 		func(site platform.Site) []string { return slices.Concat(site.Reload(), site.Restart()) })}
 	moves := func(flag string) bool {
 		return in.Process.Settings.Get(flag).Value.Differs(in.Settings.Get(flag).Value)
@@ -23,8 +23,8 @@ func (in *inspection) checkChanges() {
 	case in.Forced != nil:
 		restart = in.unforce()
 	case moves("data-dir"), moves("wal-dir"):
-		restart = do("Do not just restart it: it would look for its data in another directory. Put the path back. " +
-			"If the change is meant, stop the member while the others are healthy, and start it once the right data is there.")
+		restart = do("Do not just restart the member: it would look for its data in a different directory. Revert the path. " +
+			"If the change is intended, stop the member while the others are healthy, and start it once the right data is in place.")
 	case in.Definition == "":
 		restart = nil
 	}
@@ -35,16 +35,16 @@ func (in *inspection) checkChanges() {
 	var changes []string
 	for _, next := range in.Settings.Used() {
 		if now := in.Process.Settings.Get(next.Name); compared(next.Name) && now.Value.Differs(next.Value) {
-			changes = append(changes, next.String()+" is "+next.Quoted()+", but it runs "+runningWith(now))
+			changes = append(changes, next.String()+" is "+next.Quoted()+", but the member is running "+runningWith(now))
 		}
 	}
 	for _, now := range in.Process.Settings.Used() {
 		if _, stays := in.Settings.Lookup(now.Name); !stays && compared(now.Name) {
-			changes = append(changes, "it runs with "+now.Written+", which "+in.Definition+" no longer has")
+			changes = append(changes, "it is running with "+now.Written+", which "+in.Definition+" no longer contains")
 		}
 	}
 	if file, _ := in.Process.Settings.ConfigFile(); in.Process.FileChanged {
-		changes = append(changes, file.Value.String()+" has changed since it started")
+		changes = append(changes, file.Value.String()+" has changed since the member started")
 	}
 
 	if len(changes) > 0 {
@@ -56,5 +56,5 @@ func runningWith(s host.Setting) string {
 	if s.Value.Absent() {
 		return "without it"
 	}
-	return "with " + strings.Replace(s.Quoted(), host.Hidden, "another one", 1)
+	return "with " + strings.Replace(s.Quoted(), host.Hidden, "a different one", 1)
 }

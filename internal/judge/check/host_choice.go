@@ -42,10 +42,11 @@ func chooseCluster(s *Situation, f Finding) []display.Step {
 		}
 	}
 
-	other := display.Do("If you mean another one, see whether its container or process has ended.")
+	other := display.Do("If you meant a different cluster, check whether its container or process has exited.")
 	if f.missed != nil {
-		other = f.missed.Site.Do("If "+f.missed.Name()+" is no longer needed, remove its unit or manifest. Otherwise, see why it does not run:",
+		other = f.missed.Site.Do("If "+f.missed.Name()+" is no longer needed, remove its unit or manifest. "+
+			"Otherwise, find out why it is not running:",
 			func(site platform.Site) []string { return slices.Concat(s.status(site), site.Log()) })
 	}
-	return []display.Step{display.Do("If you mean the cluster in this report, name it:", command), other}
+	return []display.Step{display.Do("If you meant the cluster in this report, specify it explicitly:", command), other}
 }

@@ -28,13 +28,13 @@ func (in *inspection) checkData(v *cluster.Verdict) {
 	}
 
 	if d.NotMounted != "" {
-		step := "While the member is stopped, mount it:"
+		step := "While the member is stopped, mount the disk:"
 		if d.HasLog {
-			step = "That disk would hide the data that is there now. If the member has always run without it, correct /etc/fstab. " +
-				"Otherwise, mount it while the member is stopped:"
+			step = "Mounting that disk would hide the data that is there now. " +
+				"If the member has always run without the disk, correct /etc/fstab. Otherwise, mount it while the member is stopped:"
 		}
 		in.add(DataDiskMissing, unlessPrepared, do(step, "mount "+display.ShellQuote(d.NotMounted)),
-			"/etc/fstab has a disk for %s, which is not mounted, so %s is not on that disk", d.NotMounted, d.OnHost)
+			"/etc/fstab lists a disk for %s, which is not mounted, so %s is not on that disk", d.NotMounted, d.OnHost)
 	}
 
 	switch {
@@ -46,26 +46,30 @@ func (in *inspection) checkData(v *cluster.Verdict) {
 	case d.OnHost == "":
 		var mend []display.Step
 		if in.runs() {
-			mend = do("Take a backup first: any change of the manifest replaces the container, and its data with it. Then give that path a volume.")
+			mend = do("Take a backup first: any change to the manifest replaces the container and discards its data. " +
+				"Then mount a volume at that path.")
 		}
-		in.add(PathNotMounted, mayStop, mend, "%s, its %v, is in none of the volumes of its pod, so each container begins without data", d.Name, setting)
+		in.add(PathNotMounted, mayStop, mend, "%s, its %v, is outside the pod's volumes, so each container starts without data", d.Name, setting)
 	case !d.Missing && d.Unchecked == "" && !d.Mode.IsDir():
-		in.add(DataDirUnusable, stopsStart, in.edit(setting, "Name the directory that has member/"), "%s, its %v, is not a directory", d.OnHost, setting)
+		in.add(DataDirUnusable, stopsStart, in.edit(setting, "Specify the directory that contains member/"), "%s, its %v, is not a directory", d.OnHost, setting)
 	case d.ReadOnly:
 		in.add(DataDirUnusable, stopsStart, do("Remove readOnly from that mount in "+in.Definition+"."), "its pod mounts %s, its %v, read-only", d.OnHost, setting)
 	case known && d.ReadOnlyDisk:
-		in.add(DiskError, stopsStart, do("See why the kernel has made it so. If the disk is sound, make it writable:",
+		in.add(DiskError, stopsStart, do("Find out why the kernel made the disk read-only. If the disk is healthy, make it writable:",
 			"dmesg -T", "mount -o remount,rw "+display.ShellQuote(disk.MountPoint)), "%s is on %s, which is mounted read-only", d.OnHost, disk.MountPoint)
 	case d.Refused != nil && d.Refused.Above && !d.Missing:
-		in.add(FileAccessDenied, unlessPrepared, grant(d.Path, ""), "it may not reach %s, its %v: %s", d.OnHost, setting, refused(d.Refused))
+		in.add(FileAccessDenied, unlessPrepared, grant(d.Path, ""), "it is not permitted to access %s, its %v: %s", d.OnHost, setting, refused(d.Refused))
 	case d.Refused != nil && d.Missing:
 		create := "install -d -m 700 -o " + display.ShellQuote(d.Refused.User.Name) + " " + dir
-		in.add(FileAccessDenied, unlessPrepared, do("If the member has had data, correct the path or mount its disk. Otherwise, create the directory:", create),
-			"%s, its %v, is missing, and it may not create that: %s", d.OnHost, setting, refused(d.Refused))
+		in.add(FileAccessDenied, unlessPrepared, do("If the member had data before, correct the path or mount its disk. "+
+			"Otherwise, create the directory:", create),
+			"%s, its %v, is missing, and the member is not permitted to create it: %s", d.OnHost, setting, refused(d.Refused))
 	case d.Refused != nil:
-		in.add(FileAccessDenied, unlessPrepared, in.grantData(setting), "it may not use its data in %s, its %v: %s", d.OnHost, setting, refused(d.Refused))
+		in.add(FileAccessDenied, unlessPrepared, in.grantData(setting),
+			"it is not permitted to use its data in %s, its %v: %s", d.OnHost, setting, refused(d.Refused))
 	case d.LockedBy != 0 && (in.Process != nil || !in.runs()): // etcd waits for the lock, without end.
-		mend := do("See what that process is. Let a defragmentation finish, and stop another etcd only if it is not the one that serves the clients:",
+		mend := do("Identify that process. If it is a defragmentation, let it finish. "+
+			"If it is another etcd, stop it only if it is not the one serving the clients:",
 			"ps -o pid,user,unit,args -p "+strconv.Itoa(d.LockedBy))
 		in.add(DataDirLocked, stopsClient, mend, "process %d has locked the database in %s", d.LockedBy, d.OnHost)
 	}
@@ -80,7 +84,7 @@ func (in *inspection) checkData(v *cluster.Verdict) {
 func (in *inspection) grantData(setting host.Setting) []display.Step {
 	d := &in.Data
 	if !d.HasMember && !d.Empty {
-		return in.edit(setting, "That directory has other files, and none of etcd. Name the right one")
+		return in.edit(setting, "That directory contains files, but none of them are etcd's. Specify the right directory")
 	}
 
 	owner, dir := display.ShellQuote(d.Refused.User.Name)+":"+strconv.Itoa(d.Refused.User.Group), display.ShellQuote(d.OnHost)
@@ -92,7 +96,7 @@ func (in *inspection) grantData(setting host.Setting) []display.Step {
 		}
 		commands = append(commands, "chown -R -H "+owner+" "+below, "chmod -R u+rwX "+below)
 	}
-	return do("Give the data to the user of etcd. After a restore or a start as root, it has the wrong owner:", commands...)
+	return do("Make etcd's user the owner of the data. Restoring or starting etcd as root leaves the data with the wrong owner:", commands...)
 }
 
 func (in *inspection) checkDisk() {
@@ -102,24 +106,25 @@ func (in *inspection) checkDisk() {
 	}
 
 	dir := in.Data.OnHost
-	free := do("Free space there, without deleting anything in member/wal or member/snap:",
+	free := do("Free up space on that disk without deleting anything in member/wal or member/snap:",
 		"df -h "+display.ShellQuote(disk.MountPoint), "df -i "+display.ShellQuote(disk.MountPoint))
 	switch left := display.Bytes(float64(disk.Free)); {
 	case disk.NoInodes:
-		in.add(DiskFull, stopsStart, free, "%s, the disk of %s, has no inodes left", disk.MountPoint, dir)
+		in.add(DiskFull, stopsStart, free, "%s, which holds %s, has no inodes left", disk.MountPoint, dir)
 	case disk.Free < walSegment && !in.Data.HasLog && in.Data.Unchecked == "":
-		in.add(DiskFull, stopsStart, free, "%s, the disk of %s, is full: %s are left", disk.MountPoint, dir, left)
+		in.add(DiskFull, stopsStart, free, "%s, which holds %s, is full: %s left", disk.MountPoint, dir, left)
 	case disk.Free < noRoom: // etcd starts if the files that it has allocated have room.
-		in.add(DiskFull, mayStop, free, "%s, the disk of %s, is full: %s are left", disk.MountPoint, dir, left)
+		in.add(DiskFull, mayStop, free, "%s, which holds %s, is full: %s left", disk.MountPoint, dir, left)
 	case disk.Free < walSegment:
-		in.add(DiskFull, mayStop, free, "%s, the disk of %s, has %s left, and the next file of its log takes 64 MB", disk.MountPoint, dir, left)
+		in.add(DiskFull, mayStop, free, "%s, which holds %s, has %s left, and the next WAL file needs 64 MB", disk.MountPoint, dir, left)
 	}
 
 	switch disk.Type {
 	case "tmpfs", "ramfs":
-		in.add(DataOnWrongDisk, stopsNothing, nil, "%s is in memory (%s on %s), so a reboot loses its data", dir, disk.Type, disk.MountPoint)
+		in.add(DataOnWrongDisk, stopsNothing, nil, "%s is in memory (%s on %s), so a reboot will erase the data", dir, disk.Type, disk.MountPoint)
 	case "nfs", "nfs4", "cifs", "smb3", "fuse.glusterfs", "ceph":
-		in.add(DataOnWrongDisk, stopsNothing, nil, "%s is on a network file system (%s on %s), for which each write waits", dir, disk.Type, disk.MountPoint)
+		in.add(DataOnWrongDisk, stopsNothing, nil,
+			"%s is on a network file system (%s on %s), so every write waits for the network", dir, disk.Type, disk.MountPoint)
 	}
 }
 
@@ -135,13 +140,13 @@ func (in *inspection) checkStored(stored host.Stored, v *cluster.Verdict) {
 
 	switch {
 	case stored.Removed, dropped:
-		in.add(MemberRemoved, stopsStart, nil, "the data in %s is that of the member %v, which was removed from the cluster", dir, stored.ID)
+		in.add(MemberRemoved, stopsStart, nil, "the data in %s belongs to member %v, which was removed from the cluster", dir, stored.ID)
 	case stored.DatabaseDamage != "":
 		in.add(CorruptDatabase, stopsStart, nil, "%s/member/snap/db is damaged: %s", dir, stored.DatabaseDamage)
 	case stored.LogDamage != "":
 		in.add(CorruptWAL, stopsStart, nil, "in %s, %s", dir, stored.LogDamage)
 	case knownBinary && knownData && binary.Compare(data.Minor()) < 0 && !in.mayDowngrade(data):
-		in.add(EtcdOlderThanData, stopsStart, nil, "%s has data of a cluster of version %d.%d, but %s starts etcd %s",
+		in.add(EtcdOlderThanData, stopsStart, nil, "%s contains data from cluster version %d.%d, but %s starts etcd %s",
 			dir, data[0], data[1], cmp.Or(in.Definition, "it"), in.Version)
 	case onlyDatabaseLost && binary.Compare(cluster.Release{3, 7}) < 0:
 		// Without a .snap file, these versions build the database again by themselves.

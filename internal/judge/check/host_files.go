@@ -41,8 +41,8 @@ func (in *inspection) checkFiles() {
 		}
 		asks, authority := in.Settings.Get(s.prefix+"client-cert-auth"), in.Settings.Get(s.prefix+"trusted-ca-file")
 		if encrypted && in.Settings.On(asks.Name) && authority.Value.Absent() && in.Settings.Get(s.prefix+"auto-tls").Off() {
-			in.add(CertificateUnusable, s.effect, in.edit(asks, "Set "+authority.Name+" beside it"),
-				"it has %v but no %s, so it accepts only certificates of public authorities, and of others that its host trusts", asks, authority.Name)
+			in.add(CertificateUnusable, s.effect, in.edit(asks, "Set "+authority.Name+" next to it"),
+				"it has %v but no %s, so it accepts only certificates from public CAs and other CAs that its host trusts", asks, authority.Name)
 		}
 		if chain := in.Files[s.prefix+"cert-file"].Certificates; whole && encrypted && len(chain) > 0 {
 			in.checkCertificate(s, chain)
@@ -52,13 +52,14 @@ func (in *inspection) checkFiles() {
 	log, setting := in.Files["log-outputs"], in.Settings.Get("log-outputs")
 	switch {
 	case log.Name != "" && log.OnHost == "" && log.Unchecked == "":
-		in.add(PathNotMounted, mayStop, nil, "%s, its %v, is in none of the volumes of its pod", log.Name, setting)
+		in.add(PathNotMounted, mayStop, nil, "%s, its %v, is outside the pod's volumes", log.Name, setting)
 	case log.OnHost == "" && log.Refused != nil && !in.Prepared:
 		in.addWithheld(stopsStart, "write", setting, log.Path)
 	case log.NoDirectory && !in.Prepared && in.Settings.Get("enable-log-rotation").Off():
-		in.add(LoggingInvalid, stopsStart, do("Create that directory, for the user of etcd."), "the directory of %s, its %v, is missing", log.Name, setting)
+		in.add(LoggingInvalid, stopsStart, do("Create that directory and make "+
+			"etcd's user its owner."), "the directory of %s, its %v, is missing", log.Name, setting)
 	case log.Refused != nil && !in.Prepared:
-		in.add(FileAccessDenied, stopsStart, grant(log.Path, "rwX"), "it may not write %s, its %v: %s", log.Name, setting, refused(log.Refused))
+		in.add(FileAccessDenied, stopsStart, grant(log.Path, "rwX"), "it is not permitted to write %s, its %v: %s", log.Name, setting, refused(log.Refused))
 	}
 }
 
@@ -67,22 +68,22 @@ func (in *inspection) checkWALDir() {
 	switch dir, setting := in.Files["wal-dir"], in.Settings.Get("wal-dir"); {
 	case dir.Name == "", dir.Unchecked != "":
 	case dir.OnHost == "":
-		in.add(PathNotMounted, mayStop, nil, "%s, its %v, is in none of the volumes of its pod", dir.Name, setting)
+		in.add(PathNotMounted, mayStop, nil, "%s, its %v, is outside the pod's volumes", dir.Name, setting)
 	case dir.Missing && dir.Refused != nil && !in.Prepared:
-		in.add(FileAccessDenied, stopsStart, in.edit(setting, "Mount its disk, or name a directory within one that belongs to the user of etcd,"),
-			"%s, its %v, is missing, and it may not create that: %s", dir.OnHost, setting, refused(dir.Refused))
+		in.add(FileAccessDenied, stopsStart, in.edit(setting, "Mount its disk, or specify a directory whose parent belongs to etcd's user,"),
+			"%s, its %v, is missing, and the member is not permitted to create it: %s", dir.OnHost, setting, refused(dir.Refused))
 	case !in.Data.HasLog && in.Data.HasMember:
 		in.add(DataDirUnusable, mayStop, in.edit(setting, "Mount its disk, move member/wal there, or correct the path"),
-			"%s, its %v, has no log, although %s has data", dir.OnHost, setting, in.Data.OnHost)
+			"%s, its %v, contains no write-ahead log, although %s contains data", dir.OnHost, setting, in.Data.OnHost)
 	}
 }
 
 // keyInFile returns how a flag for TLS is written in a configuration file, which ignores it under its own name.
 func keyInFile(flag string) string {
 	if key, ofPeers := strings.CutPrefix(flag, "peer-"); ofPeers {
-		return key + " below peer-transport-security"
+		return key + " under peer-transport-security"
 	}
-	return flag + " below client-transport-security"
+	return flag + " under client-transport-security"
 }
 
 // checkTLSFlags returns false if a URL with TLS lacks its certificate or key.
@@ -110,9 +111,9 @@ func (in *inspection) addMissingTLSFlag(url host.Setting, flag string) {
 	mend, ignored := in.edit(url, "Set "+name+" for the URL"), ""
 	if i := slices.IndexFunc(in.Settings.All, func(s host.Setting) bool { return s.Name == flag && s.Shape == host.Misplaced }); i >= 0 {
 		written := in.Settings.All[i]
-		mend, ignored = in.edit(written, "Write "+written.Written+" as "+name+", and the other keys for TLS likewise,"), ": etcd ignores "+written.String()
+		mend, ignored = in.edit(written, "Write "+written.Written+" as "+name+", and do the same for the other TLS keys,"), ": etcd ignores "+written.String()
 	}
-	in.add(CertificateFiles, stopsStart, mend, "%v has https, but %s is not set%s", url, name, ignored)
+	in.add(CertificateFiles, stopsStart, mend, "%v uses https, but %s is not set%s", url, name, ignored)
 }
 
 func (in *inspection) checkTLSFile(s side, name string) (usable bool) {
@@ -151,13 +152,13 @@ func (in *inspection) checkFile(id ID, does effect, setting host.Setting, file h
 		in.addWithheld(does, "read", setting, file.Path)
 	case file.Unchecked != "", file.Name == "":
 	case file.OnHost == "":
-		in.add(PathNotMounted, does, nil, "%s, its %v, is in none of the volumes of its pod", file.Name, setting)
+		in.add(PathNotMounted, does, nil, "%s, its %v, is outside the pod's volumes", file.Name, setting)
 	case file.Missing && in.Prepared:
-		in.add(id, mayStop, in.edit(setting, "Put that file back, or correct its path"), "%s, its %v, is missing", file.OnHost, setting)
+		in.add(id, mayStop, in.edit(setting, "Restore that file, or correct its path"), "%s, its %v, is missing", file.OnHost, setting)
 	case file.Missing:
-		in.add(id, does, in.edit(setting, "Put that file back, or correct its path"), "%s, its %v, is missing", file.OnHost, setting)
+		in.add(id, does, in.edit(setting, "Restore that file, or correct its path"), "%s, its %v, is missing", file.OnHost, setting)
 	case file.Refused != nil:
-		in.add(FileAccessDenied, does, grant(file.Path, "r"), "it may not read %s, its %v: %s", file.OnHost, setting, refused(file.Refused))
+		in.add(FileAccessDenied, does, grant(file.Path, "r"), "it is not permitted to read %s, its %v: %s", file.OnHost, setting, refused(file.Refused))
 	default:
 		return true
 	}
@@ -167,13 +168,13 @@ func (in *inspection) checkFile(id ID, does effect, setting host.Setting, file h
 // addWithheld is for a path that etcd may not use, and that a user other than root may have chosen. A command that
 // grants the permission could give that user any file.
 func (in *inspection) addWithheld(does effect, verb string, setting host.Setting, p host.Path) {
-	mend := do("Root is not the only user who can choose that path, so first check that it is meant for etcd. " +
-		"If it is, give it to the user " + p.Refused.User.Name + ". Otherwise, correct the path.")
-	in.add(FileAccessDenied, does, mend, "it may not %s %s, its %v: %s", verb, p.Name, setting, refused(p.Refused))
+	mend := do("Users other than root can control that path, so first check that it is meant for etcd. " +
+		"If it is, change its owner to " + p.Refused.User.Name + ". Otherwise, correct the path.")
+	in.add(FileAccessDenied, does, mend, "it is not permitted to %s %s, its %v: %s", verb, p.Name, setting, refused(p.Refused))
 }
 
 func refused(r *host.Refusal) string {
-	return "it runs as the user " + r.User.Name + ", and " + r.Path + " belongs to " + r.Owner + ", with the mode " + octal(r.Mode)
+	return "it runs as user " + r.User.Name + ", and " + r.Path + " belongs to " + r.Owner + " with mode " + octal(r.Mode)
 }
 
 func octal(mode fs.FileMode) string { return fmt.Sprintf("%04o", mode.Perm()) }
@@ -184,52 +185,54 @@ func grant(p host.Path, permissions string) []display.Step {
 	user, at := display.ShellQuote(p.Refused.User.Name), display.ShellQuote(p.Refused.Path)
 	switch own := strings.Contains(p.Refused.Path, "etcd"); {
 	case p.Missing && !p.Refused.Above:
-		return do("Give the user of etcd a directory of its own for that file.")
+		return do("Put that file in a dedicated directory owned by etcd's user.")
 	case p.Refused.Above && own:
-		return do("Let the user of etcd pass through that directory:", "chgrp "+strconv.Itoa(p.Refused.User.Group)+" "+at, "chmod g+x "+at)
+		return do("Allow etcd's user to traverse that directory:", "chgrp "+strconv.Itoa(p.Refused.User.Group)+" "+at, "chmod g+x "+at)
 	case own:
-		return do("Give that file to the user of etcd:", "chown "+user+" "+at, "chmod u+"+permissions+" "+at)
+		return do("Make etcd's user the owner of that file:", "chown "+user+" "+at, "chmod u+"+permissions+" "+at)
 	case p.Refused.Above:
 		permissions = "x"
 	}
-	return do("Use a directory that is only for etcd. Or, if its user may see what is there, allow that:", "setfacl -m u:"+user+":"+permissions+" "+at)
+	return do("Use a dedicated directory for etcd. Alternatively, if it is safe for etcd's user to see the contents, grant access:",
+		"setfacl -m u:"+user+":"+permissions+" "+at)
 }
 
 func (in *inspection) checkCertificate(s side, chain []*x509.Certificate) {
 	file, leaf := in.Files[s.prefix+"cert-file"], chain[0]
-	mend := do("Put a certificate without that fault at " + file.OnHost + ", with its key.")
+	mend := do("Install a corrected certificate at " + file.OnHost + ", with its key.")
 	unusable := func(format string, args ...any) {
 		in.add(CertificateUnusable, s.effect, mend, "%s, its %v, %s", file.OnHost, in.Settings.Get(s.prefix+"cert-file"), fmt.Sprintf(format, args...))
 	}
 
 	authority := in.Files[s.prefix+"trusted-ca-file"]
-	eitherFile := do("Either file can be the wrong one, so compare " + authority.OnHost + " with that of the other members first. " +
-		"If it is the same, put a certificate from that authority at " + file.OnHost + ", with its key.")
+	eitherFile := do("Either file could be the wrong one, so compare " + authority.OnHost + " with the other members' copies first. " +
+		"If they match, install a certificate from that CA at " + file.OnHost + ", with its key.")
 	alsoForClient := in.Settings.Get(s.prefix + "client-cert-file").Value.Absent()
 	switch peers := s.effect == stopsPeers; {
 	case in.now.After(leaf.NotAfter):
 		if renew := in.Site.Renew(); renew != nil {
 			mend = do("Renew the certificates on each host. Then restart the programs that use them as clients, such as the API server:", renew...)
 		}
-		unusable("has expired on %s", leaf.NotAfter.UTC().Format(time.DateTime))
+		unusable("expired on %s", leaf.NotAfter.UTC().Format(time.DateTime))
 	case in.now.Before(leaf.NotBefore):
-		unusable("is not valid before %s UTC, which may also be the fault of this host's clock", leaf.NotBefore.UTC().Format(time.DateTime))
+		unusable("is not valid before %s UTC, or this host's clock is wrong", leaf.NotBefore.UTC().Format(time.DateTime))
 	case !host.Allows(leaf, x509.ExtKeyUsageServerAuth):
-		unusable("is not for a server: it lacks the usage serverAuth")
+		unusable("is not a server certificate: it lacks the serverAuth usage")
 	case peers && len(authority.Certificates) > 0 && alsoForClient && !host.Allows(leaf, x509.ExtKeyUsageClientAuth):
-		unusable("lacks the usage clientAuth, without which the other members reject it")
+		unusable("lacks the clientAuth usage, without which the other members reject it")
 	case peers && len(authority.Certificates) > 0 && !host.Signed(chain, authority.Certificates):
 		mend = eitherFile
 		unusable("is not signed by %s, its %v", authority.OnHost, in.Settings.Get("peer-trusted-ca-file"))
 	case !peers && len(authority.Certificates) > 0 && authority.Name == in.Settings.Value("peer-trusted-ca-file") && !host.Signed(chain, authority.Certificates):
 		in.add(CertificateUnusable, stopsNothing, eitherFile,
-			"%s is not signed by %s, which signs for its clients and its peers. Clients that trust only that reject it", file.OnHost, authority.OnHost)
+			"%s is not signed by %s, the CA for its clients and peers. Clients that trust only that CA will reject the certificate",
+			file.OnHost, authority.OnHost)
 	default:
 		advertised := in.Settings.Get(s.advertised)
 		for _, u := range in.Settings.URLs(s.advertised) {
 			if u.TLS() && !u.Unix() && leaf.VerifyHostname(u.Host) != nil && !net.ParseIP(u.Host).IsUnspecified() {
-				mend[0].Text += " If that address is the mistake, correct it instead."
-				unusable("lacks the address %s of %v", u.Host, advertised)
+				mend[0].Text += " If the address itself is wrong, correct the address instead."
+				unusable("does not cover the address %s in %v", u.Host, advertised)
 				return
 			}
 		}

@@ -78,6 +78,7 @@ func (s *Situation) joinInstead(label string) []display.Step {
 	if state.Value.Unknown() || state.Value.Is("existing") {
 		return nil
 	}
-	return do(fmt.Sprintf("If %s was just added with `member add` and has never served, it has founded another cluster, because %v is not \"existing\". "+
-		"Only then: stop it, correct that setting, move its data directory aside, and start it.", label, state))
+	return do(fmt.Sprintf("If %s was just added with `member add` and has never served requests, "+
+		"it has bootstrapped another cluster because %v is not \"existing\". "+
+		"Only in that case, stop it, correct that setting, move its data directory aside, and start it.", label, state))
 }

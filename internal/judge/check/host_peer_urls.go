@@ -58,8 +58,9 @@ func (in *inspection) checkStoredPeerURLs() {
 
 	if reached(in.Settings) {
 		if moved {
-			in.add(PeerURLChanged, stopsNothing, do("etcd reads that flag only at its first start. If it was changed by mistake, put it back. "+
-				"If the member has moved, update the list while the cluster has a quorum:", update),
+			in.add(PeerURLChanged, stopsNothing, do("etcd reads that flag only at its first start. "+
+				"If it was changed by mistake, revert it. If the member has moved, "+
+				"update the member list while the cluster has a quorum:", update),
 				"%v is %s, but the member list has %s", own, own.Quoted(), urls)
 		}
 		return
@@ -69,13 +70,13 @@ func (in *inspection) checkStoredPeerURLs() {
 	if reached(in.InUse()) {
 		does = stopsPeersAtRestart
 	}
-	mend := do("New settings do not change the member list. If the change is a mistake, put it back. If it is meant, update the list:", update)
+	mend := do("New settings do not change the member list. If the change is a mistake, revert it. If it is intended, update the list:", update)
 	if in.live == nil {
-		mend = do("The member list can only be changed with a quorum. If the others have one, run this command on one of their hosts. "+
-			"Otherwise, let each member listen at its listed peer URL again, and restart it. "+
+		mend = do("The member list can only be changed with a quorum. If the other members have a quorum, "+
+			"run this command on one of their hosts. Otherwise, make each member listen on its listed peer URL again, and restart it. "+
 			"If the old addresses are gone, see "+RunbookURL("tasks#all-members-have-new-addresses")+". Then move one member at a time:", update)
 	}
-	in.add(PeerURLChanged, does, mend, "the member list has %s, to which its peers connect, but %v is %s", urls, listen, listen.Quoted())
+	in.add(PeerURLChanged, does, mend, "its peers connect to %s from the member list, but %v is %s", urls, listen, listen.Quoted())
 }
 
 // mayListenAt reports whether connections to a URL can reach a member with these settings. The port of another
@@ -115,7 +116,7 @@ func (in *inspection) peersIn(logged Finding) (figures []string) {
 	named := memberID.FindAllString(logged.Figures[0], -1)
 	for _, m := range members {
 		if m.ID != own && len(m.PeerURLs) > 0 && slices.Contains(named, m.ID.String()) {
-			figures = append(figures, fmt.Sprintf("The member %v has the peer URL %s.", m.ID, cluster.SafeEndpoint(m.PeerURLs[0])))
+			figures = append(figures, fmt.Sprintf("Member %v has the peer URL %s.", m.ID, cluster.SafeEndpoint(m.PeerURLs[0])))
 		}
 	}
 	return figures

@@ -33,7 +33,7 @@ func (in *inspection) checkDefinition() {
 
 	for _, twin := range in.Twins {
 		in.add(SecondManifest, mayStop, do("Move the copy out of the kubelet's directory:", "mv "+display.ShellQuote(twin)+" "+platform.Parked),
-			"%s describes the same pod as %s, and the kubelet uses either, whatever their names end with", twin, in.Definition)
+			"%s defines the same pod as %s, and the kubelet may use either file, regardless of its extension", twin, in.Definition)
 	}
 }
 
@@ -68,7 +68,7 @@ func (in *inspection) checkSettings() (known bool) {
 		if file := in.Files["config-file"]; !in.checkFile(ConfigFileUnreadable, stopsStart, setting, file) {
 			return false
 		} else if file.Invalid != "" {
-			in.add(ConfigFileUnreadable, stopsStart, do("Correct the file at that place. Indent with spaces only."), "%s", file.Invalid)
+			in.add(ConfigFileUnreadable, stopsStart, do("Correct the file at that position. Indent with spaces only."), "%s", file.Invalid)
 			return false
 		}
 	}
@@ -151,13 +151,13 @@ func (in *inspection) hint(s host.Setting) string {
 	stable, minors := strings.TrimPrefix(s.Name, "experimental-"), host.MinorsWith(s.Name)
 	switch near := config.Nearest(strings.ToLower(s.Name), host.FlagsOf(in.minor())); {
 	case stable != s.Name && in.knows(stable):
-		return "; it is now " + spell(stable)
+		return "; it is now called " + spell(stable)
 	case len(minors) > 0 && stable != s.Name && in.newerThan(minors[0]):
 		return "; only " + display.List(minors) + " had it, and --feature-gates has replaced most such switches"
 	case len(minors) > 0:
-		return "; it is in " + display.List(minors)
+		return "; it exists in " + display.List(minors)
 	case near != "":
-		return "; the nearest is " + spell(near)
+		return "; the closest match is " + spell(near)
 	}
 	return ""
 }
@@ -176,10 +176,11 @@ func (in *inspection) checkCommandLine() bool {
 		v, variableToo := in.variable(s.Name)
 		switch {
 		case s.Form == host.Operand && len(in.flaws) == before && directive.MatchString(text):
-			in.reject(FlagUnknown, s, "Remove the backslash from the end of the line before that one",
-				"the line before %v ends with a backslash, so %s has become an argument of etcd", s.Origin, directive.FindString(text))
+			in.reject(FlagUnknown, s, "Remove the backslash from the end of the preceding line",
+				"the line before %v ends with a backslash, so %s has become an argument to etcd", s.Origin, directive.FindString(text))
 		case s.Form == host.Operand && len(in.flaws) == before && host.KindOf(previous.Name) == host.Switch && wrongType(s, text, host.Switch) == "":
-			in.reject(FlagUnknown, s, "Join them with =", "the value of %v follows a space, but a switch takes it only after =", previous)
+			in.reject(FlagUnknown, s, "Join them with =",
+				"the value of %v follows a space, but a boolean flag accepts a value only after =", previous)
 		case s.Form == host.Operand && len(in.flaws) == before:
 			in.reject(FlagUnknown, s, "Remove that argument, or write it as --name=value", "an argument in %v is not a flag%s", s.Origin, shown(s, previous))
 		case s.Form != host.Flag:
@@ -226,23 +227,23 @@ func (in *inspection) checkIgnored() {
 		case s.Name == "config-file", s.Form == host.Operand, s.Form == host.Variable && (s.Name == "version" || !s.Value.Present()):
 		case s.Form == host.Variable && !in.knows(s.Name) && in.hint(s) == "": // Platforms and images have such variables for their scripts.
 		case s.Shape == host.Misplaced:
-			in.add(SettingIgnored, stopsNothing, in.edit(s, "Move or rename it"), "etcd ignores %v in that place. Keys for TLS belong below client-transport-security "+
-				"and peer-transport-security, without peer-, and no others do", s)
+			in.add(SettingIgnored, stopsNothing, in.edit(s, "Move or rename it"), "etcd ignores %v in that position. "+
+				"TLS keys, and only TLS keys, belong under client-transport-security and peer-transport-security, without the peer- prefix", s)
 		case s.Form != host.Flag && in.lacks(s.Name) && !in.InContainer:
 			in.add(SettingIgnored, stopsNothing, in.mindingData(in.edit(s, "Correct or remove "+s.Written), s),
-				"%s ignores %v, which it does not know%s", in.etcd(), s, in.hint(s))
+				"%s ignores %v, which it does not recognise%s", in.etcd(), s, in.hint(s))
 		case fromFile && s.Form != host.Key && in.knows(s.Name) && (!inFile || used.Value.Differs(s.Value)):
 			beside = append(beside, s)
 		}
 	}
 
 	if len(beside) > 0 {
-		step := "Write these settings into " + file.Value.String() + ", or remove them."
+		step := "Move these settings into " + file.Value.String() + ", or remove them."
 		if slices.ContainsFunc(beside, func(s host.Setting) bool { return s.Name == host.ForceNewCluster }) {
 			step += " Do not write " + host.ForceNewCluster + " there: it removes all other members."
 		}
 		in.add(SettingIgnored, stopsNothing, in.mindingData(do(step), beside...),
-			"etcd ignores %s, because it takes all settings from its configuration file %s", listOfSettings(beside), file.Value)
+			"etcd ignores %s because it reads all settings from its configuration file %s", listOfSettings(beside), file.Value)
 	}
 }
 
@@ -253,7 +254,8 @@ func (in *inspection) mindingData(mend []display.Step, ignored ...host.Setting) 
 		return strings.HasSuffix(strings.ToLower(s.Name), "dir") || (byName && s.Name == "name")
 	}
 	if in.Data.HasLog && slices.ContainsFunc(ignored, namesPath) {
-		mend[0].Text = "First see which directory has the right data: with another path, it leaves that in " + in.Data.Name + " behind. " + mend[0].Text
+		mend[0].Text = "First check which directory contains the right data: " +
+			"with a different path, the member leaves the data in " + in.Data.Name + " behind. " + mend[0].Text
 	}
 	return mend
 }

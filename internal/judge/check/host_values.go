@@ -56,7 +56,7 @@ func (in *inspection) checkValue(s host.Setting, value string) {
 	case s.Name == "cipher-suites":
 		for name := range strings.SplitSeq(value, ",") {
 			if !isCipherSuite(name) {
-				in.reject(TLSSettingsInvalid, s, "Correct "+s.Written, "%v has %s, which is not Go's name of a cipher suite", s, config.Quote(name))
+				in.reject(TLSSettingsInvalid, s, "Correct "+s.Written, "%v contains %s, which is not a Go cipher suite name", s, config.Quote(name))
 			}
 		}
 	}
@@ -72,9 +72,10 @@ func (in *inspection) checkGates(s host.Setting, list string) {
 	for entry := range strings.FieldsFuncSeq(list, func(r rune) bool { return r == ',' }) {
 		gate, value, _ := strings.Cut(entry, "=")
 		if _, err := strconv.ParseBool(strings.TrimSpace(value)); err != nil {
-			in.reject(SettingInvalid, s, "Correct "+s.Written, "%v has %s, without =true or =false", s, config.Quote(entry))
+			in.reject(SettingInvalid, s, "Correct "+s.Written, "%v contains %s without =true or =false", s, config.Quote(entry))
 		} else if !slices.Contains(gates, strings.TrimSpace(gate)) && in.Process == nil {
-			in.add(FlagUnknown, mayStop, in.edit(s, "Correct "+s.Written), "%v has %s, which etcd 3.7 does not know", s, config.Quote(gate))
+			in.add(FlagUnknown, mayStop, in.edit(s, "Correct "+s.Written),
+				"%v contains %s, which etcd 3.7 does not recognise", s, config.Quote(gate))
 		}
 	}
 }
@@ -110,7 +111,7 @@ func wrongType(s host.Setting, value string, kind host.Kind) string {
 		case list && s.Shape != host.List:
 			return "but must be a list, as in [a, b]"
 		case !list && (s.Shape == host.List || s.Shape == host.Section):
-			return "but must be one string, with commas between its parts"
+			return "but must be a single comma-separated string"
 		}
 		return ""
 	}
@@ -137,13 +138,13 @@ func wrongURL(flag, text string) string {
 	switch listens := slices.Contains(host.ListenFlags, flag); {
 	case u.Unix():
 	case u.Host == "" && listens:
-		return "has no address; write 0.0.0.0 for all"
+		return "has no address; use 0.0.0.0 for all addresses"
 	case u.Host == "":
 		return "has no host"
 	case listens && badPort != nil && u.Port != "":
 		return "has no valid port"
 	case listens && !isAddress && u.Port != "":
-		return "has a host name, but etcd listens only at an IP address or localhost"
+		return "has a host name, but etcd can only listen on an IP address or localhost"
 	}
 	return ""
 }
@@ -164,13 +165,13 @@ func (in *inspection) checkCombinations() {
 	settings := in.Settings
 	listen, _ := settings.Lookup("listen-client-urls")
 	if _, advertises := settings.Lookup("advertise-client-urls"); listen.Value.Present() && !advertises && listen.Form != host.Key && !settings.Partial {
-		in.reject(URLInvalid, listen, "Add --advertise-client-urls beside it", "%v needs --advertise-client-urls, which is not set", listen)
+		in.reject(URLInvalid, listen, "Add --advertise-client-urls next to it", "%v needs --advertise-client-urls, which is not set", listen)
 	}
 
 	initial := settings.Get("initial-cluster")
 	for _, name := range []string{"discovery", "discovery-srv", "discovery-endpoints"} {
 		if other := settings.Get(name); isOwnList(initial) && other.Value.Present() && in.reads(other) {
-			in.reject(SettingsConflict, other, "Remove one of them", "it has both %v and %v, which exclude each other", initial, other)
+			in.reject(SettingsConflict, other, "Remove one of them", "it has both %v and %v, which are mutually exclusive", initial, other)
 		}
 	}
 
@@ -179,16 +180,17 @@ func (in *inspection) checkCombinations() {
 	period, err := time.ParseDuration(settings.Value(retention.Name))
 	compacts := err == nil && period != 0
 	if in.minor() == "3.5" && retention.Form == host.Key && compacts && settings.Get("auto-compaction-mode").Value.Absent() {
-		in.reject(SettingsConflict, retention, "Add auto-compaction-mode: periodic beside it", "%v needs auto-compaction-mode, which is not set", retention)
+		in.reject(SettingsConflict, retention,
+			"Add auto-compaction-mode: periodic next to it", "%v needs auto-compaction-mode, which is not set", retention)
 	}
 
 	ciphers, oldest := settings.Get("cipher-suites"), settings.Get("tls-min-version")
 	onlyNewest := oldest.Value.Is("TLS1.3") && in.reads(oldest)
 	if onlyNewest && ciphers.Value.Present() {
-		in.reject(TLSSettingsInvalid, ciphers, "Remove "+ciphers.Written, "%v is only for TLS1.2, which %v rules out", ciphers, oldest)
+		in.reject(TLSSettingsInvalid, ciphers, "Remove "+ciphers.Written, "%v applies only to TLS1.2, which %v rules out", ciphers, oldest)
 	}
 	if newest := settings.Get("tls-max-version"); onlyNewest && newest.Value.Is("TLS1.2") {
-		in.reject(TLSSettingsInvalid, newest, "Correct "+newest.Written, "%v is below %v", newest, oldest)
+		in.reject(TLSSettingsInvalid, newest, "Correct "+newest.Written, "%v is lower than %v", newest, oldest)
 	}
 }
 

@@ -201,7 +201,7 @@ func (in *inspection) waitsForPeers(e *Evidence, size int) []Finding {
 	}
 
 	f := Finding{ID: MemberWaitsForPeers, Severity: cluster.Critical, Source: Host, Member: in.label()}
-	f.Text = fmt.Sprintf("Member %s runs, but does not answer us in time. It is one of %d voting members.", in.label(), size)
+	f.Text = fmt.Sprintf("Member %s is running but is not responding in time. It is one of %d voting members.", in.label(), size)
 	if started := in.Process.Started; !started.IsZero() {
 		f.Figures = []string{fmt.Sprintf("Its process %d started %s ago", in.Process.PID, display.Duration(in.now.Sub(started)))}
 	}
@@ -230,7 +230,7 @@ func (e *Evidence) unheard() bool {
 }
 
 func denied(path string) *Finding {
-	return &Finding{ID: HostDenied, Severity: cluster.SeverityUnknown, Source: Host, Text: "This user may not read " + path + ": use sudo."}
+	return &Finding{ID: HostDenied, Severity: cluster.SeverityUnknown, Source: Host, Text: "This user cannot read " + path + ": use sudo."}
 }
 
 // whyNotAsked returns what keeps us from asking a member that may work; nil if nothing does.
@@ -247,14 +247,15 @@ func (in *inspection) whyNotAsked(e *Evidence) *Finding {
 	case len(denials) > 0:
 		return denied(denials[0])
 	case in.Connection.NoCertificate && rejected:
-		authority := "its authority"
+		authority := "its CA"
 		if file := in.InUse().Get("trusted-ca-file"); in.Quotable() && file.Value.Present() {
 			authority = file.Value.String() + ", its " + file.String()
 		}
 
 		return &Finding{
 			ID: NoAcceptedCertificate, Severity: cluster.SeverityUnknown, Source: Host, Member: in.label(),
-			Text: fmt.Sprintf("Member %s runs, but no certificate that may be used for it is valid for a client and signed by %s.", in.label(), authority),
+			Text: fmt.Sprintf("Member %s is running, but none of the certificates we may use for it is a valid client "+
+				"certificate signed by %s.", in.label(), authority),
 		}
 	}
 	return nil
@@ -328,7 +329,7 @@ func (in *inspection) findings(e *Evidence, size int) (certain, rest []Finding) 
 // stopped leaves the cluster degraded if the others go on without the member, as its being down does.
 func (in *inspection) stopped(e *Evidence) Finding {
 	f := Finding{ID: MemberStopped, Severity: cluster.Critical, Source: Host, Member: in.label(), site: in.Site}
-	f.Text = "Member " + in.label() + " does not run."
+	f.Text = "Member " + in.label() + " is not running."
 	if in.live != nil && cluster.IsTrue(e.Verdict.HasQuorum) {
 		f.Severity = cluster.Warning
 	}
@@ -359,7 +360,7 @@ func withoutRepeats(certain, logged []Finding) (_, rest []Finding) {
 }
 
 func otherMember(here *host.Host, m *host.Member, now time.Time) Finding {
-	f := Finding{ID: OtherMemberHere, Severity: cluster.Info, Source: Host, Text: "This host also has the member " + m.Describe()}
+	f := Finding{ID: OtherMemberHere, Severity: cluster.Info, Source: Host, Text: "This host also has member " + m.Describe()}
 	switch {
 	case m.Process != nil && m.Connection.Endpoint != "":
 		f.Text += ", at " + m.Connection.Endpoint + "."
@@ -371,7 +372,7 @@ func otherMember(here *host.Host, m *host.Member, now time.Time) Finding {
 
 	everybody := *here
 	everybody.Members = slices.Concat(here.Members, here.Others)
-	f.Text += ", which does not run."
+	f.Text += ", which is not running."
 	for _, flaw := range inspect(&everybody, m, &Evidence{Now: now}).flaws {
 		if flaw.effect == stopsStart && m.Wanted {
 			f.Severity, f.Text, f.mend = cluster.Warning, strings.TrimSuffix(f.Text, ".")+": "+flaw.clause+".", flaw.mend

@@ -11,8 +11,8 @@ import (
 // hideData are the faults with which etcd misses data that still exists.
 var hideData = []ID{DataDiskMissing, PathNotMounted, DataDirUnusable, FileAccessDenied, EtcdOlderThanData}
 
-const checkPaths = "Check that --data-dir and --wal-dir are what they were, and that their volumes are mounted. " +
-	"Without --data-dir, the path depends on --name. If one has changed, put it back, which loses nothing."
+const checkPaths = "Check that --data-dir and --wal-dir have not changed and that their volumes are mounted. " +
+	"Without --data-dir, the path depends on --name. If any of these has changed, revert it; this loses no data."
 
 // leastLoss puts the ways that keep a member and its writes before the steps that give up its data. If such a way is
 // known to exist, those steps are left out, because people paste all commands.
@@ -26,19 +26,21 @@ func leastLoss(giveUp func(*Situation, Finding) []display.Step) func(*Situation,
 		first, steps := "", giveUp(s, f)
 		switch f.ID {
 		case AlreadyBootstrapped:
-			return append(do(checkPaths+" If the member has just been added, set --initial-cluster-state=existing. Go on only if its data is lost."), steps...)
+			return append(do(checkPaths+" If the member has just been added, set --initial-cluster-state=existing. "+
+				"Continue only if its data is lost."), steps...)
 		case LostLog:
-			first = checkPaths + " Go on only if its data is lost. "
+			first = checkPaths + " Continue only if its data is lost. "
 		case MissingSnapshot, CorruptDatabase, CorruptWAL:
 			if m == nil {
-				const replay = "etcd can often replay its write-ahead log, and loses nothing, once you move a .snap file or a damaged database aside. " +
-					"Delete nothing. "
+				const replay = "etcd can often replay its write-ahead log without data loss once you move a .snap file or a damaged " +
+					"database aside. Do not delete anything. "
 				return slices.Insert(steps, 0, s.diagnoseThere(
-					replay+"On the member's host, this checks the files and the settings, and prints that repair. Go on only if there is none:",
-					replay+"Its files were not found here. Try that on a copy of them, and go on only if it fails."))
+					replay+"On the member's host, this command checks the files and settings and prints the repair steps. "+
+						"Continue only if it finds no such repair:",
+					replay+"The member's files were not found here. Try this repair on a copy of them, and continue only if it fails."))
 			}
 			if m.Site.WALDir != "" {
-				first = checkPaths + " Go on only if its data is lost. "
+				first = checkPaths + " Continue only if its data is lost. "
 			}
 		}
 		steps[0].Text = first + steps[0].Text
@@ -65,8 +67,8 @@ func (s *Situation) keepData(m *host.Member, f Finding) []display.Step {
 	}
 
 	if dirs := m.Data.Elsewhere; len(dirs) > 0 && (f.ID == AlreadyBootstrapped || f.ID == LostLog || f.ID == MissingSnapshot && m.Site.WALDir != "") {
-		return append(do("This host has data of "+f.Member+" in "+display.List(dirs)+". If the member last ran there, put "+
-			m.Settings.Get("data-dir").String()+" back, which loses nothing. If that is only an old copy, follow the runbook instead."), start)
+		return append(do("This host has data for "+f.Member+" in "+display.List(dirs)+". If the member last ran with that data, change "+
+			m.Settings.Get("data-dir").String()+" back; this loses no data. If the data is only an old copy, follow the runbook instead."), start)
 	}
 
 	replay := m.Data.Stored.Or(host.Stored{}).Replay
@@ -77,8 +79,9 @@ func (s *Situation) keepData(m *host.Member, f Finding) []display.Step {
 	s.usedSite = true
 	count := s.ctl(`get "" --prefix --count-only -w fields`)
 	return []display.Step{
-		display.Do("Repair the data of "+f.Member+", which loses no write. "+replay.String(), replay.Commands(m.Site)...),
-		display.Do("When a majority of the members runs, count the keys. Keep the copy beside the data directory until you know that all are there:",
+		display.Do("Repair the data of "+f.Member+" without losing any writes. "+replay.String(), replay.Commands(m.Site)...),
+		display.Do("When a majority of the members is running, count the keys. "+
+			"Keep the copy next to the data directory until you are sure that no keys are missing:",
 			platform.Await(count), count),
 	}
 }

@@ -24,7 +24,7 @@ const (
 
 var leftovers = subject{name: Leftovers, checks: []Check{
 	{
-		ID: ForceNewClusterSet, Meaning: "The next start of a member has --force-new-cluster, which removes all other members.",
+		ID: ForceNewClusterSet, Meaning: "A member's next start will use --force-new-cluster, which removes all other members.",
 		Needs: onHostOnly, Traits: Cause | StrikesAtStart, Runbook: "diagnose#after-a-recovery", Explains: []ID{NewClusterForced},
 		Steps: fixed("Remove the setting before the member starts again."),
 	},
@@ -34,33 +34,35 @@ var leftovers = subject{name: Leftovers, checks: []Check{
 		Steps: afterForcedStart,
 	},
 	{
-		ID: ClusterResetSet, Meaning: "The configuration of k3s or RKE2 has cluster-reset, or the path of a backup for it.",
+		ID: ClusterResetSet, Meaning: "The k3s or RKE2 configuration contains cluster-reset or the path of a backup to reset from.",
 		Needs: onHostOnly, Traits: Cause | StrikesAtStart, Runbook: "diagnose#after-a-recovery", Explains: whenStopped,
 		Steps: fixed("Remove the setting before the server starts again."),
 	},
 	{
-		ID: ManifestParked, Meaning: "A manifest of the control plane was moved away, as for a restore, and not moved back.",
-		Needs: onHostOnly, Traits: Cause, Runbook: "diagnose#after-a-recovery", Steps: fixed("When all members are restored, move it back."),
+		ID: ManifestParked, Meaning: "A control plane manifest was moved away, for example during a restore, and has not been moved back.",
+		Needs: onHostOnly, Traits: Cause, Runbook: "diagnose#after-a-recovery", Steps: fixed("When all members are restored, " +
+			"move the manifest back."),
 	},
 	{
-		ID: RootCertificateSet, Meaning: "A member still has the certificate that was created to set the password of root.",
+		ID: RootCertificateSet, Meaning: "A member still uses the certificate that was created to reset the root password.",
 		Needs: onHostOnly, Traits: Cause, Runbook: "tasks#the-root-password-is-lost",
-		Steps: fixed("Give the member its earlier settings for TLS and --listen-client-urls, restart it, and delete the key of that certificate."),
+		Steps: fixed("Restore the member's previous TLS settings and --listen-client-urls, restart it and delete that certificate's key."),
 	},
 }}
 
 func afterForcedStart(s *Situation, f Finding) (steps []display.Step) {
 	past := f.Severity == cluster.Info || f.over()
 	if past || s.onThisHost(f.Member) == nil {
-		const remove = "Remove --force-new-cluster from the settings of that member, or its next start does the same."
-		steps = append(steps, s.diagnoseThere(remove+" On its host, this shows whether it is still set:", remove))
+		const remove = "Remove --force-new-cluster from that member's settings, or its next start will remove the other members again."
+		steps = append(steps, s.diagnoseThere(remove+" On its host, this shows whether the flag is still set:", remove))
 	}
 	if past {
 		return steps
 	}
 
-	return append(steps, display.Do("Stop the removed members if they still run, and keep a copy of their data: it may have writes that "+
-		"this member lacks. Then add them again, one at a time. On the host of each, this prints how:", "sudo etcd-monitor diagnose"))
+	return append(steps, display.Do("Stop the removed members if they are still running, and keep a copy of their data: "+
+		"it may contain writes that this member lacks. Then add them again, one at a time. "+
+		"On each of their hosts, this prints the steps:", "sudo etcd-monitor diagnose"))
 }
 
 // leftovers returns what a recovery has left on the member. It needs none of the other settings to be valid.
@@ -81,11 +83,11 @@ func (in *inspection) leftovers() (found []Finding) {
 
 	for _, file := range in.Parked {
 		back := "mv -n " + display.ShellQuote(file) + " " + display.ShellQuote(path.Dir(in.Site.Manifest))
-		add(ManifestParked, cluster.Warning, "The kubelet does not run "+path.Base(file)+", which was moved to "+path.Dir(file)+".",
-			do("When etcd works, and no member is left to restore, move it back:", back))
+		add(ManifestParked, cluster.Warning, "The kubelet is not running "+path.Base(file)+", which was moved to "+path.Dir(file)+".",
+			do("Once etcd is working and all members are restored, move the manifest back:", back))
 	}
 	if in.Quotable() && in.hasRootCertificate() {
-		add(RootCertificateSet, cluster.Warning, member+" serves and trusts only a certificate for the user root that lasts one day, in "+
+		add(RootCertificateSet, cluster.Warning, member+" serves and trusts only a one-day certificate for the root user, set in "+
 			in.Settings.Get("trusted-ca-file").String()+". Other clients cannot connect with TLS.", nil)
 	}
 	return found
@@ -102,11 +104,11 @@ func (in *inspection) forced() (cluster.Severity, string) {
 	switch {
 	case in.Forced.Keeper == host.KeeperNotVisible:
 		return cluster.SeverityUnknown, " was started with " + setting + ", which removes all other members. " +
-			"It is unknown whether its next start has that, too."
+			"It is unknown whether its next start will use that setting too."
 	case alone:
-		return cluster.Warning, " is the only member, and still has " + setting + ": each start removes all others."
+		return cluster.Warning, " is the only member and still has " + setting + ": each start removes any other members."
 	}
-	return cluster.Critical, " still has " + setting + ": its next start removes all other members, or splits the cluster."
+	return cluster.Critical, " still has " + setting + ": its next start will remove all other members or split the cluster."
 }
 
 func (in *inspection) unforce() []display.Step {
@@ -114,10 +116,10 @@ func (in *inspection) unforce() []display.Step {
 	case keeper == host.KeptByManager:
 		return do("Before the member starts again, remove the variable:", "systemctl unset-environment "+in.Forced.Written)
 	case keeper == host.KeptUntilReload:
-		return do("Before the member starts again, let systemd read its unit:", in.Site.Reload()...)
+		return do("Before the member starts again, make systemd reload its unit:", in.Site.Reload()...)
 	case keeper == host.KeptInContainer:
-		return do("Do not restart the container, which keeps its arguments and variables. Check that its data is on a volume, " +
-			"and create it again without that setting.")
+		return do("Do not restart the container, because it keeps its arguments and variables. " +
+			"Check that its data is on a volume, then recreate the container without that setting.")
 	case keeper == host.KeeperNotVisible, in.Foreign, !in.Quotable():
 		return do("Before the member starts again, check that the script, command or file that starts it no longer has that setting.")
 	}
@@ -127,7 +129,7 @@ func (in *inspection) unforce() []display.Step {
 func (in *inspection) remove(settings ...host.Setting) []display.Step {
 	text := "Before the member starts again, remove " + listOfSettings(settings) + "."
 	if reload := in.Site.Reload(); len(reload) > 0 && slices.ContainsFunc(settings, func(s host.Setting) bool { return s.Form != host.Key }) {
-		return do(text+" That needs no restart, only:", reload...)
+		return do(text+" No restart is needed. Just run:", reload...)
 	}
 	return do(text)
 }
@@ -142,10 +144,10 @@ func listOfSettings(settings []host.Setting) string {
 
 // resets follows start in pkg/cluster/managed.go of k3s, which resets the cluster instead of starting it.
 func (in *inspection) resets() (cluster.Severity, string) {
-	does := "removes all other members and ends, or refuses to start if it has just done so"
+	does := "removes all other members and exits, or refuses to start if it has just done so"
 	switch {
 	case len(in.Resets) > 1:
-		does = "replaces the data with that backup, removes all other members, and ends"
+		does = "replaces the data with that backup, removes all other members, and exits"
 	case in.Resets[0].Name == host.ClusterResetPath:
 		does = "refuses to start"
 	}
@@ -175,7 +177,7 @@ func hintAtForcedStart(findings []Finding, v *cluster.Verdict) {
 	for i, f := range findings {
 		if f.ID == MemberRemoved && !f.over() && len(v.List) == 1 && !has(findings, NewClusterForced) {
 			findings[i].Figures = append(slices.Clip(f.Figures),
-				"Only one member is left. If that is not meant, run this command on its host first: it may have --force-new-cluster.")
+				"Only one member is left. If that is unintended, run this command on its host first: it may have --force-new-cluster.")
 		}
 	}
 }
@@ -191,7 +193,7 @@ func (h Health) NextFailure(v *cluster.Verdict) string {
 	if i < 0 || v.FailureTolerance.Or(0) < 1 {
 		return v.NextFailure()
 	}
-	return "Until that setting is known to be gone, it is not safe for " + h.Findings[i].Member + " to fail or restart."
+	return "Until you have confirmed that the setting is gone, it is not safe for " + h.Findings[i].Member + " to fail or restart."
 }
 
 // ForcedStarts returns the logs with nothing but the starts that have removed members. Unless the flag is still set,

@@ -95,10 +95,11 @@ func reachThePeer(f Finding) []display.Step {
 	case f.ExplainedBy != "":
 		return nil
 	case f.Detail == NameUnresolved:
-		return do("See whether that member runs, and whether its name resolves where the others run. "+
+		return do("Check whether that member is running and whether its name resolves from the other members. "+
 			"On Kubernetes, the headless service needs publishNotReadyAddresses:", "getent hosts HOST")
 	}
-	return do("See whether that host runs and still has that address. Then try its peer port from the host of another member:", "nc -vz -w 3 HOST PORT")
+	return do("Check whether that host is up and still has that address. Then test its peer port from another member's host:",
+		"nc -vz -w 3 HOST PORT")
 }
 
 // FollowsProbes reports whether our own requests can make etcd log what the entry is about.
@@ -154,8 +155,8 @@ func (l Logs) Beside(e *Evidence) (findings []Finding, notes []string) {
 		}
 
 		if f.ID == MemberRemoved && !f.over() && l.stillListed(v, f.Member) {
-			f.Text = "Member " + m.Label + " has logged that it was removed, but the member list has its ID."
-			f.mend = do("Keep its data. Unless it was added again since, " + proxyRejects + " Then start it.")
+			f.Text = "Member " + m.Label + " has logged that it was removed, but its ID is in the member list."
+			f.mend = do("Keep its data. Unless it has since been added again, " + proxyRejects + " Then start the member.")
 		}
 
 		if m != nil {
@@ -298,17 +299,17 @@ func (l Logs) notesOnWriters(v *cluster.Verdict) (notes []string) {
 		note := ""
 		switch m := l.live(v, w.Label); {
 		case w.foreignTo(v):
-			note = "is of another cluster, with the ID " + w.ClusterID + ", so what it shows is only listed as past"
+			note = "is from another cluster, with ID " + w.ClusterID + ", so its findings are only listed as past events"
 		case w.onThisHost, m != nil && m.Label == w.Label:
 			continue
 		case m != nil:
-			note = "is that of member " + m.Label
+			note = "belongs to member " + m.Label
 		case len(v.List) == 0:
-			note = "cannot be matched to a member, because none has returned the member list"
+			note = "cannot be matched to a member because no member has returned the member list"
 		case w.ID == "" && w.Name == "":
-			note = "has neither the ID nor the name of its member"
+			note = "contains neither the ID nor the name of its member"
 		default:
-			note = "is of a member that is not in the member list: it was removed, has not joined, or belongs to another cluster"
+			note = "is from a member that is not in the member list: it was removed, has not joined, or belongs to another cluster"
 		}
 		notes = append(notes, fmt.Sprintf("The log of %s %s.", w.Label, note))
 	}

@@ -28,7 +28,7 @@ const replaceAMember = "EtcdMemberDown#replace-a-member"
 
 var lostData = subject{name: LostData, checks: stopping(LosesData, replaceAMember, []Check{
 	{
-		ID: MissingSnapshot, Meaning: "The database of a member is missing, or older than its last raft snapshot.",
+		ID: MissingSnapshot, Meaning: "A member's database is missing or older than its last raft snapshot.",
 		Steps: leastLoss(func(s *Situation, f Finding) []display.Step {
 			if s.LogAlone {
 				return append(recoverData(s, f), display.Do("If this happens during a restore, the old data is to blame, not the backup."))
@@ -36,12 +36,12 @@ var lostData = subject{name: LostData, checks: stopping(LosesData, replaceAMembe
 			return append(recoverData(s, f), display.Do("If this happens during a restore, the old data is to blame, not the backup: move it away first."))
 		}),
 	},
-	{ID: CorruptWAL, Meaning: "The write-ahead log or a snapshot file of a member is damaged or incomplete.", Steps: leastLoss(recoverData)},
-	{ID: LostLog, Meaning: "A member lacks raft entries that it had confirmed.", Steps: leastLoss(recoverData)},
-	{ID: CorruptDatabase, Meaning: "The database file of a member is damaged.", Steps: leastLoss(recoverData)},
-	{ID: MembershipDamaged, Meaning: "The member list in the data of a member is damaged, or contradicts itself.", Steps: leastLoss(recoverData)},
+	{ID: CorruptWAL, Meaning: "A member's write-ahead log or one of its snapshot files is damaged or incomplete.", Steps: leastLoss(recoverData)},
+	{ID: LostLog, Meaning: "A member is missing raft entries that it had acknowledged.", Steps: leastLoss(recoverData)},
+	{ID: CorruptDatabase, Meaning: "A member's database file is damaged.", Steps: leastLoss(recoverData)},
+	{ID: MembershipDamaged, Meaning: "The member list stored in a member's data is damaged or inconsistent.", Steps: leastLoss(recoverData)},
 	{
-		ID: AlreadyBootstrapped, Meaning: "A member that has run before is started with an empty data directory.",
+		ID: AlreadyBootstrapped, Meaning: "A member that has run before was started with an empty data directory.",
 		Steps: leastLoss(recoverData),
 	},
 	{
@@ -51,7 +51,7 @@ var lostData = subject{name: LostData, checks: stopping(LosesData, replaceAMembe
 })}
 
 // proxyRejects follows checkPostResponse in etcd's rafthttp, which takes any response with that status for a removal.
-const proxyRejects = "a proxy has answered for its peers with 403 Forbidden: add their addresses to its NO_PROXY."
+const proxyRejects = "a proxy returned 403 Forbidden in place of its peers. Add their addresses to the member's NO_PROXY."
 
 func addAgain(s *Situation, f Finding) []display.Step {
 	if s.LogAlone {
@@ -60,12 +60,12 @@ func addAgain(s *Situation, f Finding) []display.Step {
 
 	step, platformReplaces := s.where().Replace()
 	if !platformReplaces {
-		step = display.Do("If it should be a member, stop it, move its data aside, and add it again. Otherwise, keep it from being started:",
+		step = display.Do("If it should be a member, stop it, move its data aside, and add it again. Otherwise, prevent it from starting:",
 			s.setAside(f.Member, s.ctl("member add "+s.nameOf(f.Member)+" --peer-urls="+s.peerURLsOf(f.Member)+" --promote"))...)
 	}
 
 	if f.Source == Log && !cluster.IsFalse(s.Verdict.MembershipStale) {
-		step.Text = "Go on only if the member list lacks its ID. Otherwise, " + proxyRejects + " " + step.Text
+		step.Text = "Continue only if its ID is not in the member list. Otherwise, " + proxyRejects + " " + step.Text
 	}
 	return []display.Step{step}
 }
@@ -74,7 +74,7 @@ func addAgain(s *Situation, f Finding) []display.Step {
 // names no member, so a plan has it only once.
 func recoverData(s *Situation, f Finding) []display.Step {
 	if s.LogAlone {
-		return diagnoseFirst("Keep the data directory of every member.")
+		return diagnoseFirst("Keep every member's data directory.")
 	}
 
 	lost := s.withoutData()
@@ -93,17 +93,19 @@ func recoverData(s *Situation, f Finding) []display.Step {
 		return s.recoverCluster("The log shows only " + display.Count(voters, "voting member") + ". If the cluster has more, and they have a quorum, " +
 			"replace this one as the runbook describes. Otherwise no quorum is left.")
 	case s.tooManyWithoutData():
-		return s.recoverCluster(fmt.Sprintf("No quorum is left: the data of %d of %s cannot be used, so replacing members does not work.",
+		return s.recoverCluster(fmt.Sprintf("No quorum is left: the data of %d of %s cannot be used, so replacing members will not work.",
 			lost, display.Count(voters, "voting member")))
 	case !known && lost > 1:
-		return s.recoverCluster(fmt.Sprintf("The data of %d members cannot be used. Unless the cluster has more than %d, no quorum is left.", lost, 2*lost))
+		return s.recoverCluster(fmt.Sprintf("The data of %d members cannot be used. "+
+			"Unless the cluster has more than %d members, no quorum is left.", lost, 2*lost))
 	case platformReplaces:
 		s.usedSite = true
-		replace := display.Do("Keep a copy of its data directory. Start the other members first, and go on once they have a quorum. "+own.Text, own.Commands...)
+		replace := display.Do("Keep a copy of its data directory. Start the other members first, "+
+			"and continue once they have a quorum. "+own.Text, own.Commands...)
 		return append([]display.Step{replace}, s.recoverCluster("If there are no others, or they cannot be started, the cluster must be recovered.")...)
 	case cluster.IsFalse(s.Verdict.HasQuorum):
 		return do("Keep a copy of its data directory. No member can be replaced without a quorum, so start the others first. "+
-			"Then move its data aside, and replace it:", replace)
+			"Then move this member's data aside and replace it:", replace)
 	}
 
 	text, repair := s.repairQuorum()
@@ -113,13 +115,13 @@ func recoverData(s *Situation, f Finding) []display.Step {
 
 func (s *Situation) recoverCluster(why string) []display.Step {
 	text, repair := s.repairQuorum()
-	return do(why+" Copy the data directory of each member, and name each copy in this command. "+text, repair)
+	return do(why+" Copy each member's data directory and pass every copy to this command. "+text, repair)
 }
 
 // repairQuorum returns the command that finds the latest data, and what it does. A directory from which
 // etcd does not start often has more than the last backup.
 func (s *Situation) repairQuorum() (text, command string) {
-	const does = "It changes nothing, and prints how to create the cluster again from the latest data"
+	const does = "It changes nothing and prints how to recreate the cluster from the latest data"
 	command = s.ctl("repair quorum --data-dir=COPY")
 	if voters := s.voters(); s.Config.Site.DataDir != "" && voters == cluster.Known(1) { // It only reads the directory.
 		command = s.ctl("repair quorum --data-dir=" + display.ShellQuote(s.Config.Site.DataDir))
@@ -133,7 +135,7 @@ func (s *Situation) repairQuorum() (text, command string) {
 	case b.Newest.IsZero():
 		return does + ". There is no backup, so these directories are all that is left:", command
 	default:
-		return does + ", which may be the backup of " + display.Duration(s.Now.Sub(b.Newest)) + " ago:", command + " --snapshot=FILE"
+		return does + ", which may be the backup taken " + display.Duration(s.Now.Sub(b.Newest)) + " ago:", command + " --snapshot=FILE"
 	}
 }
 
@@ -188,7 +190,8 @@ func (s *Situation) setAside(label, add string) []string {
 	s.usedSite = true
 	checks := platform.RequireLogInPlace(m.Site)
 	if m.Process == nil { // Where etcd runs, this is another machine, or the member was replaced already.
-		checks = append(checks, display.Require(platform.Unlocked(m.Site.DataDir), "etcd runs here. If this is the member to replace, stop it first."))
+		checks = append(checks, display.Require(platform.Unlocked(m.Site.DataDir),
+			"etcd is running here. If this is the member to replace, stop it first."))
 	}
 
 	commands := platform.Script(slices.Concat(

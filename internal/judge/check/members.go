@@ -30,36 +30,36 @@ var (
 
 var members = subject{name: Members, detectors: []func(*search){eachMember(findMemberState), eachMember(findLearner)}, checks: []Check{
 	{
-		ID: MemberUnstarted, Meaning: "A member was added and has never joined.", Needs: []Source{ClientAPI},
+		ID: MemberUnstarted, Meaning: "A member was added but has never joined.", Needs: []Source{ClientAPI},
 		Traits: DecidesHealth | Outage | Connection | Steady, Alert: "EtcdMemberUnstarted",
 		Explains: slices.Concat(withoutAVote, []ID{QuorumUnknown, CauseUnknown}), Steps: startOrRemove,
 	},
 	{
-		ID: MemberDown, Meaning: "A member that has answered before, or has a configured endpoint, does not answer.", Needs: []Source{ClientAPI},
+		ID: MemberDown, Meaning: "A member that responded before, or has a configured endpoint, is not responding.", Needs: []Source{ClientAPI},
 		Traits: DecidesHealth | Outage | Connection | Steady, Alert: "EtcdMemberDown",
 		Explains: slices.Concat(withoutAVote, []ID{CauseUnknown, PeerDown}), Steps: findOutWhyItIsDown,
 	},
 	{
-		ID: PartitionSuspected, Meaning: "A member answers, but does not take part in the quorum.", Needs: []Source{ClientAPI},
+		ID: PartitionSuspected, Meaning: "A member is responding but is not part of the quorum.", Needs: []Source{ClientAPI},
 		Traits: DecidesHealth | Connection | Steady, Alert: "EtcdNetworkPartition", Kinds: []string{"network_partition"},
 		Explains: slices.Concat(withoutAVote, []ID{CauseUnknown}),
 		Steps: fixed("Check which leader the member follows, then test the connections between the peers (port 2380) in both directions:",
 			showStatus),
 	},
 	{
-		ID: MemberUnknown, Meaning: "A member returns no status, and nothing proves that it is down.", Needs: []Source{ClientAPI},
+		ID: MemberUnknown, Meaning: "A member is not returning its status, but there is no proof that it is down.", Needs: []Source{ClientAPI},
 		Traits: DecidesHealth | Outage | Connection | Steady, Explains: []ID{QuorumUnknown, ToleranceUnknown}, Steps: reachAllMembers,
 		NoAlert: onlyUnknown,
 	},
 	{
-		ID: MemberUnconfirmed, Meaning: "A member answers and has a leader, but serves no linearizable read.", Needs: []Source{ClientAPI},
+		ID: MemberUnconfirmed, Meaning: "A member is responding and has a leader but cannot serve linearizable reads.", Needs: []Source{ClientAPI},
 		Traits: DecidesHealth | Connection | Steady, Explains: []ID{NoFaultTolerance, ToleranceUnknown},
 		Steps: fixed("Check which leader the member follows:", showStatus),
 		Alert: CatchAll,
 	},
 	{
 		ID: Learner, Meaning: "A member is a learner.", Needs: []Source{ClientAPI}, Alert: "EtcdLearnerStuck", Kinds: []string{"learner_stuck"},
-		Limits: fmt.Sprintf("It has caught up if it is at most %d raft entries behind.", cluster.CaughtUp), Steps: promoteIfCaughtUp,
+		Limits: fmt.Sprintf("A learner has caught up if it is at most %d raft entries behind.", cluster.CaughtUp), Steps: promoteIfCaughtUp,
 	},
 	byRule("member_restarting", "EtcdMemberRestarting", "A member keeps restarting."),
 	byRule("membership_changed", "EtcdMembershipChanged", "A member was added, removed or promoted."),
@@ -72,34 +72,35 @@ func findMemberState(s *search, m *cluster.Member) {
 	switch {
 	case !m.Started && s.peerPortOpen(m):
 		f := s.add(MemberUnstarted, cluster.Warning, m.Label,
-			"Member %s was added and has not finished joining. Its peer port accepts connections.", m.Label)
+			"Member %s was added but has not finished joining. Its peer port accepts connections.", m.Label)
 		f.Figures, f.runs = s.peerPortFigures(m), true
 		f.briefs = []string{"A new member has not finished joining, although its peer port is open."}
 	case !m.Started:
-		s.add(MemberUnstarted, cluster.Warning, m.Label, "Member %s was added and has never started, or has failed before it joined.", m.Label).Figures = s.peerPortFigures(m)
+		s.add(MemberUnstarted, cluster.Warning, m.Label,
+			"Member %s was added but has never started, or failed before it joined.", m.Label).Figures = s.peerPortFigures(m)
 	case cluster.IsFalse(m.Up):
 		addDown(s, m)
 	case cluster.IsTrue(m.Partition) && !hasQuorum: // No read shows which of the two it is.
 		f := s.add(PartitionSuspected, cluster.Warning, m.Label,
-			"Member %s answers, but appears to be cut off from its peers, unless their disks stand still.", m.Label)
-		f.briefs = []string{"Peers seem unreachable, or their disks stand still."}
+			"Member %s is responding but appears to be cut off from its peers, unless their disks are stalled.", m.Label)
+		f.briefs = []string{"Peers seem unreachable, or their disks are stalled."}
 	case cluster.IsTrue(m.Partition):
-		f := s.add(PartitionSuspected, cluster.Warning, m.Label, "Member %s answers, but appears to be cut off from its peers.", m.Label)
-		f.briefs = []string{"The client URL answers, but peers seem unreachable."}
+		f := s.add(PartitionSuspected, cluster.Warning, m.Label, "Member %s is responding but appears to be cut off from its peers.", m.Label)
+		f.briefs = []string{"The client URL responds, but peers seem unreachable."}
 	case !m.Up.OK && !cluster.IsTrue(m.Confirmed):
 		f := s.add(MemberUnknown, cluster.SeverityUnknown, m.Label, "It is not known whether member %s is up: %s.", m.Label, s.whyUnknown(m))
 		f.Figures = slices.Concat(failures(s.failedAt(m)), s.peerPortFigures(m))
 		f.briefs = withReasons("A member's state is unknown: "+s.whyUnknown(m), s.failedAt(m)...)
 	case m.Alarms == nil && m.Failure != nil && m.Failure.Reason == cluster.ReasonTimeout: // Any member's status has all alarms.
 		s.add(MemberUnknown, cluster.SeverityUnknown, m.Label,
-			"Member %s runs, but its status did not arrive in time, so it is not known whether an alarm is active.", m.Label)
+			"Member %s is running, but its status did not arrive in time, so it is not known whether an alarm is active.", m.Label)
 	case m.Learner || !hasQuorum: // It cannot serve linearizable reads, or the quorum is the reason.
 	case !m.Confirmed.OK:
 		f := s.add(MemberUnconfirmed, cluster.SeverityUnknown, m.Label,
-			"Member %s answers, but it is not known whether it can serve linearizable reads.", m.Label)
+			"Member %s is responding, but it is not known whether it can serve linearizable reads.", m.Label)
 		f.briefs = []string{"It is unknown whether linearizable reads work."}
 	case cluster.IsFalse(m.Confirmed):
-		s.add(MemberUnconfirmed, cluster.Warning, m.Label, "Member %s answers, but cannot serve linearizable reads.", m.Label)
+		s.add(MemberUnconfirmed, cluster.Warning, m.Label, "Member %s is responding but cannot serve linearizable reads.", m.Label)
 	}
 
 	if len(s.found) > before {
@@ -111,13 +112,13 @@ func findMemberState(s *search, m *cluster.Member) {
 func (e *Evidence) whyUnknown(m *cluster.Member) string {
 	switch failed := e.failedAt(m); {
 	case e.displaced(m):
-		return "another cluster answers at its address"
+		return "another cluster is responding at its address"
 	case allFailWith(failed, cluster.ReasonWrongMember):
-		return "another member answers at its address"
+		return "another member is responding at its address"
 	case len(failed) > 0:
-		return "our requests to it fail"
+		return "our requests to it are failing"
 	}
-	return "no endpoint is known to lead to it"
+	return "no known endpoint reaches it"
 }
 
 // displaced reports whether another cluster answers at the address of a member.
@@ -141,26 +142,26 @@ func addDown(s *search, m *cluster.Member) {
 	leads := s.Verdict.Leader.Leader == m.ID
 
 	var claim, seen string
-	briefs := withReasons("Our requests fail", failed...)
+	briefs := withReasons("Requests are failing", failed...)
 	switch {
 	case leads:
 		claim = StillLeads
-		briefs = slices.Insert(briefs, 0, "It still leads, but we do not reach its client port.")
+		briefs = slices.Insert(briefs, 0, "It is still leader, but we cannot reach its client port.")
 	case refused && peerPortOpen:
-		seen = " Nothing listens at its client URL, although its peer port is open."
-		briefs = slices.Insert(briefs, 0, "Nothing listens at the client URL, but the peer port is open.")
+		seen = " Nothing is listening at its client URL, although its peer port is open."
+		briefs = slices.Insert(briefs, 0, "Nothing is listening at the client URL, but the peer port is open.")
 	case refused:
 		claim = NothingListens
-		briefs = slices.Insert(briefs, 0, "Nothing listens at the client URL.")
+		briefs = slices.Insert(briefs, 0, "Nothing is listening at the client URL.")
 	case peerPortOpen:
 		seen = " Its peer port accepts connections."
-		briefs = slices.Insert(briefs, 0, "Our requests fail, but the peer port is open.")
+		briefs = slices.Insert(briefs, 0, "Requests are failing, but the peer port is open.")
 	case allFailWith(failed, cluster.ReasonTimeout):
-		seen = " Our requests to it time out."
-		briefs = slices.Insert(briefs, 0, "Our requests time out.")
+		seen = " Our requests to it are timing out."
+		briefs = slices.Insert(briefs, 0, "Requests are timing out.")
 	}
 
-	f := s.add(MemberDown, cluster.Warning, m.Label, "Member %s does not answer.%s", m.Label, claimWords[claim]+seen)
+	f := s.add(MemberDown, cluster.Warning, m.Label, "Member %s is not responding.%s", m.Label, claimWords[claim]+seen)
 	f.Claim = claim
 	f.briefs = briefs
 	f.notRunning = claim == NothingListens
@@ -178,7 +179,7 @@ func (e *Evidence) failedAt(m *cluster.Member) []cluster.EndpointFailure {
 func findLearner(s *search, m *cluster.Member) {
 	if m.Learner && cluster.IsTrue(m.Up) && cluster.IsTrue(s.Verdict.HasQuorum) {
 		s.add(Learner, cluster.Info, m.Label, "Member %s is a learner. It does not vote, its clients cannot write, "+
-			"and by default etcd accepts no further learner until it is promoted or removed.", m.Label)
+			"and by default etcd accepts no more learners until it is promoted or removed.", m.Label)
 	}
 }
 
@@ -192,9 +193,9 @@ func findOutWhyItIsDown(s *Situation, f Finding) []display.Step {
 		return findOutWhatIsDown(s, f)
 	}
 
-	caution, hosts := "While "+down[0]+" is down and not removed, etcd may refuse new members.", "its host"
+	caution, hosts := "While "+down[0]+" is down and has not been removed, etcd may refuse new members.", "its host"
 	if len(down) > 1 {
-		caution, hosts = "While members are down and not removed, etcd may refuse new members.", "the hosts of "+display.List(down)
+		caution, hosts = "While members are down and have not been removed, etcd may refuse new members.", "the hosts of "+display.List(down)
 	}
 	if s.has(QuorumLost) {
 		caution = "Do not remove members. Bring back " + display.List(down) + "."
@@ -203,7 +204,7 @@ func findOutWhyItIsDown(s *Situation, f Finding) []display.Step {
 
 	// This comes second, because a proxy, such as Docker's, keeps the peer port of a stopped member open too.
 	if f.runs && allFailWith(s.failedAt(s.member(f.Member)), cluster.ReasonRefused) {
-		steps = append(steps, display.Do("If it runs, compare the addresses at which it listens (--listen-client-urls) with the endpoint, "+
+		steps = append(steps, display.Do("If it is running, compare its listen addresses (--listen-client-urls) with the endpoint, "+
 			"and check the firewall:", "ss -ltnp"))
 	}
 	return steps
@@ -220,20 +221,20 @@ func startOrRemove(s *Situation, f Finding) []display.Step {
 	remove := "etcdctl member remove " + m.ID.String()
 	switch {
 	case f.runs: // A proxy, such as Docker's, keeps the port open without a member behind it.
-		steps := []display.Step{s.lookAtMember("If it runs, it joins once it has received the data. If that does not end, read its log, " +
-			"and check that large packets pass between the members (MTU). On its host:")}
+		steps := []display.Step{s.lookAtMember("If the member is running, it will join once it has received the data. " +
+			"If it never joins, read its log and check that large packets can pass between the members (MTU). On its host:")}
 		if cluster.IsTrue(s.Verdict.HasQuorum) {
 			steps = append(steps, display.Do("If you do not need it, remove it:", remove))
 		}
 		return steps
 	case m.Learner && cluster.IsFalse(s.Verdict.HasQuorum):
-		return do("Leave the learner " + m.Label + " for later: it has no vote, and cannot be removed without a quorum.")
+		return do("Leave the learner " + m.Label + " for later: it has no vote and cannot be removed without a quorum.")
 	case m.Learner:
-		return do("Start the learner "+m.Label+orReadItsLog+" It has no vote, but no other learner can be added beside it. "+
+		return do("Start the learner "+m.Label+orReadItsLog+" It has no vote, but no other learner can be added while it exists. "+
 			"If you do not need it, remove it:", remove)
 	case cluster.IsFalse(s.Verdict.HasQuorum):
-		return do("Start " + m.Label + " with the settings that `member add` printed: it counts towards the quorum, and cannot be removed without one. " +
-			"If that is impossible, follow the runbook EtcdQuorumLost.")
+		return do("Start " + m.Label + " with the settings that `member add` printed: " +
+			"it counts towards the quorum and cannot be removed without one. If that is impossible, follow the EtcdQuorumLost runbook.")
 	}
 	return do("Start "+m.Label+orReadItsLog+" Until it joins, it counts towards the quorum without contributing to it. "+
 		"If you do not need it, remove it:", remove)
@@ -244,7 +245,8 @@ func startOrRemove(s *Situation, f Finding) []display.Step {
 func reachAllMembers(s *Situation, f Finding) []display.Step {
 	steps := mendHandshakes(s, s.Verdict.Failed)
 	if m := s.member(f.Member); m != nil && cluster.IsTrue(m.Up) {
-		return append(steps, s.lookAtMember(onHost(f.Member)+", see what holds its database, such as a slow disk or a defragmentation:", showDisk))
+		return append(steps, s.lookAtMember(onHost(f.Member)+", find out what is blocking its database, "+
+			"such as a slow disk or a defragmentation:", showDisk))
 	}
 
 	// Another endpoint would only lead to the other cluster again.
@@ -252,8 +254,8 @@ func reachAllMembers(s *Situation, f Finding) []display.Step {
 	if len(s.Configured) >= len(s.Verdict.List) || displaced {
 		return steps
 	}
-	return append(steps, display.Do("A member whose state is unknown may be down, or advertise an address that does not work from here. "+
-		"Pass one endpoint for each of these members:", showMembers))
+	return append(steps, display.Do("A member whose state is unknown may be down, or may advertise an address that is unreachable from "+
+		"here. Pass one endpoint for each of these members:", showMembers))
 }
 
 func promoteIfCaughtUp(s *Situation, f Finding) []display.Step {
@@ -268,11 +270,12 @@ func promoteIfCaughtUp(s *Situation, f Finding) []display.Step {
 	case slices.ContainsFunc(s.findings, critical):
 		return do("Do not promote it before the cluster is repaired: it may have the same fault, such as wrong data or a full database.")
 	case !known:
-		return do("It is not known how far "+m.Label+" is behind. This promotes it if it has caught up:", promote)
+		return do("It is not known how far behind "+m.Label+" is. This command promotes it if it has caught up:", promote)
 	case lag > cluster.CaughtUp:
-		return do(fmt.Sprintf("Member %s is %d entries behind. If that does not shrink:", m.Label, lag), showRunbook+"EtcdLearnerStuck")
+		return do(fmt.Sprintf("Member %s is %d entries behind. If the lag does not shrink, follow the runbook:",
+			m.Label, lag), showRunbook+"EtcdLearnerStuck")
 	}
-	return do("Member "+m.Label+" has caught up. Unless it is meant to stay a learner:", promote)
+	return do("Member "+m.Label+" has caught up. Unless it is meant to stay a learner, promote it:", promote)
 }
 
 // logShowsWhy reports whether the log of a member shows why it does not run.

@@ -22,11 +22,12 @@ const (
 
 var memory = subject{name: Memory, detectors: []func(*search){eachMember(findUnexplainedMemory)}, checks: []Check{
 	{
-		ID: MemoryBeyondDatabase, Meaning: "A member uses far more memory than its database explains.", Needs: []Source{MemberMetrics},
-		Limits:  fmt.Sprintf("It takes %s more than %d times the database.", display.Bytes(memoryForAnyMember), memoryPerDatabase),
+		ID: MemoryBeyondDatabase, Meaning: "A member is using far more memory than its database size accounts for.", Needs: []Source{MemberMetrics},
+		Limits: fmt.Sprintf("Reported when memory use is %s above %d times the database size.",
+			display.Bytes(memoryForAnyMember), memoryPerDatabase),
 		Runbook: "EtcdMemoryHigh", Steps: keepLessInMemory,
 	},
-	byRule("memory_high", "EtcdMemoryHigh", "A member uses more memory than the configured limit."),
+	byRule("memory_high", "EtcdMemoryHigh", "A member is using more memory than the configured limit."),
 }}
 
 func findUnexplainedMemory(s *search, m *cluster.Member) {
@@ -37,24 +38,26 @@ func findUnexplainedMemory(s *search, m *cluster.Member) {
 		return
 	}
 
-	f := s.add(MemoryBeyondDatabase, cluster.Info, m.Label, "Member %s uses %s of memory for a database of %s. "+
-		"The usual causes are recent large writes, which stay in its raft log, large reads and watchers.",
+	f := s.add(MemoryBeyondDatabase, cluster.Info, m.Label, "Member %s is using %s of memory for a database of %s. "+
+		"The usual causes are recent large writes (which stay in its raft log), large reads and watchers.",
 		m.Label, display.Bytes(resident), display.Bytes(float64(database)))
 	if watchers, known := digest.Value(cluster.DigestWatchers).Get(); known {
 		f.Figures = append(f.Figures, fmt.Sprintf("watchers: %.0f", watchers))
 	}
 	if pending, known := digest.Value(cluster.DigestPendingEvents).Get(); known {
-		f.Figures = append(f.Figures, fmt.Sprintf("events that wait for watchers: %.0f", pending))
+		f.Figures = append(f.Figures, fmt.Sprintf("events pending for watchers: %.0f", pending))
 	}
 }
 
 // keepLessInMemory follows server/etcdserver/server.go: up to 3.5, the raft log in memory is cut
 // only with a snapshot to disk, and since 3.6 after every 100 entries.
 func keepLessInMemory(s *Situation, f Finding) []display.Step {
-	raftLog := "It keeps up to 100,000 writes in memory, and never fewer than the last 5,000. Start it with --snapshot-count=10000, or less."
+	raftLog := "The member keeps up to 100,000 writes in memory, and never fewer than the last 5,000. " +
+		"Start it with --snapshot-count=10000 or lower."
 	if m := s.member(f.Member); m != nil && m.Status != nil {
 		if release, ok := cluster.ParseRelease(m.Status.Version); ok && release.Compare(cluster.Release{3, 6}) >= 0 {
-			raftLog = "It keeps the last 5,000 writes in memory. Lower that with --snapshot-catchup-entries; --snapshot-count no longer bears on it."
+			raftLog = "The member keeps the last 5,000 writes in memory. Lower that number with --snapshot-catchup-entries; " +
+				"--snapshot-count no longer affects it."
 		}
 	}
 

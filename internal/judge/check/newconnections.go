@@ -18,22 +18,22 @@ const (
 
 var newConnections = subject{name: Connections, detectors: []func(*search){findLockout, eachMember(findFailingConnections)}, checks: []Check{
 	{
-		ID: ClientsLockedOut, Meaning: "No voting member accepts new connections from us, although an older connection works.",
+		ID: ClientsLockedOut, Meaning: "No voting member is accepting new connections from us, although an existing connection works.",
 		Needs: []Source{ClientAPI}, Traits: DecidesHealth | Steady, Alert: "EtcdNewConnectionsFailing",
-		Steps: fixed("Do not restart clients that still work. Find out whether the fault is only ours, on the host of another client:",
+		Steps: fixed("Do not restart clients that are still working. On another client's host, check whether the fault affects only etcd-monitor:",
 			"etcdctl endpoint health"),
 	},
 	{
-		ID: ConnectionsFailing, Meaning: "New connections to a member fail, although an older one has worked.",
+		ID: ConnectionsFailing, Meaning: "New connections to a member are failing, although an earlier one worked.",
 		Needs: []Source{ClientAPI}, Traits: DecidesHealth | Connection | Steady, Alert: "EtcdNewConnectionsFailing",
-		Limits:   "The exporter connects once a minute, and repeats a failed attempt after 10 seconds.",
+		Limits:   "The exporter connects once a minute and retries a failed attempt after 10 seconds.",
 		Explains: []ID{ClientsLockedOut}, Steps: findOutWhyConnectionsFail,
 	},
 }}
 
 func findLockout(s *search) {
 	if cluster.IsFalse(cluster.AcceptsConnections(&s.Verdict, s.NewConnections)) {
-		s.add(ClientsLockedOut, cluster.Critical, "", "No voting member accepts new connections from us.")
+		s.add(ClientsLockedOut, cluster.Critical, "", "No voting member is accepting new connections from us.")
 	}
 }
 
@@ -43,9 +43,9 @@ func findFailingConnections(s *search, m *cluster.Member) {
 		return
 	}
 
-	f := s.add(ConnectionsFailing, cluster.Warning, m.Label, "New connections to member %s fail.", m.Label)
+	f := s.add(ConnectionsFailing, cluster.Warning, m.Label, "New connections to member %s are failing.", m.Label)
 	f.Figures = failures([]cluster.EndpointFailure{*failed})
-	f.briefs = withReasons("Connecting fails", *failed)
+	f.briefs = withReasons("Cannot connect", *failed)
 	f.silent = !failed.Failure.Reason.TLS()
 	f.learner = m.Learner
 }
@@ -69,9 +69,9 @@ func findOutWhyConnectionsFail(s *Situation, f Finding) []display.Step {
 
 	switch reason := failed.Failure.Reason; {
 	case reason == cluster.ReasonDNS:
-		return do("The host name no longer resolves here. Check its DNS record, and the name servers of this host.")
+		return do("The host name no longer resolves here. Check its DNS record and this host's name servers.")
 	case reason == cluster.ReasonTLS: // The scheme is right, because it has worked.
-		return s.readLog("Check that the member can read its certificate and its key, and that they match. Its log has the error:")
+		return s.readLog("Check that the member can read its certificate and its key, and that they match. Its log shows the error:")
 	case reason.TLS():
 		return mendHandshakes(s, []cluster.EndpointFailure{failed})
 	}

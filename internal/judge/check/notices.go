@@ -26,74 +26,76 @@ var notices = subject{name: Notices, checks: logged([]Check{
 	{
 		ID:      ClosedBeforeRequest,
 		Meaning: "A client closed its connection before its first request, as port checks and clients that give up do.",
-		Steps:   fixed("Nothing, unless a client cannot connect: then check http:// or https://."),
+		Steps:   fixed("No action is needed unless a client cannot connect. In that case, check the scheme (http:// or https://)."),
 	},
 	{
-		ID:      StreamEnded,
-		Meaning: "A client ended a stream, or its connection was closed. etcd counts that as Unavailable, which trips some alerts of its mixin.",
-		Steps:   fixed("Nothing, unless that client reports errors."),
+		ID: StreamEnded,
+		Meaning: "A client ended a stream, or its connection was closed. " +
+			"etcd counts that as Unavailable, which trips some alerts in the etcd mixin.",
+		Steps: fixed("No action is needed unless that client reports errors."),
 	},
 	{
 		ID:      NoClientCertificate,
-		Meaning: "A connection came without a certificate. Port checks do that, also that of diagnose, and then it is harmless.",
-		Steps: fixed("Only if a client at that address fails, give it a certificate. A probe that cannot have one should use the port of " +
-			"--listen-metrics-urls."),
+		Meaning: "A client connected without a certificate. This is harmless if it was a port check, such as the one that diagnose makes.",
+		Steps: fixed("If a client at that address is failing, give it a certificate. " +
+			"A probe that cannot present one should use the --listen-metrics-urls port."),
 	},
 	{
 		ID:      WALStillNeeded,
-		Meaning: "An old WAL file is still needed, and is deleted after the next snapshot.",
-		Steps:   fixed("Nothing, unless the disk fills up."),
+		Meaning: "An old WAL file is still needed and will be deleted after the next snapshot.",
+		Steps:   fixed("No action is needed unless the disk fills up."),
 	},
 	{
 		ID: StorageVersionPending, Runbook: "EtcdVersionSkew",
-		Meaning: "The member could not record its storage version yet, and tries again.",
-		Steps:   fixed("Nothing, unless it goes on for minutes."),
+		Meaning: "The member could not record its storage version yet and will retry.",
+		Steps:   fixed("No action is needed unless this continues for minutes."),
 	},
 	{
 		ID:      SimpleTokens,
-		Meaning: "etcd uses its default kind of token.",
-		Steps:   fixed("With authentication, consider --auth-token=jwt."),
+		Meaning: "etcd is using its default token type.",
+		Steps:   fixed("If authentication is enabled, consider --auth-token=jwt."),
 	},
 	{
 		ID:      SharedPort,
-		Meaning: "HTTP and gRPC share a port, as by default.",
-		Steps:   fixed("Under heavy load, consider --listen-client-http-urls. Health checks, scrapes and clients of the gateway must then use that port."),
+		Meaning: "HTTP and gRPC share a port, which is the default.",
+		Steps:   fixed("Under heavy load, consider --listen-client-http-urls. Health checks, scrapes and gateway clients must then use that port."),
 	},
 	{
 		ID:      DefaultDataDir,
-		Meaning: "The data directory is the default one, below the working directory.",
-		Steps:   fixed("If the data must last, stop the member, move that directory, and set --data-dir to it. With only the flag, it starts empty."),
+		Meaning: "The member is using the default data directory, under its working directory.",
+		Steps: fixed("If the data must persist, stop the member, move that directory, and set --data-dir to it. " +
+			"If you only set the flag, the member starts empty."),
 	},
 	{
 		ID:      ConfigFileOverrides,
-		Meaning: "etcd reads a configuration file, and so ignores all other flags and variables.",
+		Meaning: "etcd is using a configuration file, so it ignores all other flags and environment variables.",
 		Steps:   fixed("If a setting has no effect, put it into the file."),
 	},
 	{
 		ID:      DefaultName,
-		Meaning: "The member has no name of its own.",
+		Meaning: "The member is using the default name.",
 		Steps:   fixed("In a cluster, set --name. Without --data-dir, that also changes the directory in which etcd looks for its data."),
 	},
 	{
 		ID:      DataDirOpen,
-		Meaning: "Other users can enter the data directory.",
-		Steps:   fixed("If the user of etcd owns it, set its mode to 700."),
+		Meaning: "Other users can access the data directory.",
+		Steps:   fixed("If etcd's user owns the directory, set its mode to 700."),
 	},
 	{
 		ID: SlowLine, Runbook: "EtcdSlowApplies",
-		Meaning: "The member was slow. One line does not say why.",
-		Steps:   fixed("Give explain the whole log of the members."),
+		Meaning: "The member was slow. A single line does not show why.",
+		Steps:   fixed("Run explain on the members' complete logs."),
 	},
 	{
 		ID:      PortChecked,
-		Meaning: "A connection was closed before a TLS handshake was complete, as port checks and load balancers do.",
-		Steps:   fixed("Nothing, unless a client at that address cannot connect."),
+		Meaning: "A connection was closed before a TLS handshake was complete, which is typical of port checks and load balancers.",
+		Steps:   fixed("No action is needed unless a client at that address cannot connect."),
 	},
 	{
 		ID: HandshakeEnded,
-		Meaning: "TLS had begun, as the server name shows, and the client closed the connection during the handshake. Probes do that, and so do " +
-			"clients that give up or do not accept etcd's certificate.",
-		Steps: fixed("It does no harm to etcd. Find the client at that address, which for 127.0.0.1 is on the same host or in the same pod, and " +
-			"see whether it reports errors."),
+		Meaning: "The client closed the connection during the TLS handshake, after sending a server name. " +
+			"Probes do that, and so do clients that give up or do not accept etcd's certificate.",
+		Steps: fixed("This is harmless to etcd. Find the client at that address (127.0.0.1 means the same host or pod) and check whether " +
+			"it reports errors."),
 	},
 })}

@@ -26,25 +26,27 @@ const newAddress = "tasks#a-member-has-a-new-address"
 
 var peers = subject{name: Peers, detectors: []func(*search){eachMember(findClosedPeerPort), eachMember(findLocalURLs), findOddPeerURL}, checks: []Check{
 	{
-		ID: PeerPortClosed, Meaning: "No connection can be made to the peer URL of a member that is not down.", Needs: []Source{PeerPorts},
-		Limits:   "A firewall often keeps clients from all peer ports, so a member counts only if it is in trouble, or if the port of another is open.",
+		ID: PeerPortClosed, Meaning: "A member is not down, but connections to its peer URL are failing.", Needs: []Source{PeerPorts},
+		Limits: "Firewalls often block clients from all peer ports, so a member is reported only if it has a problem or another member's " +
+			"peer port is open.",
 		Explains: []ID{MemberUnstarted, PartitionSuspected, MemberUnconfirmed, SlowNetwork}, Runbook: newAddress, Steps: openPeerPort,
 		Traits: Steady, Alert: CatchAll,
 	},
 	{
-		ID: PeerURLLocal, Meaning: "A member serves clients on the network, but its peer URL leads to its own host only.", Needs: []Source{ClientAPI},
+		ID: PeerURLLocal, Meaning: "A member serves clients on the network, but its peer URL is reachable only from its own host.",
+		Needs:  []Source{ClientAPI},
 		Traits: Steady, Explains: []ID{PeerPortClosed}, Runbook: newAddress, Steps: updatePeerURL("Before you add a member on another host"),
 	},
 	{
-		ID: PeerURLOdd, Meaning: "Only one member has its peer URL on another host than its client URLs.", Needs: []Source{ClientAPI},
+		ID: PeerURLOdd, Meaning: "Only one member has its peer URL on a different host from its client URLs.", Needs: []Source{ClientAPI},
 		Traits: Steady, Explains: []ID{PeerPortClosed}, Runbook: newAddress, Steps: updatePeerURL("If it has moved"),
 	},
 	{
-		ID: ClientURLLocal, Meaning: "A member that serves clients on the network advertises only addresses of each client's own host.",
-		Needs: []Source{ClientAPI}, Steps: fixed("Set --advertise-client-urls to an address that its clients reach."),
+		ID: ClientURLLocal, Meaning: "A member that serves clients on the network advertises only addresses that point to each client's own host.",
+		Needs: []Source{ClientAPI}, Steps: fixed("Set --advertise-client-urls to an address that clients can reach."),
 	},
 	byRule("peer_round_trip_slow", "EtcdPeerRoundTripSlow", "Round trips between two members are slow."),
-	byRule("heartbeat_send_failures", "EtcdServerHeartbeatSendFailures", "The leader sends heartbeats late."),
+	byRule("heartbeat_send_failures", "EtcdServerHeartbeatSendFailures", "The leader is sending heartbeats late."),
 	byRule("snapshot_send_failing", "EtcdServerSnapshotSendFailing", "The leader cannot send a snapshot to a member."),
 }}
 
@@ -79,7 +81,7 @@ func (e *Evidence) peerPortFigures(m *cluster.Member) (figures []string) {
 }
 
 var whyClosed = map[cluster.Reason]string{
-	cluster.ReasonRefused:     "nothing listens at its peer URL",
+	cluster.ReasonRefused:     "nothing is listening at its peer URL",
 	cluster.ReasonUnreachable: "there is no route to its peer URL",
 	cluster.ReasonDNS:         "the host name does not resolve in its peer URL",
 }
@@ -104,12 +106,12 @@ func findClosedPeerPort(s *search, m *cluster.Member) {
 		return
 	}
 
-	state := "answers clients, but"
+	state := "is responding to clients, but"
 	if !m.Started {
 		state = "has not joined, and"
 	}
 	f := s.add(PeerPortClosed, cluster.Warning, m.Label, "Member %s %s %s %s, as seen from here.",
-		m.Label, state, cmp.Or(whyClosed[port.Failure.Reason], "nothing answers at its peer URL"), cluster.SafeEndpoint(port.URL))
+		m.Label, state, cmp.Or(whyClosed[port.Failure.Reason], "nothing is responding at its peer URL"), cluster.SafeEndpoint(port.URL))
 	f.Figures, f.Detail = []string{cluster.SafeEndpoint(port.Failure.Text)}, string(port.Failure.Reason)
 	f.briefs = withReasons("We cannot connect to the peer URL", cluster.EndpointFailure{Failure: *port.Failure})
 }
@@ -125,16 +127,18 @@ func findLocalURLs(s *search, m *cluster.Member) {
 	case allLocal(listed.ClientURLs) && remote:
 		findLocalClientURL(s, m)
 	case allLocal(listed.PeerURLs) && !allLocal(listed.ClientURLs):
-		s.add(PeerURLLocal, cluster.Info, m.Label, "Member %s has the peer URL %s, which leads nowhere from other machines, so no member can join "+
-			"from there, and adding a voting one costs the quorum. New flags do not change the member list.", m.Label, cluster.SafeEndpoint(listed.PeerURLs[0]))
+		s.add(PeerURLLocal, cluster.Info, m.Label, "Member %s has the peer URL %s, which other machines cannot reach. "+
+			"No member can join from another machine, and adding a voting member there would lose the quorum. "+
+			"New flags do not change the member list.", m.Label, cluster.SafeEndpoint(listed.PeerURLs[0]))
 	}
 }
 
 // findLocalClientURL is for a cluster that is known to serve other hosts.
 func findLocalClientURL(s *search, m *cluster.Member) {
 	if listed := cluster.Listed(s.Verdict.List, m.ID); allLocal(listed.ClientURLs) {
-		s.add(ClientURLLocal, cluster.Info, m.Label, "Member %s advertises only %s, which leads each client to its own host. Clients that take "+
-			"their endpoints from the member list, as Patroni and Milvus do, then fail or call it unhealthy.", m.Label, cluster.SafeEndpoint(listed.ClientURLs[0]))
+		s.add(ClientURLLocal, cluster.Info, m.Label, "Member %s advertises only %s, which points each client to its own host. "+
+			"Clients that take their endpoints from the member list, as Patroni and Milvus do, "+
+			"then fail or report the member as unhealthy.", m.Label, cluster.SafeEndpoint(listed.ClientURLs[0]))
 	}
 }
 
@@ -156,8 +160,9 @@ func findOddPeerURL(s *search) {
 
 	if len(odd) == 1 && usual {
 		label := s.Verdict.LabelOf(odd[0].ID)
-		s.add(PeerURLOdd, cluster.Info, label, "Member %s has the peer URL %s and serves clients at %s, and is the only one whose two addresses differ. "+
-			"If it has moved, the others cannot connect to it, and it will not catch up once it falls behind.",
+		s.add(PeerURLOdd, cluster.Info, label, "Member %s has the peer URL %s and serves clients at %s. "+
+			"It is the only member whose two addresses differ. If it has moved, the others cannot connect to it, "+
+			"and it will not catch up once it falls behind.",
 			label, cluster.SafeEndpoint(odd[0].PeerURLs[0]), cluster.SafeEndpoint(odd[0].ClientURLs[0]))
 	}
 }
@@ -192,20 +197,23 @@ func openPeerPort(s *Situation, f Finding) []display.Step {
 	m := s.member(f.Member)
 	switch reason := cluster.Reason(f.Detail); {
 	case reason == cluster.ReasonDNS:
-		return do("Make that name resolve on the hosts of all members. If it is wrong, correct the peer URL in the member list.")
+		return do("Make that name resolve on every member's host. If it is wrong, correct the peer URL in the member list.")
 	case reason != cluster.ReasonRefused:
-		return do(onHost(f.Member)+", check that it has this address, and that no firewall there or on the way blocks the peer port:",
+		return do(onHost(f.Member)+", check that the host has this address and that no firewall there or on the way is blocking the peer port:",
 			"ip -brief address", "nft list ruleset")
 	case m != nil && !m.Started:
-		return []display.Step{s.lookAtMember(onHost(f.Member) + ", check whether etcd runs, and whether --listen-peer-urls has this address:")}
+		return []display.Step{s.lookAtMember(onHost(f.Member) + ", check whether etcd is running and whether --listen-peer-urls " +
+			"includes this address:")}
 	}
-	return do(onHost(f.Member)+", compare the addresses at which etcd listens with its peer URL. If they agree, a firewall rejects us:", "ss -ltnp")
+	return do(onHost(f.Member)+", compare etcd's listen addresses with its peer URL. If they match, a firewall is rejecting our connections:",
+		"ss -ltnp")
 }
 
 // updatePeerURL begins with a condition, because the peer URL may work as it is, and a wrong one cuts the member off.
 func updatePeerURL(when string) func(*Situation, Finding) []display.Step {
 	return func(s *Situation, f Finding) []display.Step {
-		return do(when+", let it listen at an address that the others can reach (--listen-peer-urls). With TLS, its certificate must name that. "+
-			"Then put it into the member list:", s.ctl("member update "+display.ShellQuote(f.Member)+" --peer-urls=URL"))
+		return do(when+", make this member listen on an address that the others can reach (--listen-peer-urls). "+
+			"With TLS, its certificate must cover that address. "+
+			"Then update the member list:", s.ctl("member update "+display.ShellQuote(f.Member)+" --peer-urls=URL"))
 	}
 }

@@ -34,12 +34,12 @@ const (
 
 var quorum = subject{name: Quorum, detectors: []func(*search){findSplit, findQuorum, findStrayEndpoints, findTolerance, findEvenVoters}, checks: []Check{
 	{
-		ID: NotObserved, Meaning: "The first round of requests has not ended.", Needs: []Source{ClientAPI}, Traits: DecidesHealth,
+		ID: NotObserved, Meaning: "The first round of requests has not finished.", Needs: []Source{ClientAPI}, Traits: DecidesHealth,
 		Steps:   fixed("Wait a few seconds."),
 		NoAlert: onlyUnknown,
 	},
 	{
-		ID: SplitBrain, Meaning: "Two leaders serve linearizable reads at the same time.", Needs: []Source{ClientAPI},
+		ID: SplitBrain, Meaning: "Two leaders are serving linearizable reads simultaneously.", Needs: []Source{ClientAPI},
 		Traits: DecidesHealth | Consistency | Steady, Alert: "EtcdSplitBrain", Explains: []ID{DataInconsistent, MemberDataDiffers},
 		Steps: fixed("Stop all writes to both halves, then check which leader each member follows:", showStatus),
 	},
@@ -48,37 +48,38 @@ var quorum = subject{name: Quorum, detectors: []func(*search){findSplit, findQuo
 		Traits: DecidesHealth | Consistency | Steady, Alert: "EtcdClusterIDMismatch",
 		Explains: []ID{QuorumLost, QuorumUnknown, ToleranceUnknown, MemberUnknown, PartitionSuspected, CauseUnknown, MemberWaitsForPeers},
 		Steps: func(s *Situation, f Finding) []display.Step {
-			find := display.Do("Find the member that was started as a new cluster, or restored alone. "+checkPaths+
+			find := display.Do("Find the member that was started as a new cluster, or restored on its own. "+checkPaths+
 				" This prints the ClusterID of each endpoint:",
 				s.ctl("endpoint status -w fields"))
 			return append(s.joinInstead(f.Member), find)
 		},
 	},
 	{
-		ID: NotEtcd, Meaning: "The server only imitates etcd, as kine does.", Needs: []Source{ClientAPI}, Traits: DecidesHealth,
+		ID: NotEtcd, Meaning: "The server only emulates etcd, as kine does.", Needs: []Source{ClientAPI}, Traits: DecidesHealth,
 		Runbook: "platforms#k3s-and-rke2", Steps: fixed("Monitor the database behind that server instead."),
 	},
 	{
-		ID: Unreachable, Meaning: "No endpoint answers.", Needs: []Source{ClientAPI}, Traits: DecidesHealth | Connection | Steady,
+		ID: Unreachable, Meaning: "No endpoint is responding.", Needs: []Source{ClientAPI}, Traits: DecidesHealth | Connection | Steady,
 		Alert: "EtcdClusterUnreachable", Kinds: []string{"cluster_unreachable"},
 		Explains: []ID{MemberDown, MemberUnknown, CauseUnknown}, Steps: findOutWhatIsDown,
 	},
 	{
-		ID: QuorumUnknown, Meaning: "The answers prove neither that there is a quorum nor that it is lost.", Needs: []Source{ClientAPI},
+		ID: QuorumUnknown, Meaning: "The responses do not show whether the cluster has a quorum.", Needs: []Source{ClientAPI},
 		Traits: DecidesHealth | Outage | Connection | Steady, Runbook: "EtcdMonitorScrapeErrors", Steps: findOutAboutQuorum,
 	},
 	{
-		ID: QuorumLost, Meaning: "Members answer, but no voting member can serve a linearizable read.", Needs: []Source{ClientAPI},
+		ID: QuorumLost, Meaning: "Members are responding, but no voting member can serve a linearizable read.", Needs: []Source{ClientAPI},
 		Traits: DecidesHealth | Outage | Connection | Steady, Alert: "EtcdQuorumLost",
 		Limits: fmt.Sprintf("A read must have waited for %s.", display.Duration(cluster.MinReadWait)), Steps: regainQuorum,
 	},
 	{
-		ID: EndpointNotMember, Meaning: "A configured endpoint of a cluster of one or two belongs to no member, and does not answer.",
+		ID: EndpointNotMember, Meaning: "In a cluster of one or two members, a configured endpoint belongs to no member and is not responding.",
 		Needs: []Source{ClientAPI}, Traits: DecidesHealth | Steady, Alert: "EtcdMemberDown", Explains: []ID{NoFaultTolerance}, Steps: addOrForget,
 	},
 	{
-		ID: MembersUnknown, Meaning: "There is a quorum, but no member returns the member list.", Needs: []Source{ClientAPI}, Traits: DecidesHealth,
-		Steps:   fixed("Check that the endpoints lead to the members themselves, and that our user may read this list:", showMembers),
+		ID: MembersUnknown, Meaning: "There is a quorum, but no member is returning the member list.",
+		Needs: []Source{ClientAPI}, Traits: DecidesHealth,
+		Steps:   fixed("Check that the endpoints point directly to the members and that our user is permitted to read this list:", showMembers),
 		NoAlert: onlyUnknown,
 	},
 	{
@@ -87,21 +88,21 @@ var quorum = subject{name: Quorum, detectors: []func(*search){findSplit, findQuo
 		NoAlert: onlyUnknown,
 	},
 	{
-		ID: NoFaultTolerance, Meaning: "The quorum is lost if one more member fails.", Needs: []Source{ClientAPI},
+		ID: NoFaultTolerance, Meaning: "The quorum will be lost if one more member fails.", Needs: []Source{ClientAPI},
 		Traits: DecidesHealth, Alert: "EtcdNoFaultTolerance", Steps: spareTheRest,
-		AlertDiffers: "The alert leaves out clusters of two, for which it would never end.",
+		AlertDiffers: "The alert excludes two-member clusters, where it would never resolve.",
 	},
 	{
-		ID: TooFewMembers, Meaning: "Fewer voting members answer than the configuration requires.", Needs: []Source{ClientAPI},
+		ID: TooFewMembers, Meaning: "Fewer voting members are responding than the configuration requires.", Needs: []Source{ClientAPI},
 		Traits: DecidesHealth, Thresholds: []string{config.ThresholdMinAvailableNodes}, Alert: "EtcdNoFaultTolerance", Steps: spareTheRest,
 	},
 	{
-		ID: StrayEndpoint, Meaning: "A configured endpoint of a larger cluster belongs to no member, and does not answer.",
+		ID: StrayEndpoint, Meaning: "In a larger cluster, a configured endpoint belongs to no member and is not responding.",
 		Needs: []Source{ClientAPI}, Alert: "EtcdMemberDown", Kinds: []string{"endpoint_down"}, Steps: addOrForget,
 	},
 	{
 		ID: EvenVoters, Meaning: "The number of voting members is even.", Needs: []Source{ClientAPI},
-		Steps: fixed("Run three or five."),
+		Steps: fixed("Run three or five voting members."),
 	},
 	byRule("leader_flapping", "EtcdLeaderFlapping", "The leader keeps changing."),
 	byRule("exporters_disagree", "EtcdNetworkPartition", "Two exporters disagree on whether there is a quorum."),
@@ -116,7 +117,7 @@ func findSplit(s *search) {
 	v := &s.Verdict
 	if cluster.IsTrue(v.SplitBrain.Leaders) {
 		f := s.add(SplitBrain, cluster.Critical, "",
-			"Two leaders are serving at the same time: the cluster has split in two, and the data of the halves is diverging.")
+			"Two leaders are serving at the same time: the cluster has split in two, and the halves are diverging.")
 		f.briefs = []string{SplitBrain.Check().Meaning}
 	}
 	if cluster.IsTrue(v.SplitBrain.ClusterID) {
@@ -130,17 +131,17 @@ func findQuorum(s *search) {
 	case v.Start.IsZero():
 		s.add(NotObserved, cluster.SeverityUnknown, "", "The cluster has not been checked yet.")
 	case !v.Up && v.Imitated():
-		s.add(NotEtcd, cluster.SeverityUnknown, "", "The server answers, but it only imitates etcd, so its health cannot be judged.")
+		s.add(NotEtcd, cluster.SeverityUnknown, "", "The server is responding, but it only emulates etcd, so its health cannot be assessed.")
 	case !v.Up && v.QuorumUnknown != cluster.UnknownDeadlineTooShort:
 		f := s.add(Unreachable, cluster.Critical, "", "%s", whyUnreachable(v.Failed))
 		f.Figures, f.notRunning = failures(v.Failed), allFailWith(v.Failed, cluster.ReasonRefused)
-		f.briefs = withReasons("Every endpoint fails", v.Failed...)
+		f.briefs = withReasons("All endpoints failed", v.Failed...)
 	case !v.HasQuorum.OK:
 		s.add(QuorumUnknown, cluster.SeverityUnknown, "",
 			"It is not known whether the cluster has a quorum: %s.", cmp.Or(whyQuorumUnknown[v.QuorumUnknown], string(v.QuorumUnknown)))
 	case cluster.IsFalse(v.HasQuorum):
 		f := s.add(QuorumLost, cluster.Critical, "", "The quorum is lost: no voting member can serve a linearizable read, as seen from here.")
-		f.briefs = []string{"Members answer, but our linearizable reads fail."}
+		f.briefs = []string{"Members respond, but linearizable reads are failing."}
 		voters, known := v.Voters.Get()
 		f.byOutage = known && 2*len(votersDown(v)) >= voters
 	}
@@ -149,14 +150,14 @@ func findQuorum(s *search) {
 // whyUnreachable names the reason if it is the same certificate error everywhere.
 func whyUnreachable(failed []cluster.EndpointFailure) string {
 	if len(failed) == 0 {
-		return "No endpoint answers."
+		return "No endpoint is responding."
 	}
 
 	switch reason := failed[0].Failure.Reason; {
 	case !reason.TLS() || !allFailWith(failed, reason):
-		return "No endpoint answers."
+		return "No endpoint is responding."
 	case reason == cluster.ReasonTLSExpired:
-		return "The certificates of the members have expired or are not valid yet: no client that checks them can connect."
+		return "The members' certificates have expired or are not valid yet: no client that verifies them can connect."
 	default:
 		return "No TLS connection can be made. " + reason.Help()
 	}
@@ -182,15 +183,15 @@ func failures(failed []cluster.EndpointFailure) (figures []string) {
 }
 
 var whyQuorumUnknown = map[cluster.Unknown]string{
-	cluster.UnknownNoAnswer:          "no member answers",
-	cluster.UnknownAuth:              "the members reject our requests, because we are not logged in, or lack a permission",
-	cluster.UnknownTLS:               "the TLS handshake fails",
-	cluster.UnknownLearnerOnly:       "only learners answer",
-	cluster.UnknownProxy:             "only a proxy answers",
+	cluster.UnknownNoAnswer:          "no member is responding",
+	cluster.UnknownAuth:              "the members are rejecting our requests because we are not logged in or lack a permission",
+	cluster.UnknownTLS:               "the TLS handshake is failing",
+	cluster.UnknownLearnerOnly:       "only learners are responding",
+	cluster.UnknownProxy:             "only a proxy is responding",
 	cluster.UnknownNoMemberList:      "no member returned the member list",
 	cluster.UnknownUnconfigured:      "some voting members are not reachable through any endpoint",
 	cluster.UnknownDeadlineTooShort:  "we had less than two seconds for a read",
-	cluster.UnknownInconclusiveReads: "reads fail, but not in a way that proves the quorum lost",
+	cluster.UnknownInconclusiveReads: "reads are failing, but not in a way that proves a loss of quorum",
 }
 
 // findStrayEndpoints lets them decide the health only if the cluster cannot lose a member. A larger
@@ -203,10 +204,10 @@ func findStrayEndpoints(s *search) {
 
 	var f *Finding
 	if voters, known := s.Verdict.Voters.Get(); known && voters < 3 {
-		f = s.add(EndpointNotMember, cluster.Warning, "", "The cluster has only %s. Nothing answers at %s, and no member is missing.",
+		f = s.add(EndpointNotMember, cluster.Warning, "", "The cluster has only %s. Nothing is responding at %s, and no member is missing.",
 			display.Count(voters, "voting member"), stray)
 	} else {
-		f = s.add(StrayEndpoint, cluster.Info, "", "Nothing answers at %s, and no member is missing.", stray)
+		f = s.add(StrayEndpoint, cluster.Info, "", "Nothing is responding at %s, and no member is missing.", stray)
 	}
 
 	ofMember := func(f cluster.EndpointFailure) bool { return f.Member != "" }
@@ -233,12 +234,13 @@ func findTolerance(s *search) {
 			"the state of some of the %d voting members is unknown.", voters)
 	case tolerance < 1 && voters > 1 && s.hasUnseenVotes():
 		f := s.add(NoFaultTolerance, cluster.Warning, "", "The cluster has a quorum, but it may not survive the loss of another member: "+
-			"it is not known which of those that do not answer us still vote.")
+			"it is not known which of the unresponsive members are still voting.")
 		f.runs = true
 	case tolerance < 1 && voters > 1:
 		s.add(NoFaultTolerance, cluster.Warning, "", "The cluster has a quorum, but cannot afford to lose another member.")
 	case upKnown && up < min(required, voters):
-		s.add(TooFewMembers, cluster.Warning, "", "%d of %d voting members answer, but min_available_nodes requires %d.", up, voters, required)
+		s.add(TooFewMembers, cluster.Warning, "",
+			"%d of %d voting members are responding, but min_available_nodes requires %d.", up, voters, required)
 	}
 }
 
@@ -269,14 +271,14 @@ func findOutWhatIsDown(s *Situation, _ Finding) []display.Step {
 	silent := func(f cluster.EndpointFailure) bool { return !f.Failure.Reason.TLS() && !foreign(f) }
 
 	if slices.ContainsFunc(failed, foreign) {
-		steps = append(steps, display.Do("Check the port of the endpoint, which does not speak the protocol of etcd's clients. "+
-			"They use port 2379; port 2380 is for other members, and 2381 often has only metrics."))
+		steps = append(steps, display.Do("Check the endpoint's port, which is not serving etcd's client protocol. Clients use port 2379; "+
+			"port 2380 is for peers, and 2381 often serves only metrics."))
 	}
 	if (len(failed) == 0 || slices.ContainsFunc(failed, silent)) && !s.logsShowWhyAllStopped() {
 		steps = append(steps, s.lookAtMember("Find out whether the network or etcd is down. On the members' hosts:"))
 	}
 	if slices.ContainsFunc(failed, func(f cluster.EndpointFailure) bool { return f.Failure.Reason == cluster.ReasonDNS }) {
-		steps = append(steps, display.Do("A host name does not resolve here. Correct it in --endpoints, or use the address."))
+		steps = append(steps, display.Do("A host name does not resolve here. Correct it in --endpoints, or use an IP address."))
 	}
 	return steps
 }
@@ -297,9 +299,9 @@ func findOutAboutQuorum(s *Situation, f Finding) (steps []display.Step) {
 }
 
 func regainQuorum(s *Situation, _ Finding) []display.Step {
-	look := display.Do("Check the view of each member. Those that run still answer serializable reads, with old data: "+
-		"their leases and keys do not expire.", showStatus)
-	repair := display.Do("If members are lost for good, this prints how to continue with those that are left. It changes nothing:",
+	look := display.Do("Check each member's view of the cluster. Running members still serve serializable reads, but the data is stale: "+
+		"leases and keys do not expire.", showStatus)
+	repair := display.Do("If members are lost for good, this prints how to continue with the remaining members. It changes nothing:",
 		s.ctl("repair quorum"))
 
 	down := slices.DeleteFunc(votersDown(&s.Verdict), func(label string) bool {
@@ -319,7 +321,7 @@ func regainQuorum(s *Situation, _ Finding) []display.Step {
 	}
 	if slices.ContainsFunc(s.findings, mayRun) {
 		what = "Bring back the missing members (" + display.List(down) + "): check their hosts and the network, " +
-			"and start those that have stopped with their existing data."
+			"and start any stopped members with their existing data."
 	}
 	start := s.where().Do(what+" A leader is elected as soon as enough of them are back. Do not remove members, and do not use --force-new-cluster.",
 		platform.Site.Resume)
@@ -338,8 +340,9 @@ func votersDown(v *cluster.Verdict) (labels []string) {
 
 func addOrForget(s *Situation, _ Finding) []display.Step {
 	return []display.Step{
-		s.lookAtMember("If a member should run at that endpoint, find out on its host why it does not:"),
-		display.Do("Then add it to the cluster, as the runbook describes. If none should run there, take the endpoint out of the configuration."),
+		s.lookAtMember("If a member should be running at that endpoint, check on its host why it is not:"),
+		display.Do("Then add it to the cluster, as the runbook describes. " +
+			"If no member should be there, remove the endpoint from the configuration."),
 	}
 }
 
@@ -347,7 +350,7 @@ func spareTheRest(s *Situation, _ Finding) []display.Step {
 	if s.Verdict.Voters == cluster.Known(2) && s.Verdict.VotersConfirmed == cluster.Known(2) {
 		return do("Add a third voting member. Until then, restarting either member interrupts all clients.")
 	}
-	return do("Until all voting members work again, do not restart, upgrade or defragment one that does.")
+	return do("Do not restart, upgrade or defragment a working member until all voting members are working again.")
 }
 
 // logsShowWhyAllStopped reports whether there is a log for each endpoint that shows why its member does not run.

@@ -50,7 +50,7 @@ func whoAnswered(v *cluster.Verdict) (figures []string) {
 			}
 		}
 		if len(endpoints) > 0 {
-			figures = append(figures, fmt.Sprintf("The cluster %v answers at %s.", id, display.List(endpoints)))
+			figures = append(figures, fmt.Sprintf("Cluster %v is responding at %s.", id, display.List(endpoints)))
 		}
 	}
 	return figures

@@ -52,40 +52,43 @@ var spaces = subject{name: Space, detectors: []func(*search){findAlarms, eachMem
 		Alert:      "EtcdDatabaseNearQuota", Kinds: []string{"apiserver_database_near_quota"}, Steps: freeSpace,
 	},
 	{
-		ID: DatabaseFillingUp, Meaning: "A database will soon reach its quota if it goes on growing.", Needs: []Source{ClientAPI}, Traits: DecidesHealth,
-		Limits: fmt.Sprintf("Soon is within %s, once %.0f %% of the quota is used. A single burst does not count.", display.Duration(fillingWithin), 100*fillingFrom),
-		Alert:  "EtcdDatabaseFillingUp", Kinds: []string{"apiserver_database_filling_up"}, Steps: freeSpace,
-		AlertDiffers: "The alert looks a day ahead, because it has six hours of history, and we may have only minutes.",
+		ID: DatabaseFillingUp, Meaning: "A database will soon reach its quota if it keeps growing.",
+		Needs: []Source{ClientAPI}, Traits: DecidesHealth,
+		Limits: fmt.Sprintf("Reported if the quota would be reached within %s and at least %.0f %% of it is already used. "+
+			"A single burst does not count.", display.Duration(fillingWithin), 100*fillingFrom),
+		Alert: "EtcdDatabaseFillingUp", Kinds: []string{"apiserver_database_filling_up"}, Steps: freeSpace,
+		AlertDiffers: "The alert looks a day ahead because it has six hours of history, whereas this check may have only minutes.",
 	},
 	{
 		ID: DatabaseGrowing, Meaning: "A database is growing fast, but it is still small or was observed only briefly.", Needs: []Source{ClientAPI},
-		Limits: "It would reach its quota within " + display.Duration(fillingWithin) + ".", Runbook: "EtcdDatabaseFillingUp",
+		Limits: "Reported if the database would reach its quota within " + display.Duration(fillingWithin) + ".", Runbook: "EtcdDatabaseFillingUp",
 		Steps: func(s *Situation, _ Finding) []display.Step {
 			return do("If you did not expect this, find out which keys are being written:", s.ctl("census --live=30s"))
 		},
 	},
 	{
-		ID: CompactionStopped, Meaning: "Kubernetes writes to the cluster, but no longer compacts it.", Needs: []Source{MemberMetrics},
-		Traits: DecidesHealth, Limits: "It takes three of the usual intervals, and at least 20 minutes.",
+		ID: CompactionStopped, Meaning: "Kubernetes is writing to the cluster but no longer compacting it.", Needs: []Source{MemberMetrics},
+		Traits: DecidesHealth, Limits: "Reported after three of the usual compaction intervals, and at least 20 minutes.",
 		Alert: "EtcdCompactionStalled", Kinds: []string{"compaction_stalled"},
-		AlertDiffers: "The alert waits two hours, because it is for all clusters, and does not know how often they are compacted.",
+		AlertDiffers: "The alert waits two hours because it applies to all clusters and does not know how often they are compacted.",
 		Explains:     []ID{DatabaseFillingUp},
-		Steps: fixed("Find out whether the API servers still compact etcd: the flag must be missing or not 0, and the log without errors about it. "+
-			"If it is 0 on purpose, the members need --auto-compaction-retention.",
+		Steps: fixed("Find out whether the API servers are still compacting etcd: "+
+			"the flag must be unset or non-zero, and the log must show no compaction errors. "+
+			"If the flag is 0 on purpose, the members need --auto-compaction-retention.",
 			"kubectl -n kube-system get pods -l component=kube-apiserver -o yaml | grep etcd-compaction-interval",
 			"kubectl -n kube-system logs -l component=kube-apiserver --tail=-1 | grep -i compact"),
 	},
 	{
 		ID: NeverCompacted, Meaning: "A cluster that Kubernetes does not use has never been compacted.", Needs: []Source{MemberMetrics},
-		Limits: "It takes " + display.Count(longHistory, "revision") + ".", Runbook: "EtcdCompactionStalled",
-		Steps: fixed("Unless an application needs the whole history or compacts it, start every member with --auto-compaction-retention=1h. " +
-			"The first compaction comes an hour later."),
+		Limits: "Reported once there are " + display.Count(longHistory, "revision") + ".", Runbook: "EtcdCompactionStalled",
+		Steps: fixed("Unless an application needs the whole history or does its own compaction, " +
+			"start every member with --auto-compaction-retention=1h. The first compaction runs an hour later."),
 	},
 	byRule("database_fragmented", "EtcdDatabaseFragmented", "More than half of a database is free space."),
-	byRule("database_resource_large", "EtcdDatabaseResourceLarge", "A census shows that one prefix or resource fills the database."),
+	byRule("database_resource_large", "EtcdDatabaseResourceLarge", "A census shows that one prefix or resource is filling the database."),
 	byRule("keys_growth", "EtcdServerKeysGrowth", "The number of keys has doubled within a day."),
-	byRule("apiserver_resource_large", "EtcdAPIServerResourceLarge", "The API server reports that one resource fills the database."),
-	byRule("apiserver_resource_growing", "EtcdAPIServerResourceGrowing", "The objects of one resource have more than doubled within a day."),
+	byRule("apiserver_resource_large", "EtcdAPIServerResourceLarge", "The API server reports that one resource is filling the database."),
+	byRule("apiserver_resource_growing", "EtcdAPIServerResourceGrowing", "The object count of one resource has more than doubled within a day."),
 }}
 
 func findAlarms(s *search) {
@@ -97,7 +100,7 @@ func findAlarms(s *search) {
 }
 
 var alarmBriefs = map[string][]string{
-	cluster.NoSpace: {"A database was at its space quota."},
+	cluster.NoSpace: {"A database reached its space quota."},
 	cluster.Corrupt: {"etcd reports corrupt data."},
 }
 
@@ -107,11 +110,11 @@ func describeAlarm(alarm cluster.Alarm, label string, listed bool) string {
 	listed = listed && alarm.Member != cluster.NoMember
 	switch {
 	case listed && alarm.Type == cluster.NoSpace:
-		return fmt.Sprintf("Member %s was at its space quota (alarm %s): the cluster rejects writes.", label, kind)
+		return fmt.Sprintf("Member %s reached its space quota (%s alarm): the cluster is rejecting writes.", label, kind)
 	case listed && alarm.Type == cluster.Corrupt:
-		return fmt.Sprintf("etcd reports the data of member %s as corrupt (alarm %s): the cluster rejects writes.", label, kind)
+		return fmt.Sprintf("etcd reports the data of member %s as corrupt (%s alarm): the cluster is rejecting writes.", label, kind)
 	case listed:
-		return fmt.Sprintf("Alarm %s is active on member %s.", kind, label)
+		return fmt.Sprintf("The %s alarm is active on member %s.", kind, label)
 	}
 
 	named, effect := "member "+label+", which is not in the member list", ""
@@ -120,11 +123,11 @@ func describeAlarm(alarm cluster.Alarm, label string, listed bool) string {
 	}
 	switch {
 	case alarm.Member == cluster.NoMember && alarm.Type == cluster.Corrupt:
-		effect = ": the data of the members differ, and the cluster rejects writes"
+		effect = ": the members have different data, and the cluster is rejecting writes"
 	case alarm.Type == cluster.Corrupt, alarm.Type == cluster.NoSpace:
-		effect = ": the cluster rejects writes"
+		effect = ": the cluster is rejecting writes"
 	}
-	return fmt.Sprintf("Alarm %s is active and names %s%s.", kind, named, effect)
+	return fmt.Sprintf("The %s alarm is active and refers to %s%s.", kind, named, effect)
 }
 
 func findLargeDatabase(s *search, m *cluster.Member) {
@@ -144,7 +147,7 @@ func findLargeDatabase(s *search, m *cluster.Member) {
 		return
 	}
 
-	const near = "The database of member %s uses %d%% of its quota of %s."
+	const near = "The database of member %s is using %d%% of its %s quota."
 	minFree := s.limit(config.ThresholdMinFreeQuotaRatio)
 	switch used := size / quota; {
 	case s.exceeds(used, config.ThresholdDBQuotaRatioCritical):
@@ -182,11 +185,12 @@ func findGrowth(s *search, m *cluster.Member, size int64, quota float64) {
 	observedEnough := left < forecastReach*growth.Over.Seconds()
 	if observedEnough && float64(size) > fillingFrom*quota {
 		s.add(DatabaseFillingUp, cluster.Warning, m.Label,
-			"The database of member %s will reach its quota in %s at the current rate of growth.", m.Label, display.Seconds(left))
+			"The database of member %s will reach its quota in %s at the current growth rate.", m.Label, display.Seconds(left))
 		return
 	}
 
-	s.add(DatabaseGrowing, cluster.Info, m.Label, "The database of member %s is growing by %s per second. If that continues, it reaches its quota in %s.",
+	s.add(DatabaseGrowing, cluster.Info, m.Label,
+		"The database of member %s is growing by %s per second. If that continues, it will reach its quota in %s.",
 		m.Label, display.Bytes(growth.Size), display.Seconds(left))
 }
 
@@ -199,9 +203,10 @@ func findStoppedCompaction(s *search) {
 	const format = "2006-01-02 15:04 UTC"
 	last, since := "The last compaction was at "+c.Last.UTC().Format(format), c.Last
 	if c.Last.IsZero() {
-		last, since = "There was none since the members started at "+c.Started.UTC().Format(format), c.Started
+		last, since = "There has been no compaction since the members started at "+c.Started.UTC().Format(format), c.Started
 	}
-	f := s.add(CompactionStopped, cluster.Warning, "", "Kubernetes has stopped compacting the cluster, so old revisions fill the database. %s.", last)
+	f := s.add(CompactionStopped, cluster.Warning, "",
+		"Kubernetes has stopped compacting the cluster, so old revisions are filling the database. %s.", last)
 	f.Since = since
 }
 
@@ -209,8 +214,9 @@ func findStoppedCompaction(s *search) {
 func findLongHistory(s *search) {
 	compacted, known := s.compactedAt().Get()
 	if revision := s.revision(); known && compacted <= 0 && revision >= longHistory && !cluster.IsTrue(s.Kubernetes) {
-		s.add(NeverCompacted, cluster.Info, "", "None of the %d revisions has been compacted, and without compaction the database grows with every "+
-			"write until it is full. If the members have a retention whose first period has not passed yet, that is expected.", revision)
+		s.add(NeverCompacted, cluster.Info, "", "None of the %d revisions has been compacted. "+
+			"Without compaction, the database grows with every write until it is full. "+
+			"This is expected if auto-compaction is configured and its first retention period has not passed yet.", revision)
 	}
 }
 

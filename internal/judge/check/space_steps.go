@@ -22,7 +22,8 @@ func endAlarm(s *Situation, f Finding) []display.Step {
 	case s.LogAlone:
 		return diagnoseFirst("Do not disarm the alarm yet.")
 	}
-	return do("This version of etcd-monitor does not know the alarm. Look it up in the documentation of your etcd before you disarm it:",
+	return do("This version of etcd-monitor does not recognise the alarm. "+
+		"Look it up in the documentation for your etcd version before you disarm it:",
 		"etcdctl alarm list")
 }
 
@@ -37,17 +38,17 @@ func freeSpace(s *Situation, f Finding) []display.Step {
 	case s.LogAlone:
 		return diagnoseFirst("Do not compact or delete anything yet.")
 	case v.QuorumUnknown == cluster.UnknownLearnerOnly:
-		return []display.Step{{Text: "Only learners answer, which reject the commands that free space. " +
+		return []display.Step{{Text: "Only learners are responding, and they reject the commands that free space. " +
 			"Add the client URL of a voting member to the endpoints, and run this diagnosis again."}}
 	case raised && !cluster.IsFalse(v.HasQuorum):
 		repair := display.Step{
-			Text: "Free space and disarm the alarm. This command prints its plan, and asks before it changes anything. " +
+			Text: "Free up space and disarm the alarm. This command prints its plan and asks before it changes anything. " +
 				"If it refuses or cannot finish, it prints what to run next:",
 			Commands: []string{s.ctl("repair nospace" + space.QuotaFlag(s.Quotas))},
 		}
 		return append([]display.Step{repair}, asRoot(s)...)
 	case !cluster.IsTrue(v.HasQuorum) || len(voters) == 0:
-		return do("Space can only be freed with a quorum, so bring that back first.")
+		return do("Space can only be freed with a quorum, so restore the quorum first.")
 	}
 	return append(asRoot(s), shrinkBeforeAlarm(s, space.Of(v, s.Quotas), voters)...)
 }
@@ -130,7 +131,8 @@ func asRoot(s *Situation) []display.Step {
 	if user == "" || user == "root" || s.Config.Operations.Enabled {
 		return nil
 	}
-	return do("The commands that free space need the role root. If " + user + " does not have it, put a user that does into ETCDCTL_USER and --user.")
+	return do("The commands that free space require the root role. If " + user + " does not have that role, set ETCDCTL_USER and --user " +
+		"to a user that does.")
 }
 
 // compactedUnevenly reports whether some members may have missed a compaction that others have done.
@@ -154,7 +156,7 @@ func compaction(s *Situation, through cluster.ID) []display.Step {
 	}
 
 	revision := s.revision()
-	const text = "Delete the old revisions. Watchers that are behind have to read their keys again:"
+	const text = "Delete the old revisions. Lagging watchers will have to read their keys again:"
 	switch at, known := s.compactedAt().Get(); {
 	case !known || revision == 0 || compactedUnevenly(s):
 		// Unlike etcdctl, ctl accepts that a member has nothing to compact, and finds a revision that all have.
@@ -175,9 +177,10 @@ func defragmentation(s *Situation, voters []cluster.ID) []display.Step {
 	step := display.Step{Text: "Defragment one member at a time, the leader last. A member does not serve requests while it is being defragmented:"}
 	switch {
 	case v.Voters.Or(0) == 1:
-		step.Text = "Defragment the only voting member. All clients have to wait meanwhile:"
+		step.Text = "Defragment the only voting member. All clients will have to wait until it finishes:"
 	case v.FailureTolerance.Or(0) == 0:
-		step.Text = "Defragment one member at a time, the leader last. The cluster has no member to spare, so all clients may have to wait meanwhile:"
+		step.Text = "Defragment one member at a time, the leader last. The cluster has no member to spare, " +
+			"so all clients may have to wait in the meantime:"
 	}
 	for _, id := range voters {
 		step.Commands = append(step.Commands, s.etcdctlAt(id, "--command-timeout=5m defrag"))
@@ -188,14 +191,14 @@ func defragmentation(s *Situation, voters []cluster.ID) []display.Step {
 // whatFills suggests to look at the keys. A census refuses to take a snapshot of a database that
 // is nearly full and still accepts writes.
 func whatFills(s *Situation) display.Step {
-	remedy := "the current keys fill it: delete those that are not needed"
+	remedy := "it is full of current keys: delete the ones you do not need"
 	if cluster.IsTrue(s.Kubernetes) { // It keeps the latest history, and a key deleted behind its back skips the finalizers.
-		remedy = "objects or the writes of the last minutes fill it: delete needless objects with kubectl or stop the writer,"
+		remedy = "it is full of objects or writes from the last few minutes: delete unneeded objects with kubectl or stop the writer,"
 	}
 
 	return display.Step{
-		Text: "If a database is still large then, " + remedy + " and run this diagnosis again, or raise --quota-backend-bytes. " + space.QuotaInFile +
-			" This shows the largest prefixes, and changes nothing:",
+		Text: "If a database is still large afterwards, " + remedy + " and run this diagnosis again, or raise --quota-backend-bytes. " + space.QuotaInFile +
+			" This read-only command shows the largest prefixes:",
 		Commands: []string{s.ctl("repair nospace --dry-run")},
 	}
 }

@@ -38,8 +38,8 @@ const (
 	degradedAfterStall = 5 * time.Minute
 )
 
-var fewSyncsLimit = fmt.Sprintf("The percentile is a lower bound, from the sum and the buckets of etcd's histogram. "+
-	"With fewer than 100 syncs, it takes %d slow ones, or %d that are half of all.", manySamples, fewSamples)
+var fewSyncsLimit = fmt.Sprintf("The percentile is a lower bound, calculated from the sum and buckets of etcd's histogram. "+
+	"With fewer than 100 syncs, the check requires %d slow syncs, or %d if they make up half of the total.", manySamples, fewSamples)
 
 var speed = subject{name: Speed, detectors: []func(*search){eachMember(findSlowSyncs), eachMember(findStalls), eachMember(findSlowReads)}, checks: []Check{
 	{
@@ -53,37 +53,39 @@ var speed = subject{name: Speed, detectors: []func(*search){eachMember(findSlowS
 		Limits: fewSyncsLimit, Alert: "EtcdBackendCommitSlow", Explains: []ID{ReadsSlow, CauseUnknown}, Steps: lookAtSyncs,
 	},
 	{
-		ID: MemberStallsRepeatedly, Meaning: "A member keeps standing still for seconds.", Needs: []Source{ClientAPI, MemberMetrics},
-		Traits: DecidesHealth | Slowness, Limits: fmt.Sprintf("It takes %d stalls in %s.", repeatedStalls, display.Duration(cluster.StallWindow)),
+		ID: MemberStallsRepeatedly, Meaning: "A member keeps stalling for seconds at a time.", Needs: []Source{ClientAPI, MemberMetrics},
+		Traits: DecidesHealth | Slowness, Limits: fmt.Sprintf("Reported after %d stalls in %s.", repeatedStalls, display.Duration(cluster.StallWindow)),
 		Alert: "EtcdMemberStalling", Kinds: []string{"member_stalling"}, Steps: lookAtDiskAndCPU,
 	},
 	{
-		ID: MemberStalled, Meaning: "A member has recently stood still for long enough that clients notice.", Needs: []Source{ClientAPI, MemberMetrics},
+		ID: MemberStalled, Meaning: "A member recently stalled long enough for clients to notice.", Needs: []Source{ClientAPI, MemberMetrics},
 		Traits: DecidesHealth | Slowness, Alert: "EtcdMemberStalling", Steps: lookAtDiskAndCPU,
-		Limits:       "It takes 2 seconds for the disk, and otherwise 4. It is reported for " + display.Duration(degradedAfterStall) + ".",
-		AlertDiffers: "One stall raises no alert, because it is over before anybody could act.",
+		Limits: "A disk stall must last 2 seconds, and any other stall 4 seconds. " +
+			"The finding is reported for " + display.Duration(degradedAfterStall) + ".",
+		AlertDiffers: "A single stall raises no alert because it is over before anybody could act.",
 	},
 	{
 		ID: ReadsSlow, Meaning: "Most linearizable reads through a member are slow.", Needs: []Source{ClientAPI},
 		Traits: DecidesHealth | Slowness, Thresholds: []string{config.ThresholdMaxLatency}, Alert: "EtcdProbeLatencyHigh", Kinds: []string{"latency_high"},
-		AlertDiffers: "The alert compares the 99th percentile with the threshold. We have too few reads for that, and wait until the median is twice as high.",
+		AlertDiffers: "The alert compares the 99th percentile with the threshold. " +
+			"This check has too few reads for that, so it waits until the median is twice the threshold.",
 		Steps: func(_ *Situation, f Finding) []display.Step {
-			return do(onHost(f.Member)+", check the disk and the CPU, and then the network to it:", showDisk, showCPU)
+			return do(onHost(f.Member)+", check the disk and the CPU, and then the network to that host:", showDisk, showCPU)
 		},
 	},
 	{
-		ID: DiskWasSlow, Meaning: "Too little is written to judge a disk now, but it has been slow since the member started.",
+		ID: DiskWasSlow, Meaning: "There are too few writes to assess a disk now, but it has been slow since the member started.",
 		Needs: []Source{MemberMetrics}, Thresholds: []string{config.ThresholdWALFsyncWarning}, Runbook: "EtcdWALFsyncSlow", Steps: lookAtDisk,
 	},
-	byRule("latency_slo_burn", "EtcdLatencySLOBurn", "Many of our probes are slow or fail."),
+	byRule("latency_slo_burn", "EtcdLatencySLOBurn", "Many of our probes are slow or failing."),
 	byRule("slow_applies", "EtcdSlowApplies", "A member is slow to apply requests."),
-	byRule("slow_read_index", "EtcdServerSlowReadIndex", "Linearizable reads wait long for the leader."),
+	byRule("slow_read_index", "EtcdServerSlowReadIndex", "Linearizable reads are waiting a long time for the leader."),
 	byRule("apply_lag", "EtcdApplyLag", "A member cannot apply writes fast enough."),
 	byRule("proposals_pending", "EtcdProposalsPending", "Writes are queuing up."),
-	byRule("proposals_failing", "EtcdProposalsFailing", "Writes through a member fail."),
-	byRule("cpu_high", "EtcdCPUHigh", "A member uses nearly all the cores that it may."),
+	byRule("proposals_failing", "EtcdProposalsFailing", "Writes through a member are failing."),
+	byRule("cpu_high", "EtcdCPUHigh", "A member is using nearly all the CPU cores available to it."),
 	byRule("defrag_running", "EtcdDefragRunning", "A member is being defragmented."),
-	byRule("apiserver_requests_slow", "EtcdAPIServerRequestsSlow", "The API server waits long for etcd."),
+	byRule("apiserver_requests_slow", "EtcdAPIServerRequestsSlow", "The API server is waiting a long time for etcd."),
 }}
 
 const (
@@ -98,9 +100,9 @@ func findSlowSyncs(s *search, m *cluster.Member) {
 		limit := s.limit(threshold)
 		switch above := few.Above(limit); {
 		case limit > 0 && least >= limit:
-			s.add(id, severity, m.Label, "Syncs to the disk of member %s are slow: 1 in 100 %s takes %s or longer.", m.Label, what, display.Seconds(least))
+			s.add(id, severity, m.Label, "Disk syncs on member %s are slow: 1 in 100 %s takes %s or longer.", m.Label, what, display.Seconds(least))
 		case limit > 0 && (above >= manySamples || above >= fewSamples && 2*uint64(above) >= few.Count):
-			s.add(id, severity, m.Label, "Syncs to the disk of member %s are slow: %d of its last %d %s took longer than %s.",
+			s.add(id, severity, m.Label, "Disk syncs on member %s are slow: %d of its last %d %s took longer than %s.",
 				m.Label, above, few.Count, what, display.Seconds(limit))
 		default:
 			return false
@@ -120,8 +122,9 @@ func findSlowSyncs(s *search, m *cluster.Member) {
 
 	least := cluster.SyncAtLeast(s.Digests[m.ID].SinceStart(0.99, cluster.DigestWALFsync).Or(0))
 	if limit := s.limit(config.ThresholdWALFsyncWarning); limit > 0 && least >= limit {
-		s.add(DiskWasSlow, cluster.Info, m.Label, "Syncs to the disk of member %s have been slow: since it started, 1 in 100 WAL fsyncs took %s or longer, "+
-			"and etcd recommends at most 10 ms. Too little was written just now to tell whether they still are.", m.Label, display.Seconds(least))
+		s.add(DiskWasSlow, cluster.Info, m.Label, "Disk syncs on member %s have been slow: "+
+			"since it started, 1 in 100 WAL fsyncs took %s or longer, and etcd recommends at most 10 ms. "+
+			"There were too few writes just now to tell whether syncs are still slow.", m.Label, display.Seconds(least))
 	}
 }
 
@@ -152,7 +155,8 @@ func findStalls(s *search, m *cluster.Member) {
 	switch {
 	case len(all) >= repeatedStalls:
 		last := all[len(all)-1]
-		f := s.add(MemberStallsRepeatedly, cluster.Warning, m.Label, "Member %s stalled %d times in the last hour, the last time for about %.1f s. %s",
+		f := s.add(MemberStallsRepeatedly, cluster.Warning, m.Label,
+			"Member %s stalled %d times in the last hour, most recently for about %.1f s. %s",
 			m.Label, len(all), last.Length.Seconds(), last.Why())
 		f.Since = all[0].Ended
 	case recent != nil:
@@ -211,7 +215,7 @@ func typicalIfSlow(l cluster.Latency, limit float64) (typical float64, slow bool
 }
 
 func lookAtDisk(_ *Situation, f Finding) []display.Step {
-	return do(onHost(f.Member)+", see whether other programs keep the disk busy, or whether it is slow by itself:", showDisk)
+	return do(onHost(f.Member)+", check whether other programs are keeping the disk busy or the disk itself is slow:", showDisk)
 }
 
 // lookAtSyncs also leads to the processor while the cause is open, because a member that waits for it measures slow syncs.
@@ -219,11 +223,11 @@ func lookAtSyncs(s *Situation, f Finding) []display.Step {
 	if f.ExplainedBy != "" {
 		return lookAtDisk(s, f)
 	}
-	return append(lookAtDisk(s, f), display.Do("If the disk is fast, see whether the member has to wait for the CPU:", showCPU))
+	return append(lookAtDisk(s, f), display.Do("If the disk is fast, check whether the member is waiting for CPU time:", showCPU))
 }
 
 func lookAtDiskAndCPU(_ *Situation, f Finding) []display.Step {
-	return do(onHost(f.Member)+", find out what held it up:", showDisk, showCPU)
+	return do(onHost(f.Member)+", find out what caused the stall:", showDisk, showCPU)
 }
 
 // CallsForCause returns the worst reason for which the cause of slowness should be looked for.

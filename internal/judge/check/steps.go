@@ -185,6 +185,6 @@ const askMembers = "etcd-monitor diagnose --endpoints=ENDPOINT"
 
 // diagnoseFirst stands in for the steps that give up data, if only a log calls for them.
 func diagnoseFirst(caution string) []display.Step {
-	return do(caution+" A log does not show the state of the cluster now. This asks the members, and prints the repair that fits:",
+	return do(caution+" A log does not show the cluster's current state. This command queries the members and prints the appropriate repair:",
 		askMembers+" --log=FILE")
 }

@@ -26,9 +26,9 @@ var minors = []struct {
 	text, link string
 }{
 	{cluster.Release{3, 4}, cluster.Release{3, 4, 0}, "2026-06-01", "", guide + "upgrade_3_4/"},
-	{cluster.Release{3, 5}, cluster.Release{3, 5, 32}, "", "If authentication is enabled, members of 3.4 and 3.5 cannot run together: stop all of them first.", guide + "upgrade_3_5/"},
-	{cluster.Release{3, 6}, cluster.Release{3, 6, 11}, "", "From a release before 3.5.26, removed members can reappear, and voting members can become learners. 3.6 does not start on data of the v2 API, even after they are deleted and --enable-v2 is removed: first check each stopped member with etcdutl check v2store of 3.5. The steps: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/tasks.md#data-of-the-v2-api", guide + "upgrade_3_6/"},
-	{cluster.Release{3, 7}, cluster.Release{3, 7, 0}, "", "If members have run 3.5, first restart each one once more with 3.6: otherwise, 3.7 can panic on what 3.5 has left in the log. Replace flags that begin with --experimental-.", guide + "upgrade_3_7/"},
+	{cluster.Release{3, 5}, cluster.Release{3, 5, 32}, "", "If authentication is enabled, 3.4 and 3.5 members cannot run together: stop all of them first.", guide + "upgrade_3_5/"},
+	{cluster.Release{3, 6}, cluster.Release{3, 6, 11}, "", "If you upgrade from a release before 3.5.26, removed members can reappear, and voting members can become learners. 3.6 does not start with v2 API data, even after the keys are deleted and --enable-v2 is removed. First check each stopped member with etcdutl check v2store from 3.5. For the steps, see https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/tasks.md#data-of-the-v2-api", guide + "upgrade_3_6/"},
+	{cluster.Release{3, 7}, cluster.Release{3, 7, 0}, "", "If members have run 3.5, first restart each one once more with 3.6: otherwise, 3.7 can panic on entries that 3.5 left in the log. Replace flags that begin with --experimental-.", guide + "upgrade_3_7/"},
 }
 
 // SupportEnded returns the date since which the minor version of this release gets no fixes, "" if

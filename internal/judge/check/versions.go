@@ -25,37 +25,39 @@ const (
 
 var versions = subject{name: Versions, detectors: []func(*search){findVersions}, checks: []Check{
 	{
-		ID: ReleaseLosesData, Meaning: "A member runs a release that etcd's maintainers advise against.", Needs: []Source{ClientAPI}, Traits: DecidesHealth | Steady,
+		ID: ReleaseLosesData, Meaning: "A member is running a release that etcd's maintainers advise against.",
+		Needs: []Source{ClientAPI}, Traits: DecidesHealth | Steady,
 		Steps: fixed("Upgrade the members one at a time. Then check that all of them have the same data:", "etcdctl endpoint hashkv --cluster -w table"),
 		Alert: CatchAll,
 	},
 	{
-		ID: VersionSkew, Meaning: "Members run different versions.", Needs: []Source{ClientAPI, Log}, Alert: "EtcdVersionSkew",
-		Steps:        fixed("Bring all members to one version, by one minor version at a time."),
-		AlertDiffers: "The alert waits a day, to leave time for the work.",
+		ID: VersionSkew, Meaning: "Members are running different versions.", Needs: []Source{ClientAPI, Log}, Alert: "EtcdVersionSkew",
+		Steps:        fixed("Bring all members to the same version, one minor version at a time."),
+		AlertDiffers: "The alert waits a day to allow time to finish.",
 	},
 	{
 		ID: DowngradeOpen, Meaning: "A downgrade is enabled.", Needs: []Source{ClientAPI}, Alert: "EtcdDowngradeOpen",
 		Steps: func(s *Situation, _ Finding) []display.Step {
 			return do("Finish the downgrade, or cancel it:", s.ctl("downgrade cancel"))
 		},
-		AlertDiffers: "The alert waits a day, to leave time for the work.",
+		AlertDiffers: "The alert waits a day to allow time to finish.",
 	},
 	{
-		ID: VersionUnsupported, Meaning: "A minor version gets no fixes any more.", Needs: []Source{ClientAPI, Log}, Steps: upgrade,
+		ID: VersionUnsupported, Meaning: "A minor version no longer receives fixes.", Needs: []Source{ClientAPI, Log}, Steps: upgrade,
 	},
 	{
 		ID: KnownDefect, Meaning: "A release has a known bug that can lose or leak data, or stall clients.", Needs: []Source{ClientAPI, Log},
-		Limits: "The list of bugs is of " + ReleasesAsOf + ".", Steps: upgrade,
-		Traits:  Steady,
-		NoAlert: "Nearly every release but the newest has one, so it would hardly ever end. A critical one is also release_loses_data.",
+		Limits: "The list of bugs is current as of " + ReleasesAsOf + ".", Steps: upgrade,
+		Traits: Steady,
+		NoAlert: "Nearly every release but the newest has a known bug, so an alert would hardly ever resolve. " +
+			"A critical bug is also reported as release_loses_data.",
 	},
 	{
-		ID: KubernetesSkew, Meaning: "Clients have the etcd libraries of different versions of Kubernetes.", Needs: []Source{MemberMetrics},
-		Steps: fixed("Compare the versions of the API servers. If they differ, bring them to one."),
+		ID: KubernetesSkew, Meaning: "Clients are using etcd libraries from different Kubernetes versions.", Needs: []Source{MemberMetrics},
+		Steps: fixed("Compare the API servers' versions. If they differ, bring them to the same version."),
 	},
 	{
-		ID: TooOldForKubernetes, Meaning: "The version of Kubernetes that uses the cluster requires a newer release of etcd.",
+		ID: TooOldForKubernetes, Meaning: "The Kubernetes version that uses the cluster requires a newer etcd release.",
 		Needs: []Source{MemberMetrics}, Steps: upgrade, Traits: Steady, Alert: CatchAll,
 	},
 }}
@@ -119,13 +121,13 @@ func findVersions(s *search) {
 		}
 		for _, m := range g.members {
 			s.add(ReleaseLosesData, cluster.Warning, m,
-				"Member %s runs etcd %s, which can lose data: upgrade it now, to %s or later.", m, g.release, UpgradesFrom(g.release)[0].To)
+				"Member %s is running etcd %s, which can lose data: upgrade it now, to %s or later.", m, g.release, UpgradesFrom(g.release)[0].To)
 		}
 	}
 
 	if members := s.downgrading(); len(members) > 0 {
-		f := s.add(DowngradeOpen, cluster.Warning, "", "A downgrade is enabled. Until it is finished or cancelled (etcdctl downgrade cancel), "+
-			"the cluster works like the older version, and new members can join only with that one.")
+		f := s.add(DowngradeOpen, cluster.Warning, "", "A downgrade is enabled. Until it is finished or cancelled (etcdctl downgrade "+
+			"cancel), the cluster behaves like the older version, and new members can join only with that version.")
 		f.Members, f.Link = members, DowngradeGuide
 	}
 	s.found = append(s.found, OfReleases(running, ClientAPI)...)
@@ -151,11 +153,12 @@ func mixed(all []group) []Finding {
 	oldest, newest := all[0].release, all[len(all)-1].release
 	f := Finding{
 		ID: VersionSkew, Severity: cluster.Info, Link: guide + "upgrading-etcd/",
-		Text: fmt.Sprintf("Members run different versions, from %s to %s.", oldest, newest),
+		Text: fmt.Sprintf("Members are running different versions, from %s to %s.", oldest, newest),
 	}
 	if newest[0] != oldest[0] || newest[1] > oldest[1]+1 {
 		f.Severity = cluster.Critical
-		f.Text = fmt.Sprintf("Members run versions that cannot work together, from %s to %s: an upgrade skipped a minor version.", oldest, newest)
+		f.Text = fmt.Sprintf("Members are running versions that cannot work together, from %s to %s: an upgrade skipped a minor version.",
+			oldest, newest)
 	}
 
 	for _, g := range all {
@@ -218,7 +221,8 @@ func knownDefects(f Finding, all []Finding) (figures []string) {
 
 	for _, d := range all {
 		if slices.Contains(d.mayCause, symptom) {
-			figures = append(figures, fmt.Sprintf("A known bug in the release of %s can cause this: %s %s", display.List(d.Members), d.Text, d.Link))
+			figures = append(figures, fmt.Sprintf("A known bug in the release running on %s can cause this: %s %s",
+				display.List(d.Members), d.Text, d.Link))
 		}
 	}
 	return figures
@@ -276,8 +280,9 @@ func findKubernetesSkew(s *search, running []Running) {
 		}
 		slices.Sort(members)
 
-		f := s.add(KubernetesSkew, cluster.Info, "", "Clients have the etcd libraries of Kubernetes %s: an upgrade of the API servers is not finished, "+
-			"or another program, such as Cilium or Calico, uses this cluster too.", strings.Join(versions, " and "))
+		f := s.add(KubernetesSkew, cluster.Info, "", "Clients are using the etcd libraries of Kubernetes %s: "+
+			"an API server upgrade is not finished, or another program, such as Cilium or Calico, "+
+			"uses this cluster too.", strings.Join(versions, " and "))
 		f.Members, f.Link = slices.Compact(members), "https://kubernetes.io/releases/version-skew-policy/"
 	}
 
@@ -293,7 +298,7 @@ func findKubernetesSkew(s *search, running []Running) {
 		}
 	}
 	if len(old) > 0 {
-		f := s.add(TooOldForKubernetes, cluster.Warning, "", "kubeadm of Kubernetes 1.34 and later requires etcd %s or later.", LeastForKubernetes)
+		f := s.add(TooOldForKubernetes, cluster.Warning, "", "kubeadm in Kubernetes 1.34 and later requires etcd %s or later.", LeastForKubernetes)
 		f.Members, f.Link = old, "https://github.com/kubernetes/kubernetes/blob/master/cmd/kubeadm/app/constants/constants.go"
 	}
 }
@@ -309,7 +314,7 @@ func (e *Evidence) Upgrades() []Upgrade {
 	steps := UpgradesFrom(all[0].release)
 	for i, u := range steps {
 		if k, known := KubernetesWith(u.To).Get(); known && len(servers) > 0 && k.Etcd.Compare(servers[0].etcd) > 0 {
-			steps[i].Text = strings.TrimSpace(fmt.Sprintf("%s This version comes with Kubernetes %s; the API servers here are of %s.",
+			steps[i].Text = strings.TrimSpace(fmt.Sprintf("%s This version comes with Kubernetes %s; the API servers here are running %s.",
 				u.Text, k.Versions, servers[0].Kubernetes))
 		}
 	}

@@ -55,11 +55,11 @@ func (a *Analysis) reportForcedStarts() (urgent, minor []Finding) {
 		f.Text = m.sentence("was started with --force-new-cluster")
 		switch {
 		case start.joined:
-			f.Text += ". Members have been added since, which another start with that flag would remove."
+			f.Text += ". Members have been added since, and another start with that flag would remove them."
 		case start.rejected:
-			f.Severity, f.Text = cluster.Critical, f.Text+", which has removed all other members, of which at least one was running."
+			f.Severity, f.Text = cluster.Critical, f.Text+", which removed all other members. At least one of them was running."
 		case start.removed:
-			f.Severity, f.Text = cluster.Warning, f.Text+", which has removed all other members."
+			f.Severity, f.Text = cluster.Warning, f.Text+", which removed all other members."
 		default:
 			f.Text += ", which removes all other members, if there are any."
 		}

@@ -26,14 +26,14 @@ var meanings = []meaning{
 	{id: check.RevisionCompacted, harmless: true, phrases: []string{"required revision has been compacted"}},
 	{id: check.RevisionInFuture, phrases: []string{"required revision is a future revision"}},
 	{
-		id: check.AlarmActive, detail: cluster.NoSpace, text: "The database has reached its quota, and etcd rejects writes.",
+		id: check.AlarmActive, detail: cluster.NoSpace, text: "The database has reached its quota, and etcd is rejecting writes.",
 		phrases: []string{"database space exceeded"},
 	},
 	{id: check.AlarmActive, detail: cluster.Corrupt, text: "The members have different data.", phrases: []string{"etcdserver: corrupt cluster"}},
 	{id: check.NoLeader, phrases: []string{"etcdserver: no leader"}},
 	{id: check.LeaderChanged, phrases: []string{"etcdserver: leader changed", "due to previous leader failure"}},
 	{
-		id: check.LeaderChanged, text: "A request that only the leader takes, such as move-leader, went to another member.",
+		id: check.LeaderChanged, text: "A request that only the leader can handle, such as move-leader, went to another member.",
 		phrases: []string{"etcdserver: not leader"},
 	},
 	{id: check.RequestTimedOut, phrases: []string{"etcdserver: request timed out"}},
@@ -45,7 +45,7 @@ var meanings = []meaning{
 	{id: check.TokenExpired, phrases: []string{"invalid auth token", "revision of auth store is old", "deleted a simple token"}},
 	{
 		id: check.TokenExpired, phrases: []string{"failed to parse a JWT token"},
-		text: "A member rejects a token for the reason in that line: it has expired, or the members differ in --auth-token or its keys.",
+		text: "A member rejected a token for the reason in that line: the token has expired, or the members differ in --auth-token or its keys.",
 	},
 	{id: check.GatewayRejectsCommonName, phrases: []string{"CommonName of client sending a request against gateway"}},
 	{
@@ -61,7 +61,8 @@ var meanings = []meaning{
 	{id: check.MemberNotFound, phrases: []string{"etcdserver: member not found"}},
 	{id: check.MemberURLInvalid, phrases: []string{"member URLs are invalid"}},
 	{
-		id: check.ClusterIDMismatch, text: "A member has the data of another cluster, as after a restore or a new start of only some members.",
+		id: check.ClusterIDMismatch, text: "A member has the data of another cluster, for example because only some members were restored " +
+			"or bootstrapped again.",
 		phrases: []string{"cluster ID mismatch"},
 	},
 	{id: check.BadLeaderTransferee, phrases: []string{"bad leader transferee"}},
@@ -93,7 +94,7 @@ var meanings = []meaning{
 	},
 	{id: check.NoClientCertificate, phrases: []string{"didn't provide a certificate"}},
 	{
-		id: check.ClientTLSRejected, general: true, text: "A certificate does not name the address at which it was reached.",
+		id: check.ClientTLSRejected, general: true, text: "A certificate does not cover the address at which it was reached.",
 		phrases: []string{"doesn't contain any IP SANs", "x509: certificate is valid for", "x509: certificate is not valid for any names"},
 	},
 	{

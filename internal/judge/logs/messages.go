@@ -224,7 +224,7 @@ func (a *Analysis) knownWarnings() (all []Finding) {
 			f.Severity = cluster.Info
 			all = append(all, f)
 		} else if r.caller.IsValid() && !f.harmless && r.count > fewRejections && a.lasts(r.rhythm) {
-			f.Text = "Member " + a.Process.Name + " keeps rejecting the connections of a client at " + r.caller.String() + "."
+			f.Text = "Member " + a.Process.Name + " keeps rejecting connections from a client at " + r.caller.String() + "."
 			f.Detail = check.OfClients
 			all = append(all, f)
 		}

@@ -69,9 +69,9 @@ var (
 func (p *problem) certificateDetails(all []*problem) (text string) {
 	line := strings.ReplaceAll(printable(p.quote), `\"`, `"`)
 	if m := callerNotNamed.FindStringSubmatch(line); m != nil {
-		text = " The certificate of " + m[1] + " has the host names " + strings.NewReplacer(`" "`, ", ", `"`, "").Replace(m[2]) + "."
+		text = " The certificate of " + m[1] + " is valid for the host names " + strings.NewReplacer(`" "`, ", ", `"`, "").Replace(m[2]) + "."
 	} else if m := serverNotNamed.FindStringSubmatch(line); m != nil {
-		text = " The certificate of " + m[2] + " names " + m[1] + "."
+		text = " The certificate of " + m[2] + " is valid for " + m[1] + "."
 	}
 
 	if slices.ContainsFunc(all, p.keepsFromJoining) {

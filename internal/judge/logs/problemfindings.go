@@ -65,10 +65,10 @@ func (p *problem) finding(all []*problem) Finding {
 	switch {
 	case t.effect == stops && p.ranOn():
 		f.ID, f.Severity = check.ErrorSurvived, cluster.Warning
-		f.Text = m.sentence("ran on after an error that can stop etcd: " + printable(p.quote) + ".")
+		f.Text = m.sentence("kept running after an error that can stop etcd: " + printable(p.quote) + ".")
 	case t.effect == stops && p.startedSince():
 		f.Severity, f.Ended = cluster.Info, p.last.at
-		f.Text = m.sentence(t.verb.past + p.text() + ". It has started since.")
+		f.Text = m.sentence(t.verb.past + p.text() + ". It has since started.")
 	case t.effect == disturbs && !p.separates() && !slices.ContainsFunc(all, p.keepsFromJoining):
 		f.Severity = cluster.Warning
 	}

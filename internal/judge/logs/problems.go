@@ -26,7 +26,7 @@ const (
 type verb struct{ present, past string }
 
 var (
-	doesNotStart = verb{present: "does not start: ", past: "did not start: "}
+	doesNotStart = verb{present: "fails to start: ", past: "failed to start: "}
 	cannotRun    = verb{present: "cannot run: ", past: "could not run: "}
 	hasStopped   = verb{present: "has stopped: ", past: "had stopped: "}
 )

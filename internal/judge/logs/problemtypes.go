@@ -27,7 +27,7 @@ var hostProblems = []problemType{
 		phrases: []string{"no space left on device", "disk quota exceeded"},
 	},
 	{
-		id: check.DiskError, level: etcdlog.Error, verb: cannotRun, text: "its disk fails or is read-only",
+		id: check.DiskError, level: etcdlog.Error, verb: cannotRun, text: "its disk is failing or read-only",
 		phrases: []string{"input/output error", "read-only file system", "structure needs cleaning", "stale file handle", "stale NFS file handle"},
 	},
 	{
@@ -39,7 +39,7 @@ var hostProblems = []problemType{
 		text: "could not allocate memory: its host has too little, or its address space (ulimit -v) or locked memory is limited",
 	},
 	{
-		id: check.FileAccessDenied, kind: "permissions", level: etcdlog.Error, verb: doesNotStart, text: "it may not listen on its port",
+		id: check.FileAccessDenied, kind: "permissions", level: etcdlog.Error, verb: doesNotStart, text: "it is not permitted to listen on its port",
 		phrases: []string{"bind: permission denied", "bind: operation not permitted"},
 	},
 	{
@@ -52,20 +52,20 @@ var hostProblems = []problemType{
 		phrases: []string{"address already in use", "Only one usage of each socket address"},
 	},
 	{
-		id: check.DataDirLocked, kind: "locked", level: etcdlog.Warn, verb: doesNotStart, text: "another process uses its data directory",
+		id: check.DataDirLocked, kind: "locked", level: etcdlog.Warn, verb: doesNotStart, text: "another process is using its data directory",
 		phrases: []string{"file already locked"},
 	},
 	{ // etcd logs these after ten seconds of waiting, whatever the reason.
 		id: check.DataDirLocked, kind: "locked", level: etcdlog.Warn, verb: doesNotStart,
-		text:    "its database is slow to open, or another process uses its data directory",
+		text:    "its database is slow to open, or another process is using its data directory",
 		phrases: []string{"db file is flocked by another process", "another etcd process is using"},
 	},
 	{
-		id: check.FileLimitTooLow, level: etcdlog.Error, verb: doesNotStart, text: "its limit on open files is too low",
+		id: check.FileLimitTooLow, level: etcdlog.Error, verb: doesNotStart, text: "its open file limit is too low",
 		phrases: []string{"of etcd process is too low"},
 	},
 	{
-		id: check.ArchitectureUnsupported, level: etcdlog.Fatal, verb: doesNotStart, text: "this release does not support its processor",
+		id: check.ArchitectureUnsupported, level: etcdlog.Fatal, verb: doesNotStart, text: "this release does not support its CPU architecture",
 		phrases: []string{"on unsupported architecture", "on unsupported platform"},
 	},
 	{
@@ -76,7 +76,7 @@ var hostProblems = []problemType{
 
 var dataProblems = []problemType{
 	{
-		id: check.SnapshotNotApplied, level: etcdlog.Fatal, verb: hasStopped, text: "it could not use a snapshot of the leader",
+		id: check.SnapshotNotApplied, level: etcdlog.Fatal, verb: hasStopped, text: "it could not use a snapshot from the leader",
 		phrases: []string{
 			"failed to open snapshot backend", "failed to restore mvcc store", "restore KV error", "failed to restore alarm store",
 			"restore alarms error", "failed to restore v2 store", "recovery store error", "leader snapshot from outdated index", "should > appliedi",
@@ -93,7 +93,7 @@ var dataProblems = []problemType{
 	},
 	{ // Later releases have other words.
 		id: check.CorruptWAL, level: etcdlog.Error, verb: doesNotStart, phrases: []string{"wal: max entry size limit exceeded"},
-		text: "its write-ahead log is damaged, or has an entry that is cut off or above 10 MB, with which etcd starts from 3.5.7",
+		text: "its write-ahead log is damaged, or has an entry that is truncated or larger than 10 MB, which etcd tolerates from 3.5.7 onwards",
 	},
 	{
 		id: check.CorruptWAL, level: etcdlog.Error, verb: doesNotStart, text: "its write-ahead log or snapshot file is damaged or incomplete",
@@ -106,7 +106,8 @@ var dataProblems = []problemType{
 	},
 	{
 		id: check.LostLog, level: etcdlog.Error, verb: doesNotStart,
-		text: "it has lost entries that it had confirmed, as when its data directory was emptied or replaced, or its log was damaged",
+		text: "it has lost entries that it had acknowledged, for example because its data directory was emptied or replaced, " +
+			"or its log was damaged",
 		phrases: []string{
 			"Was the raft log corrupted, truncated, or lost", "is out of range [", "conflict with committed entry", "missing log entry [",
 			"is out of bound lastindex", "unexpected committed entry index", "first index of committed entry", "need non-empty snapshot",
@@ -132,10 +133,10 @@ var dataProblems = []problemType{
 	},
 	{ // etcd reads its database through mmap, so an error of the disk is a fault, too.
 		id: check.CorruptDatabase, level: etcdlog.Error, verb: hasStopped, phrases: []string{"unexpected fault address"},
-		text: "it could not read an address in memory, as when its database file is cut off or damaged, or its disk or memory fails",
+		text: "it could not read a memory address, for example because its database file is truncated or damaged, or its disk or memory is failing",
 	},
 	{
-		id: check.MembershipDamaged, level: etcdlog.Fatal, verb: doesNotStart, text: "the member list in its data is damaged, or contradicts itself",
+		id: check.MembershipDamaged, level: etcdlog.Fatal, verb: doesNotStart, text: "the member list in its data is damaged or inconsistent",
 		phrases: []string{
 			"removed all voters", "ConfStates not equivalent", "unable to restore config", "empty confstate", "members in v2store doesn't match",
 			"failed to update; member unknown", "error updating attributes of unknown member", "failed to find local ID",
@@ -160,17 +161,17 @@ var clusterProblems = []problemType{
 	},
 	{
 		id: check.V2Data, kind: kindVersion, level: etcdlog.Error, verb: doesNotStart,
-		text:    "its raft snapshot or write-ahead log has data of the v2 API, which etcd rejects from 3.6",
+		text:    "its raft snapshot or write-ahead log contains v2 API data, which etcd 3.6 and later reject",
 		phrases: []string{"illegal v2store content", "disallowed custom content in v2store", "disallowed v2 WAL"},
 	},
 	{
 		id: check.EtcdOlderThanData, kind: kindVersion, level: etcdlog.Error, verb: doesNotStart,
-		text:    "the etcd that was started is older than the version of its data",
+		text:    "the etcd binary that was started is older than the version of its data",
 		phrases: []string{"is lower than determined cluster version", "cannot be downgraded", "cluster has data from version"},
 	},
 	{
 		id: check.VersionDoesNotFit, kind: kindVersion, level: etcdlog.Error, verb: doesNotStart,
-		text: "its version of etcd does not fit its data or the cluster",
+		text: "its etcd version is incompatible with its data or the cluster",
 		phrases: []string{
 			"invalid downgrade", "incompatible with current running cluster", "cannot downgrade storage", "storage schema", "storage version",
 			"cannot create migration plan", "missing term information", "not implemented apply",
@@ -179,12 +180,12 @@ var clusterProblems = []problemType{
 	},
 	{
 		id: check.JoinPeersUnreachable, kind: kindCannotJoin, level: etcdlog.Error, verb: doesNotStart,
-		text:    "it cannot join, because it gets the member list from none of its peers",
+		text:    "it cannot join, because none of its peers returns the member list",
 		phrases: []string{"cannot fetch cluster info from peer urls", "from the given URLs"},
 	},
 	{
 		id: check.JoinListDiffers, kind: kindCannotJoin, level: etcdlog.Error, verb: doesNotStart,
-		text:    "it cannot join, because its --initial-cluster differs from the member list, or a host name in them does not resolve",
+		text:    "it cannot join, because its --initial-cluster differs from the member list, or a host name in either does not resolve",
 		phrases: []string{"last resolver error (failed to resolve"},
 	},
 	{
@@ -208,7 +209,7 @@ var clusterProblems = []problemType{
 var settingProblems = []problemType{
 	{
 		id: check.FlagUnknown, kind: "unknown_flag", level: etcdlog.Error, verb: doesNotStart,
-		text:    "this version of etcd does not have one of its flags",
+		text:    "this version of etcd does not support one of its flags",
 		phrases: []string{"flag provided but not defined", "unrecognized feature gate"},
 	},
 	{
@@ -217,11 +218,11 @@ var settingProblems = []problemType{
 	},
 	{
 		id: check.VariableConflicts, kind: kindConfiguration, level: etcdlog.Error, verb: doesNotStart,
-		text: "one of its settings is both a flag and a variable", phrases: []string{"conflicting environment variable"},
+		text: "one of its settings is given both as a flag and as a variable", phrases: []string{"conflicting environment variable"},
 	},
 	{
 		id: check.AddressNotOfHost, kind: kindConfiguration, level: etcdlog.Error, verb: doesNotStart,
-		text: "its host does not have the address on which it is to listen", phrases: []string{"bind: cannot assign requested address"},
+		text: "its host does not have the address it is configured to listen on", phrases: []string{"bind: cannot assign requested address"},
 	},
 	{ // The outer error also says "failed to resolve" if the names have resolved, and the URLs differ.
 		id: check.InitialClusterWrong, kind: kindConfiguration, level: etcdlog.Error, verb: doesNotStart,
@@ -229,7 +230,7 @@ var settingProblems = []problemType{
 	},
 	{
 		id: check.InitialClusterWrong, kind: kindConfiguration, level: etcdlog.Error, verb: doesNotStart,
-		text: "its --initial-cluster does not fit its name or its peer URLs",
+		text: "its --initial-cluster does not match its name or its peer URLs",
 		phrases: []string{
 			"but missing from --initial", "couldn't find local name", "to match --initial-cluster", "initial cluster unset",
 			"member exists with identical ID", "error setting up initial cluster",
@@ -249,14 +250,14 @@ var settingProblems = []problemType{
 		text: "its heartbeat interval or election timeout is out of range", phrases: []string{"--heartbeat-interval", "--election-timeout"},
 	},
 	{
-		id: check.LoggingInvalid, kind: kindConfiguration, level: etcdlog.Fatal, verb: doesNotStart, text: "it cannot set up its log",
+		id: check.LoggingInvalid, kind: kindConfiguration, level: etcdlog.Fatal, verb: doesNotStart, text: "it cannot set up logging",
 		phrases: []string{
 			"log-output", "logoutput", "--logger=", "unknown logger option", "log rotation config", "can't find journal", "cannot create raft logger",
 			"open sink ", "unknown level ", "unrecognized level",
 		},
 	},
 	{
-		id: check.TLSSettingsInvalid, kind: kindConfiguration, level: etcdlog.Fatal, verb: doesNotStart, text: "its settings for TLS are invalid",
+		id: check.TLSSettingsInvalid, kind: kindConfiguration, level: etcdlog.Fatal, verb: doesNotStart, text: "its TLS settings are invalid",
 		phrases: []string{
 			"cipher suite", "CipherSuites", "unexpected TLS version", "is greater than max version", "AllowedCN", "AllowedHostname",
 			"selfSignedCertValidity", "invalid peer-transport-security",
@@ -269,7 +270,7 @@ var settingProblems = []problemType{
 		},
 	},
 	{
-		id: check.SettingsConflict, kind: kindConfiguration, level: etcdlog.Fatal, verb: doesNotStart, text: "its settings do not fit together",
+		id: check.SettingsConflict, kind: kindConfiguration, level: etcdlog.Fatal, verb: doesNotStart, text: "its settings are inconsistent",
 		phrases: []string{
 			"multiple discovery or bootstrap flags", "discovery URL should not be set", "--discovery-endpoints must", "v2 discovery settings",
 			"cannot bind both", "are mutually exclusive", "at the same time", "flags are set", "requires enabling feature gate",
@@ -298,12 +299,12 @@ var runningProblems = []problemType{
 	},
 	{
 		id: check.AlarmActive, detail: cluster.NoSpace, kind: "nospace", effect: disables, level: etcdlog.Warn,
-		text:    "rejected writes: the database reached its quota (alarm NOSPACE)",
+		text:    "rejected writes: the database reached its quota (NOSPACE alarm)",
 		phrases: []string{"NOSPACE", "database space exceeded", "exceeded backend quota", "etcdserver: no space"},
 	},
 	{
 		id: check.AlarmActive, detail: cluster.Corrupt, kind: "data_inconsistent", effect: disables, level: etcdlog.Warn,
-		text: "rejected requests: the members have different data (alarm CORRUPT)", phrases: []string{"CORRUPT", "etcdserver: corrupt cluster"},
+		text: "rejected requests: the members have different data (CORRUPT alarm)", phrases: []string{"CORRUPT", "etcdserver: corrupt cluster"},
 	},
 	{
 		id: check.DataInconsistent, effect: disables, level: etcdlog.Warn, text: "found that the members have different data",
@@ -311,17 +312,17 @@ var runningProblems = []problemType{
 	},
 	{
 		id: check.AuthRevisionOld, kind: "auth_revision", effect: disables, level: etcdlog.Warn, phrases: []string{"revision in header is old"},
-		text: "rejected requests that were made before the last change of users or roles, as it counts them. " +
-			"If other members do not log that, they have applied those writes, and the data differs",
+		text: "rejected requests that it considers older than the last user or role change. " +
+			"If other members do not log the same error, they have applied those writes, and the data differs",
 	},
 	{
 		id: check.CertificateExpired, effect: disables, level: etcdlog.Warn, handshake: true,
-		text:    "has connections that fail because a certificate has expired or is not valid yet",
+		text:    "has connections that are failing because a certificate has expired or is not valid yet",
 		phrases: []string{"certificate has expired", "expired certificate"},
 	},
 	{
 		id: check.CertificateFiles, level: etcdlog.Fatal, verb: doesNotStart, phrases: []string{"TLS key/cert", "KeyFile and C"},
-		text: "it is to use TLS, but a certificate or key is not set, or not where etcd looks for that setting",
+		text: "it is configured for TLS, but a certificate or key is not set, or is set in a place that etcd does not read",
 	},
 	{
 		id: check.CertificateFiles, level: etcdlog.Fatal, verb: doesNotStart, text: "it cannot load its certificate or key",
@@ -339,51 +340,54 @@ var runningProblems = []problemType{
 	},
 	{
 		id: check.CertificateWrongName, kind: kindRejected, effect: disturbs, level: etcdlog.Warn, handshake: true,
-		text: "rejects a certificate that does not name the address at which it is used, as after a copy from another host, or behind NAT",
+		text: "is rejecting a certificate that does not cover the address at which it is used, " +
+			"for example because it was copied from another host or is used behind NAT",
 		phrases: []string{
 			"does not match any of DNSNames", "certificate is valid for", "contain any IP SANs", "not valid for any names", "legacy Common Name",
 		},
 	},
 	{
 		id: check.CertificateWrongUsage, kind: kindRejected, effect: disturbs, level: etcdlog.Warn, handshake: true,
-		text:    "rejects a certificate that lacks a usage: those of members must allow both server and client authentication",
+		text:    "is rejecting a certificate that lacks a key usage: member certificates must allow both server and client authentication",
 		phrases: []string{"incompatible key usage"},
 	},
 	{
 		id: check.CertificateOtherCA, kind: kindRejected, effect: disturbs, level: etcdlog.Warn, handshake: true,
-		text: "rejects a certificate from another CA that has the same name as its own, as when a rebuilt host has created a new CA",
+		text: "is rejecting a certificate from another CA that has the same name as its own, " +
+			"for example because a rebuilt host has created a new CA",
 		phrases: []string{
 			"crypto/rsa: verification error", "ECDSA verification failure", "Ed25519 verification failure", "signature algorithm specifies an",
 		},
 	},
 	{ // Go calls a CA unknown, too, if it is trusted and its signature is not accepted.
 		id: check.CertificateRejected, effect: disturbs, level: etcdlog.Warn, handshake: true,
-		text:    "rejects a certificate that is signed with an insecure algorithm such as SHA-1, or by one that is not marked as a CA",
+		text: "is rejecting a certificate that is signed with an insecure algorithm such as SHA-1, " +
+			"or by a certificate that is not marked as a CA",
 		phrases: []string{"insecure algorithm", "parent certificate cannot sign"},
 	},
 	{
 		id: check.CertificateOtherCA, kind: kindRejected, effect: disturbs, level: etcdlog.Warn, handshake: true,
-		text:    "rejects a certificate from a CA that it does not trust, or one that comes without its intermediate CA",
+		text:    "is rejecting a certificate from a CA that it does not trust, or one that comes without its intermediate CA",
 		phrases: []string{"signed by unknown authority"},
 	},
 	{
 		id: check.CertificateNotAllowed, kind: kindRejected, effect: disturbs, level: etcdlog.Warn, handshake: true,
-		text:    "rejects a certificate whose name is not allowed",
+		text:    "is rejecting a certificate whose name is not allowed",
 		phrases: []string{"certificate authentication failed", "CommonName authentication failed"},
 	},
 	{
 		id: check.CertificateRejected, effect: disturbs, level: etcdlog.Warn, handshake: true, vague: true,
-		text:    "has connections that fail because a certificate is missing or rejected",
+		text:    "has connections that are failing because a certificate is missing or rejected",
 		phrases: []string{"x509: ", "bad certificate", "unknown certificate", "certificate required"},
 	},
 	{ // Anybody can connect to a peer port. Only the connections that the member makes are surely with a peer.
 		id: check.PeerSchemeDiffers, effect: disturbs, level: etcdlog.Warn, handshake: true, ofPeersOnly: true, vague: true,
-		text:    "rejects connections without TLS at its peer port, from a peer that has http for it or from another program",
+		text:    "is rejecting connections without TLS on its peer port, either from a peer that has an http URL for it or from another program",
 		pattern: regexp.MustCompile(`^rejected connection.*does not look like a TLS handshake`),
 	},
 	{
 		id: check.PeerSchemeDiffers, effect: disturbs, level: etcdlog.Warn, handshake: true, ofPeersOnly: true,
-		text:    "and a peer do not connect, because only one of them uses TLS",
+		text:    "and a peer cannot connect because only one of them uses TLS",
 		phrases: []string{"does not look like a TLS handshake", "HTTP response to HTTPS client"},
 	},
 	{
@@ -408,7 +412,7 @@ var lastResorts = []problemType{
 	},
 	{
 		id: check.DataDirUnusable, level: etcdlog.Fatal, verb: doesNotStart, phrases: []string{"without desired file permission"},
-		text: "its release requires that the data directory has the mode 0700",
+		text: "its release requires the data directory to have mode 0700",
 	},
 	{
 		id: check.DataDirUnusable, level: etcdlog.Fatal, verb: doesNotStart, text: "it cannot use its data directory",

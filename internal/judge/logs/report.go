@@ -135,18 +135,18 @@ func (a *Analysis) summarize(r *Report) {
 	var open int64
 	r.Warnings, open = a.reportWarnings(r.Evidence)
 	lines := r.lines()
-	r.Summary = "No slow request, stall or failure is in the " + display.Count(lines.Etcd, "line") + " of etcd."
+	r.Summary = "No slow request, stall or failure was found in the " + display.Count(lines.Etcd, "line") + " from etcd."
 	if open > 0 {
-		r.Summary = "No slow request or stall is in the log, but " + display.Count(open, "line") + " with a warning or error that may matter: see below."
+		r.Summary = "No slow request or stall was found, but the log has " + display.Count(open, "line") + " with a warning or error that may matter: see below."
 	}
 	if n := r.restarts(); n > 0 {
-		r.Summary += " The timeline has " + display.Count(n, "restart") + " of a member, during which its clients get errors."
+		r.Summary += " The timeline shows " + display.Count(n, "restart") + " of a member, during which its clients got errors."
 	}
 	if skipped := lines.NotUnderstood + lines.TooLong; skipped > 0 {
 		r.Summary += " Nothing is known about " + display.Count(skipped, "other line") + "."
 	}
 	if slices.ContainsFunc(a.inputs, func(in Input) bool { return in.Error != "" || in.Lines.Etcd == 0 }) {
-		r.Summary += " A part of the input could not be used: see the notes."
+		r.Summary += " Part of the input could not be used: see the notes."
 	}
 
 	// Harmless errors of clients come last, so if one is first, there is no other kind of finding.
@@ -158,10 +158,10 @@ func (a *Analysis) summarize(r *Report) {
 	unread := lines.NotUnderstood + lines.TooLong + lines.CutOff
 	switch missed := lines.Missed + lines.TooLong; {
 	case ((lines.Etcd > 0 || unread > longestPaste) && 2*unread > lines.Total()) || lines.TooLong > lines.Etcd:
-		r.Unread = fmt.Sprintf("Most of the input was not understood, or is cut off (%d of %s), so much may be missing here. Note that %s.",
+		r.Unread = fmt.Sprintf("Most of the input was not understood or is cut off (%d of %s), so this report may be missing a lot. Note that %s.",
 			unread, display.Count(lines.Total(), "line"), oneEntryALine)
 	case lines.Etcd > 0 && missed > 0:
-		r.Unread = fmt.Sprintf("A part of the input was not understood, and may have warnings or errors of etcd (%d of %s). Note that %s.",
+		r.Unread = fmt.Sprintf("Part of the input was not understood and may contain etcd warnings or errors (%d of %s). Note that %s.",
 			missed, display.Count(lines.Total(), "line"), oneEntryALine)
 	}
 	if r.Unread != "" && len(r.Findings) == 0 {
@@ -172,25 +172,26 @@ func (a *Analysis) summarize(r *Report) {
 // longestPaste is how many lines may surround the error of a client, as its stack trace does.
 const longestPaste = 50
 
-const oneEntryALine = "each entry must be whole, on one line of at most 1 MiB: save the log without a pager or terminal, and pass indented JSON through jq -c"
+const oneEntryALine = "each entry must be complete and on one line of at most 1 MiB: " +
+	"save the log without a pager or terminal, and pass indented JSON through jq -c"
 
 func (a *Analysis) nothingRead() error {
 	var all []error
 	for _, in := range a.inputs {
 		switch {
 		case in.Error != "":
-			all = append(all, fmt.Errorf("%s: no line of etcd before this error: %s", in.Name, in.Error))
+			all = append(all, fmt.Errorf("%s: no etcd log lines before this error: %s", in.Name, in.Error))
 		case in.Lines.Total() == 0:
 			all = append(all, fmt.Errorf("%s is empty", in.Name))
 		default:
-			all = append(all, fmt.Errorf("%s has no line of etcd: %s", in.Name, in.Describe()))
+			all = append(all, fmt.Errorf("%s contains no etcd log lines: %s", in.Name, in.Describe()))
 			if in.Lines.NotUnderstood+in.Lines.TooLong > 0 {
 				all = append(all, errors.New(oneEntryALine))
 			}
 		}
 	}
-	return errors.Join(append(all, errors.New("if this is the log of a client, give explain that of etcd for the same time. "+
-		"etcd logs to standard error, so a pipe may need 2>&1; journalctl may need sudo, or another unit than etcd"))...)
+	return errors.Join(append(all, errors.New("if this is a client's log, run explain on etcd's log for the same period. "+
+		"etcd logs to standard error, so a pipe may need 2>&1; journalctl may need sudo, or a unit name other than etcd"))...)
 }
 
 // restarts counts the starts of members that were seen running before. etcd 3.4 logs its start only
@@ -285,13 +286,14 @@ func (a *Analysis) notesOnInput() (notes []string) {
 	}
 
 	for _, in := range a.inputs {
-		add(in.Error != "", fmt.Sprintf("%s could not be read to its end: %s.", in.Name, in.Error))
-		add(in.Lines.Etcd == 0, in.Name+" is not a log of etcd itself, so it does not show the state of the members.")
+		add(in.Error != "", fmt.Sprintf("%s could not be read to the end: %s.", in.Name, in.Error))
+		add(in.Lines.Etcd == 0, in.Name+" is not etcd's own log, so it does not show the state of the members.")
 		add(in.Lines.Exported > 0, "No host or pod was found in the labels of "+in.Name+", so members may be mixed up. Export one file for each member.")
 	}
 	add(slices.ContainsFunc(a.members.all, func(m *member) bool { return m.mixed }),
-		"The lines of several members are mixed, and no host or pod tells them apart, so no member is named. Give each member its own file.")
-	add(a.members.overflow, fmt.Sprintf("Only %d members are told apart; the last one has the lines of the others.", maxMembers))
+		"Lines from several members are mixed, with no host or pod to distinguish them, so no member is named. Give each member its own file.")
+	add(a.members.overflow, fmt.Sprintf("Only %d members are tracked separately; lines from any others are attributed to the last one.",
+		maxMembers))
 	return notes
 }
 
@@ -303,21 +305,22 @@ func (a *Analysis) notes(r Report, findings int) (notes []string) {
 		}
 	}
 
-	add(findings > len(r.Findings), display.Count(int64(findings-len(r.Findings)), "less important finding")+" did not fit.")
-	add(a.timeline.dropped > 0, display.Count(a.timeline.dropped, "event")+" did not fit into the timeline.")
+	add(findings > len(r.Findings), display.Count(int64(findings-len(r.Findings)), "less important finding")+" had to be omitted.")
+	add(a.timeline.dropped > 0, display.Count(a.timeline.dropped, "event")+" had to be omitted from the timeline.")
 	add(a.periods.width > episodeLength*firstWidth,
-		fmt.Sprintf("The log is so long that it was judged in periods of %s. A shorter part gives a more exact answer.",
+		fmt.Sprintf("The log is so long that it was analysed in periods of %s. A shorter excerpt gives a more precise result.",
 			time.Duration(a.periods.width)*time.Second))
-	add(r.lines().WithoutZone > 0, "Some times have no zone in the log. They are shown as they are, and merged as if they were UTC.")
+	add(r.lines().WithoutZone > 0, "Some timestamps in the log have no time zone. They are shown unchanged and merged as if they were UTC.")
 
 	hasRequests := len(r.Expensive)+len(r.Victims) > 0
 	hasCallers := slices.ContainsFunc(slices.Concat(r.Expensive, r.Victims), func(g Requests) bool { return len(g.Callers) > 0 })
-	add(a.sampled, "etcd has sampled this log: of more than 100 equal messages in a second, it writes every hundredth. The counts are too low.")
-	add(hasRequests && !a.sampled, "etcd logs only requests of more than 100 ms, and samples frequent messages, so the counts are lower bounds.")
-	add(hasCallers, "Callers are logged from 300 ms. "+
-		"On Kubernetes they are the API servers, whose audit log has the client; for HTTP clients, it is etcd itself.")
+	add(a.sampled, "etcd has sampled this log: after 100 identical messages in a second, it writes only every hundredth. The counts are too low.")
+	add(hasRequests && !a.sampled,
+		"etcd logs only requests that take longer than 100 ms, and samples frequent messages, so the counts are lower bounds.")
+	add(hasCallers, "Callers are logged for requests that take 300 ms or longer. "+
+		"On Kubernetes, the callers are the API servers, whose audit log identifies the client. For HTTP clients, the caller is etcd itself.")
 
 	streams := a.newTrace || slices.ContainsFunc(r.Members, func(m Member) bool { return cluster.AtLeast(m.Version, 3, 7, 0) })
-	add(streams, "etcd 3.7 does not log RangeStream, which Kubernetes uses for lists from 1.37: large reads may be missing here.")
+	add(streams, "etcd 3.7 does not log RangeStream, which Kubernetes 1.37 and later use for lists, so large reads may be missing here.")
 	return notes
 }

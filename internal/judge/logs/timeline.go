@@ -25,10 +25,10 @@ var (
 	becameLeader = &eventType{kind: "election", text: "becomes the leader", rank: 1}
 	newLeader    = &eventType{kind: "election", text: "follows %s", rank: 2}
 	lostLeader   = &eventType{kind: "election", text: "loses its leader %s", rank: 1}
-	steppedDown  = &eventType{kind: "election", text: "steps down, because it cannot reach a quorum", rank: 1}
+	steppedDown  = &eventType{kind: "election", text: "steps down because it cannot reach a quorum", rank: 1}
 	campaigned   = &eventType{kind: "election", text: "calls an election", rank: 2}
 	askedForVote = &eventType{kind: "election"} // It is counted, but not shown.
-	memberGone   = &eventType{kind: "membership", text: "removes the member %s", rank: 2}
+	memberGone   = &eventType{kind: "membership", text: "removes member %s", rank: 2}
 	slowSync     = &eventType{kind: "stall", text: "waits for its disk (fdatasync)", rank: 1}
 	lateBeat     = &eventType{kind: "stall", text: "sends heartbeats late", rank: 3}
 	slowRequests = &eventType{kind: "slow_requests", text: "logs a slow request", rank: 2}
@@ -37,7 +37,7 @@ var (
 	defragmented = &eventType{kind: "defragmentation", text: "defragments its database", rank: 1}
 	compacted    = &eventType{kind: "compaction", text: "compacts its history", rank: 4}
 	snapshotOut  = &eventType{kind: "snapshot", text: "sends a snapshot", rank: 3}
-	snapshotIn   = &eventType{kind: "snapshot", text: "replaces its database with a snapshot of the leader", rank: 2}
+	snapshotIn   = &eventType{kind: "snapshot", text: "replaces its database with a snapshot from the leader", rank: 2}
 )
 
 // addEvent takes a line that is not about a request.

@@ -90,5 +90,5 @@ func (ms *members) notesOnIdentity() []string {
 	if len(labels) == 0 || len(distinct) == 1 {
 		return nil
 	}
-	return []string{"No member ID or name is in " + display.List(labels) + ", so several of the logs may be of one member."}
+	return []string{"No member ID or name was found in " + display.List(labels) + ", so several of the logs may be from the same member."}
 }

@@ -109,7 +109,7 @@ func (a *Analysis) describe(e *evidence) Finding {
 		}
 	}
 	if e.episodes > 1 {
-		f.Figures = append(f.Figures, "These figures add up "+display.Count(e.episodes, "episode")+".")
+		f.Figures = append(f.Figures, "These figures are totals for "+display.Count(e.episodes, "episode")+".")
 	}
 	return f
 }
@@ -129,7 +129,7 @@ func describeOnMember(r reason, member string, s *signs) (kind cause.Kind, text 
 	case bySlowSyncs:
 		return cause.Disk, fmt.Sprintf("The disk of %s stalled: %s.", member, s.syncs.upTo("fdatasync call"))
 	case bySlowCommits:
-		return cause.Disk, fmt.Sprintf("The disk of %s is probably slow: %s waited for commits of its database, up to %s.",
+		return cause.Disk, fmt.Sprintf("The disk of %s is probably slow: %s waited for database commits, up to %s.",
 			member, display.Count(s.applies.n+s.locked.n, "small request"), display.Seconds(max(s.applies.longest, s.locked.longest).Seconds()))
 	case byLargeReads:
 		return cause.LargeReads, fmt.Sprintf("Large reads of %s kept %s busy: %s.", printable(s.largeReads.group), member, s.largeReads.describe("read"))
@@ -137,7 +137,7 @@ func describeOnMember(r reason, member string, s *signs) (kind cause.Kind, text 
 		return cause.Writes, fmt.Sprintf("Large writes or deletions in %s kept %s busy: %s.",
 			printable(s.bigWrites.group), member, s.bigWrites.describe("request"))
 	default:
-		return cause.CPU, fmt.Sprintf("The process of %s probably got too little CPU time: %s lost up to %s in steps that need nothing else.",
+		return cause.CPU, fmt.Sprintf("The process of %s probably got too little CPU time: %s lost up to %s in steps that need only the CPU.",
 			member, display.Count(s.starved.n, "small request"), display.Seconds(s.starved.longest.Seconds()))
 	}
 }
@@ -145,16 +145,18 @@ func describeOnMember(r reason, member string, s *signs) (kind cause.Kind, text 
 func (a *Analysis) describeOnCluster(e *evidence, total *signs) Finding {
 	switch e.reason {
 	case byFlood:
-		return causeFinding(cause.Writes, fmt.Sprintf("A flood of writes, mostly to %s, overloaded the cluster: %s a second, about %s a second.",
+		return causeFinding(cause.Writes, fmt.Sprintf("A flood of writes, mostly to %s, overloaded the cluster: "+
+			"%s per second, about %s per second.",
 			printable(total.writes.group), display.Count(int64(e.writes), "write"), display.Bytes(e.bytes)), total)
 
 	case byRoundTrips:
-		return causeFinding(cause.Network, "The network between the members is probably slow: they only waited, steadily, "+
-			"and writes took twice as long through followers as through the leader.", total)
+		return causeFinding(cause.Network, "The network between the members is probably slow: "+
+			"the only symptom was constant waiting, and writes took twice as long through followers as through the leader.", total)
 
 	case byTimeouts:
 		detail := check.NotConnected
-		text := "Connections to %s failed. Its host was down, overloaded or has another address, or a firewall or the network is in the way: %s."
+		text := "Connections to %s failed. Its host was down or overloaded, its address has changed, " +
+			"or a firewall or the network is blocking traffic: %s."
 		if containsAny([]byte(total.timeouts.text), "lookup ", "no such host") {
 			detail, text = check.NameUnresolved, "The name of %s did not resolve. Its pod or host was gone, or DNS failed: %s."
 		}
@@ -166,7 +168,7 @@ func (a *Analysis) describeOnCluster(e *evidence, total *signs) Finding {
 	case byRefusals:
 		f := newFinding(check.PeerDown, string(check.PeerDown), cluster.Warning, total.from, total.refusals.last)
 		f.Member = a.members.peer(total.refusals.peer)
-		f.Text = capitalised(calledPeer(f.Member)) + " was not running, does not listen on its peer URL, or is behind a firewall: " +
+		f.Text = capitalised(calledPeer(f.Member)) + " was not running, is not listening on its peer URL, or is behind a firewall: " +
 			printable(total.refusals.text) + "."
 		return f
 
@@ -181,7 +183,7 @@ func calledPeer(label string) string {
 	if label == "" {
 		return "a peer"
 	}
-	return "the member " + label
+	return "member " + label
 }
 
 // describeUnknown says what is left as the cause.
@@ -208,17 +210,18 @@ func (a *Analysis) describeUnknown(e *evidence, total *signs) string {
 
 	switch {
 	case total.cutOff > 0:
-		text += " Lines are cut off before the sizes or durations that would show it: save the log again, with whole lines."
+		text += " Lines are cut off before the sizes or durations that would show the cause. Save the log again with complete lines."
 	case all > 2 && len(troubled) == 1:
 		text += fmt.Sprintf(" Only %s was affected: suspect its CPU, its disk, or its link to the leader.", troubled[0].called())
 	case total.heartbeats.longest >= 2*time.Second:
-		text += " No slow sync is logged although heartbeats were seconds late: suspect that the leader was paused or got no CPU time."
+		text += " No slow sync was logged, although heartbeats were seconds late: suspect that the leader was paused or got no CPU time."
 	case total.heartbeats.n > 0:
-		text += " Late heartbeats point to the disk or the CPU of the leader, not to the network."
+		text += " Late heartbeats point to the leader's disk or CPU, not to the network."
 	case total.slow.n > 0 && 10*total.waits.n >= 9*total.slow.n:
-		text += " They were victims that waited for raft: suspect the CPU or the disk of their member or of the leader, or the network."
+		text += " These requests were only waiting for raft: suspect the CPU or the disk of their member or of the leader, or the network."
 	case total.slow.n == 0 && total.elections > 0:
-		text += " If none was won, too few members ran or reached each other. Otherwise, suspect a disk, a lack of CPU time or the network."
+		text += " If no election was won, too few members were running or could reach each other. " +
+			"Otherwise, suspect a disk, a lack of CPU time or the network."
 	default:
 		text += " A disk, a lack of CPU time or the network can cause that."
 	}

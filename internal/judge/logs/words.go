@@ -42,7 +42,7 @@ func (t tally) upTo(noun string) string {
 // Describe says what became of the lines of a log.
 func (in Input) Describe() string {
 	c := in.Lines
-	text := fmt.Sprintf("%s: %s of etcd, %s of other programs, %s not understood",
+	text := fmt.Sprintf("%s: %s from etcd, %s from other programs, %s not understood",
 		display.Count(c.Total(), "line"), humanize.Comma(c.Etcd), humanize.Comma(c.OtherPrograms), humanize.Comma(c.NotUnderstood))
 	if c.FirstNotUnderstood > 0 {
 		text += fmt.Sprintf(" (the first is line %d)", c.FirstNotUnderstood)
@@ -51,7 +51,7 @@ func (in Input) Describe() string {
 		text += ", " + humanize.Comma(c.TooLong) + " skipped as too long"
 	}
 	if c.CutOff > 0 {
-		text += "; " + humanize.Comma(c.CutOff) + " of etcd's cut off"
+		text += "; " + humanize.Comma(c.CutOff) + " from etcd cut off"
 	}
 	return text
 }

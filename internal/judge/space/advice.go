@@ -11,7 +11,7 @@ import (
 )
 
 // QuotaInFile belongs to all advice that names etcd's flag for the quota.
-const QuotaInFile = "If etcd has a --config-file, it ignores its flags: set quota-backend-bytes in that file."
+const QuotaInFile = "If etcd is started with --config-file, it ignores all other flags: set quota-backend-bytes in that file."
 
 // QuotaFlag returns the flag of ctl repair nospace, after a space, that passes on the quota which
 // the user gave. It is "" if no member needs it.
@@ -30,7 +30,7 @@ func (d Database) Usage() string {
 	if d.Learner {
 		role = "the learner "
 	}
-	text := "The database of " + role + d.Label + " takes " + display.Bytes(d.Size)
+	text := "The database of " + role + d.Label + " uses " + display.Bytes(d.Size)
 	if d.Quota > 0 && !math.IsInf(d.Quota, 1) {
 		text += " of a quota of " + display.Bytes(d.Quota)
 	}
@@ -40,8 +40,8 @@ func (d Database) Usage() string {
 // ShrinkLearner says how to defragment a learner, which rejects that request. etcdutl writes a
 // new file, which etcd could not open if it stayed root's. It removes that file itself if it fails.
 func ShrinkLearner(d Database, site platform.Site) display.Step {
-	text := d.Usage() + ", and etcd cannot defragment a learner while it runs. The cluster works without it. " +
-		"On its host, with its data directory in place of " + site.Data() + ":"
+	text := d.Usage() + ", and etcd cannot defragment a running learner. The cluster works without the learner. " +
+		"Run this on its host, with its data directory in place of " + site.Data() + ":"
 
 	needed := d.Status.DBInUse.Or(int64(d.Size))
 	return site.Do(text, func(site platform.Site) []string {
@@ -62,13 +62,13 @@ func (s Survey) RaiseQuota(d Database, site platform.Site) display.Step {
 		flag, has = "-1", "no limit"
 	}
 	text := fmt.Sprintf("%s, while %s has %s. The smallest quota limits the whole cluster. "+
-		"Give etcd on the host of %s the flag --quota-backend-bytes=%s, which needs a restart. %s "+
-		"Restart it while the other members are healthy:",
+		"On the host of %s, set etcd's --quota-backend-bytes=%s, which requires a restart. %s Restart the member while the others are healthy:",
 		d.Usage(), other.Label, has, d.Label, flag, QuotaInFile)
 	return site.Do(text, platform.Site.Restart)
 }
 
 // Returning says what to expect of a member that is down while the alarm is disarmed.
 func Returning(m *cluster.Member) string {
-	return m.Label + " is down, so its database keeps its size. If that is full, it raises the alarm again when it is back."
+	return m.Label + " is down, so its database will not shrink. If that database is full, " +
+		"the member will raise the alarm again when it comes back."
 }

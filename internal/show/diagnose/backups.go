@@ -75,11 +75,12 @@ func backupSection(r Report) display.Section {
 	s, l := display.Section{Title: "Backups"}, r.Backups
 	switch {
 	case l.State == BackupsNotChecked:
-		s.Items = []display.Item{{Text: "Their location did not answer in time, so nothing is known about them. Try a longer --duration."}}
+		s.Items = []display.Item{{Text: "The backup location did not respond in time, so nothing is known about the backups. " +
+			"Try a longer --duration."}}
 	case l.Error != nil:
-		s.Items = []display.Item{{Text: "They cannot be read: " + *l.Error}}
+		s.Items = []display.Item{{Text: "The backups cannot be read: " + *l.Error}}
 	case l.Found != nil && l.Newest == nil:
-		s.Items = []display.Item{{Text: "None was found."}}
+		s.Items = []display.Item{{Text: "None were found."}}
 	case l.Newest != nil:
 		s.Items = []display.Item{{Text: fmt.Sprintf("%d found; the newest was taken %s.", *l.Found, l.Newest.UTC().Format("2006-01-02 15:04:05 UTC"))}}
 	}
@@ -95,7 +96,7 @@ func noteItems(word string, notes []BackupNote) []display.Item {
 		items = append(items, display.Item{Word: word, Text: n.File + ": " + n.Text})
 	}
 	if more := len(notes) - shownNotes; more > 0 {
-		items = append(items, display.Item{Word: word, Text: fmt.Sprintf("%d more, which --format=json lists", more)})
+		items = append(items, display.Item{Word: word, Text: fmt.Sprintf("%d more; use --format=json to list them", more)})
 	}
 	return items
 }

@@ -87,7 +87,8 @@ func clientSection(r Report) display.Section {
 		s.Table = append(s.Table, []string{c.Member, Frequencies(c.Versions), Frequencies(c.Methods), whole(c.Watchers), whole(c.SlowWatchers)})
 	}
 	if slices.ContainsFunc(r.Clients, Clients.mayBeOurs) {
-		s.Items = append(s.Items, display.Item{Text: "In so short a time, up to 10 requests a second of the version unknown, or of KV/Range, can be our own probes."})
+		s.Items = append(s.Items, display.Item{Text: "Over such a short period, up to 10 requests per second listed under version unknown " +
+			"or under KV/Range may be our own probes."})
 	}
 	if text := DescribeAPIServers(r.APIServers); text != "" {
 		s.Items = append(s.Items, display.Item{Text: text})
@@ -141,5 +142,5 @@ func DescribeAPIServers(servers []check.APIServers) string {
 	if len(parts) == 0 {
 		return ""
 	}
-	return "API servers have these versions: " + strings.Join(parts, ", ") + "."
+	return "API server versions: " + strings.Join(parts, ", ") + "."
 }

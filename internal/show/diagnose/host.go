@@ -44,7 +44,7 @@ func hostOf(in Input) *Host {
 	for _, m := range in.Host.Members {
 		h.Members = append(h.Members, hostMemberOf(m))
 		if !m.Quotable() {
-			h.Notes = append(h.Notes, "The settings of "+m.Describe()+" were not checked: they have text that is not safe to show.")
+			h.Notes = append(h.Notes, "The settings of "+m.Describe()+" were not checked: they contain text that is not safe to display.")
 		}
 		for _, note := range m.Notes {
 			h.Notes = append(h.Notes, m.Name()+": "+note)
@@ -58,7 +58,7 @@ func hostOf(in Input) *Host {
 		}
 	}
 	if len(unread) > 0 {
-		h.Notes = append(h.Notes, "This user may not read "+strings.Join(unread, ", ")+". With sudo, that is checked, too.")
+		h.Notes = append(h.Notes, "This user cannot read "+strings.Join(unread, ", ")+". Run with sudo for a complete check.")
 	}
 	return h
 }
@@ -94,7 +94,7 @@ func (r Report) hostSection() display.Section {
 	for _, m := range r.Host.Members {
 		if m.FreeBytes != nil {
 			s.Items = append(s.Items, display.Item{
-				Text: m.Name + " has its data in " + m.DataDir + ", on " + m.Disk + ", with " + display.Bytes(float64(*m.FreeBytes)) + " free.",
+				Text: m.Name + " stores its data in " + m.DataDir + ", on " + m.Disk + ", with " + display.Bytes(float64(*m.FreeBytes)) + " free.",
 			})
 		}
 	}

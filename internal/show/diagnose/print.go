@@ -200,7 +200,8 @@ func (r Report) defectSection(remarks []check.Finding) display.Section {
 	left := len(all) - len(s.Items)
 	s.Items = append(s.Items, display.Steps(check.Plan([]check.Finding{{Steps: steps}}))...)
 	if left > 0 {
-		s.Items = append(s.Items, display.Item{Text: display.Count(left, "more finding") + " can wait until the cluster is healthy. --format=json lists all."})
+		s.Items = append(s.Items, display.Item{Text: display.Count(left, "more finding") + " can wait until the cluster is healthy. " +
+			"--format=json lists all findings."})
 	}
 	return s
 }

@@ -144,7 +144,7 @@ func certificatesOf(v *fleet.View) []Certificate {
 	for _, c := range v.Certificates {
 		where := cmp.Or(c.File, cluster.SafeEndpoint(c.Endpoint))
 		if strings.HasPrefix(where, host.Pinned) {
-			where = "a file of its process"
+			where = "a file used by the etcd process"
 		}
 		all = append(all, Certificate{Where: where, Kind: c.Kind, Subject: cluster.SafeEndpoint(c.Subject), NotAfter: c.NotAfter.UTC()})
 	}
