@@ -94,7 +94,7 @@ func namesNoFalseCause(t *testing.T, load incident.Load, binary string, members 
 			t.Errorf("diagnose names %s", causeOn(found.Kind, found.Member))
 		}
 	}
-	if measured := strings.Contains(shown, c.Member(0).Name()+": its busiest methods"); measured && !strings.Contains(shown, load.Method) {
+	if measured := strings.Contains(shown, c.Member(0).Name()+": busiest methods"); measured && !strings.Contains(shown, load.Method) {
 		t.Errorf("diagnose does not show %s", load.Method)
 	}
 

@@ -62,11 +62,11 @@ func TestDiagnose(t *testing.T) {
 	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{QuotaBytes: 16 << 20, LogLevel: "error"})
 	at := "--endpoints=" + strings.Join(c.Endpoints(), ",")
-	diagnosis(t, cli.ExitOK, at+" --hash", "default is healthy", "The cluster survives one more failure.", "have the same data", "leader")
+	diagnosis(t, cli.ExitOK, at+" --hash", "default is healthy", "The cluster can survive one more failure.", "have the same data", "leader")
 
 	etcdtest.OK(t, c.Member(2).Kill())
-	diagnosis(t, exitDegraded, at+" --format=markdown", "# default is degraded", "If one more member fails, the quorum is lost",
-		"Member "+c.Member(2).Name()+" does not answer", "etcd-monitor render runbook EtcdMemberDown")
+	diagnosis(t, exitDegraded, at+" --format=markdown", "# default is degraded", "If one more member fails, the quorum will be lost",
+		"Member "+c.Member(2).Name()+" is not responding", "etcd-monitor render runbook EtcdMemberDown")
 	etcdtest.OK(t, c.Member(2).Restart(t.Context()))
 
 	etcdtest.OK(t, c.RaiseNoSpace(t.Context()))
@@ -197,7 +197,7 @@ func TestDiagnoseExpired(t *testing.T) {
 // There is a report even if no endpoint responds.
 func TestDiagnoseNothing(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
-		diagnosis(t, exitUnhealthy, "--endpoints=127.0.0.1:1", "No endpoint answers", "nothing is listening on that port")
+		diagnosis(t, exitUnhealthy, "--endpoints=127.0.0.1:1", "No endpoint is responding", "nothing is listening on that port")
 	})
 }
 
@@ -210,8 +210,8 @@ func TestDiagnoseBeginsWithTheDeepestCause(t *testing.T) {
 	etcdtest.OK(t, err)
 
 	report := diagnosis(t, exitUnhealthy, "--endpoints="+c.Endpoints()[0])
-	why := regexp.MustCompile(`(?s)^[^\n]*\n\nWHY\n[^\n]*nothing listens at its peer URL.*\[member_unstarted\].*\[quorum_lost\].*NEXT STEPS.*\nMEMBERS`)
-	if !why.MatchString(report) || strings.Contains(report, "stopped answering") || strings.Contains(report, "cause is unknown") {
+	why := regexp.MustCompile(`(?s)^[^\n]*\n\nWHY\n[^\n]*nothing is listening at its peer URL.*\[member_unstarted\].*\[quorum_lost\].*NEXT STEPS.*\nMEMBERS`)
+	if !why.MatchString(report) || strings.Contains(report, "stopped responding") || strings.Contains(report, "cause is unknown") {
 		t.Error("the report does not lead from the peer port to the quorum")
 	}
 }

@@ -25,7 +25,7 @@ func TestExplain(t *testing.T) {
 		{args: "--format=json - " + log, stdin: stall, want: `"name": "standard input"`},
 		{args: "--format=markdown " + log, want: "## Timeline"},
 		{want: "standard input is empty", code: 1},
-		{stdin: "hello\n", want: "has no line of etcd", code: 1},
+		{stdin: "hello\n", want: "contains no etcd log lines", code: 1},
 		{args: log + " absent.log", want: "absent.log: no such file", code: 1},
 		{args: ".", want: "is a directory", code: 1},
 		{args: log + " " + log, want: "named twice", code: 2},

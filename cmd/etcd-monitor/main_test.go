@@ -149,7 +149,7 @@ func TestUnreachableIsNoReasonToExit(t *testing.T) {
 			t.Errorf("/metrics lacks %s", line)
 		}
 	}
-	if _, page := get(t, url+"/"); !strings.Contains(page, "No endpoint answers") {
+	if _, page := get(t, url+"/"); !strings.Contains(page, "No endpoint is responding") {
 		t.Errorf("the page does not say that no endpoint responds:\n%s", page)
 	}
 	stop()

@@ -8,12 +8,12 @@ func TestNextFailure(t *testing.T) {
 		round round
 		want  string
 	}{
-		{"all three", three.round(up(m1).leads(2), up(m2).follows(m1, 2), up(m3).follows(m1, 2)), "The cluster survives one more failure. If two members fail, the quorum is lost."},
-		{"one of three is gone", three.round(up(m1).leads(2), up(m2).follows(m1, 2), killed(m3)), "If one more member fails, the quorum is lost: writes and linearizable reads will fail."},
-		{"two of three are gone", three.round(up(m1).leaderless(2), killed(m2), killed(m3)), "Writes and linearizable reads fail until one more voting member is back."},
-		{"no member reaches another", three.round(up(m1).leaderless(2), up(m2).leaderless(2), up(m3).leaderless(2)), "Writes and linearizable reads fail until 2 voting members can reach each other. Enough of them are running."},
-		{"all five", five.round(up(m1).leads(2), up(m2).follows(m1, 2), up(m3).follows(m1, 2), up(m4).follows(m1, 2), up(m5).follows(m1, 2)), "The cluster survives 2 failures. The quorum is lost when 3 members fail."},
-		{"a single member", started(m1).round(up(m1).leads(2)), "This is the only voting member. If it fails, the cluster is down."},
+		{"all three", three.round(up(m1).leads(2), up(m2).follows(m1, 2), up(m3).follows(m1, 2)), "The cluster can survive one more failure. If two members fail, the quorum will be lost."},
+		{"one of three is gone", three.round(up(m1).leads(2), up(m2).follows(m1, 2), killed(m3)), "If one more member fails, the quorum will be lost: writes and linearizable reads will fail."},
+		{"two of three are gone", three.round(up(m1).leaderless(2), killed(m2), killed(m3)), "Writes and linearizable reads will fail until one more voting member is back."},
+		{"no member reaches another", three.round(up(m1).leaderless(2), up(m2).leaderless(2), up(m3).leaderless(2)), "Writes and linearizable reads will fail until 2 voting members can reach each other. Enough of them are running."},
+		{"all five", five.round(up(m1).leads(2), up(m2).follows(m1, 2), up(m3).follows(m1, 2), up(m4).follows(m1, 2), up(m5).follows(m1, 2)), "The cluster can survive 2 failures. The quorum will be lost if 3 members fail."},
+		{"a single member", started(m1).round(up(m1).leads(2)), "This is the only voting member. If it fails, the cluster goes down."},
 		{"two of three have no endpoint", three.round(up(m1).leads(2)), "It is not known what one more failure would do."},
 	} {
 		t.Run(c.name, func(t *testing.T) {

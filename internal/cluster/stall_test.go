@@ -86,10 +86,10 @@ func TestFindStalls(t *testing.T) {
 
 func TestDescribeStall(t *testing.T) {
 	for want, s := range map[string]Stall{
-		"m1 stalled for about 6.0 s. Its disk stood still: 1 long WAL fsync and 2 long backend commits. There was an election. 3 leases expired": {
+		"m1 stalled for about 6.0 s. Its disk stalled: 1 long WAL fsync and 2 long backend commits. There was an election. 3 leases expired": {
 			Cause: StallDisk, Fsyncs: Known(1), Commits: Known(2), Election: Known(true), LeasesExpired: Known(3),
 		},
-		"m1 stalled for about 6.0 s. The cause is unknown, because its own metrics were not read. " +
+		"m1 stalled for about 6.0 s. The cause is unknown because the member's own metrics were not read. " +
 			"It is unknown whether there was an election. It is unknown whether leases expired": {Cause: StallUnknown},
 	} {
 		s.Length = 6 * time.Second

@@ -57,14 +57,14 @@ func TestDebiansPackage(t *testing.T) {
 	healthy()
 
 	s.sh("echo ETCD_QUOTA_BACKEND_BYTES=8GB >>/etc/default/etcd")
-	healthy("will not start the next time")
+	healthy("will fail at its next start")
 	s.sh("! systemctl restart etcd")
 	steps := nextSteps(t, s.sh(diagnoseHere), "cannot start: ETCD_QUOTA_BACKEND_BYTES (/etc/default/etcd:", "invalid value", "Its unit is failed")
 	s.sh("sed -i /8GB/d /etc/default/etcd\n" + steps)
 	healthy()
 
 	s.sh("systemctl stop etcd && chown -R root /var/lib/etcd/default && ! systemctl start etcd")
-	s.sh(nextSteps(t, s.sh(diagnoseHere), "may not use its data in /var/lib/etcd/default"))
+	s.sh(nextSteps(t, s.sh(diagnoseHere), "is not permitted to use its data in /var/lib/etcd/default"))
 	healthy()
 
 	// The restore has the unit and the data directory of the package.
@@ -103,7 +103,7 @@ func (k *controlPlane) diagnoses(t *testing.T) {
 	}
 
 	healthy := []string{"There is a quorum", "Found cp-1 (kubeadm, " + manifest + ")"}
-	if report := await(healthy...); regexp.MustCompile(`will not start|settings_changed|setting_ignored|other_member_here`).MatchString(report) {
+	if report := await(healthy...); regexp.MustCompile(`will fail at|settings_changed|setting_ignored|other_member_here`).MatchString(report) {
 		t.Errorf("a false alarm:\n%s", report)
 	}
 
@@ -113,9 +113,9 @@ func (k *controlPlane) diagnoses(t *testing.T) {
 	}
 	there("cp " + manifest + " /srv/etcd.yaml; cp /etc/kubernetes/pki/etcd/server.key /srv")
 	edit(`s/^    - etcd$/&\n    - --quota-backend-byte=1/`)
-	await("has no flag --quota-backend-byte ("+manifest+":", "flag provided but not defined", "does not run")
+	await("has no flag --quota-backend-byte ("+manifest+":", "flag provided but not defined", "is not running")
 	edit(`s,--key-file=.*,--key-file=/srv/server.key,`)
-	await("/srv/server.key, its --key-file", "none of the volumes", "does not run")
+	await("/srv/server.key, its --key-file", "outside the pod's volumes", "is not running")
 	edit("")
 	await(healthy...)
 

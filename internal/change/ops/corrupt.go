@@ -130,7 +130,7 @@ func (f *Facts) reference() (cluster.Fingerprint, error) {
 	case !known:
 		return common, fmt.Errorf("--trust: %s; give a voting member that answers", f.uncompared(m))
 	case exists && trusted != common:
-		return common, fmt.Errorf("--trust: a majority of the members has other data than %s. Leave the flag out, or if the majority is wrong, restore the cluster from %[1]s: see %s",
+		return common, fmt.Errorf("--trust: a majority of the members has different data from %s. Leave the flag out, or if the majority is wrong, restore the cluster from %[1]s: see %s",
 			m.Label, corruptRunbook)
 	}
 	return trusted, nil
@@ -203,7 +203,7 @@ func (f *Facts) rightLeader() (sides, error) {
 }
 
 func (s sides) against(m *cluster.Member) string {
-	return m.Label + " has other data than " + enumerate(s.right)
+	return m.Label + " has different data from " + enumerate(s.right)
 }
 
 // suspect returns what speaks against the first member that is not known to have the right data,

@@ -47,7 +47,7 @@ func TestCorruptPlans(t *testing.T) {
 	const (
 		join     = "add_learner m3, await_member m3, promote_member m3"
 		replace3 = "`ctl member replace m3 m3 --peer-urls=http://m3:2380`"
-		move     = "m1 has other data than m2 and m3|`ctl at-m1 move-leader 2`"
+		move     = "m1 has different data from m2 and m3|`ctl at-m1 move-leader 2`"
 	)
 	for _, c := range []struct {
 		name  string
@@ -86,7 +86,7 @@ func TestCorruptPlans(t *testing.T) {
 		{"the only voter", RepairCorrupt{}, healthy(1, func(f *Facts) { f.StrayAlarms = []cluster.Alarm{{Type: cluster.Corrupt}} }, hashed("a")), "refused: |--trust=MEMBER"},
 		{"one of two is trusted", RemoveFromCluster{"m2"}, healthy(2, corrupt, trust("m1"), hashed("ab")), "remove_member m2, disarm_corrupt"},
 		{"the quorum needs the corrupt one", RepairCorrupt{}, healthy(3, corrupt, down(2), trust("m1"), hashed("a-b")), "refused: |`ctl member remove m2 --trust=m1`"},
-		{"a minority is trusted", again("m3"), healthy(3, trust("m1"), hashed("baa")), "refused: |a majority of the members has other data than m1"},
+		{"a minority is trusted", again("m3"), healthy(3, trust("m1"), hashed("baa")), "refused: |a majority of the members has different data from m1"},
 		{"a dead member is trusted", RepairCorrupt{}, healthy(3, corrupt, down(2), trust("m2"), hashed("a-b")), "refused: --trust: |it does not answer"},
 
 		{"a running learner is replaced, 3.5", again("m3"), healthy(3, learner(3), release("3.5.35")), "remove_member m3, " + join},

@@ -37,7 +37,7 @@ func TestDivergedRevisions(t *testing.T) {
 
 	for _, o := range []Operation{RepairCorrupt{}, Defragment{}, CompactHistory{}} {
 		p := compared(t, open(t, c, "alice"), o)
-		if text := in(p) + strings.Join(p.Advice, " "); !strings.Contains(text, "m0 has other data than") {
+		if text := in(p) + strings.Join(p.Advice, " "); !strings.Contains(text, "m0 has different data from") {
 			t.Errorf("%s does not name the member: %s", o.Name(), text)
 		}
 	}
@@ -48,7 +48,7 @@ func TestDivergedRevisions(t *testing.T) {
 	if _, err := c.Client(t, c.Endpoints()[1]).Get(ctx, "key", clientv3.WithRev(got.Header.Revision-11)); err == nil {
 		t.Error("the members with the lower revision still have their history")
 	}
-	if p := compared(t, open(t, c, "alice"), RepairCorrupt{}); !strings.Contains(in(p), "m0 has other data than m1 and m2") {
+	if p := compared(t, open(t, c, "alice"), RepairCorrupt{}); !strings.Contains(in(p), "m0 has different data from m1 and m2") {
 		t.Errorf("after the compaction: %s %q", in(p), p.Advice)
 	}
 }

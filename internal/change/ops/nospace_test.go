@@ -41,7 +41,7 @@ func TestWhyTheAlarmStays(t *testing.T) {
 		{"kept revisions", 50, healthy(3, sized(399, 399, 1, 2, 3)), []string{"the last 50 revisions", "Give those up", again}},
 		{"a learner", 0, healthy(2, learner(2), sized(8, 8, 1), sized(399, 399, 2)), []string{"etcdutl defrag", "`CTL member remove m2`", again}},
 		{"a voter that was skipped", 0, healthy(3, sized(8, 8, 1, 2), sized(399, 9, 3)), []string{"of m3", "has caught up", again}},
-		{"a smaller quota", 0, healthy(3, sized(99, 99, 1, 2, 3), quota(2, 100)), []string{"host of m2 the flag --quota-backend-bytes=419430400", again}},
+		{"a smaller quota", 0, healthy(3, sized(99, 99, 1, 2, 3), quota(2, 100)), []string{"host of m2, set etcd's --quota-backend-bytes=419430400", again}},
 		{"a learner with a smaller quota", 0, healthy(2, learner(2), sized(99, 99, 1, 2), quota(2, 100)), []string{"--quota-backend-bytes=419430400"}},
 		{"the others have no quota", 0, healthy(2, quota(1, math.Inf(1)), sized(399, 399, 1, 2)), []string{"--quota-backend-bytes=-1", "--config-file"}},
 		{"an unknown quota", 0, healthy(1, func(f *Facts) { clear(f.Quotas) }), []string{"--allow-outage --db-quota-bytes=SIZE`"}},

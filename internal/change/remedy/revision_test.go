@@ -21,7 +21,7 @@ func TestRevisionHoldsRemedies(t *testing.T) {
 		}
 
 		p := decide(2, noon)
-		named := strings.Contains(strings.Join(p.Plan.Advice, " "), "m2 has other data")
+		named := strings.Contains(strings.Join(p.Plan.Advice, " "), "m2 has different data")
 		if !strings.Contains(in(p), "different data") || !named && trigger != "learner" { // A promotion leaves that to its comparison.
 			t.Errorf("%s, and a member differs: %q %q", trigger, in(p), p.Plan.Advice)
 		}

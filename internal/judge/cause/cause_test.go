@@ -125,8 +125,8 @@ func TestJudge(t *testing.T) {
 		{name: "slow disk of a follower", want: "disk:b", says: "150 ms on average", change: func(s *scene) { slowedDisk(s.b, s.lb) }},
 		{name: "slow disk of the leader is not the network", want: "disk:a", change: func(s *scene) { s.allSlow(); slowedDisk(s.a, s.la) }},
 		{name: "slow disks of both followers", want: "disk:b disk:c", change: func(s *scene) { s.allSlow(); slowedDisk(s.b, s.lb); slowedDisk(s.c, s.lc) }},
-		{name: "one long fsync", want: "disk:a", says: "stood still", change: func(s *scene) { s.la.Fsyncs, s.Election = syncs(300, 2*ms, 1, 5), true }},
-		{name: "a disk that hangs", want: "disk:b", says: "hang", change: func(s *scene) {
+		{name: "one long fsync", want: "disk:a", says: "stalled", change: func(s *scene) { s.la.Fsyncs, s.Election = syncs(300, 2*ms, 1, 5), true }},
+		{name: "a disk that hangs", want: "disk:b", says: "hung", change: func(s *scene) {
 			s.lb.Fsyncs, s.lb.Commits, s.b.Serializable, s.b.Linearizable = syncs(), syncs(), Probes{TimedOut: 8}, Probes{TimedOut: 4}
 		}},
 		{name: "a compaction is long on a slow disk", want: "disk:b", change: func(s *scene) { slowedDisk(s.b, s.lb); s.lb.Compaction = 4 }},
@@ -150,7 +150,7 @@ func TestJudge(t *testing.T) {
 			s.b.Linearizable = probes(16, 2*ms, 4, 380*ms)
 			s.lb.Fsyncs, s.lb.Commits, s.b.Serializable = syncs(39, ms, 2, 400*ms), syncs(35, 2*ms, 5, 400*ms), probes(18, ms, 2, 300*ms)
 		}},
-		{name: "too few syncs, all slow", want: "unknown:", says: "the few syncs of b were slow", change: func(s *scene) {
+		{name: "too few syncs, all slow", want: "unknown:", says: "the few syncs on b were slow", change: func(s *scene) {
 			s.b.Linearizable = probes(16, 2*ms, 4, 200*ms)
 			s.lb.Fsyncs, s.lb.Commits = syncs(2, 209*ms), syncs(1, 200*ms)
 		}},
@@ -250,7 +250,7 @@ func TestJudge(t *testing.T) {
 			s.allSlow()
 			s.a.Load, s.b.Load, s.c.Load = cluster.Opt[Load]{}, cluster.Opt[Load]{}, cluster.Opt[Load]{}
 		}},
-		{name: "the old leader has stopped", want: "unknown:", says: "c stopped answering", change: func(s *scene) { s.Election, s.c.Down = true, true }},
+		{name: "the old leader has stopped", want: "unknown:", says: "c stopped responding", change: func(s *scene) { s.Election, s.c.Down = true, true }},
 		{name: "a short hash excuses no long fsync", want: "disk:a", change: func(s *scene) { s.la.Hashing, s.la.Fsyncs = 0.3, syncs(300, 2*ms, 1, 5) }},
 		{name: "unknown disks of peers acquit no disk", want: "disk:a writes:", change: func(s *scene) {
 			flood(s)
@@ -258,7 +258,7 @@ func TestJudge(t *testing.T) {
 			s.b.Load, s.c.Load = cluster.Opt[Load]{}, cluster.Opt[Load]{}
 		}},
 		{name: "the usual distance causes no election", want: "unknown:", change: func(s *scene) { s.Election, s.a.Linearizable = true, probes(20, 40*ms) }},
-		{name: "the usual load causes no restart", want: "unknown:", says: "c stopped answering", change: func(s *scene) {
+		{name: "the usual load causes no restart", want: "unknown:", says: "c stopped responding", change: func(s *scene) {
 			flood(s)
 			s.Election, s.c.Restarted = true, true
 		}},

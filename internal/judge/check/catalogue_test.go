@@ -129,7 +129,7 @@ func TestExamples(t *testing.T) {
 
 func TestNothingIsFoundInAClusterThatWorks(t *testing.T) {
 	for _, c := range []checktest.Cluster{checktest.Three(), checktest.Of(checktest.Well), checktest.Three().PeerPorts("", "", "")} {
-		if h := c.Judged().Health; len(h.Findings) > 0 || h.Summary() != "There is a quorum, and every member answers." {
+		if h := c.Judged().Health; len(h.Findings) > 0 || h.Summary() != "There is a quorum, and every member is responding." {
 			t.Errorf("%s\n%s", h.Summary(), outline(h.Findings))
 		}
 	}

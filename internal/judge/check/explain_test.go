@@ -67,9 +67,9 @@ func TestAlertsGetTheCauseOfTheirOwnFault(t *testing.T) {
 			alert:   "member_down m3", want: "Probable cause (certificate_wrong_usage on m3)",
 		},
 		{cluster: latent, alert: "quorum_lost", want: "member_down on m2 and m3"},
-		{cluster: Of(Leaderless, Killed, Killed), alert: "quorum_lost", want: "on m2 and m3): Nothing listens at the client URL."},
-		{cluster: Of(Leaderless, Killed, hangs), alert: "quorum_lost", want: "on m2 and m3): Our requests fail."},
-		{cluster: alarms, alert: "alarm_active m1 NOSPACE", want: "was at its space quota"},
+		{cluster: Of(Leaderless, Killed, Killed), alert: "quorum_lost", want: "on m2 and m3): Nothing is listening at the client URL."},
+		{cluster: Of(Leaderless, Killed, hangs), alert: "quorum_lost", want: "on m2 and m3): Requests are failing."},
+		{cluster: alarms, alert: "alarm_active m1 NOSPACE", want: "reached its space quota"},
 
 		{cluster: slow(cause.Disk, "m2"), alert: "wal_fsync_slow m2", want: "Probable cause (slow_disk on m2)"},
 		{cluster: slow(cause.Disk, "m2"), alert: "latency_high m3"},
@@ -79,7 +79,7 @@ func TestAlertsGetTheCauseOfTheirOwnFault(t *testing.T) {
 		{cluster: slow(cause.Disk, "m1"), alert: "wal_fsync_slow m3"},
 		{cluster: slow(cause.Unknown, ""), alert: "latency_slo_burn"},
 		{cluster: Three().SlowFor(time.Hour, cause.Disk, "m1", ""), alert: "latency_slo_burn"},
-		{cluster: farAway, alert: "latency_high m1", want: "from the host of etcd-monitor"},
+		{cluster: farAway, alert: "latency_high m1", want: "from etcd-monitor's host"},
 		{cluster: farAway, alert: "latency_high m2"},
 		{cluster: farAway, alert: "peer_round_trip_slow m1"},
 	} {

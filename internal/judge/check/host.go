@@ -167,7 +167,7 @@ func startAgain(s *Situation, f Finding) []display.Step {
 
 func startThePeers(s *Situation, f Finding) []display.Step {
 	if s.has(ClusterIDMismatch) { // Its peers run, and this directory may be the wrong one to go on from.
-		return do("Its peers have a different cluster ID, so it may have started without its data. " + checkPaths)
+		return do("Its peers report the ID of another cluster, so it may have started without its data. " + checkPaths)
 	}
 	if f.ExplainedBy != "" { // Peers that fail in a handshake run.
 		return nil

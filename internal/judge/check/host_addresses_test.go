@@ -9,7 +9,7 @@ import (
 var addressCases = hostCases{
 	check.AddressNotOfHost: {
 		{name: "of another host", given: metricsAt("192.0.2.9:2381"), finds: critical, says: "it has 192.0.2.1"},
-		{name: "of another family", given: metricsAt("[2001:db8::1]:2381"), finds: critical, says: "none of that family"},
+		{name: "of another family", given: metricsAt("[2001:db8::1]:2381"), finds: critical, says: "none in that address family"},
 		{name: "all addresses", given: metricsAt("0.0.0.0:2381")},
 		{name: "any loopback address", given: metricsAt("127.0.0.9:2381")},
 		{name: "the kernel allows any", given: all(metricsAt("192.0.2.9:2381"), func(s *scene) { s.here.AnyAddress = true })},
@@ -26,7 +26,7 @@ var addressCases = hostCases{
 			name: "two ports are one finding", given: all(listener("192.0.2.1:2379", 7), listener("192.0.2.1:2380", 7)),
 			finds: critical,
 		},
-		{name: "perhaps by the etcd in use", given: listener("192.0.2.1:2380", 7), finds: critical, says: "If it is not needed, stop it"},
+		{name: "perhaps by the etcd in use", given: listener("192.0.2.1:2380", 7), finds: critical, says: "If it is not needed, stop and disable it"},
 		{name: "at another address", given: listener("127.0.0.1:2379", 7)},
 		{name: "at another port", given: listener("192.0.2.1:2378", 7)},
 		{name: "by the member", given: running},
@@ -42,7 +42,7 @@ var addressCases = hostCases{
 	check.AdvertisedNotServed: {
 		{
 			name: "it listens only at the loopback", given: flags("--listen-client-urls=https://127.0.0.1:2379"),
-			finds: warning, says: "has https://192.0.2.1:2379",
+			finds: warning, says: "contains https://192.0.2.1:2379",
 		},
 		{
 			name:  "with another scheme",
@@ -97,7 +97,7 @@ var addressCases = hostCases{
 		{
 			name:  "not that in the member list",
 			given: all(running, answers(Listed(clientURL, "https://old:2380"), Well, Well)), finds: warning,
-			says: "has https://old:2380",
+			says: "lists https://old:2380",
 		},
 		{
 			name:  "in another order",

@@ -22,7 +22,7 @@ var dataCases = hostCases{
 		{name: "a read-only volume", given: func(s *scene) { s.Data.ReadOnly = true }, finds: critical, says: "readOnly"},
 		{
 			name: "data without its log", given: all(file("wal-dir", missing), func(s *scene) { s.Data.HasLog = false }),
-			finds: critical, says: "has no log",
+			finds: critical, says: "contains no write-ahead log",
 		},
 		{name: "neither data nor log", given: all(file("wal-dir", missing), neverStarted)},
 	},
@@ -42,7 +42,7 @@ var dataCases = hostCases{
 			name: "the data, with a log elsewhere", given: all(dataOfRoot("/wal"), func(s *scene) { s.Data.WALDir = "/wal" }),
 			finds: critical, says: "/var/lib/etcd/member /wal",
 		},
-		{name: "the way to the data", given: dataOfRoot("/var/lib/"), finds: critical, says: "may not reach"},
+		{name: "the way to the data", given: dataOfRoot("/var/lib/"), finds: critical, says: "is not permitted to access"},
 		{
 			name: "the place for new data", given: all(noData, dataOfRoot("/var/lib")), finds: critical,
 			says: "install -d -m 700 -o etcd /var/lib/etcd",
@@ -50,7 +50,7 @@ var dataCases = hostCases{
 		{
 			name:  "a directory with other files",
 			given: all(dataOfRoot("/var/lib/etcd"), func(s *scene) { s.Data.HasMember = false }), finds: critical,
-			says: "Name the right one",
+			says: "Specify the right directory",
 		},
 	},
 	check.DataDirLocked: {
@@ -59,7 +59,7 @@ var dataCases = hostCases{
 			name: "it waits for the lock", given: all(running, locked, silent(timeout)), finds: critical,
 			says: "cannot serve its clients",
 		},
-		{name: "perhaps by a defragmentation", given: locked, finds: critical, says: "Let a defragmentation finish"},
+		{name: "perhaps by a defragmentation", given: locked, finds: critical, says: "a defragmentation, let it finish"},
 		{name: "by its own process, which is hidden", given: all(answersUnseen, locked)},
 	},
 	check.DiskFull: {
@@ -71,7 +71,7 @@ var dataCases = hostCases{
 		{name: "an unknown disk", given: func(s *scene) { s.Data.Disk = cluster.Opt[host.Disk]{} }},
 	},
 	check.DataOnWrongDisk: {
-		{name: "in memory", given: fileSystem("tmpfs"), finds: info, says: "a reboot loses"},
+		{name: "in memory", given: fileSystem("tmpfs"), finds: info, says: "a reboot will erase"},
 		{name: "on the network", given: all(running, fileSystem("nfs4")), finds: info, says: "network file system"},
 		{name: "on a local disk", given: fileSystem("xfs")},
 	},

@@ -24,12 +24,12 @@ var fileCases = hostCases{
 		},
 		{
 			name: "https in a file", given: configFile("listen-client-urls: " + clientURL), finds: critical,
-			says: "Set cert-file below client-transport-security for the URL",
+			says: "Set cert-file under client-transport-security for the URL",
 		},
 		{
 			name:  "the name of the flag in a file",
 			given: configFile("listen-peer-urls: " + peerURL + "\npeer-transport-security:\n  peer-cert-file: /a"),
-			finds: critical, says: "Write peer-cert-file as cert-file below peer-transport-security", also: "warning setting_ignored",
+			finds: critical, says: "Write peer-cert-file as cert-file under peer-transport-security", also: "warning setting_ignored",
 		},
 		{name: "automatic certificates", given: all(without("cert-file"), without("key-file"), flags("--auto-tls"))},
 		{name: "perhaps automatic certificates", given: all(without("key-file"), flags("--auto-tls=$AUTO"))},
@@ -47,7 +47,7 @@ var fileCases = hostCases{
 		},
 		{
 			name: "the authority has gone since the start", given: all(running, file("trusted-ca-file", missing)),
-			finds: warning, says: "will not start the next time",
+			finds: warning, says: "will fail at its next start",
 		},
 		{
 			name:  "a key among the authorities",
@@ -57,7 +57,7 @@ var fileCases = hostCases{
 		{name: "an empty authority", given: file("trusted-ca-file", invalid), also: "warning certificate_unusable"},
 	},
 	check.CertificateUnusable: {
-		{name: "expired", given: certificate("cert-file", ourCA, expired), finds: warning, says: "has expired"},
+		{name: "expired", given: certificate("cert-file", ourCA, expired), finds: warning, says: "expired on"},
 		{name: "in its last second", given: certificate("cert-file", ourCA, func(c *x509.Certificate) { c.NotAfter = Now })},
 		{name: "expired, and not used", given: all(certificate("cert-file", ourCA, expired), plainClients)},
 		{
@@ -115,11 +115,11 @@ var fileCases = hostCases{
 		},
 		{
 			name: "without the advertised name", given: flags("--advertise-client-urls=https://alias:2379"), finds: warning,
-			says: "lacks the address alias",
+			says: "does not cover the address alias",
 		},
 		{
 			name:  "it verifies clients without an authority",
-			given: all(flags("--client-cert-auth"), without("trusted-ca-file")), finds: warning, says: "public authorities",
+			given: all(flags("--client-cert-auth"), without("trusted-ca-file")), finds: warning, says: "public CAs",
 		},
 		{name: "it verifies them with one", given: flags("--client-cert-auth")},
 	},
@@ -129,7 +129,7 @@ var fileCases = hostCases{
 		{name: "the write-ahead log", given: file("wal-dir", unmounted), finds: critical, says: "--wal-dir"},
 		{
 			name: "the data", given: all(running, func(s *scene) { s.Data.OnHost = "" }), finds: warning,
-			says: "begins without data",
+			says: "starts without data",
 		},
 		{name: "a restart loses it", given: all(running, func(s *scene) { s.Data.OnHost = "" }), finds: warning, says: "backup first"},
 		{name: "the volume of a key is unknown", given: all(file("key-file", unmounted), file("key-file", unchecked))},
@@ -152,12 +152,12 @@ var fileCases = hostCases{
 		{name: "a key that is not used", given: all(file("key-file", onlyForRoot("/etc/ssl/key")), plainClients)},
 		{
 			name: "the log", given: all(file("log-outputs", onlyForRoot("/var/log")), file("log-outputs", missing)),
-			finds: critical, says: "a directory of its own",
+			finds: critical, says: "a dedicated directory",
 		},
 		{name: "a script may grant the log", given: all(file("log-outputs", onlyForRoot("/var/log")), prepared)},
 		{
 			name: "the write-ahead log", given: all(file("wal-dir", onlyForRoot("/mnt")), file("wal-dir", missing)),
-			finds: critical, says: "may not create",
+			finds: critical, says: "member is not permitted to create",
 		},
 	},
 }

@@ -76,7 +76,7 @@ func (in *inspection) checkStoredPeerURLs() {
 			"run this command on one of their hosts. Otherwise, make each member listen on its listed peer URL again, and restart it. "+
 			"If the old addresses are gone, see "+RunbookURL("tasks#all-members-have-new-addresses")+". Then move one member at a time:", update)
 	}
-	in.add(PeerURLChanged, does, mend, "its peers connect to %s from the member list, but %v is %s", urls, listen, listen.Quoted())
+	in.add(PeerURLChanged, does, mend, "the member list has %s, which its peers connect to, but %v is %s", urls, listen, listen.Quoted())
 }
 
 // mayListenAt reports whether connections to a URL can reach a member with these settings. The port of another

@@ -14,7 +14,7 @@ var settingCases = hostCases{
 		},
 		{
 			name: "while it runs", given: all(running, flawed(host.Flaw{Fatal: true})), finds: warning,
-			says: "will not start the next time",
+			says: "will fail at its next start",
 		},
 		{name: "a line that is passed over", given: flawed(host.Flaw{}), also: "warning setting_ignored"},
 	},
@@ -26,7 +26,7 @@ var settingCases = hostCases{
 	check.FlagUnknown: {
 		{
 			name: "misspelt", given: flags("--quota-backend-byte=1"), finds: critical,
-			says: "(etcd.service:14); the nearest is --quota-backend-bytes",
+			says: "(etcd.service:14); the closest match is --quota-backend-bytes",
 		},
 		{name: "spelt right", given: flags("--quota-backend-bytes=1")},
 		{name: "with one dash", given: flags("-quota-backend-bytes", "1")},
@@ -45,7 +45,7 @@ var settingCases = hostCases{
 		{name: "the process has accepted it", given: all(flags("--novel=1"), running)},
 		{
 			name: "added since the start", given: all(running, flags("--novel=1")), finds: warning,
-			says: "will not start the next time",
+			says: "will fail at its next start",
 		},
 		{
 			name:  "generated from a file that has changed",
@@ -89,11 +89,11 @@ var settingCases = hostCases{
 	check.SettingIgnored: {
 		{
 			name: "a misspelt variable", given: variables("ETCD_LOG_LEVL=info"), finds: warning,
-			says: "the nearest is ETCD_LOG_LEVEL",
+			says: "the closest match is ETCD_LOG_LEVEL",
 		},
 		{name: "an empty one", given: variables("ETCD_LOG_LEVL=")},
 		{name: "a variable of a script", given: variables("ETCD_DAEMON_USER=etcd")},
-		{name: "a misspelt key", given: configFile("log-levl: info"), finds: warning, says: "the nearest is log-level"},
+		{name: "a misspelt key", given: configFile("log-levl: info"), finds: warning, says: "the closest match is log-level"},
 		{name: "a key of a later release", given: all(release("3.99.0"), configFile("novel: 1"))},
 		{
 			name: "a key outside its section", given: configFile("cert-file: /a"), finds: warning,
@@ -105,22 +105,22 @@ var settingCases = hostCases{
 		},
 		{
 			name: "a directory beside a file", given: all(configFile(""), flags("--data-dir=/new")), finds: warning,
-			says: "leaves that in /var/lib/etcd behind",
+			says: "leaves the data in /var/lib/etcd behind",
 		},
-		{name: "a misspelt directory", given: variables("ETCD_DATADIR=/new"), finds: warning, says: "leaves that in /var/lib/etcd behind"},
+		{name: "a misspelt directory", given: variables("ETCD_DATADIR=/new"), finds: warning, says: "leaves the data in /var/lib/etcd behind"},
 		{name: "the same before the first start", given: all(neverStarted, variables("ETCD_DATADIR=/new")), finds: warning, says: "[Correct"},
 		{name: "a forced start beside a file", given: all(configFile(""), flags("--force-new-cluster")), finds: warning, says: "Do not write"},
 		{name: "the file has the same", given: all(configFile("log-level: debug"), flags("--log-level=debug"))},
 	},
 	check.SettingsChanged: {
-		{name: "added", given: all(running, flags("--log-level=debug")), finds: warning, says: "it runs without it"},
+		{name: "added", given: all(running, flags("--log-level=debug")), finds: warning, says: "is running without it"},
 		{
 			name: "changed", given: all(flags("--log-level=info"), running, flags("--log-level=debug")), finds: warning,
-			says: `it runs with "info"`,
+			says: `it is running with "info"`,
 		},
 		{
 			name: "removed", given: all(flags("--log-level=info"), running, without("log-level")), finds: warning,
-			says: "no longer has",
+			says: "no longer contains",
 		},
 		{
 			name:  "a secret",
@@ -129,7 +129,7 @@ var settingCases = hostCases{
 		},
 		{
 			name: "a newer file", given: all(configFile(""), running, func(s *scene) { s.Process.FileChanged = true }),
-			finds: warning, says: "has changed since it started",
+			finds: warning, says: "has changed since the member started",
 		},
 		{name: "another directory", given: all(running, flags("--data-dir=/new")), finds: warning, says: "Do not just restart"},
 		{name: "another one for the log", given: all(running, flags("--wal-dir=/new")), finds: warning, says: "Do not just restart"},

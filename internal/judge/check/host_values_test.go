@@ -31,7 +31,7 @@ var valueCases = hostCases{
 		{name: "a list", given: configFile("log-outputs: [stderr]")},
 		{
 			name: "a list for a string", given: configFile("listen-peer-urls: ['http://localhost:2380']"), finds: critical,
-			says: "one string",
+			says: "single comma-separated string",
 		},
 		{name: "an unknown state", given: flags("--initial-cluster-state=old"), finds: critical, says: "new, existing"},
 		{name: "a known state", given: flags("--initial-cluster-state=existing")},
@@ -65,7 +65,7 @@ var valueCases = hostCases{
 	check.SettingsConflict: {
 		{
 			name: "a list and discovery", given: flags("--discovery-srv=example.invalid"), finds: critical,
-			says: "exclude each other",
+			says: "are mutually exclusive",
 		},
 		{name: "only discovery", given: all(without("initial-cluster"), flags("--discovery-srv=example.invalid"))},
 		{
@@ -104,13 +104,13 @@ var valueCases = hostCases{
 		{name: "versions in order", given: flags("--tls-min-version=TLS1.2", "--tls-max-version=TLS1.3")},
 		{
 			name: "versions out of order", given: flags("--tls-min-version=TLS1.3", "--tls-max-version=TLS1.2"),
-			finds: critical, says: "is below",
+			finds: critical, says: "is lower than",
 		},
 		{name: "a cipher as OpenSSL names it", given: flags("--cipher-suites=AES256-SHA"), finds: critical, says: "AES256-SHA"},
 		{name: "ciphers as Go names them", given: flags(goCiphers)},
 		{
 			name: "ciphers for TLS 1.3", given: flags(goCiphers, "--tls-min-version=TLS1.3"), finds: critical,
-			says: "only for TLS1.2",
+			says: "only to TLS1.2",
 		},
 	},
 }

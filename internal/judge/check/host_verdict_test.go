@@ -61,7 +61,7 @@ var verdictCases = hostCases{
 			name: "one of three", given: all(running, silent(timeout)), finds: critical,
 			says: "repair quorum --data-dir=/var/lib/etcd",
 		},
-		{name: "it may only be busy", given: all(running, silent(timeout)), finds: critical, says: "[See whether it is busy"},
+		{name: "it may only be busy", given: all(running, silent(timeout)), finds: critical, says: "[Check whether the process is busy"},
 		{
 			name: "its evidence", finds: critical, says: "3 voting members.[Its process 100 started",
 			given: all(running, silent(timeout), func(s *scene) { s.Process.Started = Now.AddDate(0, 0, -1) }),
@@ -73,7 +73,7 @@ var verdictCases = hostCases{
 	},
 	check.OtherMemberHere: {
 		{name: "it runs", given: all(running, notChosen), finds: info, says: "at https://192.0.2.1:2379"},
-		{name: "it is stopped", given: notChosen, finds: info, says: "does not run"},
+		{name: "it is stopped", given: notChosen, finds: info, says: "is not running"},
 		{name: "it should run, and cannot", given: all(noRoomForALog, notChosen), finds: warning, says: "is full"},
 		{name: "it is left over", given: all(noRoomForALog, notChosen, func(s *scene) { s.Wanted = false }), finds: info},
 		{name: "the container behind our endpoint", given: all(running, notChosen, func(s *scene) { s.OwnNetwork = true })},

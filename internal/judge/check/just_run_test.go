@@ -67,7 +67,7 @@ func TestCaution(t *testing.T) {
 		want  string
 	}{
 		"nothing is wrong":        {given: running},
-		"its next start fails":    {given: all(running, flags("--novel=1")), want: "will not start the next time"},
+		"its next start fails":    {given: all(running, flags("--novel=1")), want: "will fail at its next start"},
 		"a harmless change":       {given: all(running, flags("--log-level=warn"))},
 		"its next peer port":      {given: all(running, movedTo("https://192.0.2.1:2390")), want: "may lose its peers"},
 		"it has no peers to lose": {given: all(running, answers(Well), flags("--initial-cluster=m1="+peerURL), movedTo("https://192.0.2.1:2390"))},

@@ -20,7 +20,7 @@ var leftoverCases = hostCases{
 		{name: "stopped", given: forced(host.KeptByManager), finds: critical, says: "unset-environment ETCD_FORCE_NEW_CLUSTER"},
 		{name: "started by hand", given: all(forced(host.KeeperNotVisible), running), finds: cluster.SeverityUnknown},
 		{
-			name: "the container behind our endpoint", finds: critical, says: "create it again",
+			name: "the container behind our endpoint", finds: critical, says: "recreate the container",
 			given: all(forced(host.KeptInContainer), running, notChosen, func(s *scene) { s.OwnNetwork = true }),
 		},
 		{name: "only the process has it", given: all(variables("ETCD_FORCE_NEW_CLUSTER=true"), running, variables())},
@@ -42,7 +42,7 @@ var leftoverCases = hostCases{
 		{name: "none", given: running},
 	},
 	check.RootCertificateSet: {
-		{name: "for a day", given: all(trustsItself("root", 1), running), finds: warning, says: "delete the key"},
+		{name: "for a day", given: all(trustsItself("root", 1), running), finds: warning, says: "delete that certificate's key"},
 		{name: "for a year", given: all(trustsItself("root", 365), running)},
 		{name: "of the member", given: all(trustsItself("m1", 1), running)},
 	},

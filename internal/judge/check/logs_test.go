@@ -26,7 +26,7 @@ func TestLogsBesideLiveEvidence(t *testing.T) {
 		member, note string
 		over         bool
 	}{
-		"by ID":              {id: DiskFull, writer: LoggedMember{ID: "b", Name: "up"}, age: time.Hour, member: "down", note: "that of member down"},
+		"by ID":              {id: DiskFull, writer: LoggedMember{ID: "b", Name: "up"}, age: time.Hour, member: "down", note: "belongs to member down"},
 		"by name":            {id: DiskFull, writer: LoggedMember{Name: "down"}, member: "down"},
 		"it serves now":      {id: DiskFull, writer: LoggedMember{ID: "a"}, member: "up", over: true},
 		"not identified":     {id: DiskFull, note: "neither the ID nor the name"},
@@ -60,7 +60,7 @@ func TestRemovalIsHeldAgainstTheList(t *testing.T) {
 	}{
 		"a quorum lists it":        {id: "b", step: "Keep its data"},
 		"its name has another ID":  {id: "c", step: "If it should be a member"},
-		"the list may be outdated": {id: "b", stale: true, step: "Go on only if"},
+		"the list may be outdated": {id: "b", stale: true, step: "Continue only if"},
 	} {
 		e := Evidence{Verdict: cluster.Verdict{
 			List:            []cluster.ListedMember{{ID: 0xb, Name: "m", PeerURLs: []string{"http://m:2380"}}},

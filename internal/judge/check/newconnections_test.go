@@ -30,7 +30,7 @@ func TestClientsLockedOut(t *testing.T) {
 		{name: "all are down", cluster: Of(Killed, Killed, Killed)},
 		{name: "only a learner accepts", cluster: Of(Well, Learner).Connects(fails, ""), cause: "connection refused"},
 		{name: "only a learner refuses", cluster: Of(Learner, Killed).Connects(fails)},
-		{name: "its certificate is the cause", cluster: Of(Well).Connects(wrongName).Presents(server), cause: "It names other."},
+		{name: "its certificate is the cause", cluster: Of(Well).Connects(wrongName).Presents(server), cause: "It is valid for other."},
 		{name: "that for peers is not", cluster: Of(Well).Connects(wrongName).Presents(peer), cause: "Cause (connections_failing"},
 	} {
 		view := test.cluster.Judged()

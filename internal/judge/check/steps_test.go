@@ -37,7 +37,7 @@ func TestPlan(t *testing.T) {
 	}{
 		"two are killed": {
 			Of(Leaderless, Killed, Killed),
-			[]string{"On the hosts of m2 and m3", "Start the missing members (m2 and m3)", "old data", "ctl repair quorum", "docs/platforms.md"},
+			[]string{"On the hosts of m2 and m3", "Start the missing members (m2 and m3)", "the data is stale", "ctl repair quorum", "docs/platforms.md"},
 			"",
 		},
 		"two are silent": {
@@ -58,14 +58,14 @@ func TestPlan(t *testing.T) {
 		"a name that is not known":  {Of(Fails(cluster.ReasonDNS)), []string{"Correct it in --endpoints"}, ""},
 		"another scheme":            {Of(Fails(cluster.ReasonTLS)), []string{"Try https://m1:2379 in --endpoints"}, ""},
 		"no login":                  {Of(Fails(cluster.ReasonAuth)), []string{"Set --username", "user add"}, ""},
-		"another protocol":          {Of(Fails(cluster.ReasonInvalid)), []string{"Check the port of the endpoint"}, "sudo"},
-		"another protocol and down": {Of(Fails(cluster.ReasonInvalid), Killed), []string{"Check the port", "sudo etcd-monitor diagnose"}, ""},
+		"another protocol":          {Of(Fails(cluster.ReasonInvalid)), []string{"Check the endpoint's port"}, "sudo"},
+		"another protocol and down": {Of(Fails(cluster.ReasonInvalid), Killed), []string{"Check the endpoint's port", "sudo etcd-monitor diagnose"}, ""},
 		"no permission":             {Of(Fails(cluster.ReasonDenied)), []string{"ETCDCTL_USER=root etcdctl user grant-role etcd-monitor root"}, ""},
 
 		// Our own setting comes before a change to etcd.
 		"a certificate for another name": {
 			Of(Fails(cluster.ReasonTLSNameMismatch)).Presents(cluster.Certificate{Kind: "server", Endpoint: "http://m1:2379", MissingName: "m1"}),
-			[]string{"--tls-server-name", "Only if other clients fail, too: issue a new certificate"},
+			[]string{"--tls-server-name", "Only if other clients are failing too: issue a new certificate"},
 			"NAT",
 		},
 		"a certificate of another CA": {
@@ -88,14 +88,14 @@ func TestPlan(t *testing.T) {
 		},
 		"a CA expires": {
 			Three().Presents(cluster.Certificate{Kind: "ca", File: "ca.crt", NotAfter: Now.Add(time.Hour)}),
-			[]string{"trust the new one beside it", "Only then renew"},
+			[]string{"trust both the old and the new CA", "Only then renew"},
 			"next handshake",
 		},
 
 		"a peer URL that may be meant":  {Of(Well, Well, Listed("http://m3:2379", "http://other:2380")), []string{"If it has moved", "member update"}, ""},
 		"slow syncs":                    {SlowSyncs(cluster.DigestWALFsync), []string{"iostat", "vmstat"}, ""},
 		"slow syncs of a slow disk":     {SlowSyncs(cluster.DigestWALFsync).SlowFor(0, cause.Disk, "m2", ""), []string{"iostat"}, "vmstat"},
-		"an idle member of Kubernetes":  {Watched(400, 380, 2).With(usedByKubernetes), []string{"beside the idle member"}, "restart"},
+		"an idle member of Kubernetes":  {Watched(400, 380, 2).With(usedByKubernetes), []string{"server on the idle member"}, "restart"},
 		"Kubernetes fills the database": {Of(Holds(0.9 * GiB)).With(usedByKubernetes), []string{"defrag", "with kubectl"}, "current keys"},
 
 		"a learner has caught up":         {Of(Well, behind(cluster.CaughtUp)), []string{"ctl member promote 2"}, "behind"},
@@ -146,7 +146,7 @@ func TestStepsForALog(t *testing.T) {
 		{id: check.AuthNotEnabled, want: "every client a user first"},
 		{id: check.DefaultDataDir, want: "move that directory"},
 		{id: check.DefaultName, want: "--data-dir"},
-		{id: check.DataDirOpen, want: "If the user of etcd owns it"},
+		{id: check.DataDirOpen, want: "If etcd's user owns the directory"},
 		{id: check.ConfigFileUnreadable, want: "milliseconds for heartbeat-interval"},
 		{id: check.CertificateFiles, want: "peer-transport-security"},
 	} {

@@ -133,7 +133,7 @@ func TestVerdict(t *testing.T) {
 }
 
 func TestSummaryBeginsWithTheCause(t *testing.T) {
-	want := "Member m2 does not answer. Nothing listens at its address. The same applies to m3. " +
+	want := "Member m2 is not responding. Nothing is listening at its address. The same applies to m3. " +
 		"The quorum is lost: no voting member can serve a linearizable read, as seen from here."
 	if got := Of(Leaderless, Killed, Killed).Judged().Health.Summary(); got != want {
 		t.Errorf("%q, want %q", got, want)

@@ -139,8 +139,8 @@ func TestVerdicts(t *testing.T) {
 		"short compaction":         {log: line(0, "info", "finished scheduled compaction", `,"took":"40ms"`), text: "No slow request"},
 		"cut off defragmentation":  {log: line(0, "info", "finished defragmenting directory", `,"path":"abcdef`), kinds: "maintenance", text: "unknown length"},
 		"votes":                    {log: line(0, "info", "a1 [logterm: 1, index: 3] sent MsgVote request to b2 at term 9", ""), kinds: "unknown"},
-		"started again":            {log: full + line(60, "info", "ready to serve client requests", ""), kinds: "disk_full", text: "started since"},
-		"ran on":                   {log: line(0, "error", "purge", `,"error":"permission denied"`) + line(99, "info", "x", ""), kinds: "permissions", text: "ran on"},
+		"started again":            {log: full + line(60, "info", "ready to serve client requests", ""), kinds: "disk_full", text: "since started"},
+		"ran on":                   {log: line(0, "error", "purge", `,"error":"permission denied"`) + line(99, "info", "x", ""), kinds: "permissions", text: "kept running"},
 		"a client without rights":  {log: "Mar 04 11:12:13 h etcd[1]: failed to apply: auth: permission denied\n"},
 		"unknown crash":            {log: line(0, "panic", "surprise", ""), kinds: "crashed"},
 		"exit seen by systemd":     {log: "Mar 04 11:12:13 h systemd[1]: etcd.service: Main process exited, code=exited, status=1/FAILURE", kinds: "crashed"},
@@ -166,8 +166,8 @@ func TestVerdicts(t *testing.T) {
 
 func TestNothingUnderstoodIsAnError(t *testing.T) {
 	for log, want := range map[string]string{
-		"": "is empty", "\n\n": "is empty", "hello\n": "no line of etcd",
-		`{"level":"info","ts":1,"caller":"api/handler.go:1","msg":"served"}`: "1 of other programs",
+		"": "is empty", "\n\n": "is empty", "hello\n": "no etcd log lines",
+		`{"level":"info","ts":1,"caller":"api/handler.go:1","msg":"served"}`: "1 from other programs",
 	} {
 		a := New(start)
 		if err := a.Read("f", strings.NewReader(log)); err != nil {

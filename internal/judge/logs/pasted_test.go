@@ -19,7 +19,7 @@ func TestAMemberThatRunsHasStarted(t *testing.T) {
 		}
 		bad := func(second float64) string { return line(second, "error", "x", `,"error":"`+p.phrases[0]+`"`) }
 		for _, log := range []string{begin + ready + bad(3), begin + bad(1) + ready, bad(1) + bad(41) + bad(81)} {
-			if r := explain(t, log); strings.Contains(r.Summary, "not start") || strings.Contains(r.Summary, "not run") {
+			if r := explain(t, log); strings.Contains(r.Summary, " to start") || strings.Contains(r.Summary, "not run") {
 				t.Errorf("%s: %s", log, r.Summary)
 			}
 		}

@@ -35,7 +35,7 @@ func TestALogWithoutAnIDIsNoFurtherMember(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		doubt := strings.Contains(strings.Join(r.Notes, " "), "may be of one member")
+		doubt := strings.Contains(strings.Join(r.Notes, " "), "may be from the same member")
 		if len(r.Members) != c.members || len(r.Findings) != c.members || doubt != c.doubt {
 			t.Errorf("%s: got %+v, %s, %q", name, r.Members, ids(r), r.Notes)
 		}

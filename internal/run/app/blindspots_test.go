@@ -25,7 +25,7 @@ func TestBlindSpots(t *testing.T) {
 	}{
 		"kine": {
 			setUp: func(l *sweepLab) { l.script = fake.Kine },
-			shows: with(sweepBlind("members", "not_etcd"), "diagnose", `(?s)default is unknown.*only imitates etcd.*it names "kine"`),
+			shows: with(sweepBlind("members", "not_etcd"), "diagnose", `(?s)default is unknown.*only emulates etcd.*it lists "kine"`),
 		},
 		"grpc-proxy": {
 			realEtcd: true,
@@ -34,7 +34,7 @@ func TestBlindSpots(t *testing.T) {
 				etcdtest.OK(l.t, err)
 				l.etcdKeys = "endpoints: [" + proxy + "]"
 			},
-			shows: with(sweepBlind("members", "proxy"), "diagnose", `(?s)default is unknown.*A proxy answers.*--endpoints`),
+			shows: with(sweepBlind("members", "proxy"), "diagnose", `(?s)default is unknown.*A proxy is responding.*--endpoints`),
 		},
 		"a login while authentication is off": {
 			realEtcd: true,

@@ -166,7 +166,7 @@ func corruptionWithoutMajority(r *trial) {
 	_, err = client.Compact(ctx, now.Header.Revision)
 	r.ok(err)
 	r.awaitAlarm(r.e.Member(2))
-	r.fails("each member has other data", []string{"CORRUPT is active and names no member"})
+	r.fails("each member has other data", []string{"CORRUPT is active and refers to no member"})
 }
 
 func corruptionFoundAtStart(r *trial) {
@@ -360,7 +360,7 @@ func blackholeAndCrashes(r *trial) {
 	r.e.Heal()
 
 	r.ok(errors.Join(r.e.Member(0).Kill(), r.e.Member(1).Kill()))
-	r.failsBecause("two members have crashed", []string{"Nothing listens"}, []string{"quorum_lost"})
+	r.failsBecause("two members have crashed", []string{"Nothing is listening"}, []string{"quorum_lost"})
 	r.ok(errors.Join(r.e.Member(0).Launch(), r.e.Member(1).Launch()))
 	r.works("after they are back")
 	r.ok(r.oracle.WrongData())
@@ -369,7 +369,7 @@ func blackholeAndCrashes(r *trial) {
 func frozenLeader(r *trial) {
 	m := r.leader()
 	r.ok(m.Freeze())
-	r.failsBecause("the leader is frozen", []string{"does not answer", "stalled"}, []string{"member_down", "stall", "slow"})
+	r.failsBecause("the leader is frozen", []string{"is not responding", "stalled"}, []string{"member_down", "stall", "slow"})
 
 	r.ok(m.Thaw())
 	r.works("after it has thawed")

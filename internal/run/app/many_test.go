@@ -64,7 +64,7 @@ func TestManyClusters(t *testing.T) {
 			}
 		}
 		_, page, _ := s.get("/")
-		for _, says := range []string{"1 of 2 clusters needs attention.", `<tr id="c-dead" class="unhealthy">`, "No endpoint answers.", `<li id="c-live">`} {
+		for _, says := range []string{"1 of 2 clusters needs attention.", `<tr id="c-dead" class="unhealthy">`, "No endpoint is responding.", `<li id="c-live">`} {
 			if !strings.Contains(page, says) {
 				t.Errorf("the status page lacks %s", says)
 			}

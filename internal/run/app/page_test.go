@@ -43,7 +43,7 @@ func TestPage(t *testing.T) {
 
 	charts := s.url + "/clusters/prod-eu?last=" + anHour(t, e, wanted)
 	b.open(charts)
-	b.await(".summary", "There is a quorum, and every member answers.")
+	b.await(".summary", "There is a quorum, and every member is responding.")
 	b.do("charts", chromedp.WaitVisible(chromedp.CSS("#charts canvas")))
 	b.light()
 	b.accessible("a healthy cluster")
@@ -58,11 +58,11 @@ func TestPage(t *testing.T) {
 	b.picture("page-partition", screen)
 	b.picture("page-fault", eval[int](b, "Math.ceil(document.querySelector('.reasons').getBoundingClientRect().bottom)")+12) // for the README
 	e.Heal()
-	b.await(".summary", "There is a quorum, and every member answers.")
+	b.await(".summary", "There is a quorum, and every member is responding.")
 
 	leader := e.Member(leaderOf(t, e))
 	etcdtest.OK(t, leader.KillWithProxy())
-	t.Logf("killed: said after %v", b.await(".reasons", "Member "+leader.Name()+" does not answer."))
+	t.Logf("killed: said after %v", b.await(".reasons", "Member "+leader.Name()+" is not responding."))
 	b.await(".summary", "The cluster has a quorum, but cannot afford to lose another member.")
 	linger(t)
 	b.picture("page-lost-leader", screen)
@@ -75,7 +75,7 @@ func TestPage(t *testing.T) {
 	b.picture("page-lost-quorum", screen)
 	etcdtest.OK(t, second.Launch())
 	etcdtest.OK(t, leader.Restart(t.Context()))
-	b.await(".summary", "There is a quorum, and every member answers.")
+	b.await(".summary", "There is a quorum, and every member is responding.")
 
 	// A member that stands still for four seconds leaves the cluster degraded for minutes, and a busy
 	// machine may take that long to show it. So nothing below waits for a healthy cluster.
@@ -89,7 +89,7 @@ func TestPage(t *testing.T) {
 	}
 
 	etcdtest.OK(t, e.RaiseNoSpace(t.Context()))
-	b.await(".summary", "the cluster rejects writes")
+	b.await(".summary", "the cluster is rejecting writes")
 	b.accessible("a full database")
 	linger(t)
 	b.picture("page-full", screen)

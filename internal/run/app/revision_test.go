@@ -72,7 +72,7 @@ func TestRevisionInOneDiagnosis(t *testing.T) {
 		}
 		cmd := suite.Command(t, binary, "diagnose", "--endpoints="+e.Endpoints()[0])
 		out, err := cmd.CombinedOutput()
-		if cmd.ProcessState.ExitCode() != 4 || !strings.Contains(string(out), "Member m2 has other data") {
+		if cmd.ProcessState.ExitCode() != 4 || !strings.Contains(string(out), "Member m2 has different data") {
 			t.Errorf("%s: %v\n%s", when, err, out)
 		}
 	}

@@ -73,7 +73,7 @@ func failingProbe(op string) func(string) sweepTexts {
 }
 
 // allClear is the summary of a healthy cluster without anything that was not checked.
-const allClear = `There is a quorum, and every member answers\.\n`
+const allClear = `There is a quorum, and every member is responding\.\n`
 
 // sweepRoundRows are the requests of each scrape.
 func sweepRoundRows() []sweepRow {
@@ -252,7 +252,7 @@ func sweepNewConnectionRows() []sweepRow {
 		told: sweepTexts{"metrics": `_accepts_connections\{.*\} 1`, "diagnose": "is healthy"},
 	}
 
-	const lockedOut = "No voting member accepts new connections"
+	const lockedOut = "No voting member is accepting new connections"
 	for reason, wire := range map[string]fake.Wire{"refused": fake.Refuse, "unreachable": fake.Reset, "timeout": fake.Hang} {
 		apply := func(l *sweepLab) {
 			for _, s := range l.etcd.Servers() {

@@ -120,9 +120,9 @@ type truth struct {
 }
 
 const (
-	allWell   = "There is a quorum, and every member answers."
+	allWell   = "There is a quorum, and every member is responding."
 	lost      = "The quorum is lost: no voting member can serve a linearizable read"
-	noAnswers = "No endpoint answers."
+	noAnswers = "No endpoint is responding."
 )
 
 func (w *walker) truth() truth {

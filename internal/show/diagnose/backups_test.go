@@ -14,7 +14,7 @@ func TestBackupsInReport(t *testing.T) {
 	many := make([]backup.Note, shownNotes+2)
 	many[0] = backup.Note{File: "a.db", Text: "it is empty"}
 	for want, view := range map[string]fleet.View{
-		"nothing is known about them":     {BackupsPending: true},
+		"nothing is known about the backups":     {BackupsPending: true},
 		"backups cannot be read: refused": {Backups: &fleet.Backups{Failure: "refused"}},
 		"No backup was found":             {Backups: &fleet.Backups{OK: true}},
 		"runbook EtcdSnapshotNeverTaken":  {Backups: &fleet.Backups{OK: true}},

@@ -37,7 +37,7 @@ func TestAnyPrefixBeforeAnyForm(t *testing.T) {
 		"2026-03-04T11:12:13.000Z\twarn\tembed/a.go:1\trejected connection\t" + `{"remote-addr": "127.0.0.1:5", "server-name": "main", "error": "EOF"}`,
 	} {
 		for _, prefix := range []string{"", "2026-03-04 05:58:46\t", "[main-0] ", "1772622733000\t2026-03-04T11:12:13Z\t", "a b | c | ", `{"app":"db"} `, "2026-03-04T11:12:13Z INFO "} {
-			if _, out := printed(t, prefix+form); !strings.Contains(out, "remote-addr=127.0.0.1:5, server-name=main") || !strings.Contains(out, "had begun") {
+			if _, out := printed(t, prefix+form); !strings.Contains(out, "remote-addr=127.0.0.1:5, server-name=main") || !strings.Contains(out, "during the TLS handshake") {
 				t.Errorf("%s%s:\n%s", prefix, form, out)
 			}
 		}
@@ -48,15 +48,15 @@ func TestFailuresOfOtherProgramsAreListed(t *testing.T) {
 	quiet := line(0, "info", "x", "")
 	for log, want := range map[string]string{
 		`time="2026-03-04T11:12:13Z" level=fatal msg="etcd is odd"`:                                "platforms.md",
-		`time="2026-03-04T11:12:13Z" level=info msg="Failed to reconcile with temporary etcd"`:     "no rule",
+		`time="2026-03-04T11:12:13Z" level=info msg="Failed to reconcile with temporary etcd"`:     "no known pattern",
 		"Mar 04 11:12:13 h k3s[1]: E0304 11:12:13.000000 1 a.go:1] etcd is odd":                    "etcd is odd",
 		"error execution phase check-etcd: odd":                                                    "etcd-monitor diagnose",
-		`{"level":"error","caller":"x/y.go:1","msg":"odd","endpoint":"10.0.0.1:2379"}`:             "no rule",
+		`{"level":"error","caller":"x/y.go:1","msg":"odd","endpoint":"10.0.0.1:2379"}`:             "no known pattern",
 		"[2026/03/04 11:12:13.000 +00:00] [ERROR] [a.go:1] [\"etcd 1\"]\n[ERROR] [\"Etcd b\"]":     "Etcd b",
 		"ERROR: etcd 1\nERROR: etcd 2":                                                             "2 lines like",
-		"2026/03/04 00:07:26 [warn] 1#1: [lua] v3.lua:2: https://127.0.0.1:2379: timeout. Retry":   "in time",
+		"2026/03/04 00:07:26 [warn] 1#1: [lua] v3.lua:2: https://127.0.0.1:2379: timeout. Retry":   "reports a timeout",
 		"[error] etcd: request refused":                                                            "was refused",
-		"[error] https://etcd:2379: SSL handshake failed":                                          "names TLS",
+		"[error] https://etcd:2379: SSL handshake failed":                                          "mentions TLS",
 		`level=info msg="this server is a not a member of the etcd cluster. Found [a], expect: b"`: "platforms.md#k3s-and-rke2",
 	} {
 		for _, input := range []string{log, quiet + log} {
@@ -85,7 +85,7 @@ func TestLinesAreQuotedAndExplained(t *testing.T) {
 		{older[:strings.Index(older, " version is")], "version", "invalid downgrade; server"},
 		{line(0, "panic", "detected disallowed v2 WAL for stage", ""), "version", "tasks.md#data-of-the-v2-api"},
 		{line(0, "error", "illegal v2store content", ""), "version", "tasks.md#data-of-the-v2-api"},
-		{line(0, "warn", "rejected connection", `,"server-name":"","error":"EOF"`), "", "Next: Nothing, unless"},
+		{line(0, "warn", "rejected connection", `,"server-name":"","error":"EOF"`), "", "Next: No action is needed unless"},
 		{line(0, "warn", "'data-dir' was empty; using default", ""), "", "stall or failure"},
 		{"2026-03-04 10:00:00.000000 W | etcdmain: no data-dir provided, using default data-dir ./a", "", "stall or failure"},
 		{line(0, "warn", "invalid auth token", `,"token":"abc.12"`), "", "like: invalid auth token. "},
@@ -102,23 +102,23 @@ func TestPastedLines(t *testing.T) {
 		{line(0, "warn", "failed to lock file", `,"error":"fileutil: file already locked"`), "", "harmless"},
 		{line(0, "error", "failed to update storage version", `,"error":"cannot detect storage schema version"`), "", "harmless"},
 		{line(0, "info", "db file is flocked by another process, or taking too long", ""), "locked", ""},
-		{line(0, "warn", "rejected connection on peer endpoint", `,"error":"tls: client didn't provide a certificate"`), "", "Port checks"},
+		{line(0, "warn", "rejected connection on peer endpoint", `,"error":"tls: client didn't provide a certificate"`), "", "port check"},
 		{line(0, "warn", "rejected connection", `,"error":"EOF"`), "", "port checks"},
 		{`2026-03-04 10:00:00.000000 I | embed: rejected connection from "a" (error "x509: certificate has expired", ServerName "")`, "certificate_expired", ""},
-		{line(0, "info", "x", "") + "Mar 04 11:12:13 h systemd[1]: etcd-backup.service: Main process exited, code=exited, status=1/FAILURE", "client_error", "no rule"},
+		{line(0, "info", "x", "") + "Mar 04 11:12:13 h systemd[1]: etcd-backup.service: Main process exited, code=exited, status=1/FAILURE", "client_error", "no known pattern"},
 		{line(0, "error", "surprise 1", "") + line(0, "error", "surprise 2", ""), "", "2 lines like: surprise 1"},
 		{"2026-03-04 10:00:00,123 ERROR: Invalid auth token: abc.12", "client_error", "--auth-token-ttl"},
 		{line(0, "warn", "invalid auth token", `,"token":"abc.12"`), "", "--auth-token-ttl"},
 		{`got malformed auth message: "CommonName of client sending a request against gateway will be ignored and not used as expected"`, "client_error", "no CN"},
 		{`failed to fetch data from etcd: 404 page not found`, "client_error", "v2 API"},
 		{"[error] config_etcd.lua:568: no healthy etcd endpoint available, next retry after 2s", "client_error", "given up"},
-		{line(0, "info", "starting an etcd server", "") + line(500, "info", "starting an etcd server", ""), "", "has 1 restart of"},
+		{line(0, "info", "starting an etcd server", "") + line(500, "info", "starting an etcd server", ""), "", "shows 1 restart of"},
 		{`Get "http://10.0.0.1:2379/metrics": EOF`, "client_error", "requires TLS"},
 		{`Get "http://10.0.0.1:2379/metrics": read tcp 10.0.0.9:4000->10.0.0.1:2379: read: connection reset by peer`, "client_error", "requires TLS"},
 		{"Err: quorum check failed 12 times in a row: 4m since last heartbeat update has been received", "client_error", "Cilium's own check"},
 		{"F1020 09:11:40.326219 1 server.go:244] leaderelection lost", "client_error", "not etcd's"},
-		{`[WARN] [etcd/etcd_kv.go:648] ["Slow etcd operation save"] ["time spent"=7s]`, "client_error", "log of etcd itself"},
-		{"remote error: tls: bad certificate", "client_error", "did not accept the certificate"},
+		{`[WARN] [etcd/etcd_kv.go:648] ["Slow etcd operation save"] ["time spent"=7s]`, "client_error", "etcd's own log"},
+		{"remote error: tls: bad certificate", "client_error", "rejected the other's certificate"},
 		{`2026-03-04 10:00:00.000000 W | etcdserver: failed to apply request "header:<ID:7 > put:<key:\"/k\" >" with response "" took (76µs) to execute, err is auth: revision in header is old`, "auth_revision", "EtcdMemberDataDiffers"},
 		{"Error: unhealthy cluster", "client_error", "any of its endpoints"},
 		{`exec: "curl": executable file not found in $PATH`, "client_error", "tasks.md#health-checks"},
@@ -130,7 +130,7 @@ func TestPastedLines(t *testing.T) {
 		{line(0, "warn", "rejected connection", `,"error":"tls: client didn't provide a certificate"`), "", "--listen-metrics-urls"},
 		{"Error: context deadline exceeded", "client_error", "gave up"},
 		{`E0304 11:12:13.000000 1 status.go:71] "etcdserver: request timed out"`, "client_error", "EtcdProposalsFailing"},
-		{`{"level":"warn","logger":"etcd-client","msg":"retrying of unary invoker failed","error":"DeadlineExceeded: connection refused"}`, "client_error", "Nothing listens"},
+		{`{"level":"warn","logger":"etcd-client","msg":"retrying of unary invoker failed","error":"DeadlineExceeded: connection refused"}`, "client_error", "Nothing is listening"},
 		{"member ab has already been bootstrapped", "already_bootstrapped", "--data-dir"},
 		{stall[:70] + "\n" + stall[70:] + "what\n" + line(0, "info", "x", ""), "", "Most of the input"},
 		{slowRead(0, "\x00\x01/a", time.Second, 9), "unknown", "(binary keys)"},

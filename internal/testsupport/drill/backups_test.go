@@ -29,7 +29,7 @@ var backupDrills = []Drill{{
 	Quick:   true,
 	Run: func(s *Site) {
 		m1 := withBackups(s, "")
-		m1.Inspect(neverTaken+"diagnosis", "BACKUPS", "They cannot be read")
+		m1.Inspect(neverTaken+"diagnosis", "BACKUPS", "The backups cannot be read")
 
 		m1.Follow(neverTaken + "mitigation")
 		backedUp(s)
@@ -42,7 +42,7 @@ var backupDrills = []Drill{{
 		s.Machine(1).Run("mkdir /var/lib/etcd-backup")
 		login := writeLogins(s)
 		m1 := withBackups(s, login)
-		m1.Inspect(neverTaken+"diagnosis", "BACKUPS", "None was found")
+		m1.Inspect(neverTaken+"diagnosis", "BACKUPS", "None were found")
 		s.Shows(m1.Refused(s.Commands(neverTaken + "mitigation")[0]), "under operations")
 
 		withBackups(s, login+", "+operationsLogin)

@@ -40,7 +40,7 @@ var alarmedDrills = []Drill{{
 		m1, m3 := s.Machine(1), s.Machine(3)
 		spoil(m3, "WRONG")
 		letEtcdNotice(m1)
-		m3.Inspect(findCorrupt, "m3 has other data than", "alarm:CORRUPT", `"Revision"`, `"Hash"`)
+		m3.Inspect(findCorrupt, "m3 has different data from", "alarm:CORRUPT", `"Revision"`, `"Hash"`)
 
 		s.Shows(m3.Refused(s.Commands(repairCorrupt)[0]), "member replace m3 m3 --peer-urls="+m3.PeerURL())
 		replaceSpoiled(m3, "")
@@ -163,7 +163,7 @@ var undecidedDrills = []Drill{{
 		spoil(m3, "WRONG")
 		m3.Lead()
 		stop := s.Cluster.Load(s.T, 1, 10)
-		s.Shows(m1.Refused("etcd-monitor ctl member add m4 --peer-urls=http://127.0.0.1:1"), "m3 has other data", "It is the leader")
+		s.Shows(m1.Refused("etcd-monitor ctl member add m4 --peer-urls=http://127.0.0.1:1"), "m3 has different data", "It is the leader")
 		stop()
 
 		advice := Printed(m1.Diagnose("EtcdDataInconsistent", "--hash"))
@@ -219,7 +219,7 @@ var undecidedDrills = []Drill{{
 		spoil(s.Machine(2), "WRONG")
 		spoil(s.Machine(3), "WRONG")
 		raiseCorrupt(s, m1.ID())
-		s.Shows(m1.Refused("etcd-monitor ctl repair corrupt --trust=m1"), "a majority of the members has other data than m1")
+		s.Shows(m1.Refused("etcd-monitor ctl repair corrupt --trust=m1"), "a majority of the members has different data from m1")
 
 		blocks := s.Blocks(wrongMajority)
 		restoreEverywhere(s, m1.Run(blocks[0]...))
@@ -263,7 +263,7 @@ var revisionDrills = []Drill{{
 		etcdtest.OK(s.T, err)
 
 		output := m1.Run("etcd-monitor ctl compaction --keep-revisions=0 --ignore-watchers --yes")
-		s.Shows(output, "m3 has other data than", fmt.Sprintf("remove the revisions before %d", got.Header.Revision-3))
+		s.Shows(output, "m3 has different data from", fmt.Sprintf("remove the revisions before %d", got.Header.Revision-3))
 		replaceSpoiled(m3, wayOn(s, m1.Refused(wayOn(s, output, "repair corrupt")), "member replace m3"))
 		s.ran[s.Blocks(replaceCorrupt)[1][0]] = true // The refusal has printed the same command.
 		s.Shows(m3.Follow(repairDiffering), "have the same data")

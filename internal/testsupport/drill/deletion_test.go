@@ -90,7 +90,7 @@ func deleteCatalog(s *Site, exporter *Exporter) int64 {
 	etcdtest.OK(s.T, err)
 
 	exporter.Await("the alert has its metric", "/metrics", regexp.MustCompile(`cluster_keys_fell\{.* [1-9]\d*\n`).MatchString)
-	exporter.Await("the page has the event", "/", regexp.MustCompile(`keys fell from \d+ to \d+ between`).MatchString)
+	exporter.Await("the page has the event", "/", regexp.MustCompile(`keys dropped from \d+ to \d+ between`).MatchString)
 	return answer.Header.Revision
 }
 

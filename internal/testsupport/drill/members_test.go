@@ -111,7 +111,7 @@ var memberDrills = []Drill{{
 		m3.Crash()
 		m3.Run("sed -i s/" + Value + "/WRONG-CONTENT/ /var/lib/etcd/member/wal/*.wal")
 		m3.Refused("systemctl start etcd")
-		m3.Inspect("EtcdMemberRestarting#diagnosis", "The member does not start", "crc mismatch")
+		m3.Inspect("EtcdMemberRestarting#diagnosis", "The member fails to start", "crc mismatch")
 
 		replace(m3)
 		s.Recovered(3)

@@ -78,7 +78,7 @@ func TestTheDefaultEndpointStaysTheCluster(t *testing.T) {
 	m := usual(t, staticPod)
 	m.launch("etcd --name=plain --data-dir=/run/plain", "2379")
 
-	m.expect(diagnose, 5, "cluster_not_chosen", "also has the member node-a", "etcd (process", "127.0.0.1:2379, which it needs")
+	m.expect(diagnose, 5, "cluster_not_chosen", "also has member node-a", "etcd (process", "127.0.0.1:2379, which the member needs")
 	if all := diagnoseAll(t, m.Machine); len(all) != 1 || all[0].Cluster != "default" {
 		t.Errorf("the clusters are %v", all)
 	}
@@ -94,7 +94,7 @@ func TestWhatTheHostShowsOfAMemberThatServesIsARemark(t *testing.T) {
 			m.comesUp()
 			m.set("quota-backend-bytes", "8GB")
 			m.write()
-			m.expect(diagnose, 0, "will not start the next time", "8GB", "!critical")
+			m.expect(diagnose, 0, "will fail at its next start", "8GB", "!critical")
 
 			m.set("quota-backend-bytes", "4294967296")
 			m.write()
@@ -111,7 +111,7 @@ func TestASecondClusterIsJudgedToo(t *testing.T) {
 	m.Write("/etc/systemd/system/etcd-events.service", "[Service]\nExecStart=/usr/local/sbin/etcd --name=events --data-dir=/var/lib/events \\\n"+
 		"  --listen-client-urls=http://127.0.0.1:2383 --advertise-client-urls=http://127.0.0.1:2383 \\\n  --listen-peer-urls=http://192.0.2.99:2382\n")
 
-	m.expect(diagnose, 0, "also has the member events")
+	m.expect(diagnose, 0, "also has member events")
 	m.Run("ln -s ../etcd-events.service /etc/systemd/system/multi-user.target.wants")
 	m.expect(diagnose, 4, "default is healthy", "etcd-events is unhealthy", "etcd-events.service:4", "systemctl start --no-block etcd-events")
 	m.expect("etcd-monitor ctl --local put a b", 2, "--cluster is required")
@@ -129,7 +129,7 @@ func TestAMemberThatDoesNotJoin(t *testing.T) {
 	m.set("initial-cluster", m.get("initial-cluster")+",b=https://127.0.0.2:2380")
 	m.write()
 	m.comesUp()
-	m.expect(diagnose, 0, "it is a cluster of its own, without b", "!critical")
+	m.expect(diagnose, 0, "it forms a separate cluster, without b", "!critical")
 
 	m.stop()
 	m.Run("rm -r " + dataDir + "/member " + Journal)

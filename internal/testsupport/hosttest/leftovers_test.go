@@ -17,12 +17,12 @@ func TestAForgottenFlagStrikes(t *testing.T) {
 	m := oneOfThree(t, variables)
 	m.set("force-new-cluster", "true")
 	m.write()
-	m.expect(diagnose+" | head -n 24", 0, stillForced, "/etc/etcd.env:", "!survives")
+	m.expect(diagnose+" | head -n 24", 0, stillForced, "/etc/etcd.env:", "!can survive")
 
 	m.stop()
 	m.comesUp()
 	m.expect(diagnose+" | head -n 24", 0, stillForced, "As a result: Member node-a was started with --force-new-cluster")
-	m.expect("etcd-monitor explain "+Journal, 0, "has removed all other members")
+	m.expect("etcd-monitor explain "+Journal, 0, "which removed all other members")
 
 	m.set("force-new-cluster", "")
 	m.write()
@@ -121,7 +121,7 @@ func TestAnotherClusterDoesNotStandIn(t *testing.T) {
 		t.Parallel()
 		m := usual(t, staticPod)
 		m.launch("unshare --mount sh -c 'mount -t tmpfs none /var/lib; exec "+strings.Replace(other, "/run/other", dataDir, 1)+"'", "3379")
-		m.expect(diagnose, 4, "node-a does not run")
+		m.expect(diagnose, 4, "node-a is not running")
 		m.expect("echo '[' >>"+manifest+"; "+diagnose, 4, "is not valid YAML")
 	})
 
@@ -131,7 +131,7 @@ func TestAnotherClusterDoesNotStandIn(t *testing.T) {
 		m.Write(unitFile, "[Service]\nExecStart=/bin/true /opt/start.sh\n")
 		m.Write("/etc/systemd/system/other.service", "[Service]\nExecStart=/usr/local/sbin/"+other+"\n")
 		m.launch(other, "3379")
-		m.expect(diagnose, 4, "etcd does not run")
+		m.expect(diagnose, 4, "etcd is not running")
 	})
 
 	t.Run("disabled unit", func(t *testing.T) {

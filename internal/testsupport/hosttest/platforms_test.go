@@ -102,11 +102,11 @@ func TestRKE2(t *testing.T) {
 	m.launch("setpriv --reuid=etcd --regid=etcd --clear-groups etcd --config-file="+config, "2381")
 	etcdtest.Eventually(t, time.Minute, "it serves", func() bool { _, code := m.Try(m.client(10*time.Second) + "get a"); return code == 0 })
 	m.Run("chmod 700 " + dir + "/server/db")
-	m.expect(diagnose, 0, "(RKE2, ", "tls/etcd/client.crt", "!will not start")
+	m.expect(diagnose, 0, "(RKE2, ", "tls/etcd/client.crt", "!will fail at")
 
 	m.kill("etcd")
 	m.Run("cd " + dir + "/server/tls/etcd; chown root server-client.key; chmod 600 server-client.key")
-	m.expect(diagnose, 4, "may not read "+dir+"/server/tls/etcd/server-client.key", "rke2-server")
+	m.expect(diagnose, 4, "is not permitted to read "+dir+"/server/tls/etcd/server-client.key", "rke2-server")
 }
 
 func TestK0s(t *testing.T) {
@@ -209,7 +209,7 @@ func TestFlawsOfDefinitions(t *testing.T) {
 		staticPod: {
 			"cp " + manifest + " " + manifest + ".bak":                                "mv " + manifest + ".bak /root",
 			"sed -i 's/^    - --name/\t- --name/' " + manifest:                        "is not valid YAML",
-			"sed -i 's,--key-file=.*,--key-file=/run/private/pki/a.key,' " + manifest: "is in none of the volumes of its pod",
+			"sed -i 's,--key-file=.*,--key-file=/run/private/pki/a.key,' " + manifest: "is outside the pod's volumes",
 			"sed -i 's/--name=/--name /' " + manifest:                                 "has a space before its value",
 			"sed -i 's/name: etcd-data/name: other/;T;:a;n;ba' " + manifest:           "mounts the volume other",
 			"cp " + manifest + " /etc/kubernetes/manifests/etcd.old":                  "mv /etc/kubernetes/manifests/etcd.old /root",
@@ -217,16 +217,16 @@ func TestFlawsOfDefinitions(t *testing.T) {
 		},
 		variables: {
 			"rm /etc/etcd.env": "its file of variables /etc/etcd.env is missing",
-			"sed -i 's/^ETCD_KEY_FILE/export &/' /etc/etcd.env":                                                                                 "has https, but key-file is not set",
+			"sed -i 's/^ETCD_KEY_FILE/export &/' /etc/etcd.env":                                                                                 "uses https, but key-file is not set",
 			"echo 'ETCD_MAX_WALS=3 # three' >>/etc/etcd.env":                                                                                    `is "3 # three"`,
 			"echo /dev/none " + dataDir + " ext4 defaults 0 0 >/etc/fstab":                                                                      "mount " + dataDir,
 			drop(`ExecStart=\nExecStart=/usr/local/sbin/etcd --pre-vote \\\nRestart=always`):                                                    "ends with a backslash, so Restart= has become",
-			"echo HTTPS_PROXY=http://127.0.0.1:1 >>/etc/etcd.env; sed -i 's|^ETCD_INITIAL_CLUSTER=|&b=https://192.0.2.11:2380,|' /etc/etcd.env": "NO_PROXY lacks that address",
+			"echo HTTPS_PROXY=http://127.0.0.1:1 >>/etc/etcd.env; sed -i 's|^ETCD_INITIAL_CLUSTER=|&b=https://192.0.2.11:2380,|' /etc/etcd.env": "NO_PROXY does not include that address",
 			drop("User=nobody-here"):                                            "has no user nobody-here",
 			drop("ExecStart=/usr/local/sbin/etcd"):                              "a second ExecStart=",
 			drop(`ExecStart=\nExecStart=/opt/etcd`):                             "/opt/etcd is missing",
 			drop(`ExecStart=\nExecStart=/usr/local/sbin/etcd --name a`):         "both --name (" + dropIn + ":3) and ETCD_NAME",
-			drop(`ExecStart=\nExecStart=/usr/local/sbin/etcd --auto-tls false`): "a switch takes it only after =",
+			drop(`ExecStart=\nExecStart=/usr/local/sbin/etcd --auto-tls false`): "a boolean flag accepts a value only after =",
 			drop(`ExecStart=\nExecStart=/bin/bash -c "GOMAXPROCS=$(nproc) /usr/local/sbin/etcd --name=\\"${ETCD_NAME}\\""`): "and ETCD_NAME",
 		},
 	} {

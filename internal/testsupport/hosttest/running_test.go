@@ -101,7 +101,7 @@ func (m *member) rejectsAClient() {
 
 	m.awaits("the client is named", func(d diagnosis) bool { return d.Health == "healthy" && d.first().ID == check.CertificateOtherCA })
 	etcdtest.Eventually(m.t, time.Minute, "the second line says so", func() bool {
-		return strings.Contains(m.Run(diagnose+" | sed -n 2p"), "rejects a certificate")
+		return strings.Contains(m.Run(diagnose+" | sed -n 2p"), "is rejecting a certificate")
 	})
 
 	m.Run("rm /run/retry")
@@ -135,14 +135,14 @@ func (m *member) meetsStrangers() {
 	m.stranger("odd")
 	m.Run("kill -KILL $(cat /run/c.pid)")
 	m.startPeer("c", "43", "--peer-cert-file="+pki+"odd.crt --peer-key-file="+pki+"odd.key")
-	m.awaits("its peer is rejected", func(d diagnosis) bool { return strings.Contains(d.Caution, "rejects a certificate") })
+	m.awaits("its peer is rejected", func(d diagnosis) bool { return strings.Contains(d.Caution, "is rejecting a certificate") })
 
 	m.Run("kill -KILL $(cat /run/[bc].pid); mv /run/b /run/b.old")
 	m.startPeer("b", "33", "--initial-cluster-token=another")
 	m.stop()
 	m.start()
 	d := m.awaits("another cluster", func(d diagnosis) bool { return d.first().ID == check.ClusterIDMismatch })
-	if all := fmt.Sprint(d.Findings); strings.Contains(all, "Start any") || strings.Contains(all, "rejects a certificate") {
+	if all := fmt.Sprint(d.Findings); strings.Contains(all, "Start any") || strings.Contains(all, "is rejecting a certificate") {
 		m.t.Error(d)
 	}
 }

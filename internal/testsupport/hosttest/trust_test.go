@@ -128,7 +128,7 @@ func TestFilesThatOthersCanWriteAreNotBelieved(t *testing.T) {
 		m.expect(diagnose, 4, "is not believed", "No member was found", "!/run/private")
 		m.Run(undo)
 	}
-	m.expect(diagnose, 4, "Found node-a", "none of etcd", "!chown")
+	m.expect(diagnose, 4, "Found node-a", "none of them are etcd", "!chown")
 }
 
 // TestAnAuthorBorrowsNothingFromRoot lets a system user who can write the settings name what only root may use.

@@ -84,7 +84,7 @@ func assessHashes(ctx context.Context, found []source, named []cluster.ID) {
 		case exists && hashes[i] == common:
 			s.suspicion, finding = matchesMajority, "a majority of the members has the same data as this one"
 		case exists:
-			s.suspicion, finding = different, "a majority of the members has other data than this one"
+			s.suspicion, finding = different, "a majority of the members has different data from this one"
 		}
 
 		s.doubt = "the alarm CORRUPT is active; " + finding
