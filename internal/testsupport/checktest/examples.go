@@ -83,7 +83,7 @@ var Examples = []Example{
 	{check.ShortOfCPU, Three().SlowFor(0, cause.CPU, "m2", "Member m2 does not get enough CPU time."), "CPU time"},
 	{check.SlowNetwork, Three().SlowFor(0, cause.Network, "m2", "The network between member m2 and the leader is slow."), "The network"},
 	{check.LargeReads, Three().SlowFor(0, cause.LargeReads, "m2", "Clients are making large reads on member m2."), "large reads"},
-	{check.WriteFlood, Three().SlowFor(0, cause.Writes, "", "Clients flood the cluster with writes."), "flood"},
+	{check.WriteFlood, Three().SlowFor(0, cause.Writes, "", "Clients are flooding the cluster with writes."), "flood"},
 	{check.Maintenance, Three().SlowFor(0, cause.Maintenance, "m2", "Member m2 is being defragmented."), "defragmented"},
 	{check.CauseUnknown, Three().SlowFor(0, cause.Unknown, "", "The cause is unknown."), "Reads timed out. The cause is unknown."},
 
