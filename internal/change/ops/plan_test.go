@@ -179,7 +179,7 @@ func TestDisarmRequiresSpace(t *testing.T) {
 		want   string // part of the error; empty for none
 	}{
 		"enough":            {func(*Facts) {}, ""},
-		"too little":        {func(f *Facts) { f.Quotas[2] = cluster.Quota{Bytes: 301 << 20} }, "The database of m2 takes"},
+		"too little":        {func(f *Facts) { f.Quotas[2] = cluster.Quota{Bytes: 301 << 20} }, "The database of m2 uses"},
 		"an unknown quota":  {func(f *Facts) { delete(f.Quotas, 2) }, "db_quota_bytes"},
 		"an unknown size":   {func(f *Facts) { down(3)(f); f.Member(3).Unreached = true }, "m3 is not known"},
 		"one is down":       {down(3), ""},

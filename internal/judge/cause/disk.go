@@ -189,7 +189,8 @@ func syncFigures(m Member) []string {
 		parts = append(parts, fmt.Sprintf("%s averaging %s", display.Count(int(l.Fsyncs.Count), "WAL fsync"), display.Seconds(mean(l.Fsyncs))))
 	}
 	if l.Commits.Count > 0 {
-		parts = append(parts, fmt.Sprintf("%s averaging %s", display.Count(int(l.Commits.Count), "backend commit"), display.Seconds(mean(l.Commits))))
+		parts = append(parts, fmt.Sprintf("%s averaging %s", display.Count(int(l.Commits.Count),
+			"backend commit"), display.Seconds(mean(l.Commits))))
 	}
 	if len(parts) == 0 {
 		return nil

@@ -34,7 +34,8 @@ var access = subject{name: Access, detectors: []func(*search){findMissingPermiss
 		Alert: CatchAll,
 	},
 	{
-		ID: StatusDenied, Meaning: "Our user is not permitted to read the status or the member list.", Needs: []Source{ClientAPI}, Explains: unseen,
+		ID: StatusDenied, Meaning: "Our user is not permitted to read the status or the member list.", Needs: []Source{ClientAPI},
+		Explains: unseen,
 		Steps: grantRoot("In this release, only root can read the status or the member list. " +
 			"In 3.5.32, 3.6.12, 3.7.0 and later, any user can. Log in as a user with the root role, upgrade etcd, or grant that role:"),
 		Alert: CatchAll,
@@ -85,8 +86,8 @@ func (s *Situation) user() string {
 
 func logIn(s *Situation, _ Finding) []display.Step {
 	if s.Config.Auth.Username == "" {
-		return do("etcd requires authentication. Set --username and --password-file, or --cert and --key to a certificate whose common "+
-			"name is an etcd user. If there is no monitoring user yet, "+
+		return do("etcd requires authentication. Set --username and --password-file, "+
+			"or --cert and --key to a certificate whose common name is an etcd user. If there is no monitoring user yet, "+
 			"create one without any role:", "ETCDCTL_USER=root etcdctl user add "+s.user())
 	}
 	return do("etcd is rejecting the login. Check --username and the configured password. If both are correct, check that the user exists. "+

@@ -77,8 +77,8 @@ var causes = subject{name: Causes, checks: []Check{
 		Runbook: "EtcdDefragRunning", Explains: whenHeldUp,
 		Steps: func(s *Situation, _ Finding) []display.Step {
 			return do("Find the job that requests this maintenance and move it to a quiet hour. "+
-				"Compact more often, so that each run is short. "+
-				"Defragment less often, and one member at a time, as in this plan:", s.ctl("defrag --dry-run"))
+				"Compact more often, so that each run is short. Defragment less often, and one member at a time, as in this plan:",
+				s.ctl("defrag --dry-run"))
 		},
 		NoAlert: namedByEffects,
 	},

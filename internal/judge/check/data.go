@@ -70,8 +70,8 @@ func NotCompared(failure string) Finding {
 
 func findLowerRevision(s *search) {
 	if s.Mark.Unconfirmed() {
-		s.add(RevisionUnconfirmed, cluster.SeverityUnknown, "", "A member returned a revision below %d, which the cluster had already "+
-			"reached, then stopped responding. Data may have been lost.", s.Mark.Revision)
+		s.add(RevisionUnconfirmed, cluster.SeverityUnknown, "", "A member returned a revision below %d, "+
+			"which the cluster had already reached, then stopped responding. Data may have been lost.", s.Mark.Revision)
 	}
 
 	if back, found := s.Mark.At(s.Now).Finding(0); found {

@@ -68,7 +68,7 @@ func TestAlertsGetTheCauseOfTheirOwnFault(t *testing.T) {
 		},
 		{cluster: latent, alert: "quorum_lost", want: "member_down on m2 and m3"},
 		{cluster: Of(Leaderless, Killed, Killed), alert: "quorum_lost", want: "on m2 and m3): Nothing is listening at the client URL."},
-		{cluster: Of(Leaderless, Killed, hangs), alert: "quorum_lost", want: "on m2 and m3): Requests are failing."},
+		{cluster: Of(Leaderless, Killed, hangs), alert: "quorum_lost", want: "on m2 and m3): Our requests are failing."},
 		{cluster: alarms, alert: "alarm_active m1 NOSPACE", want: "reached its space quota"},
 
 		{cluster: slow(cause.Disk, "m2"), alert: "wal_fsync_slow m2", want: "Probable cause (slow_disk on m2)"},

@@ -98,7 +98,8 @@ func (in *inspection) checkSockets() {
 					missing = append(missing, setting.String())
 				}
 			case twice >= 0 && in.Settings.Get("socket-reuse-port").Off() && in.Process == nil:
-				in.add(AddressInUse, stopsStart, in.edit(setting, "Give each URL its own port, and do not combine 0.0.0.0 with another address,"),
+				in.add(AddressInUse, stopsStart, in.edit(setting,
+					"Give each URL its own port, and do not combine 0.0.0.0 with another address,"),
 					"%s in %v overlaps %s in %v", socket, setting, earlier[twice].socket, earlier[twice].by)
 			case held && !in.runs() || held && in.Process != nil && holder.PID != 0 && holder.PID != in.Process.PID:
 				in.portIsHeld(setting, socket, holder)

@@ -51,14 +51,16 @@ func (in *inspection) checkData(v *cluster.Verdict) {
 		}
 		in.add(PathNotMounted, mayStop, mend, "%s, its %v, is outside the pod's volumes, so each container starts without data", d.Name, setting)
 	case !d.Missing && d.Unchecked == "" && !d.Mode.IsDir():
-		in.add(DataDirUnusable, stopsStart, in.edit(setting, "Specify the directory that contains member/"), "%s, its %v, is not a directory", d.OnHost, setting)
+		in.add(DataDirUnusable, stopsStart, in.edit(setting, "Specify the directory that contains member/"),
+			"%s, its %v, is not a directory", d.OnHost, setting)
 	case d.ReadOnly:
 		in.add(DataDirUnusable, stopsStart, do("Remove readOnly from that mount in "+in.Definition+"."), "its pod mounts %s, its %v, read-only", d.OnHost, setting)
 	case known && d.ReadOnlyDisk:
 		in.add(DiskError, stopsStart, do("Find out why the kernel made the disk read-only. If the disk is healthy, make it writable:",
 			"dmesg -T", "mount -o remount,rw "+display.ShellQuote(disk.MountPoint)), "%s is on %s, which is mounted read-only", d.OnHost, disk.MountPoint)
 	case d.Refused != nil && d.Refused.Above && !d.Missing:
-		in.add(FileAccessDenied, unlessPrepared, grant(d.Path, ""), "it is not permitted to access %s, its %v: %s", d.OnHost, setting, refused(d.Refused))
+		in.add(FileAccessDenied, unlessPrepared, grant(d.Path, ""),
+			"it is not permitted to access %s, its %v: %s", d.OnHost, setting, refused(d.Refused))
 	case d.Refused != nil && d.Missing:
 		create := "install -d -m 700 -o " + display.ShellQuote(d.Refused.User.Name) + " " + dir
 		in.add(FileAccessDenied, unlessPrepared, do("If the member had data before, correct the path or mount its disk. "+
@@ -121,7 +123,8 @@ func (in *inspection) checkDisk() {
 
 	switch disk.Type {
 	case "tmpfs", "ramfs":
-		in.add(DataOnWrongDisk, stopsNothing, nil, "%s is in memory (%s on %s), so a reboot will erase the data", dir, disk.Type, disk.MountPoint)
+		in.add(DataOnWrongDisk, stopsNothing, nil,
+			"%s is in memory (%s on %s), so a reboot will erase the data", dir, disk.Type, disk.MountPoint)
 	case "nfs", "nfs4", "cifs", "smb3", "fuse.glusterfs", "ceph":
 		in.add(DataOnWrongDisk, stopsNothing, nil,
 			"%s is on a network file system (%s on %s), so every write waits for the network", dir, disk.Type, disk.MountPoint)

@@ -56,10 +56,11 @@ func (in *inspection) checkFiles() {
 	case log.OnHost == "" && log.Refused != nil && !in.Prepared:
 		in.addWithheld(stopsStart, "write", setting, log.Path)
 	case log.NoDirectory && !in.Prepared && in.Settings.Get("enable-log-rotation").Off():
-		in.add(LoggingInvalid, stopsStart, do("Create that directory and make "+
-			"etcd's user its owner."), "the directory of %s, its %v, is missing", log.Name, setting)
+		in.add(LoggingInvalid, stopsStart, do("Create that directory and make etcd's user its owner."),
+			"the directory of %s, its %v, is missing", log.Name, setting)
 	case log.Refused != nil && !in.Prepared:
-		in.add(FileAccessDenied, stopsStart, grant(log.Path, "rwX"), "it is not permitted to write %s, its %v: %s", log.Name, setting, refused(log.Refused))
+		in.add(FileAccessDenied, stopsStart, grant(log.Path, "rwX"),
+			"it is not permitted to write %s, its %v: %s", log.Name, setting, refused(log.Refused))
 	}
 }
 
@@ -111,7 +112,8 @@ func (in *inspection) addMissingTLSFlag(url host.Setting, flag string) {
 	mend, ignored := in.edit(url, "Set "+name+" for the URL"), ""
 	if i := slices.IndexFunc(in.Settings.All, func(s host.Setting) bool { return s.Name == flag && s.Shape == host.Misplaced }); i >= 0 {
 		written := in.Settings.All[i]
-		mend, ignored = in.edit(written, "Write "+written.Written+" as "+name+", and do the same for the other TLS keys,"), ": etcd ignores "+written.String()
+		mend, ignored = in.edit(written, "Write "+written.Written+" as "+name+", and do the same for the other TLS keys,"),
+			": etcd ignores "+written.String()
 	}
 	in.add(CertificateFiles, stopsStart, mend, "%v uses https, but %s is not set%s", url, name, ignored)
 }
@@ -158,7 +160,8 @@ func (in *inspection) checkFile(id ID, does effect, setting host.Setting, file h
 	case file.Missing:
 		in.add(id, does, in.edit(setting, "Restore that file, or correct its path"), "%s, its %v, is missing", file.OnHost, setting)
 	case file.Refused != nil:
-		in.add(FileAccessDenied, does, grant(file.Path, "r"), "it is not permitted to read %s, its %v: %s", file.OnHost, setting, refused(file.Refused))
+		in.add(FileAccessDenied, does, grant(file.Path, "r"),
+			"it is not permitted to read %s, its %v: %s", file.OnHost, setting, refused(file.Refused))
 	default:
 		return true
 	}

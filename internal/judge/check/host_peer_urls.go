@@ -59,8 +59,8 @@ func (in *inspection) checkStoredPeerURLs() {
 	if reached(in.Settings) {
 		if moved {
 			in.add(PeerURLChanged, stopsNothing, do("etcd reads that flag only at its first start. "+
-				"If it was changed by mistake, revert it. If the member has moved, "+
-				"update the member list while the cluster has a quorum:", update),
+				"If it was changed by mistake, revert it. If the member has moved, update the member list while the cluster has a quorum:",
+				update),
 				"%v is %s, but the member list has %s", own, own.Quoted(), urls)
 		}
 		return

@@ -56,7 +56,8 @@ func (in *inspection) checkValue(s host.Setting, value string) {
 	case s.Name == "cipher-suites":
 		for name := range strings.SplitSeq(value, ",") {
 			if !isCipherSuite(name) {
-				in.reject(TLSSettingsInvalid, s, "Correct "+s.Written, "%v contains %s, which is not a Go cipher suite name", s, config.Quote(name))
+				in.reject(TLSSettingsInvalid, s, "Correct "+s.Written,
+					"%v contains %s, which is not a Go cipher suite name", s, config.Quote(name))
 			}
 		}
 	}

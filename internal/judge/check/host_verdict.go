@@ -254,8 +254,8 @@ func (in *inspection) whyNotAsked(e *Evidence) *Finding {
 
 		return &Finding{
 			ID: NoAcceptedCertificate, Severity: cluster.SeverityUnknown, Source: Host, Member: in.label(),
-			Text: fmt.Sprintf("Member %s is running, but none of the certificates we may use for it is a valid client "+
-				"certificate signed by %s.", in.label(), authority),
+			Text: fmt.Sprintf("Member %s is running, "+
+				"but none of the certificates we may use for it is a valid client certificate signed by %s.", in.label(), authority),
 		}
 	}
 	return nil

@@ -61,8 +61,8 @@ func afterForcedStart(s *Situation, f Finding) (steps []display.Step) {
 	}
 
 	return append(steps, display.Do("Stop the removed members if they are still running, and keep a copy of their data: "+
-		"it may contain writes that this member lacks. Then add them again, one at a time. "+
-		"On each of their hosts, this prints the steps:", "sudo etcd-monitor diagnose"))
+		"it may contain writes that this member lacks. Then add them again, one at a time. On each of their hosts, this prints the steps:",
+		"sudo etcd-monitor diagnose"))
 }
 
 // leftovers returns what a recovery has left on the member. It needs none of the other settings to be valid.

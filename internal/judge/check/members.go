@@ -52,7 +52,8 @@ var members = subject{name: Members, detectors: []func(*search){eachMember(findM
 		NoAlert: onlyUnknown,
 	},
 	{
-		ID: MemberUnconfirmed, Meaning: "A member is responding and has a leader but cannot serve linearizable reads.", Needs: []Source{ClientAPI},
+		ID: MemberUnconfirmed, Meaning: "A member is responding and has a leader but cannot serve linearizable reads.",
+		Needs:  []Source{ClientAPI},
 		Traits: DecidesHealth | Connection | Steady, Explains: []ID{NoFaultTolerance, ToleranceUnknown},
 		Steps: fixed("Check which leader the member follows:", showStatus),
 		Alert: CatchAll,
@@ -142,7 +143,7 @@ func addDown(s *search, m *cluster.Member) {
 	leads := s.Verdict.Leader.Leader == m.ID
 
 	var claim, seen string
-	briefs := withReasons("Requests are failing", failed...)
+	briefs := withReasons("Our requests are failing", failed...)
 	switch {
 	case leads:
 		claim = StillLeads
@@ -155,10 +156,10 @@ func addDown(s *search, m *cluster.Member) {
 		briefs = slices.Insert(briefs, 0, "Nothing is listening at the client URL.")
 	case peerPortOpen:
 		seen = " Its peer port accepts connections."
-		briefs = slices.Insert(briefs, 0, "Requests are failing, but the peer port is open.")
+		briefs = slices.Insert(briefs, 0, "Our requests are failing, but the peer port is open.")
 	case allFailWith(failed, cluster.ReasonTimeout):
 		seen = " Our requests to it are timing out."
-		briefs = slices.Insert(briefs, 0, "Requests are timing out.")
+		briefs = slices.Insert(briefs, 0, "Our requests are timing out.")
 	}
 
 	f := s.add(MemberDown, cluster.Warning, m.Label, "Member %s is not responding.%s", m.Label, claimWords[claim]+seen)
@@ -254,8 +255,8 @@ func reachAllMembers(s *Situation, f Finding) []display.Step {
 	if len(s.Configured) >= len(s.Verdict.List) || displaced {
 		return steps
 	}
-	return append(steps, display.Do("A member whose state is unknown may be down, or may advertise an address that is unreachable from "+
-		"here. Pass one endpoint for each of these members:", showMembers))
+	return append(steps, display.Do("A member whose state is unknown may be down, "+
+		"or may advertise an address that is unreachable from here. Pass one endpoint for each of these members:", showMembers))
 }
 
 func promoteIfCaughtUp(s *Situation, f Finding) []display.Step {

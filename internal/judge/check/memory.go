@@ -22,7 +22,8 @@ const (
 
 var memory = subject{name: Memory, detectors: []func(*search){eachMember(findUnexplainedMemory)}, checks: []Check{
 	{
-		ID: MemoryBeyondDatabase, Meaning: "A member is using far more memory than its database size accounts for.", Needs: []Source{MemberMetrics},
+		ID: MemoryBeyondDatabase, Meaning: "A member is using far more memory than its database size accounts for.",
+		Needs: []Source{MemberMetrics},
 		Limits: fmt.Sprintf("Reported when memory use is %s above %d times the database size.",
 			display.Bytes(memoryForAnyMember), memoryPerDatabase),
 		Runbook: "EtcdMemoryHigh", Steps: keepLessInMemory,

@@ -95,7 +95,7 @@ var notices = subject{name: Notices, checks: logged([]Check{
 		ID: HandshakeEnded,
 		Meaning: "The client closed the connection during the TLS handshake, after sending a server name. " +
 			"Probes do that, and so do clients that give up or do not accept etcd's certificate.",
-		Steps: fixed("This is harmless to etcd. Find the client at that address (127.0.0.1 means the same host or pod) and check whether " +
-			"it reports errors."),
+		Steps: fixed("This is harmless to etcd. " +
+			"Find the client at that address (127.0.0.1 means the same host or pod) and check whether it reports errors."),
 	},
 })}

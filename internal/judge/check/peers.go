@@ -27,8 +27,8 @@ const newAddress = "tasks#a-member-has-a-new-address"
 var peers = subject{name: Peers, detectors: []func(*search){eachMember(findClosedPeerPort), eachMember(findLocalURLs), findOddPeerURL}, checks: []Check{
 	{
 		ID: PeerPortClosed, Meaning: "A member is not down, but connections to its peer URL are failing.", Needs: []Source{PeerPorts},
-		Limits: "Firewalls often block clients from all peer ports, so a member is reported only if it has a problem or another member's " +
-			"peer port is open.",
+		Limits: "Firewalls often block clients from all peer ports, " +
+			"so a member is reported only if it has a problem or another member's peer port is open.",
 		Explains: []ID{MemberUnstarted, PartitionSuspected, MemberUnconfirmed, SlowNetwork}, Runbook: newAddress, Steps: openPeerPort,
 		Traits: Steady, Alert: CatchAll,
 	},
@@ -137,8 +137,8 @@ func findLocalURLs(s *search, m *cluster.Member) {
 func findLocalClientURL(s *search, m *cluster.Member) {
 	if listed := cluster.Listed(s.Verdict.List, m.ID); allLocal(listed.ClientURLs) {
 		s.add(ClientURLLocal, cluster.Info, m.Label, "Member %s advertises only %s, which points each client to its own host. "+
-			"Clients that take their endpoints from the member list, as Patroni and Milvus do, "+
-			"then fail or report the member as unhealthy.", m.Label, cluster.SafeEndpoint(listed.ClientURLs[0]))
+			"Clients that take their endpoints from the member list, as Patroni and Milvus do, then fail or report the member as unhealthy.",
+			m.Label, cluster.SafeEndpoint(listed.ClientURLs[0]))
 	}
 }
 
@@ -213,7 +213,7 @@ func openPeerPort(s *Situation, f Finding) []display.Step {
 func updatePeerURL(when string) func(*Situation, Finding) []display.Step {
 	return func(s *Situation, f Finding) []display.Step {
 		return do(when+", make this member listen on an address that the others can reach (--listen-peer-urls). "+
-			"With TLS, its certificate must cover that address. "+
-			"Then update the member list:", s.ctl("member update "+display.ShellQuote(f.Member)+" --peer-urls=URL"))
+			"With TLS, its certificate must cover that address. Then update the member list:",
+			s.ctl("member update "+display.ShellQuote(f.Member)+" --peer-urls=URL"))
 	}
 }

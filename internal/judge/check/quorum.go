@@ -141,7 +141,7 @@ func findQuorum(s *search) {
 			"It is not known whether the cluster has a quorum: %s.", cmp.Or(whyQuorumUnknown[v.QuorumUnknown], string(v.QuorumUnknown)))
 	case cluster.IsFalse(v.HasQuorum):
 		f := s.add(QuorumLost, cluster.Critical, "", "The quorum is lost: no voting member can serve a linearizable read, as seen from here.")
-		f.briefs = []string{"Members respond, but linearizable reads are failing."}
+		f.briefs = []string{"Members respond, but our linearizable reads fail."}
 		voters, known := v.Voters.Get()
 		f.byOutage = known && 2*len(votersDown(v)) >= voters
 	}

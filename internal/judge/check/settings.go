@@ -49,8 +49,8 @@ var settings = subject{name: Settings, checks: stopping(0, "EtcdMemberDown", []C
 	},
 	{
 		ID: InitialClusterWrong, Meaning: "A member's --initial-cluster does not match its name or peer URLs.",
-		Steps: fixed("List each member once in --initial-cluster. This member's entry must exactly match its --name and " +
-			"--initial-advertise-peer-urls, and the host names must resolve."),
+		Steps: fixed("List each member once in --initial-cluster. " +
+			"This member's entry must exactly match its --name and --initial-advertise-peer-urls, and the host names must resolve."),
 	},
 	{
 		ID: URLInvalid, Meaning: "A URL in a member's settings is missing or malformed.",

@@ -61,7 +61,8 @@ var spaces = subject{name: Space, detectors: []func(*search){findAlarms, eachMem
 	},
 	{
 		ID: DatabaseGrowing, Meaning: "A database is growing fast, but it is still small or was observed only briefly.", Needs: []Source{ClientAPI},
-		Limits: "Reported if the database would reach its quota within " + display.Duration(fillingWithin) + ".", Runbook: "EtcdDatabaseFillingUp",
+		Limits:  "Reported if the database would reach its quota within " + display.Duration(fillingWithin) + ".",
+		Runbook: "EtcdDatabaseFillingUp",
 		Steps: func(s *Situation, _ Finding) []display.Step {
 			return do("If you did not expect this, find out which keys are being written:", s.ctl("census --live=30s"))
 		},

@@ -131,8 +131,8 @@ func asRoot(s *Situation) []display.Step {
 	if user == "" || user == "root" || s.Config.Operations.Enabled {
 		return nil
 	}
-	return do("The commands that free space require the root role. If " + user + " does not have that role, set ETCDCTL_USER and --user " +
-		"to a user that does.")
+	return do("The commands that free space require the root role. If " + user + " does not have that role, " +
+		"set ETCDCTL_USER and --user to a user that does.")
 }
 
 // compactedUnevenly reports whether some members may have missed a compaction that others have done.

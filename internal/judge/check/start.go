@@ -82,8 +82,8 @@ var start = subject{name: Start, checks: stopping(0, "EtcdMemberDown", []Check{
 	{
 		ID: DiskError, Meaning: "A member's disk is failing or read-only.",
 		Steps: fixed("On the member's host, check what the kernel reports about the disk. "+
-			"If it reports nothing and the path is read-only, check the container's mount, "+
-			"or ProtectSystem= and ReadWritePaths= in the unit:", "dmesg -T"),
+			"If it reports nothing and the path is read-only, check the container's mount, or ProtectSystem= and ReadWritePaths= in the unit:",
+			"dmesg -T"),
 	},
 	{
 		ID: WriteFailed, Meaning: "A member cannot create, write or delete a file in its data directory.",
@@ -195,7 +195,8 @@ var start = subject{name: Start, checks: stopping(0, "EtcdMemberDown", []Check{
 		},
 	},
 	{
-		ID: Crashed, Meaning: "A member has stopped with an error that no other check covers.", Runbook: "EtcdMemberRestarting", Steps: afterCrash,
+		ID: Crashed, Meaning: "A member has stopped with an error that no other check covers.", Runbook: "EtcdMemberRestarting",
+		Steps: afterCrash,
 	},
 })}
 

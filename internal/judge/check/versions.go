@@ -281,8 +281,8 @@ func findKubernetesSkew(s *search, running []Running) {
 		slices.Sort(members)
 
 		f := s.add(KubernetesSkew, cluster.Info, "", "Clients are using the etcd libraries of Kubernetes %s: "+
-			"an API server upgrade is not finished, or another program, such as Cilium or Calico, "+
-			"uses this cluster too.", strings.Join(versions, " and "))
+			"an API server upgrade is not finished, or another program, such as Cilium or Calico, uses this cluster too.",
+			strings.Join(versions, " and "))
 		f.Members, f.Link = slices.Compact(members), "https://kubernetes.io/releases/version-skew-policy/"
 	}
 
@@ -298,7 +298,8 @@ func findKubernetesSkew(s *search, running []Running) {
 		}
 	}
 	if len(old) > 0 {
-		f := s.add(TooOldForKubernetes, cluster.Warning, "", "kubeadm in Kubernetes 1.34 and later requires etcd %s or later.", LeastForKubernetes)
+		f := s.add(TooOldForKubernetes, cluster.Warning, "",
+			"kubeadm in Kubernetes 1.34 and later requires etcd %s or later.", LeastForKubernetes)
 		f.Members, f.Link = old, "https://github.com/kubernetes/kubernetes/blob/master/cmd/kubeadm/app/constants/constants.go"
 	}
 }

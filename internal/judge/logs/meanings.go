@@ -61,8 +61,8 @@ var meanings = []meaning{
 	{id: check.MemberNotFound, phrases: []string{"etcdserver: member not found"}},
 	{id: check.MemberURLInvalid, phrases: []string{"member URLs are invalid"}},
 	{
-		id: check.ClusterIDMismatch, text: "A member has the data of another cluster, for example because only some members were restored " +
-			"or bootstrapped again.",
+		id: check.ClusterIDMismatch, text: "A member has the data of another cluster, " +
+			"for example because only some members were restored or bootstrapped again.",
 		phrases: []string{"cluster ID mismatch"},
 	},
 	{id: check.BadLeaderTransferee, phrases: []string{"bad leader transferee"}},

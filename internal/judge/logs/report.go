@@ -137,7 +137,8 @@ func (a *Analysis) summarize(r *Report) {
 	lines := r.lines()
 	r.Summary = "No slow request, stall or failure was found in the " + display.Count(lines.Etcd, "line") + " from etcd."
 	if open > 0 {
-		r.Summary = "No slow request or stall was found, but the log has " + display.Count(open, "line") + " with a warning or error that may matter: see below."
+		r.Summary = "No slow request or stall was found, but the log has " + display.Count(open,
+			"line") + " with a warning or error that may matter: see below."
 	}
 	if n := r.restarts(); n > 0 {
 		r.Summary += " The timeline shows " + display.Count(n, "restart") + " of a member, during which its clients got errors."

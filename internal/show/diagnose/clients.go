@@ -87,8 +87,8 @@ func clientSection(r Report) display.Section {
 		s.Table = append(s.Table, []string{c.Member, Frequencies(c.Versions), Frequencies(c.Methods), whole(c.Watchers), whole(c.SlowWatchers)})
 	}
 	if slices.ContainsFunc(r.Clients, Clients.mayBeOurs) {
-		s.Items = append(s.Items, display.Item{Text: "Over such a short period, up to 10 requests per second listed under version unknown " +
-			"or under KV/Range may be our own probes."})
+		s.Items = append(s.Items, display.Item{Text: "Over such a short period, " +
+			"up to 10 requests per second listed under version unknown or under KV/Range may be our own probes."})
 	}
 	if text := DescribeAPIServers(r.APIServers); text != "" {
 		s.Items = append(s.Items, display.Item{Text: text})
