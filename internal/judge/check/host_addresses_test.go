@@ -97,7 +97,7 @@ var addressCases = hostCases{
 		{
 			name:  "not that in the member list",
 			given: all(running, answers(Listed(clientURL, "https://old:2380"), Well, Well)), finds: warning,
-			says: "lists https://old:2380",
+			says: "has https://old:2380",
 		},
 		{
 			name:  "in another order",

@@ -35,7 +35,7 @@ var settingCases = hostCases{
 		{name: "in some release, and its own is unknown", given: all(release(""), flags("--enable-v2"))},
 		{
 			name: "no longer experimental", given: all(release("3.7.0"), flags("--experimental-compaction-batch-limit=1")),
-			finds: critical, says: "it is now --compaction-batch-limit",
+			finds: critical, says: "it is now called --compaction-batch-limit",
 		},
 		{
 			name: "now a feature gate", given: all(release("3.7.0"), flags("--experimental-initial-corrupt-check")),
@@ -116,7 +116,7 @@ var settingCases = hostCases{
 		{name: "added", given: all(running, flags("--log-level=debug")), finds: warning, says: "is running without it"},
 		{
 			name: "changed", given: all(flags("--log-level=info"), running, flags("--log-level=debug")), finds: warning,
-			says: `it is running with "info"`,
+			says: `is running with "info"`,
 		},
 		{
 			name: "removed", given: all(flags("--log-level=info"), running, without("log-level")), finds: warning,

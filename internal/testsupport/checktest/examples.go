@@ -54,7 +54,7 @@ var Examples = []Example{
 	{check.Learner, Of(Well, Well, Well, Learner), "Member m4 is a learner."},
 
 	{check.ClientsLockedOut, Of(Well).Connects(cluster.ReasonTLSClientCertRejected), "No voting member is accepting new connections"},
-	{check.ConnectionsFailing, Three().Connects("", cluster.ReasonTimeout, ""), "New connections to member m2 fail."},
+	{check.ConnectionsFailing, Three().Connects("", cluster.ReasonTimeout, ""), "New connections to member m2 are failing."},
 
 	{check.PeerPortClosed, Of(Leaderless, Unstarted).PeerPorts("", cluster.ReasonUnreachable), "no route to its peer URL http://m2:2380"},
 	{check.PeerURLLocal, Of(Listed("http://m1:2379", "http://localhost:2380")), "has the peer URL http://localhost:2380"},
@@ -69,7 +69,7 @@ var Examples = []Example{
 
 	{check.AlarmActive, Of(Alarms(cluster.Alarm{Member: 1, Type: cluster.NoSpace})), "Member m1 reached its space quota (NOSPACE alarm)"},
 	{check.AlarmActive, Of(Alarms(cluster.Alarm{Member: 1, Type: cluster.Corrupt})), "the data of member m1 as corrupt (CORRUPT alarm)"},
-	{check.AlarmActive, Of(Alarms(cluster.Alarm{Member: 1, Type: "MELTING"})), "Alarm MELTING is active on member m1."},
+	{check.AlarmActive, Of(Alarms(cluster.Alarm{Member: 1, Type: "MELTING"})), "The MELTING alarm is active on member m1."},
 	{check.AlarmActive, Of(Alarms(cluster.Alarm{Type: cluster.Corrupt})), "refers to no member: the members have different data"},
 	{check.AlarmActive, Of(Alarms(cluster.Alarm{Member: 9, Type: cluster.NoSpace})), "member 9, which is not in the member list: the cluster is rejecting"},
 	{check.DatabaseTooLarge, Of(Well, Holds(0.6*GiB), Well).Limit(config.ThresholdMaxDBSize, GiB/2), "exceeds the limit of 512.0 MiB"},
