@@ -56,7 +56,7 @@ func TestStepsAreForAllMembers(t *testing.T) {
 
 func TestStepsKnowTheBackups(t *testing.T) {
 	l := explain(t, damaged).Evidence
-	for want, newest := range map[string]time.Time{"There is no backup": {}, "backup of 3 hours ago": start.Add(-3 * time.Hour)} {
+	for want, newest := range map[string]time.Time{"There is no backup": {}, "backup taken 3 hours ago": start.Add(-3 * time.Hour)} {
 		s := check.Situation{Logs: l, Evidence: check.Evidence{Now: start, Backups: cluster.Known(check.Backups{Newest: newest})}}
 		if step := check.Advise(l.Findings, s)[0].Steps[1]; !strings.Contains(step.Text, want) {
 			t.Errorf("got %s, want %q", step, want)
@@ -145,7 +145,7 @@ func TestLookalikes(t *testing.T) {
 		{log: fatal(`error validating peerURLs {}: last resolver error (resolved urls: "a" != "b")`), id: check.JoinListDiffers, text: "member list."},
 		{
 			log: fatal("cannot listen on TLS for 192.0.2.1:2380: KeyFile and CertFile are not presented"), id: check.CertificateFiles,
-			text: "is not set", step: "under peer-transport-security",
+			text: "is not set", step: "and peer-transport-security",
 		},
 
 		{log: warned(incoming, `tls: "192.0.2.9" does not match any of DNSNames ["a"]`), id: check.CertificateWrongName, text: "NAT", step: "NAT"},

@@ -26,7 +26,7 @@ func TestRejectedPeersComeFirst(t *testing.T) {
 		`x509: certificate signed by unknown authority (possibly because of "crypto/rsa: verification error" while trying to verify candidate authority certificate "ca")`: "same name",
 		"x509: certificate signed by unknown authority":                   "does not trust",
 		"x509: certificate specifies an incompatible key usage":           "both server and client",
-		"x509: certificate is valid for 10.0.0.1, ::1, not 10.0.0.3":      "of 10.0.0.3 names 10.0.0.1, ::1",
+		"x509: certificate is valid for 10.0.0.1, ::1, not 10.0.0.3":      "of 10.0.0.3 is valid for 10.0.0.1, ::1",
 		`tls: "10.0.0.3" does not match any of DNSNames ["a" "b"] (none)`: "of 10.0.0.3 is valid for the host names a, b",
 		"client certificate authentication failed":                        "not allowed",
 		"x509: certificate has expired or is not yet valid":               "expired",

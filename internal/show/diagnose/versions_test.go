@@ -36,7 +36,7 @@ func TestVersions(t *testing.T) {
 		{"3.6.8", []string{"warning stale data", "warning CVE-2026-33413", "warning CVE-2026-33343", "warning PrevKv", "warning revocation list", "warning watch all"}, "3.6.14 3.7.1"},
 		{"3.5.32", []string{"warning watch all"}, "3.5.33 3.6.14 3.7.1"},
 		{"3.5.2", []string{
-			"critical lose transactions", "warning 250 streams", "warning single member", "warning different revisions", "warning recovers from a snapshot",
+			"critical lose transactions", "warning 250 streams", "warning single-member", "warning different revisions", "warning recovers from a snapshot",
 			"warning starve", "warning back in time", "warning CVE-2021-28235", "warning keys attached to a lease", "warning still being renewed", "warning lose events",
 			"warning revision can decrease", "warning hide that deletion", "warning partially", "warning miss a deletion", "warning future revision", "warning corrupted",
 			"warning stale data", "warning CVE-2026-33413", "warning CVE-2026-33343", "warning PrevKv", "warning revocation list", "warning watch all",
