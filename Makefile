@@ -56,7 +56,7 @@ PROMISES = $$($(GREP_TESTS) -l '^func TestPromise' . | xargs -n1 dirname | sort 
 
 .PHONY: help
 help: ## list the targets
-	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  %-16s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  %-18s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
 .PHONY: build
 build: ## build bin/etcd-monitor
@@ -84,10 +84,10 @@ demo: build ## run the whole system on this machine, with a menu of faults
 # The compiler and the linker take a fifth less time if they collect their garbage less often.
 test check test-race test-rules lint: export GOGC ?= 400
 
-test: ## the tests that need only Go: tables, simulated members, and the main job on real etcd
+test: ## run the tests that need only Go: table tests, simulated members and the basics on real etcd
 	$(GO) test $(PACKAGES)
 
-check: ## formatting, vet, and make test without real etcd
+check: ## check formatting, then run vet and make test without real etcd
 	@bad=$$(find . -name '*.go' -not -path './.cache/*' -exec gofmt -l {} +); \
 		[ -z "$$bad" ] || { echo "not formatted (make fmt): $$bad"; exit 1; }
 	$(GO) test -short -vet all $(PACKAGES)
@@ -100,25 +100,25 @@ tier = $(TESTRUN) -tier $(1) -first '$(LONG)' -run '$(value RUN)' -results .buil
 # For targets that choose their tests by name.
 ALL_TIERS = ETCDTEST_TIER=all
 
-test-race: test-programs ## make test with the race detector
+test-race: test-programs ## run make test with the race detector
 	@$(FIND_RACE); $(TESTRUN) -results .build/tests-race.txt $(PACKAGES) -- -count 1 -vet off $$race
 
-test-rules: rule-tools test-programs ## rules and dashboards, with promtool, replays and Grafana's library; and whatever else computes for long
+test-rules: rule-tools test-programs ## test the rules and dashboards (promtool, replays, Grafana's library) and run other CPU-heavy tests
 	@$(call tier,rules) -p 2 $(PACKAGES) -- -vet off
 
 .PHONY: test-promtool
-test-promtool: ## promtool test rules rules/tests/*.yml, as users run it; test-rules runs the same files
+test-promtool: ## run promtool test rules rules/tests/*.yml as a user would; test-rules covers the same files
 	"$$(tools/build.sh promtool)" test rules rules/tests/*.yml
 
-test-integration: tools test-programs ## real etcd 3.4 to 3.7, Prometheus, Alertmanager and more, with the race detector
+test-integration: tools test-programs ## test against real etcd 3.4 to 3.7, Prometheus, Alertmanager and more, with the race detector
 	@$(FIND_RACE); rc=0; \
 		$(call tier,integration) -apart -p $(P) $(PACKAGES) -- -vet off $$race || rc=$$?; \
 		$(call tier,alone) -apart $(PACKAGES) -- -vet off $$race || rc=$$?; \
 		exit $$rc
 
-test-rest: test-race test-rules test-integration ## those three
+test-rest: test-race test-rules test-integration ## run test-race, test-rules and test-integration
 
-test-all: test test-rest ## make test, and those three
+test-all: test test-rest ## run test and test-rest
 
 .PHONY: test-programs
 test-programs:
@@ -134,10 +134,10 @@ KUBERNETES = kubernetes=$$(tools/kubernetes.sh $(KUBERNETES_RELEASE)); crds=$$(t
 	ETCD_MONITOR_KUBERNETES="$$kubernetes" ETCD_MONITOR_OPERATOR_CRDS="$$crds"
 
 .PHONY: test-kubernetes test-operator manifests
-test-kubernetes: test-programs ## the chart on a real control plane: built in a quarter of an hour, or KUBERNETES_RELEASE=1.34; SHORT=1 without load
+test-kubernetes: test-programs ## test the chart on a real control plane (a 15-minute build, or set KUBERNETES_RELEASE=1.34); SHORT=1 skips load tests
 	$(KUBERNETES) ETCDTEST_NO_LOAD=$(SHORT) $(call tier,kubernetes) -v $(if $(SHORT),-apart -p 3) ./internal/deploytest -- -vet off
 
-test-operator: test-programs ## the guide for Kubernetes on the real Prometheus Operator: ten minutes, after its build; takes KUBERNETES_RELEASE
+test-operator: test-programs ## test the Kubernetes guide on the real Prometheus Operator (ten minutes once built); accepts KUBERNETES_RELEASE
 	@for t in prometheus-operator prometheus alertmanager amtool; do tools/build.sh $$t; done
 	$(KUBERNETES) $(ALL_TIERS) ETCD_MONITOR_TEST_OPERATOR=1 $(GO) test -count 1 -v -timeout 40m -run '^TestGuideOnOperator$$' ./internal/deploytest
 
@@ -156,14 +156,14 @@ tools: rule-tools etcd-versions # the programs that tests run
 	@tools/axe.sh || echo "*** NO AXE-CORE: accessibility of pages will not be tested ***" >&2
 	@tools/timescale.sh || echo "*** NO TIMESCALEDB: writing history to it will not be tested ***" >&2
 
-etcd-versions: ## build or download the older etcd servers for tests, print their paths
+etcd-versions: ## build or download the older etcd servers for tests and print their paths
 	@tools/etcd-versions.sh
 
-test-packages: ## install the Debian packages without which some tests are skipped; needs root or sudo
+test-packages: ## install the Debian packages that some tests require (needs root or sudo)
 	@tools/packages.sh
 
 .PHONY: vet-others
-vet-others: ## go vet for Windows and macOS
+vet-others: ## run go vet for Windows and macOS
 	@for os in windows darwin; do (set -x; GOOS=$$os $(GO) vet ./...); done
 
 .PHONY: lint fmt
@@ -171,28 +171,28 @@ lint: ## run the pinned golangci-lint (its first build takes minutes)
 	$(LINT) run --allow-parallel-runners ./...
 	"$$(tools/build.sh actionlint)"
 
-fmt: ## format the tree
+fmt: ## format the Go code
 	$(LINT) fmt ./...
 
 .PHONY: generate scenes pictures dashboard-pictures page-pictures golden record-release docs
-generate: ## generate the rule files from their subjects, dashboards/*.json from tools/dashboards, and their copies in the chart
+generate: ## generate the rule files, dashboards/*.json and their copies in the chart
 	$(GO) run ./tools/rules
 	$(GO) run ./tools/dashboards
 	$(GO) test ./internal/deploytest -run '^TestChartHoldsWhatIsShipped$$' -update
 
-scenes: ## record the series that the tests of the dashboards replay, in twelve minutes
+scenes: ## record the series that the dashboard tests replay (twelve minutes)
 	$(ALL_TIERS) $(GO) test -count 1 -timeout 30m ./dashboards -run '^TestRecordScenes$$' -record
 
 pictures: dashboard-pictures page-pictures ## create docs/*.png
 
-dashboard-pictures: ## create the pictures of dashboards from the recorded scenes (needs chromium and npm)
+dashboard-pictures: ## draw the dashboard images from the recorded scenes (needs chromium and npm)
 	ETCD_MONITOR_PICTURES=$(CURDIR)/docs $(ALL_TIERS) $(GO) test -count 1 ./dashboards -run '^TestPictures$$'
 
-page-pictures: tools ## create the pictures of pages from an hour of real data (needs chromium)
+page-pictures: tools ## take status page screenshots from an hour of real data (needs chromium)
 	ETCD_MONITOR_PICTURES=$(CURDIR)/docs $(ALL_TIERS) $(GO) test -count 1 -timeout 2h -parallel 3 -run '^(TestPage|TestFleetPage)$$' ./internal/run/app
 
 # One package at a time, because it records the metrics of etcd, which needs an idle machine.
-golden: ## rewrite golden files and generated documents; read the diff
+golden: ## update golden files and generated documents; review the diff
 	@packages=$$({ $(GREP_TESTS) -l '"update"' . || true; } | xargs -r -n1 dirname | sort -u); \
 		[ -z "$$packages" ] || $(ALL_TIERS) $(GO) test -p 1 -timeout $(TIMEOUT) $$packages -update
 
@@ -202,42 +202,42 @@ check-generated: golden ## fail if a generated file in the last commit is outdat
 
 # Its name begins with the date, because releases are read in the order of their names.
 RELEASE = $(shell git log -1 --format=%cs)_$(VERSION)
-record-release: ## record what this version offers, and later ones must keep, in internal/testsupport/promise
+record-release: ## record the interfaces that later versions must keep, in internal/testsupport/promise
 	@[ ! -e internal/testsupport/promise/released/$(RELEASE) ] || { echo "$(RELEASE) is recorded already, and never changes"; exit 1; }
 	@[ "$$(uname) $$(id -u)" = "Linux 0" ] || { echo "recording the behaviour needs Linux and root"; exit 1; }
 	ETCD_MONITOR_RECORD_RELEASE=$(RELEASE) $(ALL_TIERS) $(GO) test -p 1 -count 1 $(PROMISES) -run '^TestPromise'
 	mv internal/testsupport/promise/corrections.txt internal/testsupport/promise/released/$(RELEASE)/lost.txt
 	grep '^#' internal/testsupport/promise/released/$(RELEASE)/lost.txt > internal/testsupport/promise/corrections.txt
 
-docs: golden ## regenerate docs/ from the code (the same tests write both)
+docs: golden ## regenerate docs/ from the code (same as golden)
 
 .PHONY: bench bench-compare loadtest drills soak faults faults-record fuzz coverage
-bench: ## run the micro benchmarks
+bench: ## run the microbenchmarks
 	$(ALL_TIERS) $(GO) test -run '^$$' -bench . -benchmem ./...
 
 ROUNDS ?= 5
 MEMBERS ?= 1
-bench-compare: build ## compare the benchmark with etcd's own: CPU and throughput as ratios, ROUNDS (5), MEMBERS (1), TLS=1
+bench-compare: build ## compare CPU use and throughput with etcd's own benchmark; accepts ROUNDS (5), MEMBERS (1), TLS=1
 	theirs=$$(tools/build.sh etcd-benchmark); dir=$$([ -w /dev/shm ] && echo /dev/shm || echo "$${TMPDIR:-/tmp}"); \
 		$(GO) run ./tools/benchcompare -etcd-benchmark "$$theirs" -rounds $(ROUNDS) -members $(MEMBERS) -tls=$(if $(TLS),true,false) -dir "$$dir"
 
-loadtest: ## measure the latency of the API, with a quorum and without (a minute, on an idle machine)
+loadtest: ## measure API latency with and without a quorum (one minute; needs an idle machine)
 	ETCD_MONITOR_LOAD=1 $(ALL_TIERS) $(GO) test -count 1 -v -run '^TestLoad$$' ./internal/run/app
 
-drills: tools test-programs ## carry out the runbooks on real etcd 3.5, 3.6 and 3.7 (DRILLS=3.5/leader for some)
+drills: tools test-programs ## follow the runbooks on real etcd 3.5, 3.6 and 3.7 (DRILLS=3.5/leader selects a subset)
 	ETCD_MONITOR_DRILLS=all $(ALL_TIERS) $(TESTRUN) ./internal/testsupport/drill \
 		-- -count 1 -parallel 4 -timeout 2h -run '$(if $(DRILLS),^TestDrills$$/$(DRILLS),.)'
 
-soak: tools ## the soak tests, and all random tests, with a new seed (hours; SOAK=Walk or PART=1/6 for some)
+soak: tools ## run the soak tests and all randomised tests with a new seed (hours; SOAK=Walk or PART=1/6 selects a subset)
 	@GO='$(GO)' SOAK='$(SOAK)' PART='$(PART)' tools/soak.sh
 
 FAULTS ?= all
-faults: tools ## test the bundled alerts on real clusters with faults, write docs/fault-matrix.md (half an hour; FAULTS="a,b" for some)
+faults: tools ## test the bundled alerts against real faults and write docs/fault-matrix.md (half an hour; FAULTS="a,b" selects a subset)
 	ETCD_MONITOR_FAULTS="$(FAULTS)" $(ALL_TIERS) $(GO) test -count 1 -v -parallel 4 -timeout 2h ./tools/faults -run '^Test(Faults|Messages)$$' -update
 	$(ALL_TIERS) $(GO) test -count 1 ./tools/faults -run '^TestSecondMessagesHaveReasons$$'
 
 SCRAPES ?= .build/scrapes
-faults-record: ## record the faults that the directory SCRAPES lacks, for the count of messages (needs an idle machine)
+faults-record: ## record the faults missing from the SCRAPES directory, used to count notifications (needs an idle machine)
 	mkdir -p $(SCRAPES)
 	$(ALL_TIERS) $(GO) test -count 1 -v -timeout 2h -parallel 12 ./tools/faults -run '^TestRecord$$' -scrapes $(abspath $(SCRAPES))
 
@@ -250,11 +250,11 @@ coverage: tools ## run all tests, write coverage.html, print the total
 	$(GO) tool cover -func coverage.out | tail -1
 
 .PHONY: mutate-rules
-mutate-rules: tools ## mutation tests of the rules: the tests must detect 95 % of the changes
+mutate-rules: tools ## run mutation tests on the rules; the tests must detect 95% of the changes
 	$(GO) run ./tools/mutate rules/etcd-monitor.rules.yml rules/etcd-native.rules.yml
 
 .PHONY: clean
-clean: ## remove build output, but no caches
+clean: ## remove build output but keep caches
 	rm -rf bin .build .release .tarballs coverage.out coverage.html
 
 # Cross builds, images, installation.

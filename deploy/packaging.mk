@@ -4,21 +4,21 @@ PREFIX ?= /usr/local
 PLATFORMS = linux/amd64 linux/arm64 linux/ppc64le linux/s390x darwin/amd64 darwin/arm64 windows/amd64 windows/arm64
 
 .PHONY: all build-linux build-windows build-all
-all: clean deps build test ## clean, deps, build, test
+all: clean deps build test ## run clean, deps, build and test
 
-build-linux: ## bin/etcd-monitor_unix, for linux/amd64
+build-linux: ## build bin/etcd-monitor_unix for linux/amd64
 	GOOS=linux GOARCH=amd64 $(BUILD) -o bin/etcd-monitor_unix ./cmd/etcd-monitor
 
-build-windows: ## bin/etcd-monitor.exe, for windows/amd64
+build-windows: ## build bin/etcd-monitor.exe for windows/amd64
 	GOOS=windows GOARCH=amd64 $(BUILD) -o bin/etcd-monitor.exe ./cmd/etcd-monitor
 
-build-all: build build-linux build-windows ## all three
+build-all: build build-linux build-windows ## run build, build-linux and build-windows
 
 .PHONY: crossbuild linked-licenses tarballs release reproducible
 # The name of the builder and of the branch would make two builds of one commit differ.
 crossbuild: BUILD_USER = release
 crossbuild: BRANCH = HEAD
-crossbuild: ## .build/OS-ARCH/etcd-monitor for each of PLATFORMS, and the image's operator for Linux
+crossbuild: ## build .build/OS-ARCH/etcd-monitor for each of PLATFORMS, plus the operator for Linux
 	@for p in $(PLATFORMS); do os=$${p%/*} arch=$${p#*/} ext=; [ $$os != windows ] || ext=.exe; \
 		echo "$$os-$$arch"; rm -rf .build/$$os-$$arch; \
 		GOOS=$$os GOARCH=$$arch $(BUILD) -o .build/$$os-$$arch/etcd-monitor$$ext ./cmd/etcd-monitor; \
@@ -27,12 +27,12 @@ crossbuild: ## .build/OS-ARCH/etcd-monitor for each of PLATFORMS, and the image'
 linked-licenses:
 	tools/release.sh licenses $(PLATFORMS)
 
-tarballs: crossbuild linked-licenses ## only the archives, in .tarballs
+tarballs: crossbuild linked-licenses ## build only the archives, in .tarballs
 	rm -rf .tarballs && mkdir .tarballs
 	tools/release.sh archives .tarballs $(PLATFORMS)
 	cd .tarballs && sha256sum *.tar.gz | tee sha256sums.txt
 
-release: build crossbuild linked-licenses ## all files of a release, in .release; PLATFORMS=linux/amd64 for one platform
+release: build crossbuild linked-licenses ## build all release files in .release; PLATFORMS=linux/amd64 selects one platform
 	rm -rf .release && mkdir .release
 	tools/release.sh archives .release $(PLATFORMS)
 	tools/release.sh packages .release $(PLATFORMS)
@@ -67,7 +67,7 @@ REGISTRY_USER ?= $(GITHUB_ACTOR)
 IMAGE_ARCHS = amd64 arm64
 
 .PHONY: check-tag publish-files publish-image publish-chart
-check-tag: ## check that TAG names VERSION, and that the changelog and the promises have it
+check-tag: ## check that TAG matches VERSION, and that the version is in the changelog and has been recorded
 	@[ "$$TAG" = 'v$(VERSION)' ] || { echo "the tag is $$TAG, but the file VERSION has $(VERSION)"; exit 1; }
 	@grep -qxF '## $(VERSION)' CHANGELOG.md || { echo "CHANGELOG.md has no section $(VERSION)"; exit 1; }
 	@compgen -G 'internal/testsupport/promise/released/*_$(VERSION)' >/dev/null || { echo "$(VERSION) is not recorded: run make record-release"; exit 1; }
@@ -96,7 +96,7 @@ licenses: ## write the licences of all linked modules to docs/dependencies.md
 	GOROOT="$$($(GO) env GOROOT)" "$$(tools/build.sh go-licenses)" report ./cmd/... --template tools/licenses/table.md.tmpl 2>/dev/null | grep -v "^| github.com/etcd-monitor/" > docs/dependencies.md
 
 .PHONY: vulncheck
-vulncheck: ## look for known vulnerabilities in what is linked (needs the internet)
+vulncheck: ## check the linked code for known vulnerabilities (needs internet access)
 	$(GO) run golang.org/x/vuln/cmd/govulncheck@v1.9.0 ./...
 
 .PHONY: deps deps-update
@@ -104,7 +104,7 @@ deps: ## download the modules and check them against go.sum
 	$(GO) mod download
 	$(GO) mod verify
 
-deps-update: ## newest versions of everything; read the diff of go.mod
+deps-update: ## update all modules to their latest versions; review the changes in go.mod
 	$(GO) get -u ./...
 	$(GO) mod tidy
 
@@ -112,7 +112,7 @@ deps-update: ## newest versions of everything; read the diff of go.mod
 install: build ## copy the binary to PREFIX/bin (PREFIX=/usr/local)
 	install -D -m 0755 bin/etcd-monitor $(DESTDIR)$(PREFIX)/bin/etcd-monitor
 
-uninstall: ## remove it from PREFIX/bin
+uninstall: ## remove the binary from PREFIX/bin
 	rm -f $(DESTDIR)$(PREFIX)/bin/etcd-monitor
 
 ENDPOINTS ?= localhost:2379
@@ -125,7 +125,7 @@ run-custom: build ## monitor ENDPOINTS on API_PORT with HEALTH_INTERVAL and METR
 	bin/etcd-monitor --endpoints=$(ENDPOINTS) --api-port=$(API_PORT) \
 		--health-check-interval=$(HEALTH_INTERVAL) --metrics-interval=$(METRICS_INTERVAL)
 
-benchmark: build ## load ENDPOINTS with 10000 mixed operations
+benchmark: build ## benchmark ENDPOINTS with 10000 mixed operations
 	bin/etcd-monitor --endpoints=$(ENDPOINTS) --run-benchmark --benchmark-type=mixed --benchmark-ops=10000
 
 .PHONY: docker-build docker-test docker-run docker-stop dev dev-stop
@@ -133,21 +133,21 @@ docker-build: ## build the container image (needs docker)
 	$(MAKE) crossbuild linked-licenses PLATFORMS=linux/$(ARCH)
 	docker build --platform linux/$(ARCH) --build-arg ARCH=$(ARCH) -t $(IMAGE):$(VERSION) -t $(IMAGE):latest .
 
-docker-test: docker-build ## build the image, and start both of its programs
+docker-test: docker-build ## build the image and start both of its programs
 	docker run --rm --network none --read-only --cap-drop ALL $(IMAGE):$(VERSION) --version
 	docker run --rm --network none --read-only --cap-drop ALL --entrypoint /bin/etcd-monitor-operator $(IMAGE):$(VERSION) --version
 
-docker-run: ## run the image in the host's network, monitoring ENDPOINTS
+docker-run: ## run the image on the host network, monitoring ENDPOINTS
 	docker run -d --name etcd-monitor --network host --read-only --cap-drop ALL \
 		$(IMAGE):$(VERSION) --endpoints=$(ENDPOINTS) --api-port=$(API_PORT)
 
-docker-stop: ## stop and remove what docker-run started
+docker-stop: ## stop and remove the container that docker-run started
 	docker stop etcd-monitor
 	docker rm etcd-monitor
 
-dev: docker-build ## etcd, exporter, Prometheus, Alertmanager, Grafana in docker
+dev: docker-build ## start etcd, the exporter, Prometheus, Alertmanager and Grafana in Docker
 	ETCD_MONITOR_VERSION=$(VERSION) docker compose -f deploy/compose.yaml up -d
 	@echo "status http://localhost:8080  Prometheus http://localhost:9090  Alertmanager http://localhost:9093  Grafana http://localhost:3000 (admin, admin)"
 
-dev-stop: ## stop it and remove its data
+dev-stop: ## stop the dev containers and remove their data
 	ETCD_MONITOR_VERSION=$(VERSION) docker compose -f deploy/compose.yaml down -v

@@ -200,7 +200,7 @@ func TestManualVariables(t *testing.T) {
 		for _, b := range slices.Concat(p.prose, p.blocks) {
 			for _, name := range variable.FindAllString(b.text, -1) {
 				warnings := unknownVariables([]string{name + "=1"})
-				if len(warnings) > 0 && p.name != "CONTRIBUTING.md" { // which has the variables of tests
+				if len(warnings) > 0 && p.name != "writing-tests.md" && p.name != "releasing.md" { // These describe test variables.
 					t.Errorf("%s: %s: %s", b.where, name, warnings[0].Message)
 				}
 			}

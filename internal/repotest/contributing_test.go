@@ -11,7 +11,7 @@ import (
 
 var packageRow = regexp.MustCompile("(?m)^\\| ([^|`]+) \\| `([^`]+)` \\| [^|]+ \\|$")
 
-// TestTableOfPackages: CONTRIBUTING.md has the packages of layers, with their layers and in their order.
+// TestTableOfPackages: docs/code-tour.md has the packages of layers, with their layers and in their order.
 func TestTableOfPackages(t *testing.T) {
 	var want, got []string
 	for _, l := range layers {
@@ -19,29 +19,34 @@ func TestTableOfPackages(t *testing.T) {
 			want = append(want, "| "+l.name+" | `"+strings.TrimPrefix(name, "planned:")+"` |")
 		}
 	}
-	for _, row := range packageRow.FindAllStringSubmatch(documents(t)["CONTRIBUTING.md"], -1) {
+	for _, row := range packageRow.FindAllStringSubmatch(documents(t)["docs/code-tour.md"], -1) {
 		got = append(got, "| "+row[1]+" | `"+row[2]+"` |")
 	}
 
 	for _, row := range want {
 		if !slices.Contains(got, row) {
-			t.Errorf("CONTRIBUTING.md lacks the row %s", row)
+			t.Errorf("docs/code-tour.md lacks the row %s", row)
 		}
 	}
 	for _, row := range got {
 		if !slices.Contains(want, row) {
-			t.Errorf("CONTRIBUTING.md has the row %s, which is not in the layers of imports_test.go", row)
+			t.Errorf("docs/code-tour.md has the row %s, which is not in the layers of imports_test.go", row)
 		}
 	}
 	if !t.Failed() && !slices.Equal(got, want) {
-		t.Errorf("the rows of CONTRIBUTING.md must be in this order, each once:\n%s", strings.Join(want, "\n"))
+		t.Errorf("the rows of docs/code-tour.md must be in this order, each once:\n%s", strings.Join(want, "\n"))
 	}
 }
 
 // TestGuidesNamePathsThatExist checks the documents that lead a contributor through the code.
 func TestGuidesNamePathsThatExist(t *testing.T) {
+	pages := pagesByPurpose(t)["Development"]
+	if len(pages) == 0 {
+		t.Fatal("docs/README.md lists no development pages")
+	}
+
 	texts := documents(t)
-	for _, name := range []string{"CONTRIBUTING.md", "docs/how-it-works.md"} {
+	for _, name := range append(pages, "CONTRIBUTING.md", "docs/how-it-works.md") {
 		if texts[name] == "" {
 			t.Errorf("%s does not exist", name)
 		}

@@ -8,7 +8,7 @@ import (
 
 const module = "github.com/etcd-monitor/etcd-monitor"
 
-// layers, lowest first, as in the table of CONTRIBUTING.md: a package may import packages of lower layers only, not
+// layers, lowest first, as in the table in docs/code-tour.md: a package may import packages of lower layers only, not
 // of its own. A package in a subdirectory of another one may also import that
 // one. Packages marked "planned:" need not exist yet.
 var layers = []struct {
@@ -41,7 +41,7 @@ var layers = []struct {
 		"internal/change/ops", "internal/change/ops/snapshot", "internal/show/diagnose", "internal/show/diagnose/top", "internal/show/explain",
 	}},
 	{"benchmark jobs", []string{"benchmark/jobs", "benchmark/h2", "internal/diskbench"}},
-	{"check of Prometheus", []string{"internal/promcheck"}},
+	{"Prometheus check", []string{"internal/promcheck"}},
 	{"bundle", []string{"internal/show/bundle"}},
 	{"lost data", []string{"internal/change/recovery", "internal/change/undelete"}},
 	{"remedies and ctl", []string{"internal/change/remedy", "internal/change/ctl"}},

@@ -23,10 +23,10 @@ func pagesByPurpose(t *testing.T) map[string][]string {
 	return pages
 }
 
-// TestEveryPageHasOnePurpose: docs/README.md lists each page once, as a guide, a reference or an explanation.
+// TestEveryPageHasOnePurpose: docs/README.md lists each page once, as a guide, a reference, an explanation or a development page.
 func TestEveryPageHasOnePurpose(t *testing.T) {
 	by := pagesByPurpose(t)
-	listed := slices.Concat(by["Guides"], by["Reference"], by["Explanation"])
+	listed := slices.Concat(by["Guides"], by["Reference"], by["Explanation"], by["Development"])
 	files, err := filepath.Glob("docs/*.md")
 	if err != nil || len(files) == 0 {
 		t.Fatalf("%d pages, %v", len(files), err)
