@@ -144,6 +144,13 @@ test-operator: test-programs ## test the Kubernetes guide on the real Prometheus
 manifests: ## generate deploy/kubernetes/*.yaml from the chart
 	$(KUBERNETES) $(ALL_TIERS) $(GO) test -count 1 -run '^Test(Chart|Manifests)' ./internal/deploytest -update
 
+# The test turns off downloads, so the modules must be in the cache beforehand.
+.PHONY: test-powershell
+test-powershell: ## test every build.ps1 command on Linux (needs pwsh); SHORT=1 skips the project's cross builds and tests
+	$(GO) mod download
+	$(ALL_TIERS) $(COMPILE) test -tags powershell -vet off -count 1 -v -timeout 100m $(if $(SHORT),-short) \
+		-run '$(or $(value RUN),^TestPowerShell)' ./internal/deploytest
+
 .PHONY: tools rule-tools etcd-versions test-packages
 rule-tools: # the programs that the tests of rules and dashboards run
 	@for t in promtool prometheus amtool prometheus-replay alertmanager-replay; do tools/build.sh $$t; done
@@ -205,6 +212,7 @@ RELEASE = $(shell git log -1 --format=%cs)_$(VERSION)
 record-release: ## record the interfaces that later versions must keep, in internal/testsupport/promise
 	@[ ! -e internal/testsupport/promise/released/$(RELEASE) ] || { echo "$(RELEASE) is recorded already, and never changes"; exit 1; }
 	@[ "$$(uname) $$(id -u)" = "Linux 0" ] || { echo "recording the behaviour needs Linux and root"; exit 1; }
+	$(GO) test -count 1 ./internal/repotest -run '^TestNoNewInternalTypeIsReachable$$'
 	ETCD_MONITOR_RECORD_RELEASE=$(RELEASE) $(ALL_TIERS) $(GO) test -p 1 -count 1 $(PROMISES) -run '^TestPromise'
 	mv internal/testsupport/promise/corrections.txt internal/testsupport/promise/released/$(RELEASE)/lost.txt
 	grep '^#' internal/testsupport/promise/released/$(RELEASE)/lost.txt > internal/testsupport/promise/corrections.txt

@@ -4,7 +4,9 @@
 .DESCRIPTION
     Commands: build, build-all, clean, deps, deps-update, test, coverage, fmt,
     run, benchmark, help. Tests that start real etcd members need POSIX signals,
-    so `test` skips them on Windows.
+    so `test` and `coverage` skip them.
+
+    This script is tested with PowerShell on Linux, but not on Windows itself.
 .EXAMPLE
     .\build.ps1 -Command build
 .EXAMPLE
@@ -35,6 +37,8 @@ function Invoke-Go {
 }
 
 function Get-Git {
+    # A source archive has no repository. Windows PowerShell would treat git's complaint as fatal.
+    $ErrorActionPreference = 'Continue'
     $out = & git @args 2>$null
     if ($LASTEXITCODE -eq 0) { "$out" } else { 'unknown' }
 }
@@ -42,13 +46,16 @@ function Get-Git {
 function Build([string]$Os, [string]$Cpu, [string]$Output) {
     $v = 'github.com/prometheus/common/version'
     $date = Get-Git log -1 --format=%cd --date=format:%Y%m%d-%H:%M:%S
+    # A space would split the linker flag.
+    $user = "$env:USERNAME@$env:COMPUTERNAME" -replace '\s', '_'
     $ldflags = "-s -w -X $v.Version=$Version -X $v.Revision=$(Get-Git rev-parse HEAD) " +
         "-X $v.Branch=$(Get-Git rev-parse --abbrev-ref HEAD) " +
-        "-X $v.BuildUser=$env:USERNAME@$env:COMPUTERNAME -X $v.BuildDate=$date"
+        "-X $v.BuildUser=$user -X $v.BuildDate=$date"
     $before = $env:GOOS, $env:GOARCH, $env:CGO_ENABLED
     try {
         $env:GOOS, $env:GOARCH, $env:CGO_ENABLED = $Os, $Cpu, '0'
-        Invoke-Go build -trimpath '-buildvcs=false' -ldflags $ldflags -o $Output ./cmd/etcd-monitor
+        # These flags match tools/compile.sh, so both share Go's build cache.
+        Invoke-Go build -trimpath '-buildvcs=false' '-gcflags=all=-dwarf=false' -ldflags $ldflags -o $Output ./cmd/etcd-monitor
     }
     finally {
         $env:GOOS, $env:GOARCH, $env:CGO_ENABLED = $before
@@ -58,10 +65,14 @@ function Build([string]$Os, [string]$Cpu, [string]$Output) {
 
 function Get-Binary([string]$Os) { if ($Os -eq 'windows') { 'bin/etcd-monitor.exe' } else { "bin/etcd-monitor-$Os-$Arch" } }
 
-# The packages whose tests start no etcd.
-function Get-PurePackage {
-    Invoke-Go list -f '{{.ImportPath}} {{.Imports}} {{.TestImports}} {{.XTestImports}}' ./... |
-        Where-Object { $_ -notmatch 'internal/(etcdtest|alerttest)' -and $_ -notmatch '/dashboards ' } | ForEach-Object { ($_ -split ' ')[0] }
+# Invoke-Monitor builds etcd-monitor for this operating system, runs it and exits with its exit code.
+function Invoke-Monitor([string[]]$Flags) {
+    $os = Invoke-Go env GOHOSTOS
+    $binary = Get-Binary $os
+    Build $os $Arch $binary
+
+    & "./$binary" "--endpoints=$Endpoints" @Flags
+    exit $LASTEXITCODE
 }
 
 switch ($Command) {
@@ -74,23 +85,14 @@ switch ($Command) {
     }
     'deps' { Invoke-Go mod download; Invoke-Go mod verify }
     'deps-update' { Invoke-Go get -u ./...; Invoke-Go mod tidy }
-    'test' { $p = @(Get-PurePackage); Invoke-Go test -short @p }
+    'test' { Invoke-Go test -short ./... }
     'coverage' {
-        $p = @(Get-PurePackage)
-        Invoke-Go test -short -coverprofile coverage.out @p
+        Invoke-Go test -short -coverprofile coverage.out ./...
         Invoke-Go tool cover -html coverage.out -o coverage.html
         Invoke-Go tool cover -func coverage.out
     }
     'fmt' { Invoke-Go fmt ./... }
-    'run' {
-        Build windows $Arch (Get-Binary windows)
-        & ./bin/etcd-monitor.exe "--endpoints=$Endpoints" "--api-port=$ApiPort"
-        exit $LASTEXITCODE
-    }
-    'benchmark' {
-        Build windows $Arch (Get-Binary windows)
-        & ./bin/etcd-monitor.exe "--endpoints=$Endpoints" --run-benchmark --benchmark-type=mixed --benchmark-ops=10000
-        exit $LASTEXITCODE
-    }
+    'run' { Invoke-Monitor "--api-port=$ApiPort" }
+    'benchmark' { Invoke-Monitor '--run-benchmark', '--benchmark-type=mixed', '--benchmark-ops=10000' }
     'help' { Get-Help $PSCommandPath -Detailed }
 }
