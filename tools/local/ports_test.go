@@ -44,7 +44,7 @@ func TestAddr(t *testing.T) {
 	}{
 		{":8080", `^:8080$`, ""},
 		{"127.0.0.1:0", `^127\.0\.0\.1:\d{5}$`, ""},
-		{":9090", `^:\d{5}$`, "cannot listen on :9090 (in use): it listens on :"},
+		{":9090", `^:\d{5}$`, "cannot listen on :9090 (in use): using :"},
 	} {
 		var out bytes.Buffer
 		got, err := Addr("the exporter", test.want, taken(":9090"), &out)
