@@ -11,7 +11,7 @@ func (v *Verdict) NextFailure() string {
 	case v.Start.IsZero(), !v.Up && !v.HasQuorum.OK:
 		return ""
 	case !v.HasQuorum.OK, !v.Voters.OK, IsTrue(v.HasQuorum) && !toleranceKnown, IsTrue(v.SplitBrain.Leaders):
-		return "It is not known what one more failure would do."
+		return "The effect of one more failure is unknown."
 	case IsFalse(v.HasQuorum):
 		return v.missing()
 	case v.Voters == Known(1):

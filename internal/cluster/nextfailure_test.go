@@ -14,7 +14,7 @@ func TestNextFailure(t *testing.T) {
 		{"no member reaches another", three.round(up(m1).leaderless(2), up(m2).leaderless(2), up(m3).leaderless(2)), "Writes and linearizable reads will fail until 2 voting members can reach each other. Enough of them are running."},
 		{"all five", five.round(up(m1).leads(2), up(m2).follows(m1, 2), up(m3).follows(m1, 2), up(m4).follows(m1, 2), up(m5).follows(m1, 2)), "The cluster can survive 2 failures. The quorum will be lost if 3 members fail."},
 		{"a single member", started(m1).round(up(m1).leads(2)), "This is the only voting member. If it fails, the cluster goes down."},
-		{"two of three have no endpoint", three.round(up(m1).leads(2)), "It is not known what one more failure would do."},
+		{"two of three have no endpoint", three.round(up(m1).leads(2)), "The effect of one more failure is unknown."},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			v := Judge(c.round.Observation)

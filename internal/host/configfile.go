@@ -55,7 +55,7 @@ func Keys(file string, text []byte) (keys []Setting, err error) {
 		return nil, err
 	}
 	if shape := shapeOf(top); shape != Section && shape != Null {
-		return nil, errors.New(file + " does not have lines of the form key: value")
+		return nil, errors.New(file + " does not contain lines of the form key: value")
 	}
 
 	spellings := map[string]int{}
@@ -63,7 +63,7 @@ func Keys(file string, text []byte) (keys []Setting, err error) {
 		name := strings.ToLower(key.Value)
 		prefix, isTLS := tlsSections[name]
 		if spellings[name]++; spellings[name] > 1 && (isTLS || KindOf(name) != "") {
-			return nil, fmt.Errorf("%w: %s is there in two spellings", ErrUnread, name)
+			return nil, fmt.Errorf("%w: %s appears in two spellings", ErrUnread, name)
 		}
 
 		if !isTLS {
@@ -78,7 +78,7 @@ func Keys(file string, text []byte) (keys []Setting, err error) {
 		}
 
 		if shape := shapeOf(value); shape != Section && shape != Null {
-			return nil, fmt.Errorf("%s (%s) does not have keys below it", key.Value, Origin{File: file, Line: key.Line})
+			return nil, fmt.Errorf("%s (%s) has no nested keys", key.Value, Origin{File: file, Line: key.Line})
 		}
 		for key, value := range Pairs(value) {
 			s := keyOf(file, key, value)

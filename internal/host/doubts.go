@@ -17,7 +17,7 @@ type Doubt struct {
 func (h *Host) Doubts() (doubts []Doubt) {
 	if h.DefaultSilent && h.onlyInContainers() {
 		doubts = append(doubts, Doubt{
-			Text: "No etcd answers at " + config.DefaultEndpoint + ". This cluster is known only from a process in a container, " +
+			Text: "No etcd is responding at " + config.DefaultEndpoint + ". This cluster is known only from a process in a container, " +
 				"and may not be the one that you mean.",
 		})
 	}
@@ -25,7 +25,7 @@ func (h *Host) Doubts() (doubts []Doubt) {
 	for _, m := range h.Others {
 		if why := h.whyMissed(m); why != "" {
 			doubts = append(doubts, Doubt{
-				Text: "The member " + m.Describe() + " " + why + ", but does not run. It is not a part of this cluster.", Stopped: m,
+				Text: "The member " + m.Describe() + " " + why + " but is not running. It is not part of this cluster.", Stopped: m,
 			})
 		}
 	}
@@ -47,7 +47,7 @@ func (h *Host) whyMissed(m *Member) string {
 	case m.Wanted:
 		return "is set up to run on this host"
 	case h.DefaultSilent && m.Data.HasLog && m.Wants(DefaultSocket) && !slices.ContainsFunc(h.Members, (*Member).AtUsualPort):
-		return "has data and would answer at " + config.DefaultEndpoint
+		return "has data and is configured for " + config.DefaultEndpoint
 	}
 	return ""
 }

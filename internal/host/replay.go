@@ -40,10 +40,10 @@ func (r *Replay) String() string {
 	}{
 		{needed: r.DropsDatabase, text: "set the database aside"},
 		{needed: r.Backup != "", text: "put the backup in its place"},
-		{needed: len(r.Snapshots) > 0, text: "move the .snap files aside that are ahead of the database"},
+		{needed: len(r.Snapshots) > 0, text: "move aside the .snap files that are ahead of the database"},
 		{needed: len(r.Logs) > 0, text: "move the damaged part of the log aside"},
 		{needed: r.Cuts, text: "cut the log off at the damage"},
-		{needed: r.Record != nil, text: "repeat the record of an earlier snapshot at the end of the log, which etcd needs from 3.7"},
+		{needed: r.Record != nil, text: "repeat the record of an earlier snapshot at the end of the log, which etcd 3.7 and later need"},
 	} {
 		if part.needed {
 			does = append(does, part.text)

@@ -31,7 +31,7 @@ func ParseURL(text string) (URL, error) {
 	case u.Scheme != "http" && u.Scheme != "https":
 		return URL{}, errors.New("does not begin with http:// or https://")
 	case u.Path != "":
-		return URL{}, errors.New("has a path, or a slash at its end")
+		return URL{}, errors.New("has a path or a trailing slash")
 	}
 
 	name, port, err := net.SplitHostPort(u.Host)

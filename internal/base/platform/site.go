@@ -25,7 +25,7 @@ type Site struct {
 }
 
 // Hint belongs to steps that are printed for an unknown platform.
-const Hint = "It is not known what starts etcd. With --platform, these steps have its commands: see " +
+const Hint = "The platform that starts etcd is unknown. Pass --platform to get the commands for your platform: see " +
 	"https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/platforms.md"
 
 // Known reports whether the platform is known.

@@ -44,12 +44,12 @@ var unknown = Platform{
 var table = []Platform{
 	underSystemd(Platform{
 		Name: Systemd, Title: "systemd", WasRun: true, DataDir: UsualDataDir,
-		Recognised: "a unit that runs a program named etcd, with its drop-ins and files of variables",
-		Configure:  "Flags are in the unit, in a file of variables that it names, or in the file of --config-file.",
+		Recognised: "a unit that runs a program named etcd, with its drop-ins and environment files",
+		Configure:  "Flags are in the unit, in one of its environment files, or in the file given by --config-file.",
 	}),
 	underSystemd(Platform{
 		Name: Debian, Title: "Debian's package", WasRun: true, DataDir: "/var/lib/etcd/default",
-		Recognised: "the unit of the package, which reads /etc/default/etcd", sign: regexp.MustCompile(`^/var/lib/etcd/default(/|$)`),
+		Recognised: "the package's unit, which reads /etc/default/etcd", sign: regexp.MustCompile(`^/var/lib/etcd/default(/|$)`),
 		Configure: "Flags are variables in /etc/default/etcd.",
 	}),
 	underKubelet(Platform{
@@ -59,7 +59,7 @@ var table = []Platform{
 		secondSign: regexp.MustCompile(`/kube-system_etcd-|/etcd-[^/]+_kube-system_etcd-`), // the kubelet's names for the log of the pod
 		Log:        []string{"etcd-monitor explain /var/log/pods/kube-system_etcd-*/etcd/*.log"},
 		Renew:      []string{"kubeadm certs renew all"},
-		Configure:  "Flags are in the manifest. Add them to etcd's extraArgs in the ConfigMap kubeadm-config, too, so that an upgrade keeps them.",
+		Configure:  "Flags are in the manifest. Also add them to etcd's extraArgs in the kubeadm-config ConfigMap so that an upgrade keeps them.",
 	}),
 	underKubelet(Platform{
 		Name: StaticPod, Title: "a static pod", WasRun: true, Manifest: usualManifest, DataDir: UsualDataDir,
@@ -71,19 +71,19 @@ var table = []Platform{
 		Name: Kubespray, Title: "kubespray", DataDir: UsualDataDir,
 		Recognised: "a unit that reads /etc/etcd.env, with certificates in /etc/ssl/etcd/ssl",
 		sign:       regexp.MustCompile(`^/etc/ssl/etcd/ssl/(admin|member)-`),
-		Configure:  "Ansible overwrites the file of variables that the unit names: set flags in the inventory, too, as in etcd_extra_vars.",
+		Configure:  "Ansible overwrites the unit's environment file, so also set flags in the inventory, for example in etcd_extra_vars.",
 	}),
 	{
 		Name: KOps, Title: "kOps", sign: regexp.MustCompile(`/etcd-manager-(main|events)/|^/var/log/etcd-events\.log`),
 		Status: []string{"crictl ps -a --name etcd-manager"}, Log: []string{"etcd-monitor explain /var/log/etcd.log"},
 		Stop: []string{"# Stop etcd-manager, which runs etcd."}, Start: []string{"# Start etcd-manager, which runs etcd."},
-		Configure: "Flags are variables under manager and env of the entry in etcdClusters. Update the cluster, and roll the control plane.",
+		Configure: "Flags are variables under manager.env in the etcdClusters entry. Update the cluster and roll the control plane.",
 		Restore:   kopsRestore, Recover: kopsRestore,
 		Replace: display.Do("etcd-manager adds and removes members: replace the machine, and do not change the member list yourself."),
 	},
 	rancher(Platform{
 		Name: K3s, Title: "k3s", Unit: "k3s",
-		Recognised: "the unit or the process of a server, and the files in its data directory",
+		Recognised: "a server's unit or process, and the files in its data directory",
 		Log:        []string{"journalctl -u {unit} -n 1000 | etcd-monitor explain"}, Stop: []string{"systemctl stop {unit}"},
 	}),
 	rancher(Platform{
@@ -97,46 +97,46 @@ var table = []Platform{
 		Recognised: "the running container, with certificates in /etc/kubernetes/ssl", sign: regexp.MustCompile(`^/etc/kubernetes/ssl/kube-etcd-`),
 		Status: []string{"docker ps -a --filter name=etcd"}, Log: []string{"docker logs etcd 2>&1 | etcd-monitor explain"},
 		Stop: []string{"docker stop etcd"}, Start: []string{"docker start etcd"},
-		Configure: "Flags are the extra_args of the service etcd in cluster.yml. Apply them with rke up.",
+		Configure: "Flags are the extra_args of the etcd service in cluster.yml. Apply them with rke up.",
 		Restore:   rke1Restore, Recover: rke1Restore,
-		Replace: display.Do("Take the node out of cluster.yml, apply that, and add it again in the same way:", "rke up"),
+		Replace: display.Do("Remove the node from cluster.yml and apply the change. Then add the node back in the same way:", "rke up"),
 	},
 	underSystemd(Platform{
 		Name: K0s, Title: "k0s", Unit: "k0scontroller", DataDir: "/var/lib/k0s/etcd",
-		Recognised: "the etcd that k0s has started, or the unit of a controller", sign: regexp.MustCompile(`^/var/lib/k0s/`),
-		Configure: "Flags are in spec.storage.etcd.extraArgs of the configuration of k0s.",
+		Recognised: "the etcd that k0s has started, or a controller's unit", sign: regexp.MustCompile(`^/var/lib/k0s/`),
+		Configure: "Flags are in spec.storage.etcd.extraArgs in the k0s configuration.",
 		Restore:   k0sRestore, Recover: k0sRestore,
-		Replace: display.Do("Remove it on a controller that works, and join a new controller:", "k0s etcd leave --peer-address ADDRESS"),
+		Replace: display.Do("Remove the member by running this on a working controller, then join a new controller:", "k0s etcd leave --peer-address ADDRESS"),
 	}),
 	underSystemd(Platform{
 		Name: MicroK8s, Title: "MicroK8s", Unit: "snap.microk8s.daemon-etcd", DataDir: "/var/snap/microk8s/common/var/run/etcd",
-		Recognised: "the file of its arguments", sign: regexp.MustCompile(`^/var/snap/microk8s/`),
+		Recognised: "its arguments file", sign: regexp.MustCompile(`^/var/snap/microk8s/`),
 		Configure: "Flags are in /var/snap/microk8s/current/args/etcd.",
 	}),
 	{
 		Name: Talos, Title: "Talos", DataDir: UsualDataDir, sign: regexp.MustCompile(`^/system/secrets/etcd/`),
 		Status: []string{"talosctl -n NODE service etcd"}, Log: []string{"talosctl -n NODE logs etcd | etcd-monitor explain"},
 		Stop: []string{"# Talos has no shell, and stops etcd only with its node."}, Start: []string{"talosctl -n NODE reboot"},
-		Configure: "Flags are etcd's extraArgs in the machine configuration. Reboot one node after the other.",
-		Restore: display.Do("Reset every control-plane node, which erases all of its /var, with its local volumes. "+
-			"When the service etcd is Preparing on all of them, restore on one:",
+		Configure: "Flags are etcd's extraArgs in the machine configuration. Reboot the nodes one at a time.",
+		Restore: display.Do("Reset every control-plane node, which erases all of its /var, including local volumes. "+
+			"When the etcd service is Preparing on all nodes, restore on one of them:",
 			"etcd-monitor ctl snapshot status {file}", talosReset, "talosctl -n NODE service etcd", "talosctl -n ONE_NODE bootstrap --recover-from={file}"),
-		Recover: display.Do("Copy the database of a member that is left. Reset every control-plane node, which erases all of its /var, "+
-			"with its local volumes. When the service etcd is Preparing on all of them, restore on one:",
+		Recover: display.Do("Copy the database of a surviving member. Reset every control-plane node, which erases all of its /var, "+
+			"including local volumes. When the etcd service is Preparing on all nodes, restore on one of them:",
 			roomHere, "talosctl -n NODE cp /var/lib/etcd/member/snap/db .", talosReset,
 			"talosctl -n ONE_NODE bootstrap --recover-from=db --recover-skip-hash-check"),
-		Replace: display.Do("Remove it, and reset its node, which erases all of its /var. It then joins as a learner:",
+		Replace: display.Do("Remove the member and reset its node, which erases all of the node's /var. The member then joins as a learner:",
 			"talosctl -n HEALTHY_NODE etcd remove-member ID", talosReset),
 	},
 	underKubelet(Platform{
 		Name: OpenShift, Title: "OpenShift", Manifest: "/etc/kubernetes/manifests/etcd-pod.yaml", DataDir: UsualDataDir,
-		Recognised: "the static pod in the namespace openshift-etcd",
+		Recognised: "the static pod in the openshift-etcd namespace",
 		sign:       regexp.MustCompile(`^/etc/kubernetes/static-pod-(certs|resources)/|openshift-etcd`),
 		Log:        []string{"etcd-monitor explain /var/log/pods/openshift-etcd_etcd-*/etcd/*.log"},
-		Configure:  "The etcd operator writes the manifest. Only what oc edit etcd cluster offers can be set.",
-		Restore: display.Do(`Follow "Restoring to a previous cluster state" in OpenShift's manual. It needs both files of cluster-backup.sh, `+
-			"of the same cluster and patch release, in one directory:", roomInstead, "sudo -E /usr/local/bin/cluster-restore.sh DIR"),
-		Recover: display.Do("Before 4.18, restore a backup. From then on, run this on the node with the latest data:",
+		Configure:  "The etcd operator writes the manifest. You can change only the settings that oc edit etcd cluster offers.",
+		Restore: display.Do(`Follow "Restoring to a previous cluster state" in OpenShift's manual. You need both files from cluster-backup.sh, `+
+			"for the same cluster and patch release, in one directory:", roomInstead, "sudo -E /usr/local/bin/cluster-restore.sh DIR"),
+		Recover: display.Do("Before 4.18, restore a backup. On 4.18 and later, run this on the node with the latest data:",
 			"sudo -E /usr/local/bin/quorum-restore.sh"),
 		Replace: display.Do(`Follow "Replacing an unhealthy etcd member" in OpenShift's manual.`),
 	}),
@@ -150,7 +150,7 @@ var table = []Platform{
 		Name: Compose, Title: "Compose", DataDir: UsualDataDir,
 		Status: []string{"docker compose ps -a"}, Log: []string{"docker compose logs SERVICE | etcd-monitor explain"},
 		Stop: []string{"docker compose stop SERVICE"}, Start: []string{"docker compose up -d SERVICE"},
-		Configure: "Flags are in command or environment of the service. A restart does not apply them, but docker compose up does.",
+		Configure: "Flags are in the service's command or environment. A restart does not apply them, but docker compose up does.",
 	},
 }
 
@@ -161,11 +161,11 @@ const talosReset = "talosctl -n NODE reset --graceful=false --reboot --system-la
 
 var (
 	kopsRestore = display.Do("etcd-manager restores only its own backups. Do this for main and for events, restart its containers on all "+
-		"control-plane nodes, and delete the keys of former API servers below /registry/masterleases/:",
+		"control-plane nodes, and delete the keys of former API servers under /registry/masterleases/:",
 		"etcd-manager-ctl --backup-store=s3://BUCKET/CLUSTER/backups/etcd/main list-backups",
 		"etcd-manager-ctl --backup-store=s3://BUCKET/CLUSTER/backups/etcd/main restore-backup NAME")
-	rke1Restore = display.Do("Restore a backup that is in /opt/rke/etcd-snapshots:", "rke etcd snapshot-restore --name NAME")
-	k0sRestore  = display.Do("k0s restores only an archive of k0s backup. Run this on a controller without data, start it, "+
+	rke1Restore = display.Do("Restore a backup from /opt/rke/etcd-snapshots:", "rke etcd snapshot-restore --name NAME")
+	k0sRestore  = display.Do("k0s restores only archives created by k0s backup. Run this on a controller without data, start it, "+
 		"and join the others as new controllers:", roomBeside, "k0s restore ARCHIVE")
 )
 
@@ -211,10 +211,10 @@ func rancher(own Platform) Platform {
 	}
 
 	// With S3 in its configuration, the server would look for the file in the bucket.
-	p.Restore = reset("Reset the cluster to the backup. If the reset fails because the old data is damaged, move db/etcd away, and repeat it:",
+	p.Restore = reset("Reset the cluster to the backup. If the reset fails because the old data is damaged, move db/etcd aside and try again:",
 		"--cluster-reset-restore-path={file} --etcd-s3=false", once, roomBeside)
-	p.Recover = reset("Reset the cluster on the server with the latest data, which it keeps:", "", once)
-	p.Replace = display.Do("Delete its node on a server that works. Then move its data away and start it, with the address of another server "+
+	p.Recover = reset("Reset the cluster on the server with the latest data. That data is kept:", "", once)
+	p.Replace = display.Do("From a working server, delete the node. Then move the member's data aside and start it with the address of another server "+
 		"in its configuration:", append(append([]string{"kubectl delete node NODE"}, p.Stop...),
 		moveDB, "systemctl start {unit}")...)
 	return p

@@ -53,9 +53,9 @@ func (m *machine) inspectFiles(c *candidate) {
 
 	for _, flag := range []string{"trusted-ca-file", "peer-trusted-ca-file"} {
 		if text := read(flag); c.Files[flag].OtherBlocks {
-			invalid(flag, "it has a key, or something else that is not a certificate")
+			invalid(flag, "it contains a key or something else that is not a certificate")
 		} else if text != nil && len(c.Files[flag].Certificates) == 0 {
-			invalid(flag, "it has no certificate in PEM")
+			invalid(flag, "it contains no PEM certificate")
 		}
 	}
 

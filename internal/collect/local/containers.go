@@ -67,7 +67,7 @@ func (m *machine) isLogOfServer(file string) bool {
 	const enough = 256 << 10
 	text, err := tail(file, enough)
 	if err != nil {
-		m.note("A container may be a member of etcd, but its log was not read: %v.", err)
+		m.note("A container may be an etcd member, but its log was not read: %v.", err)
 	}
 	return serverLine.Match(text)
 }
@@ -128,9 +128,9 @@ func (c *dockerContainer) signal() int {
 
 // lastEnd follows the name of the container in a sentence.
 func (c *dockerContainer) lastEnd() string {
-	text := fmt.Sprintf("has ended in Docker with exit code %d", c.State.ExitCode)
+	text := fmt.Sprintf("has stopped in Docker with exit code %d", c.State.ExitCode)
 	if c.State.Restarting {
-		text = fmt.Sprintf("keeps restarting in Docker, and has last ended with exit code %d", c.State.ExitCode)
+		text = fmt.Sprintf("keeps restarting in Docker and last stopped with exit code %d", c.State.ExitCode)
 	}
 
 	if c.signal() != 0 {
@@ -177,7 +177,7 @@ func endedInPodman(add addContainer) {
 		log := filepath.Join(podmanContainers, filepath.Base(c.ID), "userdata/ctr.log")
 		if json.Unmarshal([]byte(c.Metadata), &metadata) == nil && isImageOfEtcd(metadata.Image) && len(c.Names) > 0 && justWritten(log) {
 			add(c.ID, false, host.Container{
-				Name: c.Names[0], State: "of Podman has logged in the last minutes, and has no process of etcd now",
+				Name: c.Names[0], State: "in Podman wrote to its log in the last few minutes but has no etcd process now",
 				Log: host.Log{Files: []string{log}}, ShowLog: "podman logs --tail=50 " + display.ShellQuote(c.Names[0]),
 			})
 		}
@@ -191,7 +191,7 @@ func endedInPods(add addContainer) {
 		restarts := podRestarts(dir)
 		if log := fmt.Sprintf("%s/%d.log", dir, restarts); restarts > 0 && justWritten(log) {
 			add(pod[2], false, host.Container{
-				Name: pod[1], State: "of the namespace " + cluster.SafeLabel(pod[0]) + " does not run, after " + display.Count(restarts, "restart"),
+				Name: pod[1], State: "in namespace " + cluster.SafeLabel(pod[0]) + " is not running after " + display.Count(restarts, "restart"),
 				Log: host.Log{Files: []string{log}}, ShowLog: "tail -n 50 " + display.ShellQuote(log),
 			})
 		}
@@ -211,7 +211,7 @@ func restartedBy(runtime string, restarts int) string {
 	if restarts == 0 {
 		return ""
 	}
-	return fmt.Sprintf("Restarts of its container by %s: %d", runtime, restarts)
+	return fmt.Sprintf("Container restarts by %s: %d", runtime, restarts)
 }
 
 // isImageOfEtcd recognises names such as quay.io/coreos/etcd:v3.6.4.

@@ -48,7 +48,7 @@ func (m *machine) inspectData(ctx context.Context, c *candidate) {
 		disk.MountPoint, disk.Device, disk.Type = mountOf(above)
 		d.Disk, d.ReadOnlyDisk, d.NotMounted = cluster.Known(disk), readOnly, notMounted(d.OnHost, above, disk.MountPoint)
 	} else {
-		c.unchecked("The free space of its disk", err)
+		c.unchecked("The free space on its disk", err)
 	}
 	if d.LockedBy = lockedBy(filepath.Join(d.OnHost, "member/snap/db")); c.Process != nil && d.LockedBy == c.Process.PID {
 		d.LockedBy = 0
@@ -109,7 +109,7 @@ func inspect(ctx context.Context, d *host.Data, depth datadir.Depth) error {
 	before := lastWritten()
 	stored, err := datadir.Inspect(ctx, d.OnHost, d.WALDir, depth)
 	if err == nil && !slices.Equal(before, lastWritten()) {
-		err = errors.New("etcd has written to it meanwhile")
+		err = errors.New("etcd wrote to it in the meantime")
 	}
 	if err == nil {
 		d.Stored = cluster.Known(stored)

@@ -170,7 +170,7 @@ func (m *machine) findRancher(name platform.Name) {
 	config, joins := db+"/etcd/config", r.options["cluster-init"] == "true" || r.options["server"] != ""
 	switch {
 	case r.options["disable-etcd"] == "true":
-		m.NoEtcd = site.Title() + " has disable-etcd on this server, so etcd runs only on others."
+		m.NoEtcd = site.Title() + " has disable-etcd set on this server, so etcd runs only on other servers."
 	case exists(db + "/etcd/member/wal"), joins && r.options["datastore-endpoint"] == "":
 	case r.options["datastore-endpoint"] != "":
 		m.NoEtcd = site.Title() + " keeps its data in the database of its datastore-endpoint, so there is no etcd on this host."
@@ -271,7 +271,7 @@ func (m *machine) findMicroK8s() {
 
 	// The snap lets the group microk8s write its arguments, and so run anything as root.
 	if why := m.accounts.influenceOn(file, host.User{Group: m.accounts.groups["microk8s"]}).doubt; why != "" {
-		m.note("%s is not believed, because %s.", file, why)
+		m.note("%s is not trusted because %s.", file, why)
 		return
 	}
 

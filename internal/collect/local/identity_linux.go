@@ -64,7 +64,7 @@ func become(user host.User, root, dir string) error {
 	_, _, groupErr := unix.RawSyscall(unix.SYS_SETRESGID, uintptr(user.Group), uintptr(user.Group), keep)
 	_, _, userErr := unix.RawSyscall(unix.SYS_SETRESUID, uintptr(user.ID), uintptr(user.ID), keep)
 	if err != nil || groupErr != 0 || userErr != 0 || unix.Geteuid() != user.ID || unix.Getegid() != user.Group {
-		return errors.New("this process may not take the rights of the user " + user.Name)
+		return errors.New("this process is not allowed to act as the user " + user.Name)
 	}
 	return nil
 }

@@ -196,9 +196,9 @@ func lastEnd(properties variables) (text string) {
 	switch result := properties.value("Result"); result {
 	case "", "success":
 	case "signal", "core-dump":
-		text = ", and has last ended with signal " + status
+		text = " and last exited with signal " + status
 	default:
-		text = ", and has last ended with " + result + ", status " + status
+		text = " and last exited with " + result + ", status " + status
 	}
 
 	if restarts := properties.value("NRestarts"); restarts != "" && restarts != "0" {

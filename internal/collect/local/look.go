@@ -72,13 +72,13 @@ type candidate struct {
 // Look returns what this machine has of etcd.
 func Look(ctx context.Context) *host.Host {
 	if runtime.GOOS != "linux" {
-		return &host.Host{Notes: []string{"This host was not looked at: that works only on Linux."}}
+		return &host.Host{Notes: []string{"This host was not inspected: host inspection works only on Linux."}}
 	}
 
 	manager := managerEnvironment(ctx)
 	m, err := within(ctx, lookLimit, func() (*machine, error) { return survey(manager), nil })
 	if err != nil {
-		return &host.Host{Notes: []string{fmt.Sprintf("This host was not looked at: %v.", err)}}
+		return &host.Host{Notes: []string{fmt.Sprintf("This host was not inspected: %v.", err)}}
 	}
 
 	var all sync.WaitGroup
@@ -94,7 +94,7 @@ func Look(ctx context.Context) *host.Host {
 		if errors.Is(err, fs.ErrPermission) && os.Geteuid() != 0 {
 			m.Denied = append(m.Denied, "the files of "+m.Members[i].Describe())
 		} else if err != nil {
-			m.note("The files of %s were not looked at: %v.", m.Members[i].Describe(), err)
+			m.note("The files of %s were not inspected: %v.", m.Members[i].Describe(), err)
 		}
 	}
 	return &m.Host

@@ -67,7 +67,7 @@ func (m *machine) pathOf(c *candidate, name string, created bool, needs func(pat
 		if v.inside == unresolved {
 			p.Unchecked = "its working directory is only known when etcd starts"
 		} else if v.inside != "" {
-			p.Unchecked = "its volume is not a directory of the host"
+			p.Unchecked = "its volume is not a directory on the host"
 		}
 		return p
 	}

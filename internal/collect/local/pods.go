@@ -191,7 +191,7 @@ func (c *candidate) readVolumes(spec, container *yaml.Node) {
 		if !defined {
 			c.Flaws = append(c.Flaws, host.Flaw{
 				Origin: host.Origin{File: c.Definition, Line: mount.Line}, Fatal: true,
-				Text: "the kubelet ignores its manifest, which mounts the volume " + name + " and does not have it",
+				Text: "the kubelet ignores its manifest, which mounts the volume " + name + " but does not define it",
 			})
 			continue
 		}
@@ -203,7 +203,7 @@ func (c *candidate) readVolumes(spec, container *yaml.Node) {
 			if _, err := os.Stat(path.Value); errors.Is(err, fs.ErrNotExist) && (kind == "Directory" || kind == "File") {
 				c.Flaws = append(c.Flaws, host.Flaw{
 					Origin: host.Origin{File: c.Definition, Line: path.Line}, Fatal: true,
-					Text: "the kubelet cannot mount " + path.Value + ", which is missing", Mend: "Put " + path.Value + " back, or correct the volume.",
+					Text: "the kubelet cannot mount " + path.Value + ", which is missing", Mend: "Restore " + path.Value + ", or correct the volume.",
 				})
 			}
 		}
@@ -275,7 +275,7 @@ func (m *machine) findParkedManifest() {
 			c.State = ""
 			c.Flaws = append(c.Flaws, host.Flaw{
 				Text: "its manifest is in " + parked + ", where the kubelet does not look", Fatal: true,
-				Mend: "If it should run, move that file to " + usualManifests + ".",
+				Mend: "If the member should be running, move that file to " + usualManifests + ".",
 			})
 			m.found = append(m.found, c)
 			return

@@ -164,9 +164,9 @@ func (c *candidate) noteUnknown() {
 	}
 
 	if c.Settings.Presumed {
-		c.unchecked("Its settings", errors.New("only its start shows what etcd is given"))
+		c.unchecked("Its settings", errors.New("they are only known when etcd starts"))
 	} else if len(names) > 0 {
-		c.unchecked(display.List(names), errors.New("only its start shows what etcd is given there"))
+		c.unchecked(display.List(names), errors.New("the values are only known when etcd starts"))
 	}
 }
 
@@ -203,7 +203,7 @@ func (m *machine) findProcesses() {
 		c := bareProcess(p)
 		if c.confined() {
 			if strangers++; strangers > maxStrangers {
-				m.note("Only %d processes of containers and other users were looked at.", maxStrangers)
+				m.note("Only %d processes of containers and other users were inspected.", maxStrangers)
 				continue
 			}
 		}

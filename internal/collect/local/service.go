@@ -82,8 +82,8 @@ func (m *machine) readEnvironmentFiles(u *unit, s *service) {
 			s.known.presumed = true
 		case missing && !optional:
 			s.flaws = append(s.flaws, host.Flaw{
-				Origin: line.Origin, Text: "its file of variables " + pattern + " is missing", Fatal: true,
-				Mend: "Put " + pattern + " back, or correct EnvironmentFile= in " + line.Origin.String() + ".",
+				Origin: line.Origin, Text: "its environment file " + pattern + " is missing", Fatal: true,
+				Mend: "Restore " + pattern + ", or correct EnvironmentFile= in " + line.Origin.String() + ".",
 			})
 			s.known.presumed = true
 		}

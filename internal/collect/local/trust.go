@@ -93,7 +93,7 @@ func (a accounts) writersOf(path string, info fs.FileInfo, own host.User, public
 func (m *machine) admits(c *candidate, files ...string) bool {
 	for _, file := range files {
 		if why := m.addAuthors(c, file); why != "" {
-			m.note("%s is not believed, because %s.", file, why)
+			m.note("%s is not trusted because %s.", file, why)
 			return false
 		}
 	}
@@ -126,7 +126,7 @@ func (m *machine) trusts(files ...string) bool {
 			return false
 		}
 		if c.Author != "" {
-			m.note("%s is not believed, because the user %s can write it.", file, c.Author)
+			m.note("%s is not trusted because the user %s can write it.", file, c.Author)
 			return false
 		}
 	}
@@ -138,7 +138,7 @@ func (m *machine) overreaches(u *unit) bool {
 	for _, named := range u.service["EnvironmentFile"] {
 		for _, file := range glob(strings.TrimPrefix(named.Text, "-")) {
 			if why := m.withheldFrom(named, file); why != "" {
-				m.note("%s is not believed, because it names %s: %s.", u.files[0], file, why)
+				m.note("%s is not trusted because it refers to %s: %s.", u.files[0], file, why)
 				return true
 			}
 		}
@@ -171,7 +171,7 @@ func (m *machine) withheld(authors []host.User, needed ...need) (why string) {
 				continue
 			}
 			if refused, err := m.refusal(user, "/", []need{n}); refused != nil || err != nil {
-				return fmt.Sprintf("the user %s can choose this path, and may not use it", user.Name)
+				return fmt.Sprintf("the user %s can choose this path but may not use it", user.Name)
 			}
 		}
 	}

@@ -156,11 +156,11 @@ func (c *candidate) checkUnit(u *unit) {
 
 	command := u.last("ExecStart")
 	if len(u.service["ExecStart"]) > 1 && u.last("Type").Text != "oneshot" {
-		fatal(command, "its unit has a second ExecStart=", "Put an empty line ExecStart= before "+command.Origin.String()+".")
+		fatal(command, "its unit has a second ExecStart=", "Add an empty ExecStart= line before "+command.Origin.String()+".")
 	}
 	for _, stray := range u.service[strayFlags][:min(len(u.service[strayFlags]), 1)] {
 		c.Flaws = append(c.Flaws, host.Flaw{
-			Origin: stray.Origin, Text: "systemd ignores " + stray.Text + " and the flags after it, because they continue no line",
+			Origin: stray.Origin, Text: "systemd ignores " + stray.Text + " and the flags after it because the previous line is not continued",
 			Mend: "End the line before " + stray.Origin.String() + " with a backslash, and nothing after it.",
 		})
 	}
@@ -174,7 +174,7 @@ func (c *candidate) checkUnit(u *unit) {
 
 	if dir := u.last("WorkingDirectory"); certain(dir.Text) {
 		if _, err := os.Stat(c.at(dir.Text)); errors.Is(err, fs.ErrNotExist) {
-			fatal(dir, "its working directory "+dir.Text+" cannot be entered: "+textfile.Reason(err).Error(), "Create that directory, for the user of etcd.")
+			fatal(dir, "its working directory "+dir.Text+" cannot be entered: "+textfile.Reason(err).Error(), "Create that directory for the user that runs etcd.")
 		}
 	}
 }

@@ -49,7 +49,7 @@ func TestPlan(t *testing.T) {
 			Of(Leaderless, Unasked, Unasked, Learner), []string{"etcdctl member list -w table", "m1 reports that it has no leader", "m4 is a learner"}, "",
 		},
 
-		"nothing listens":           {Of(Killed, Killed), []string{"sudo etcd-monitor diagnose", "With --platform"}, "openssl"},
+		"nothing listens":           {Of(Killed, Killed), []string{"sudo etcd-monitor diagnose", "Pass --platform"}, "openssl"},
 		"expired":                   {Of(Fails(cluster.ReasonTLSExpired)), []string{"openssl s_client -connect m1:2379"}, "sudo"},
 		"expired and down":          {Of(Fails(cluster.ReasonTLSExpired), Killed), []string{"openssl s_client", "sudo etcd-monitor diagnose"}, ""},
 		"our certificate":           {Of(Fails(cluster.ReasonTLSClientCertRejected)), []string{"extendedKeyUsage -in own.crt"}, "sudo"},

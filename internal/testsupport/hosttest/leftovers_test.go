@@ -147,6 +147,6 @@ func TestAnotherClusterDoesNotStandIn(t *testing.T) {
 			m.Try("kill " + strings.TrimSpace(pid))
 			return m.ended()
 		})
-		m.expect(diagnose, 5, notChosen, "would answer at localhost:2379")
+		m.expect(diagnose, 5, notChosen, "is configured for localhost:2379")
 	})
 }

@@ -216,7 +216,7 @@ func TestFlawsOfDefinitions(t *testing.T) {
 			"mv " + manifest + " /root":                                               "its manifest is in /root",
 		},
 		variables: {
-			"rm /etc/etcd.env": "its file of variables /etc/etcd.env is missing",
+			"rm /etc/etcd.env": "its environment file /etc/etcd.env is missing",
 			"sed -i 's/^ETCD_KEY_FILE/export &/' /etc/etcd.env":                                                                                 "uses https, but key-file is not set",
 			"echo 'ETCD_MAX_WALS=3 # three' >>/etc/etcd.env":                                                                                    `is "3 # three"`,
 			"echo /dev/none " + dataDir + " ext4 defaults 0 0 >/etc/fstab":                                                                      "mount " + dataDir,

@@ -72,7 +72,7 @@ func TestAStrangerGetsNoFileOfRoot(t *testing.T) {
 	// Anybody can put a file into /tmp, where people also park manifests.
 	m.Run("mount -t tmpfs none /tmp")
 	m.Write("/tmp/etcd.yaml", kubeadmManifest(t))
-	m.expect("chown bob /tmp/etcd.yaml; "+diagnose, 4, "is not believed", "!Found")
+	m.expect("chown bob /tmp/etcd.yaml; "+diagnose, 4, "is not trusted", "!Found")
 }
 
 func TestAStrangerGetsNoCertificateOfRoot(t *testing.T) {
@@ -125,7 +125,7 @@ func TestFilesThatOthersCanWriteAreNotBelieved(t *testing.T) {
 		"mv /etc/etcd.env /run/env; ln -s /run/env /etc/etcd.env; chown -h bob /etc/etcd.env": "mv /run/env /etc/etcd.env",
 	} {
 		m.Run(spoil)
-		m.expect(diagnose, 4, "is not believed", "No member was found", "!/run/private")
+		m.expect(diagnose, 4, "is not trusted", "No member was found", "!/run/private")
 		m.Run(undo)
 	}
 	m.expect(diagnose, 4, "Found node-a", "none of them are etcd", "!chown")
@@ -210,7 +210,7 @@ func TestAUnitBorrowsNothingFromRoot(t *testing.T) {
 	m.Run("chown etcd " + unitFile + "; echo StandardOutput=append:/run/private/secret.env >>" + unitFile)
 	m.expectNothingOf("/run/private", "Found node-a")
 	m.Run("echo EnvironmentFile=/run/private/secret.env >>" + unitFile)
-	m.expectNothingOf("/run/private", "is not believed")
+	m.expectNothingOf("/run/private", "is not trusted")
 }
 
 func TestWhatASystemUserOwnsIsEvidence(t *testing.T) {
@@ -220,14 +220,14 @@ func TestWhatASystemUserOwnsIsEvidence(t *testing.T) {
 	m.set("quota-backend-byte", "1")
 	m.write()
 	for _, owned := range []string{"/etc/kubernetes /etc/kubernetes/manifests", manifest} {
-		m.expect("chown kube "+owned+"; ETCDCTL_USER=root:the-secret "+diagnose, 4, "has no flag --quota-backend-byte", "!not believed")
+		m.expect("chown kube "+owned+"; ETCDCTL_USER=root:the-secret "+diagnose, 4, "has no flag --quota-backend-byte", "!not trusted")
 	}
 
 	// It can now choose where a login would go.
 	m.expect("ETCDCTL_USER=root:the-secret "+diagnose, 4, "Your login and certificates were not used")
 
 	// No installer has given it anything in a directory that all can write.
-	m.expect("mount -t tmpfs none /tmp; mv "+manifest+" /tmp; "+diagnose, 4, "is not believed", "!Found")
+	m.expect("mount -t tmpfs none /tmp; mv "+manifest+" /tmp; "+diagnose, 4, "is not trusted", "!Found")
 }
 
 func TestItOnlyReads(t *testing.T) {
