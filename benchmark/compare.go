@@ -8,10 +8,13 @@ import (
 
 // Comparison describes how a run differs from an earlier one.
 type Comparison struct {
+	// Figures lists the throughput, p50 and p99 if they could be judged, followed by
+	// the errors and the stalls if they are worse.
 	Figures    []FigureChange
 	Difference []string // lists the settings that differ, which may explain the changes
 
-	environment []string // what else differs or is unknown, such as the version of etcd
+	rows        []FigureChange // all figures, including those that are unknown or not judged
+	environment []string       // what else differs or is unknown, such as the version of etcd
 	warnings    []string
 	aborted     bool // a failure ended the second run, but not the first
 	flawed      bool // a run is incomplete or had many errors
@@ -49,22 +52,26 @@ func Compare(before, after Report, allowed float64) (Comparison, error) {
 
 	stalls, stalled := compareStalls(before, after, allowed)
 	p := runPair{
-		before: a, after: b, allowed: allowed, stalled: stalled,
-		contention: max(before.contention(), after.contention()),
+		before: a, after: b, allowed: allowed, stalled: stalled, short: eitherIsShort(before, after),
+		contentionBefore: before.contention(), contentionAfter: after.contention(),
 	}
 
 	x, y := before.Latency, after.Latency
+	rows := []FigureChange{
+		p.judge(throughputFigure, &before.Throughput, &after.Throughput),
+		p.judge(medianFigure, x.P50, y.P50),
+		newFigureChange("p95", x.P95, y.P95),
+		p.judge(tailFigure, x.P99, y.P99),
+		newFigureChange("p99.9", x.P999, y.P999),
+		newFigureChange("max", x.Max, y.Max),
+		compareErrors(before, after, allowed),
+		stalls,
+	}
+	onlyForText := func(f FigureChange) bool { return math.IsNaN(f.Low) && !f.Worse }
+
 	return Comparison{
-		Figures: []FigureChange{
-			p.judge(throughputFigure, &before.Throughput, &after.Throughput),
-			p.judge(medianFigure, x.P50, y.P50),
-			newFigureChange("p95", x.P95, y.P95),
-			p.judge(tailFigure, x.P99, y.P99),
-			newFigureChange("p99.9", x.P999, y.P999),
-			newFigureChange("max", x.Max, y.Max),
-			stalls,
-			compareErrors(before, after, allowed),
-		},
+		Figures:     slices.DeleteFunc(slices.Clone(rows), onlyForText),
+		rows:        rows,
 		Difference:  differences(before, after),
 		environment: environmentChanges(before, after),
 		warnings:    slices.Concat(runWarnings("first", before), runWarnings("second", after)),
@@ -80,7 +87,7 @@ func (c Comparison) Regressed() bool {
 
 // Inconclusive reports whether the runs neither show a regression nor rule one out.
 func (c Comparison) Inconclusive() bool {
-	undecided := c.flawed || slices.ContainsFunc(c.Figures, func(f FigureChange) bool { return f.undecided })
+	undecided := c.flawed || slices.ContainsFunc(c.rows, func(f FigureChange) bool { return f.undecided })
 	return undecided && !c.Regressed()
 }
 
@@ -112,10 +119,14 @@ func compareErrors(before, after Report, allowed float64) FigureChange {
 // slicesOf returns the time slices to compare: seconds, or tenths of a second for short
 // runs. The last one is left out because it is shorter than the others.
 func slicesOf(before, after Report) (a, b []Point, width string) {
-	if min(before.Duration, after.Duration) >= 2*minSlices {
+	if !eitherIsShort(before, after) {
 		return withoutLast(before.Series), withoutLast(after.Series), "a second"
 	}
 	return withoutLast(before.Tenths), withoutLast(after.Tenths), "a tenth of a second"
+}
+
+func eitherIsShort(before, after Report) bool {
+	return min(before.Duration, after.Duration) < 2*minSlices
 }
 
 func withoutLast(points []Point) []Point { return points[:max(0, len(points)-1)] }

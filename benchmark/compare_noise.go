@@ -37,8 +37,10 @@ var (
 type runPair struct {
 	before, after []Point
 	allowed       float64
-	stalled       bool    // the second run stalled for longer than chance explains
-	contention    float64 // the higher one of both runs
+	stalled       bool // the second run stalled for longer than chance explains
+	short         bool // a run lasted only a few seconds
+
+	contentionBefore, contentionAfter float64
 }
 
 // judge compares the values of a figure for the whole runs.
@@ -68,13 +70,12 @@ func (p runPair) rangeOf(figure judgedFigure, change float64) (low, high float64
 		return math.NaN(), math.NaN()
 	}
 	whole := math.Log1p(change)
-	drift := max(figure.drift, p.contention)
 	levelA, varianceA := meanAndVariance(batchLevels(a))
 
 	// A fault must not count as the noise that excuses it, so only the first run's noise is used.
 	if p.stalled || p.slowPeriod(figure) {
-		margin := math.Hypot(welchMargin(varianceA, varianceA), drift)
-		return math.Expm1(whole - margin), math.Expm1(whole + margin)
+		below, above := p.margins(figure, welchMargin(varianceA, varianceA))
+		return math.Expm1(whole - below), math.Expm1(whole + above)
 	}
 	if len(b) < minSlices {
 		return math.NaN(), math.NaN()
@@ -83,8 +84,26 @@ func (p runPair) rangeOf(figure judgedFigure, change float64) (low, high float64
 	// One brief pause can multiply the p99 of a run, so the range also covers the change of the typical slice.
 	levelB, varianceB := meanAndVariance(batchLevels(b))
 	typical := levelB - levelA
-	margin := math.Hypot(welchMargin(varianceA, varianceB), drift)
-	return math.Expm1(min(whole, typical) - margin), math.Expm1(max(whole, typical) + margin)
+	below, above := p.margins(figure, welchMargin(varianceA, varianceB))
+	return math.Expm1(min(whole, typical) - below), math.Expm1(max(whole, typical) + above)
+}
+
+// margins returns how far the range extends below and above a change. Only measurements can
+// excuse a loss: the noise within the runs, and contention that the first run did not have.
+// Assumed variation widens only the worse end, or it would override the user's own limit.
+// Short runs are the exception, because a few seconds understate the noise.
+func (p runPair) margins(figure judgedFigure, noise float64) (below, above float64) {
+	excused := max(0, p.contentionAfter-p.contentionBefore)
+	if p.short {
+		excused = max(excused, figure.drift)
+	}
+
+	better := math.Hypot(noise, excused)
+	worse := math.Hypot(noise, max(figure.drift, p.contentionBefore, p.contentionAfter))
+	if figure.higherIsBetter {
+		return worse, better
+	}
+	return better, worse
 }
 
 // slowPeriod reports whether, for several seconds, a latency was far above that of any slice of the first run.

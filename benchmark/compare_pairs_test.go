@@ -171,7 +171,7 @@ func compared(t *testing.T, before, after Report) (Comparison, string) {
 	etcdtest.OK(t, c.WriteText(&out))
 	text := out.String()
 
-	if slices.ContainsFunc(c.Figures, func(f FigureChange) bool { return f.Low < -1 || f.Change < -1 }) {
+	if slices.ContainsFunc(c.rows, func(f FigureChange) bool { return f.Low < -1 || f.Change < -1 }) {
 		t.Errorf("a change is below -100 %%:\n%s", text)
 	}
 	if strings.Contains(text, "NaN") || strings.Contains(text, "Inf") {

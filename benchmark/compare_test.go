@@ -2,6 +2,7 @@ package benchmark
 
 import (
 	"bytes"
+	"encoding/json"
 	"math"
 	"math/rand/v2"
 	"os"
@@ -150,6 +151,52 @@ func TestCompareAnswers(t *testing.T) {
 			t.Errorf("%s: the command would reject the pair: %v", name, c.Difference)
 		}
 	}
+}
+
+// A pipeline that rejected a steady loss with 1.2.0 must still reject it.
+func TestCompareFindsSteadyLosses(t *testing.T) {
+	for name, test := range map[string]struct {
+		loss, allowed         float64
+		busyBefore, busyAfter float64
+		worse                 bool
+	}{
+		"within the limit":        {loss: 0.04, allowed: 0.05},
+		"just beyond the limit":   {loss: 0.08, allowed: 0.05, worse: true},
+		"beyond a strict limit":   {loss: 0.03, allowed: 0.01, worse: true},
+		"host busy in both runs":  {loss: 0.4, allowed: 0.05, busyBefore: 0.95, busyAfter: 0.95, worse: true},
+		"host busy in the first":  {loss: 0.4, allowed: 0.05, busyBefore: 0.95, worse: true},
+		"host busy in the second": {loss: 0.4, allowed: 0.05, busyAfter: 0.95},
+	} {
+		before, after := steadyReport(), steadyReport()
+		before.Server.Client.HostBusy = &test.busyBefore
+		after.Server.Client.HostBusy = &test.busyAfter
+		after.Throughput *= 1 - test.loss
+		for i := range after.Series {
+			after.Series[i].Ops = int64(after.Throughput)
+		}
+
+		c, err := Compare(before, after, test.allowed)
+		etcdtest.OK(t, err)
+		if c.Regressed() != test.worse {
+			t.Errorf("%s: want worse to be %v: %+v", name, test.worse, c.Figures)
+		}
+	}
+}
+
+// Programs written for 1.2.0 index the figures and encode them as JSON, which has no NaN.
+func TestComparisonKeepsItsShape(t *testing.T) {
+	c, _ := compared(t, steadyReport(), steadyReport())
+
+	var names []string
+	for _, f := range c.Figures {
+		names = append(names, f.Name)
+	}
+	if got := strings.Join(names, " "); got != "throughput p50 p99" {
+		t.Errorf("the figures are %s", got)
+	}
+
+	_, err := json.Marshal(c)
+	etcdtest.OK(t, err)
 }
 
 func TestCompareReleasedReports(t *testing.T) {

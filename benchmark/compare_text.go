@@ -21,8 +21,14 @@ func (c Comparison) WriteText(w io.Writer) error {
 		t.line("warning: %s", strings.ReplaceAll(warning, "\n", "\n  "))
 	}
 
+	// A comparison that the caller has built or decoded has only the exported figures.
+	figures := c.rows
+	if figures == nil {
+		figures = c.Figures
+	}
+
 	var rows [][]string
-	for _, f := range c.Figures {
+	for _, f := range figures {
 		rows = append(rows, []string{f.Name, f.format(f.Before), f.format(f.After), change(f.Change), f.interval(), f.verdict()})
 	}
 	t.table("figure\tbefore\tafter\tchange\trange with noise\t", rows)
