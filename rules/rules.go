@@ -69,8 +69,8 @@ func PrometheusRule(name string, l Links, m Manifest) ([]byte, error) {
 	return m.Render(name, Options{Links: l})
 }
 
-// Render is PrometheusRule with all settings. If the site keeps labels, the
-// exporter's rules are two objects, so that each fits kubectl apply.
+// Render is PrometheusRule with all settings. If the exporter's rules are
+// too large for kubectl apply, it returns them as two objects.
 func (m Manifest) Render(name string, o Options) ([]byte, error) {
 	return rulefile.Manifest(m).Render(files, name, o)
 }

@@ -75,6 +75,19 @@ func TestRenderedRulesFit(t *testing.T) {
 	}
 }
 
+// Tools that read one YAML document, or patch an object by its name, would miss a second object.
+func TestRulesThatFitStayInOneObject(t *testing.T) {
+	site := promql.Site{ClusterLabel: "etcd_cluster", Keep: []string{"cluster", "site", "team"}}
+	text, err := rules.Manifest{}.Render(rules.Exporter, rules.Options{Site: site})
+	etcdtest.OK(t, err)
+
+	made := documents(t, text)
+	checkSizes(t, made)
+	if len(made) != 1 {
+		t.Errorf("%d objects, want one", len(made))
+	}
+}
+
 // largestValues returns the flags for a release that monitors count clusters, with long names and all features.
 func largestValues(t *testing.T, count int) []string {
 	t.Helper()
