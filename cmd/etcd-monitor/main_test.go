@@ -94,6 +94,7 @@ func TestHelpAndVersion(t *testing.T) {
 		{"serve --help", "--[no-]probe.write", "render"},
 		{"render --help", "--secrets-dir", "--endpoints"},
 		{"help render rules", "--dashboard-base-url", "--secrets-dir"},
+		{"ctl repair --help", "repair quorum", "unknown command"},
 		{"--version", "etcd-monitor, version", "usage"},
 		{"version", "etcd-monitor, version", "usage"},
 	} {

@@ -51,7 +51,7 @@ func (t *target) run(ctx context.Context, args []string, stdout, stderr io.Write
 	t.stderr = stderr
 	flags, words := splitFlags(args)
 	switch {
-	case len(words) == 0 || slices.Contains(flags, "--help") || slices.Contains(flags, "-h"), len(words) == 1 && words[0] == "help":
+	case len(words) == 0 || asksForHelp(flags), len(words) == 1 && words[0] == "help":
 		return t.usage(ctx, stdout, stderr)
 	case words[0] == "raw":
 		return t.runInEtcdctl(ctx, slices.Concat(flags, words[1:]), stdout, stderr)
@@ -69,12 +69,24 @@ func (t *target) run(ctx context.Context, args []string, stdout, stderr io.Write
 	}
 
 	if _, more := splitFlags(words[1:]); len(more) == 0 && words[0] != "--" { // the help of a group, if it is one
-		_, _ = io.WriteString(stdout, ourCommands(fullName("", words[0])+" "))
+		group := fullName("", words[0])
+		list := ourCommands(group + " ")
+		_, _ = io.WriteString(stdout, list)
+
+		// etcdctl would reject a group that only we have.
+		onlyOurs := list != "" && !slices.Contains(etcdctlCommands(), group)
+		if onlyOurs && asksForHelp(words) {
+			return cli.ExitOK
+		}
 	}
 	if fullName("", words[0]) == "make-mirror" {
 		args = keepPrefix(args)
 	}
 	return t.runInEtcdctl(ctx, args, stdout, stderr)
+}
+
+func asksForHelp(args []string) bool {
+	return slices.Contains(args, "--help") || slices.Contains(args, "-h")
 }
 
 // usage prints the help of ctl, followed by that of etcdctl.
