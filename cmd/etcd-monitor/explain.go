@@ -38,7 +38,7 @@ func addExplain(a *kingpin.Application) verb {
 		cli.OneOf(platform.Names()...))
 	cmd.Arg("file", "Member logs from one cluster, optionally compressed with gzip, zstd or bzip2. "+
 		"With no file, or with -, standard input is read. "+
-		"If standard input is a terminal, the log of the etcd on this host is read instead.").StringsVar(&f.files)
+		"If no file is given and standard input is a terminal, the log of the etcd on this host is read instead.").StringsVar(&f.files)
 	return verb{name: cmd.FullCommand(), run: f.run}
 }
 

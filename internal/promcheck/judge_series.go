@@ -146,7 +146,8 @@ func (j *judgement) findDisarmed(c *scraped, v Cluster) {
 	case len(v.Missing) == 0:
 		f.Advice = "Load or repair the rules that record these series."
 	case c.set.name == rules.Exporter:
-		f.Advice += " If the exporter's /metrics lacks them too, a collector is off, or `etcd-monitor diagnose` has the reason."
+		f.Advice += " If the exporter's /metrics lacks them too, the exporter may be an older version or have a collector disabled." +
+			" Otherwise, `etcd-monitor diagnose` shows the reason."
 	}
 	j.find(f, c.String())
 }

@@ -306,7 +306,7 @@ var clientErrors = subject{name: ClientErrors, checks: logged([]Check{
 	{
 		ID: KineInUse, Runbook: "platforms#k3s-and-rke2",
 		Meaning: "This server keeps its data in SQLite or another SQL database, through kine. " +
-			"There is no etcd, so there are no etcd metrics and any etcd alerts are false alarms.",
+			"There is no etcd, so there are no etcd metrics and any etcd alerts about this server are false alarms.",
 		Steps: fixed("Turn off the job that scrapes etcd, or move the server to etcd."),
 	},
 	{

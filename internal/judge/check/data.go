@@ -30,7 +30,7 @@ var data = subject{name: Data, detectors: []func(*search){findInconsistency, fin
 		Steps: fixed("Repeat the comparison when all members are responding. If authentication is enabled, the comparison requires the root role."),
 	},
 	{
-		ID: RevisionUnconfirmed, Meaning: "A member returned a lower revision than the cluster had reached, then stopped responding.",
+		ID: RevisionUnconfirmed, Meaning: "A member returned a lower revision than the cluster had reached, but did not answer the read that would confirm it.",
 		Needs: []Source{ClientAPI}, Traits: DecidesHealth, Alert: "EtcdRevisionWentBack", Steps: fixed(compareRevisions, showRevisions),
 		AlertDiffers: "Because the alert pages, it waits until the lower revision is confirmed.",
 	},
@@ -71,7 +71,7 @@ func NotCompared(failure string) Finding {
 func findLowerRevision(s *search) {
 	if s.Mark.Unconfirmed() {
 		s.add(RevisionUnconfirmed, cluster.SeverityUnknown, "", "A member returned a revision below %d, "+
-			"which the cluster had already reached, then stopped responding. Data may have been lost.", s.Mark.Revision)
+			"which the cluster had already reached, but did not answer the read that would confirm it. Data may have been lost.", s.Mark.Revision)
 	}
 
 	if back, found := s.Mark.At(s.Now).Finding(0); found {

@@ -218,7 +218,7 @@ func (in *inspection) checkCertificate(s side, chain []*x509.Certificate) {
 		}
 		unusable("expired on %s", leaf.NotAfter.UTC().Format(time.DateTime))
 	case in.now.Before(leaf.NotBefore):
-		unusable("is not valid before %s UTC, or this host's clock is wrong", leaf.NotBefore.UTC().Format(time.DateTime))
+		unusable("is not valid before %s UTC; this host's clock may be wrong", leaf.NotBefore.UTC().Format(time.DateTime))
 	case !host.Allows(leaf, x509.ExtKeyUsageServerAuth):
 		unusable("is not a server certificate: it lacks the serverAuth usage")
 	case peers && len(authority.Certificates) > 0 && alsoForClient && !host.Allows(leaf, x509.ExtKeyUsageClientAuth):

@@ -37,7 +37,7 @@ var notices = subject{name: Notices, checks: logged([]Check{
 	{
 		ID:      NoClientCertificate,
 		Meaning: "A client connected without a certificate. This is harmless if it was a port check, such as the one that diagnose makes.",
-		Steps: fixed("If a client at that address is failing, give it a certificate. " +
+		Steps: fixed("Give the client at that address a certificate only if it is failing. " +
 			"A probe that cannot present one should use the --listen-metrics-urls port."),
 	},
 	{

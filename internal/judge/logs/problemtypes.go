@@ -93,7 +93,7 @@ var dataProblems = []problemType{
 	},
 	{ // Later releases have other words.
 		id: check.CorruptWAL, level: etcdlog.Error, verb: doesNotStart, phrases: []string{"wal: max entry size limit exceeded"},
-		text: "its write-ahead log is damaged, or has an entry that is truncated or larger than 10 MB, which etcd tolerates from 3.5.7 onwards",
+		text: "its write-ahead log is damaged, or has an entry that is truncated or larger than 10 MB; from 3.5.7 onwards, etcd starts despite such an entry",
 	},
 	{
 		id: check.CorruptWAL, level: etcdlog.Error, verb: doesNotStart, text: "its write-ahead log or snapshot file is damaged or incomplete",
