@@ -159,7 +159,7 @@ groups:
             $labels.cluster | query }}. The most frequently written resource is {{ . | first | label "resource" }}{{ end }}.
           resolved: 'The database{{ with $labels.storage }} {{ . }}{{ end }} of etcd cluster {{ $labels.cluster }} was close to its quota.'
           command: kubectl get --raw /metrics | awk '/^apiserver_(storage|resource)_objects/ {print $2, $1}' | sort -g | tail
-          run_on: a machine whose kubectl reaches {{ $labels.cluster }}
+          run_on: a machine with kubectl access to {{ $labels.cluster }}
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAPIServerDatabaseNearQuota.md
           dashboard_url: /d/etcd-monitor-apiserver?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -192,7 +192,7 @@ groups:
             {{- else }}{{ $labels.cluster }} cannot be measured right now. The alert keeps firing until recovery is confirmed{{ end }}.
           resolved: 'The database{{ with $labels.storage }} {{ . }}{{ end }} of etcd cluster {{ $labels.cluster }} had almost reached its quota.'
           command: kubectl get --raw /metrics | awk '/^apiserver_(storage|resource)_objects/ {print $2, $1}' | sort -g | tail
-          run_on: a machine whose kubectl reaches {{ $labels.cluster }}
+          run_on: a machine with kubectl access to {{ $labels.cluster }}
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAPIServerDatabaseNearQuota.md
           dashboard_url: /d/etcd-monitor-apiserver?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -224,7 +224,7 @@ groups:
             $labels.cluster | query }}. The most frequently written resource is {{ . | first | label "resource" }}{{ end }}.
           resolved: 'The database{{ with $labels.storage }} {{ . }}{{ end }} of etcd cluster {{ $labels.cluster }} was filling up.'
           command: kubectl get --raw /metrics | awk '/^apiserver_(storage|resource)_objects/ {print $2, $1}' | sort -g | tail
-          run_on: a machine whose kubectl reaches {{ $labels.cluster }}
+          run_on: a machine with kubectl access to {{ $labels.cluster }}
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAPIServerDatabaseNearQuota.md
           dashboard_url: /d/etcd-monitor-apiserver?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -242,7 +242,7 @@ groups:
             up {{ $value | printf "%.3g" | humanizePercentage }} of the database quota, not counting old revisions.
           resolved: 'Much of the database of etcd cluster {{ $labels.cluster }} was taken up by {{ $labels.resource }}.'
           command: kubectl get --raw /metrics | awk '/^apiserver_resource_size_estimate_bytes/ {print $2, $1}' | sort -g | tail
-          run_on: a machine whose kubectl reaches {{ $labels.cluster }}
+          run_on: a machine with kubectl access to {{ $labels.cluster }}
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAPIServerDatabaseNearQuota.md
           dashboard_url: /d/etcd-monitor-apiserver?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -262,7 +262,7 @@ groups:
             the last day.
           resolved: 'The number of {{ $labels.resource }} in etcd cluster {{ $labels.cluster }} was growing fast.'
           command: kubectl get --raw /metrics | awk '/^apiserver_(storage|resource)_objects/ {print $2, $1}' | sort -g | tail
-          run_on: a machine whose kubectl reaches {{ $labels.cluster }}
+          run_on: a machine with kubectl access to {{ $labels.cluster }}
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAPIServerDatabaseNearQuota.md
           dashboard_url: /d/etcd-monitor-apiserver?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -280,7 +280,7 @@ groups:
             {{ $value | printf "%.3g" | humanizeDuration }} or longer.
           resolved: 'API server requests to etcd cluster {{ $labels.cluster }} were slow.'
           command: kubectl get --raw /metrics | awk '/^apiserver_storage_list_fetched_objects_total/ {print $2, $1}' | sort -g | tail
-          run_on: a machine whose kubectl reaches {{ $labels.cluster }}
+          run_on: a machine with kubectl access to {{ $labels.cluster }}
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAPIServerRequestsSlow.md
           dashboard_url: /d/etcd-monitor-apiserver?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -298,7 +298,7 @@ groups:
             1.28, the figure includes admission webhook failures.
           resolved: 'Writes from the API server to etcd cluster {{ $labels.cluster }} were failing.'
           command: kubectl get --raw /readyz/etcd
-          run_on: a machine whose kubectl reaches {{ $labels.cluster }}
+          run_on: a machine with kubectl access to {{ $labels.cluster }}
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAPIServerWritesFailing.md
           dashboard_url: /d/etcd-monitor-apiserver?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -331,7 +331,7 @@ groups:
             confirmed{{ end }}.
           resolved: 'Most writes from the API server to etcd cluster {{ $labels.cluster }} were failing.'
           command: kubectl get --raw /readyz/etcd
-          run_on: a machine whose kubectl reaches {{ $labels.cluster }}
+          run_on: a machine with kubectl access to {{ $labels.cluster }}
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAPIServerWritesFailing.md
           dashboard_url: /d/etcd-monitor-apiserver?var-cluster={{ $labels.cluster | urlquery }}
 

@@ -26,7 +26,7 @@ var reasonHelp = map[Reason]struct{ short, sentence string }{
 	ReasonTLSUnknownCA:          {"certificate signed by an unknown authority", "The server's certificate is signed by a CA that etcd-monitor does not trust."},
 	ReasonTLSNameMismatch:       {"certificate is for another host name", "The server's certificate does not list this host name or address among its subject alternative names."},
 	ReasonTLSExpired:            {"certificate expired", "The server's certificate or the client certificate has expired or is not yet valid."},
-	ReasonTLSClientCertRejected: {"our client certificate was rejected", "The server rejected the client certificate, or requires one and did not receive it."},
+	ReasonTLSClientCertRejected: {"etcd-monitor's client certificate was rejected", "The server rejected the client certificate, or requires one and did not receive it."},
 	ReasonTLS:                   {"TLS handshake failed", "The TLS handshake failed for another reason, for example because only one side uses TLS."},
 	ReasonAuth:                  {"our login was rejected", "Authentication failed: the credentials are missing or wrong, or etcd could not issue a token, for example because it has no quorum."},
 	ReasonDenied:                {"permission denied", "The user is authenticated, but not permitted to make this call."},

@@ -60,7 +60,8 @@ func TestPromiseOfFiles(t *testing.T) {
 	recorded, all := promise.Offer{}, promise.Offer{}
 	walk(t, func(path string, d fs.DirEntry) {
 		path = filepath.ToSlash(path)
-		if d.IsDir() || strings.Contains(path, "/test") || strings.Contains(path, "/helm/") {
+		forTests := strings.Contains(path, "/test") && !strings.HasPrefix(path, "docs/")
+		if d.IsDir() || forTests || strings.Contains(path, "/helm/") {
 			return
 		}
 		if published.MatchString(path) && !buildInput.MatchString(path) {

@@ -85,7 +85,7 @@ groups:
             performance would go unnoticed.
           resolved: 'The {{ $labels.benchmark }} benchmark of etcd cluster {{ $labels.cluster }} was overdue.'
           command: kubectl get cronjobs,jobs -A | grep benchmark
-          run_on: a machine whose kubectl reaches the benchmark of {{ $labels.cluster }}
+          run_on: a machine with kubectl access to the benchmark of {{ $labels.cluster }}
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBenchmarkStale.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 

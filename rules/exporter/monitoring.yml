@@ -312,7 +312,7 @@ groups:
           description: >-
             {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='quorum_unknown'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='quorum_unknown'}[2m]))"
             $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
-            Clients of {{ $labels.cluster }} may be unable to write, and EtcdQuorumLost would not fire.
+            Writes to {{ $labels.cluster }} may be failing without triggering EtcdQuorumLost.
           resolved: 'It was unknown whether etcd cluster {{ $labels.cluster }} had a quorum.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root

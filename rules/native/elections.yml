@@ -60,7 +60,7 @@ groups:
             writes for a few seconds.
           resolved: 'The leader of etcd cluster {{ $labels.cluster }} changed too often.'
           command: journalctl -u etcd --since=-1h | etcd-monitor explain
-          run_on: the host of a member of {{ $labels.cluster }}, as root
+          run_on: any etcd host in {{ $labels.cluster }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLeaderFlapping.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -81,7 +81,7 @@ groups:
             {{ $value | printf "%.0f" }} times within an hour.
           resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} restarted repeatedly.'
           command: journalctl -u etcd --since=-2h | etcd-monitor explain
-          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+          run_on: the host running {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberRestarting.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 

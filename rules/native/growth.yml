@@ -80,11 +80,11 @@ groups:
         annotations:
           summary: 'The database on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is filling up.'
           description: >-
-            At this rate, {{ or $labels.member $labels.pod $labels.instance }} will reach its quota in about
+            At its current growth rate, {{ or $labels.member $labels.pod $labels.instance }} will reach its quota in about
             {{ $value | humanizeDuration | reReplaceAll "( .+?) .*" "$1" }}. Then {{ $labels.cluster }} will reject writes.
           resolved: 'The database on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was filling up.'
           command: etcd-monitor ctl --local census --live=30s
-          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+          run_on: the host running {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -120,12 +120,12 @@ groups:
         annotations:
           summary: 'The database on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is about to reach its quota.'
           description: >-
-            {{ if $value }}At this rate, {{ or $labels.member $labels.pod $labels.instance }} will be full in about
+            {{ if $value }}At its current growth rate, {{ or $labels.member $labels.pod $labels.instance }} will be full in about
             {{ $value | humanizeDuration | reReplaceAll "( .+?) .*" "$1" }}{{ else }}Recovery of
             {{ or $labels.member $labels.pod $labels.instance }} has not been confirmed{{ end }}. At the quota, {{ $labels.cluster }}
             will reject writes.
           resolved: 'The database on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was about to reach its quota.'
           command: etcd-monitor ctl --local census --live=30s
-          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+          run_on: the host running {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}

@@ -102,7 +102,7 @@ groups:
             remove members or use --force-new-cluster.
           resolved: 'etcd cluster {{ $labels.cluster }} had lost its quorum.'
           command: etcd-monitor diagnose
-          run_on: the host of a member of {{ $labels.cluster }}, as root
+          run_on: any etcd host in {{ $labels.cluster }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdQuorumLost.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -151,7 +151,7 @@ groups:
             Prometheus cannot reach the voting members of {{ $labels.cluster }}. Clients may or may not be affected.
           resolved: 'etcd cluster {{ $labels.cluster }} was unreachable.'
           command: etcd-monitor diagnose
-          run_on: the host of a member of {{ $labels.cluster }}, as root
+          run_on: any etcd host in {{ $labels.cluster }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdClusterUnreachable.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -177,7 +177,7 @@ groups:
             {{- else }}One more failure may cost the cluster its quorum{{ end }}.
           resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was cut off from its peers.'
           command: etcd-monitor diagnose
-          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+          run_on: the host running {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNetworkPartition.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -201,7 +201,7 @@ groups:
             {{- else }}One more failure may cost the cluster its quorum{{ end }}.
           resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was down.'
           command: etcd-monitor diagnose
-          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+          run_on: the host running {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDown.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -223,7 +223,7 @@ groups:
             {{- else }}One more failure may cost the cluster its quorum{{ end }}.
           resolved: 'Member {{ $labels.server_id }} of etcd cluster {{ $labels.cluster }} was not being scraped.'
           command: etcd-monitor ctl --local member list -w table
-          run_on: the host of a member of {{ $labels.cluster }}, as root
+          run_on: any etcd host in {{ $labels.cluster }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDown.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -271,7 +271,7 @@ groups:
             The alert keeps firing until recovery is confirmed{{ end }}.
           resolved: 'etcd cluster {{ $labels.cluster }} had more than one leader.'
           command: etcd-monitor diagnose
-          run_on: the host of a member of {{ $labels.cluster }}, as root
+          run_on: any etcd host in {{ $labels.cluster }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSplitBrain.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -297,7 +297,7 @@ groups:
             without an alert.
           resolved: 'Several leaders were being scraped as etcd cluster {{ $labels.cluster }}.'
           command: etcd-monitor diagnose
-          run_on: the host of a member of {{ $labels.cluster }}, as root
+          run_on: any etcd host in {{ $labels.cluster }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSplitBrain.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -331,7 +331,7 @@ groups:
             than an hour. A learner does not vote, so it adds no fault tolerance until it is promoted.
           resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was a learner for too long.'
           command: etcd-monitor ctl --local endpoint status --cluster -w table
-          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+          run_on: the host running {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLearnerStuck.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -350,6 +350,6 @@ groups:
             more than 24 hours. An upgrade was probably left unfinished.
           resolved: 'The members of etcd cluster {{ $labels.cluster }} were running different versions.'
           command: etcd-monitor ctl --local endpoint status --cluster -w table
-          run_on: the host of a member of {{ $labels.cluster }}, as root
+          run_on: any etcd host in {{ $labels.cluster }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdVersionSkew.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}

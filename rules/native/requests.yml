@@ -85,7 +85,7 @@ groups:
             {{ $value | printf "%.3g" | humanizeDuration }}.
           resolved: '{{ $labels.method }} requests to etcd cluster {{ $labels.cluster }} were slow.'
           command: etcd-monitor diagnose
-          run_on: the host of a member of {{ $labels.cluster }}, as root
+          run_on: any etcd host in {{ $labels.cluster }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProbeLatencyHigh.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -148,7 +148,7 @@ groups:
             confirmed{{ end }}.
           resolved: 'Too many requests to etcd cluster {{ $labels.cluster }} were failing.'
           command: etcd-monitor diagnose
-          run_on: the host of a member of {{ $labels.cluster }}, as root
+          run_on: any etcd host in {{ $labels.cluster }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorBudgetBurn.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -190,6 +190,6 @@ groups:
             failed. At this rate, the month's error budget (0.1% of requests) will be used up within days.
           resolved: 'Too many requests to etcd cluster {{ $labels.cluster }} failed over several hours.'
           command: etcd-monitor diagnose
-          run_on: the host of a member of {{ $labels.cluster }}, as root
+          run_on: any etcd host in {{ $labels.cluster }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorsSlowBurn.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}

@@ -80,7 +80,7 @@ groups:
             save a snapshot now: deleted keys stay in the history only until the next compaction.
           resolved: 'The number of keys in etcd cluster {{ $labels.cluster }} dropped sharply. The alert has expired, but the keys may still be missing.'
           command: etcd-monitor ctl --local snapshot save now.db
-          run_on: the host of a member of {{ $labels.cluster }}, as root
+          run_on: any etcd host in {{ $labels.cluster }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdKeysFell.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -101,11 +101,11 @@ groups:
         annotations:
           summary: 'The revision of etcd cluster {{ $labels.cluster }} has gone backwards.'
           description: >-
-            Within the last hour, {{ $labels.cluster }} lost data or was restored. Clients with watches will miss changes
-            until they are restarted.
+            Within the last hour, {{ $labels.cluster }} lost data or was restored. Restart clients that use watches,
+            or they will miss changes.
           resolved: 'The revision of etcd cluster {{ $labels.cluster }} went backwards. The alert has expired, but clients may still need a restart.'
           command: etcd-monitor diagnose
-          run_on: the host of a member of {{ $labels.cluster }}, as root
+          run_on: any etcd host in {{ $labels.cluster }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdRevisionWentBack.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -149,6 +149,6 @@ groups:
             {{ $labels.cluster }}, but has a lower revision. What a client reads depends on the member it is connected to.
           resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} had different data from its peers.'
           command: etcd-monitor diagnose
-          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+          run_on: the host running {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDataDiffers.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}

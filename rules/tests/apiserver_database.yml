@@ -80,7 +80,7 @@ tests:
                 create or change objects. The most frequently written resource is reports.kyverno.io.
               resolved: The database etcd-0 of etcd cluster prod was close to its quota.
               command: kubectl get --raw /metrics | awk '/^apiserver_(storage|resource)_objects/ {print $2, $1}' | sort -g | tail
-              run_on: a machine whose kubectl reaches prod
+              run_on: a machine with kubectl access to prod
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAPIServerDatabaseNearQuota.md
               dashboard_url: /d/etcd-monitor-apiserver?var-cluster=prod
           - exp_labels: {cluster: silent, storage: etcd-0, severity: warning, origin: apiserver, kind: apiserver_database_near_quota, type: disk_usage}
@@ -91,7 +91,7 @@ tests:
                 create or change objects.
               resolved: The database etcd-0 of etcd cluster silent was close to its quota.
               command: kubectl get --raw /metrics | awk '/^apiserver_(storage|resource)_objects/ {print $2, $1}' | sort -g | tail
-              run_on: a machine whose kubectl reaches silent
+              run_on: a machine with kubectl access to silent
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAPIServerDatabaseNearQuota.md
               dashboard_url: /d/etcd-monitor-apiserver?var-cluster=silent
 

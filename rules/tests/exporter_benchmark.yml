@@ -45,7 +45,7 @@ tests:
                 would go unnoticed.
               resolved: The write benchmark of etcd cluster prod was overdue.
               command: kubectl get cronjobs,jobs -A | grep benchmark
-              run_on: a machine whose kubectl reaches the benchmark of prod
+              run_on: a machine with kubectl access to the benchmark of prod
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBenchmarkStale.md
               dashboard_url: /d/etcd-monitor-cluster?var-cluster=prod
 

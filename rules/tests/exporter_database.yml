@@ -47,7 +47,7 @@ tests:
             exp_annotations:
               summary: The CORRUPT alarm is active in etcd cluster prod.
               description: >-
-                prod will reject writes until the CORRUPT alarm is disarmed. Do not disarm it until the cause is fixed.
+                prod rejects writes until the CORRUPT alarm is disarmed. Do not disarm it until the cause is fixed.
               resolved: The CORRUPT alarm was active in etcd cluster prod.
               command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='prod'
               run_on: the exporter's host, as root

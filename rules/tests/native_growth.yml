@@ -40,20 +40,20 @@ tests:
             exp_annotations:
               summary: 'The database on member 10.0.0.1:2379 of etcd cluster east is filling up.'
               description: >-
-                At this rate, 10.0.0.1:2379 will reach its quota in about 22h 30m. Then east will reject writes.
+                At its current growth rate, 10.0.0.1:2379 will reach its quota in about 22h 30m. Then east will reject writes.
               resolved: The database on member 10.0.0.1:2379 of etcd cluster east was filling up.
               command: etcd-monitor ctl --local census --live=30s
-              run_on: the host of 10.0.0.1:2379 of east, as root
+              run_on: the host running 10.0.0.1:2379 in east, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", severity: warning, origin: native, kind: database_filling_up, type: disk_usage}
             exp_annotations:
               summary: The database on member m1 of etcd cluster prod is filling up.
               description: >-
-                At this rate, m1 will reach its quota in about 23h 19m. Then prod will reject writes.
+                At its current growth rate, m1 will reach its quota in about 23h 19m. Then prod will reject writes.
               resolved: The database on member m1 of etcd cluster prod was filling up.
               command: etcd-monitor ctl --local census --live=30s
-              run_on: the host of prod/m1 of prod, as root
+              run_on: the host running prod/m1 in prod, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 
@@ -118,7 +118,7 @@ tests:
               description: Defragmenting 10.0.0.1:2379 in east would free 210MiB.
               resolved: Much of the database on member 10.0.0.1:2379 of etcd cluster east was free space.
               command: etcd-monitor diagnose
-              run_on: the host of 10.0.0.1:2379 of east, as root
+              run_on: the host running 10.0.0.1:2379 in east, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFragmented.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", severity: info, origin: native, kind: database_fragmented, type: disk_usage}
@@ -127,7 +127,7 @@ tests:
               description: Defragmenting m1 in prod would free 270MiB.
               resolved: Much of the database on member m1 of etcd cluster prod was free space.
               command: etcd-monitor diagnose
-              run_on: the host of prod/m1 of prod, as root
+              run_on: the host running prod/m1 in prod, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFragmented.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 
@@ -181,7 +181,7 @@ tests:
                 east has 102000 more leases than an hour ago. Clients are creating leases without reusing or revoking them.
               resolved: Leases were piling up in etcd cluster east.
               command: etcd-monitor ctl --local lease list | head -1
-              run_on: the host of a member of east, as root
+              run_on: any etcd host in east, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLeaseExplosion.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", via: "proxy", severity: warning, origin: native, kind: lease_explosion, type: resource}
@@ -191,6 +191,6 @@ tests:
                 prod has 103200 more leases than an hour ago. Clients are creating leases without reusing or revoking them.
               resolved: Leases were piling up in etcd cluster prod.
               command: etcd-monitor ctl --local lease list | head -1
-              run_on: the host of a member of prod, as root
+              run_on: any etcd host in prod, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLeaseExplosion.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod

@@ -37,7 +37,7 @@ tests:
                 The leader of east changed 4 times within an hour. Each change blocks writes for a few seconds.
               resolved: The leader of etcd cluster east changed too often.
               command: journalctl -u etcd --since=-1h | etcd-monitor explain
-              run_on: the host of a member of east, as root
+              run_on: any etcd host in east, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLeaderFlapping.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", via: "proxy", severity: warning, origin: native, kind: leader_flapping, type: leader_election}
@@ -47,7 +47,7 @@ tests:
                 The leader of prod changed 5 times within an hour. Each change blocks writes for a few seconds.
               resolved: The leader of etcd cluster prod changed too often.
               command: journalctl -u etcd --since=-1h | etcd-monitor explain
-              run_on: the host of a member of prod, as root
+              run_on: any etcd host in prod, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLeaderFlapping.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 

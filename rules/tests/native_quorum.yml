@@ -40,7 +40,7 @@ tests:
                 members or use --force-new-cluster.
               resolved: etcd cluster east had lost its quorum.
               command: etcd-monitor diagnose
-              run_on: the host of a member of east, as root
+              run_on: any etcd host in east, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdQuorumLost.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", via: "proxy", severity: critical, origin: native, kind: quorum_lost, type: cluster_health}
@@ -51,7 +51,7 @@ tests:
                 members or use --force-new-cluster.
               resolved: etcd cluster prod had lost its quorum.
               command: etcd-monitor diagnose
-              run_on: the host of a member of prod, as root
+              run_on: any etcd host in prod, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdQuorumLost.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 
@@ -192,7 +192,7 @@ tests:
                 Prometheus cannot reach the voting members of east. Clients may or may not be affected.
               resolved: etcd cluster east was unreachable.
               command: etcd-monitor diagnose
-              run_on: the host of a member of east, as root
+              run_on: any etcd host in east, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdClusterUnreachable.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", via: "proxy", severity: critical, origin: native, kind: cluster_unreachable, type: cluster_health}
@@ -202,7 +202,7 @@ tests:
                 Prometheus cannot reach the voting members of prod. Clients may or may not be affected.
               resolved: etcd cluster prod was unreachable.
               command: etcd-monitor diagnose
-              run_on: the host of a member of prod, as root
+              run_on: any etcd host in prod, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdClusterUnreachable.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 
@@ -291,7 +291,7 @@ tests:
                 One more failure may cost the cluster its quorum.
               resolved: Member 10.0.0.1:2379 of etcd cluster east was cut off from its peers.
               command: etcd-monitor diagnose
-              run_on: the host of 10.0.0.1:2379 of east, as root
+              run_on: the host running 10.0.0.1:2379 in east, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNetworkPartition.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", severity: warning, origin: native, kind: network_partition, type: network_partition}
@@ -303,7 +303,7 @@ tests:
                 One more failure may cost the cluster its quorum.
               resolved: Member m1 of etcd cluster prod was cut off from its peers.
               command: etcd-monitor diagnose
-              run_on: the host of prod/m1 of prod, as root
+              run_on: the host running prod/m1 in prod, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNetworkPartition.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 
@@ -346,7 +346,7 @@ tests:
                 One more failure may cost the cluster its quorum.
               resolved: Member etcd-1 of etcd cluster kube-etcd was cut off from its peers.
               command: etcd-monitor diagnose
-              run_on: the host of 10.0.0.1:2381 of kube-etcd, as root
+              run_on: the host running 10.0.0.1:2381 in kube-etcd, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNetworkPartition.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=kube-etcd
 
@@ -393,7 +393,7 @@ tests:
                 If more than one leader is accepting writes, the data in east is diverging.
               resolved: etcd cluster east had more than one leader.
               command: etcd-monitor diagnose
-              run_on: the host of a member of east, as root
+              run_on: any etcd host in east, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSplitBrain.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", via: "proxy", severity: critical, origin: native, kind: split_brain, type: leader_election}
@@ -403,7 +403,7 @@ tests:
                 If more than one leader is accepting writes, the data in prod is diverging.
               resolved: etcd cluster prod had more than one leader.
               command: etcd-monitor diagnose
-              run_on: the host of a member of prod, as root
+              run_on: any etcd host in prod, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSplitBrain.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 
@@ -470,7 +470,7 @@ tests:
                 cluster its own `cluster` label. Until then, one cluster can lose its leader without an alert.
               resolved: Several leaders were being scraped as etcd cluster etcd.
               command: etcd-monitor diagnose
-              run_on: the host of a member of etcd, as root
+              run_on: any etcd host in etcd, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSplitBrain.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=etcd
 

@@ -72,7 +72,7 @@ tests:
                 Clients of east are getting errors, which have used up at least 2% of the month's error budget within an hour.
               resolved: Too many requests to etcd cluster east were failing.
               command: etcd-monitor diagnose
-              run_on: the host of a member of east, as root
+              run_on: any etcd host in east, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorBudgetBurn.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", via: "proxy", severity: critical, origin: native, kind: grpc_error_budget_burn, type: errors}
@@ -82,7 +82,7 @@ tests:
                 Clients of prod are getting errors, which have used up at least 2% of the month's error budget within an hour.
               resolved: Too many requests to etcd cluster prod were failing.
               command: etcd-monitor diagnose
-              run_on: the host of a member of prod, as root
+              run_on: any etcd host in prod, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorBudgetBurn.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 

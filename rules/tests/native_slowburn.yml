@@ -35,7 +35,7 @@ tests:
                 (0.1% of requests) will be used up within days.
               resolved: Too many requests to etcd cluster east failed over several hours.
               command: etcd-monitor diagnose
-              run_on: the host of a member of east, as root
+              run_on: any etcd host in east, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorsSlowBurn.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", via: "proxy", severity: warning, origin: native, kind: grpc_errors_slow_burn, type: errors}
@@ -46,7 +46,7 @@ tests:
                 (0.1% of requests) will be used up within days.
               resolved: Too many requests to etcd cluster prod failed over several hours.
               command: etcd-monitor diagnose
-              run_on: the host of a member of prod, as root
+              run_on: any etcd host in prod, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorsSlowBurn.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 

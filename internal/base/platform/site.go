@@ -40,7 +40,8 @@ func (s Site) Caveat() string {
 	case !s.Known():
 		return Hint
 	case !p.WasRun:
-		return "The steps for " + p.Title + " follow its source and manual, and have never been run by us. Compare them with the manual of your version."
+		return "The steps for " + p.Title + " are based on its source and manual but have never been run in our tests. " +
+			"Compare them with the manual for your version."
 	}
 	return ""
 }

@@ -91,7 +91,7 @@ func findMemberState(s *search, m *cluster.Member) {
 	case !m.Up.OK && !cluster.IsTrue(m.Confirmed):
 		f := s.add(MemberUnknown, cluster.SeverityUnknown, m.Label, "It is not known whether member %s is up: %s.", m.Label, s.whyUnknown(m))
 		f.Figures = slices.Concat(failures(s.failedAt(m)), s.peerPortFigures(m))
-		f.briefs = withReasons("A member's state is unknown: "+s.whyUnknown(m), s.failedAt(m)...)
+		f.briefs = withReasons("The state is unknown because "+s.whyUnknown(m), s.failedAt(m)...)
 	case m.Alarms == nil && m.Failure != nil && m.Failure.Reason == cluster.ReasonTimeout: // Any member's status has all alarms.
 		s.add(MemberUnknown, cluster.SeverityUnknown, m.Label,
 			"Member %s is running, but its status did not arrive in time, so it is not known whether an alarm is active.", m.Label)
@@ -119,7 +119,7 @@ func (e *Evidence) whyUnknown(m *cluster.Member) string {
 	case len(failed) > 0:
 		return "our requests to it are failing"
 	}
-	return "no known endpoint reaches it"
+	return "no working endpoint was found"
 }
 
 // displaced reports whether another cluster answers at the address of a member.

@@ -45,7 +45,7 @@ func findFailingConnections(s *search, m *cluster.Member) {
 
 	f := s.add(ConnectionsFailing, cluster.Warning, m.Label, "New connections to member %s are failing.", m.Label)
 	f.Figures = failures([]cluster.EndpointFailure{*failed})
-	f.briefs = withReasons("Cannot connect", *failed)
+	f.briefs = withReasons("Connection attempts failed", *failed)
 	f.silent = !failed.Failure.Reason.TLS()
 	f.learner = m.Learner
 }

@@ -52,7 +52,7 @@ var spaces = subject{name: Space, detectors: []func(*search){findAlarms, eachMem
 		Alert:      "EtcdDatabaseNearQuota", Kinds: []string{"apiserver_database_near_quota"}, Steps: freeSpace,
 	},
 	{
-		ID: DatabaseFillingUp, Meaning: "A database will soon reach its quota if it keeps growing.",
+		ID: DatabaseFillingUp, Meaning: "The database is growing quickly towards its quota.",
 		Needs: []Source{ClientAPI}, Traits: DecidesHealth,
 		Limits: fmt.Sprintf("Reported if the quota would be reached within %s and at least %.0f %% of it is already used. "+
 			"A single burst does not count.", display.Duration(fillingWithin), 100*fillingFrom),
@@ -101,7 +101,7 @@ func findAlarms(s *search) {
 }
 
 var alarmBriefs = map[string][]string{
-	cluster.NoSpace: {"A database reached its space quota."},
+	cluster.NoSpace: {"The space quota was reached."},
 	cluster.Corrupt: {"etcd reports corrupt data."},
 }
 
