@@ -142,7 +142,7 @@ test-operator: test-programs ## test the Kubernetes guide on the real Prometheus
 	$(KUBERNETES) $(ALL_TIERS) ETCD_MONITOR_TEST_OPERATOR=1 $(GO) test -count 1 -v -timeout 40m -run '^TestGuideOnOperator$$' ./internal/deploytest
 
 manifests: ## generate deploy/kubernetes/*.yaml from the chart
-	$(KUBERNETES) $(ALL_TIERS) $(GO) test -count 1 -run '^Test(Chart|Manifests)' ./internal/deploytest -update
+	$(KUBERNETES) $(ALL_TIERS) $(GO) test -count 1 -run '^Test(Chart|Manifests)' -skip '^TestChartVersion$$' ./internal/deploytest -update
 
 # The test turns off downloads, so the modules must be in the cache beforehand.
 .PHONY: test-powershell

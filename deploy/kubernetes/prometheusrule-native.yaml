@@ -168,7 +168,7 @@ spec:
               remove members or use --force-new-cluster.
             resolved: 'etcd cluster {{ $labels.cluster }} had lost its quorum.'
             command: etcd-monitor diagnose
-            run_on: the host of a member of {{ $labels.cluster }}, as root
+            run_on: any etcd host in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdQuorumLost.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -217,7 +217,7 @@ spec:
               Prometheus cannot reach the voting members of {{ $labels.cluster }}. Clients may or may not be affected.
             resolved: 'etcd cluster {{ $labels.cluster }} was unreachable.'
             command: etcd-monitor diagnose
-            run_on: the host of a member of {{ $labels.cluster }}, as root
+            run_on: any etcd host in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdClusterUnreachable.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -243,7 +243,7 @@ spec:
               {{- else }}One more failure may cost the cluster its quorum{{ end }}.
             resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was cut off from its peers.'
             command: etcd-monitor diagnose
-            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+            run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNetworkPartition.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -267,7 +267,7 @@ spec:
               {{- else }}One more failure may cost the cluster its quorum{{ end }}.
             resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was down.'
             command: etcd-monitor diagnose
-            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+            run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDown.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -289,7 +289,7 @@ spec:
               {{- else }}One more failure may cost the cluster its quorum{{ end }}.
             resolved: 'Member {{ $labels.server_id }} of etcd cluster {{ $labels.cluster }} was not being scraped.'
             command: etcd-monitor ctl --local member list -w table
-            run_on: the host of a member of {{ $labels.cluster }}, as root
+            run_on: any etcd host in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDown.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -337,7 +337,7 @@ spec:
               The alert keeps firing until recovery is confirmed{{ end }}.
             resolved: 'etcd cluster {{ $labels.cluster }} had more than one leader.'
             command: etcd-monitor diagnose
-            run_on: the host of a member of {{ $labels.cluster }}, as root
+            run_on: any etcd host in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSplitBrain.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -363,7 +363,7 @@ spec:
               without an alert.
             resolved: 'Several leaders were being scraped as etcd cluster {{ $labels.cluster }}.'
             command: etcd-monitor diagnose
-            run_on: the host of a member of {{ $labels.cluster }}, as root
+            run_on: any etcd host in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSplitBrain.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -397,7 +397,7 @@ spec:
               than an hour. A learner does not vote, so it adds no fault tolerance until it is promoted.
             resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was a learner for too long.'
             command: etcd-monitor ctl --local endpoint status --cluster -w table
-            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+            run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLearnerStuck.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -416,7 +416,7 @@ spec:
               more than 24 hours. An upgrade was probably left unfinished.
             resolved: 'The members of etcd cluster {{ $labels.cluster }} were running different versions.'
             command: etcd-monitor ctl --local endpoint status --cluster -w table
-            run_on: the host of a member of {{ $labels.cluster }}, as root
+            run_on: any etcd host in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdVersionSkew.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -492,7 +492,7 @@ spec:
               writes for a few seconds.
             resolved: 'The leader of etcd cluster {{ $labels.cluster }} changed too often.'
             command: journalctl -u etcd --since=-1h | etcd-monitor explain
-            run_on: the host of a member of {{ $labels.cluster }}, as root
+            run_on: any etcd host in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLeaderFlapping.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -513,7 +513,7 @@ spec:
               {{ $value | printf "%.0f" }} times within an hour.
             resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} restarted repeatedly.'
             command: journalctl -u etcd --since=-2h | etcd-monitor explain
-            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+            run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberRestarting.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -571,7 +571,7 @@ spec:
               {{ $value | humanizeDuration }} (p99). Below 10ms is healthy. Every write waits for a sync.
             resolved: 'Disk syncs on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} were slow.'
             command: etcd-monitor diagnose
-            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+            run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -628,7 +628,7 @@ spec:
               right now. The alert keeps firing until recovery is confirmed{{ end }}.
             resolved: 'Disk syncs on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} were slow enough to cause elections.'
             command: etcd-monitor diagnose
-            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+            run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -673,7 +673,7 @@ spec:
               election.
             resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} stalled repeatedly.'
             command: journalctl -u etcd --since=-1h | etcd-monitor explain
-            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+            run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberStalling.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -709,7 +709,7 @@ spec:
               {{ $value | humanizeDuration }} (p99). Below 25ms is healthy.
             resolved: 'Database commits on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} were slow.'
             command: journalctl -u etcd --since=-30min | etcd-monitor explain
-            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+            run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBackendCommitSlow.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -739,7 +739,7 @@ spec:
               time. They must fit within the heartbeat interval (100ms by default).
             resolved: 'The network from member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} to its peer {{ $labels.peer }} was slow.'
             command: etcd-monitor diagnose
-            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+            run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdPeerRoundTripSlow.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -760,7 +760,7 @@ spec:
               late heartbeats within five minutes. Its disk or CPU cannot keep up. Followers may elect a new leader.
             resolved: 'Leader {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was sending heartbeats too late.'
             command: journalctl -u etcd --since=-30min | etcd-monitor explain
-            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+            run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerHeartbeatSendFailures.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -779,7 +779,7 @@ spec:
               {{ $value | printf "%.2f" }} requests per second are taking more than 100ms to apply.
             resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was slow to apply requests.'
             command: journalctl -u etcd --since=-15min | etcd-monitor explain
-            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+            run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSlowApplies.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -799,7 +799,7 @@ spec:
               {{ $value | printf "%.0f" }} long waits for the leader to confirm a linearizable read.
             resolved: 'Linearizable reads through member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} were slow.'
             command: journalctl -u etcd --since=-30min | etcd-monitor explain
-            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+            run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerSlowReadIndex.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -889,7 +889,7 @@ spec:
               {{ $value | printf "%.3g" | humanizeDuration }}.
             resolved: '{{ $labels.method }} requests to etcd cluster {{ $labels.cluster }} were slow.'
             command: etcd-monitor diagnose
-            run_on: the host of a member of {{ $labels.cluster }}, as root
+            run_on: any etcd host in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProbeLatencyHigh.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -952,7 +952,7 @@ spec:
               confirmed{{ end }}.
             resolved: 'Too many requests to etcd cluster {{ $labels.cluster }} were failing.'
             command: etcd-monitor diagnose
-            run_on: the host of a member of {{ $labels.cluster }}, as root
+            run_on: any etcd host in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorBudgetBurn.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -994,7 +994,7 @@ spec:
               failed. At this rate, the month's error budget (0.1% of requests) will be used up within days.
             resolved: 'Too many requests to etcd cluster {{ $labels.cluster }} failed over several hours.'
             command: etcd-monitor diagnose
-            run_on: the host of a member of {{ $labels.cluster }}, as root
+            run_on: any etcd host in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorsSlowBurn.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1020,7 +1020,7 @@ spec:
               commit them as fast as they arrive.
             resolved: 'Writes were queuing up on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }}.'
             command: etcd-monitor diagnose
-            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+            run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProposalsPending.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1043,7 +1043,7 @@ spec:
               {{ $labels.cluster }} failed within five minutes, although the member has a leader.
             resolved: 'Writes through member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} were failing.'
             command: journalctl -u etcd --since=-15min | etcd-monitor explain
-            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+            run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProposalsFailing.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1065,7 +1065,7 @@ spec:
               {{ $value | printf "%.0f" }} committed entries that it has not applied. At 5000, it will reject writes.
             resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} did not apply writes fast enough.'
             command: journalctl -u etcd --since=-15min | etcd-monitor explain
-            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+            run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdApplyLag.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1086,7 +1086,7 @@ spec:
               a snapshot to the member with the ID {{ $labels.peer }}, which cannot catch up without it.
             resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} failed to send a snapshot to {{ $labels.peer }}.'
             command: journalctl -u etcd | grep -E 'snapshot' | tail -20
-            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+            run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerSnapshotSendFailing.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1108,7 +1108,7 @@ spec:
               its quota. At 100%, {{ $labels.cluster }} will reject writes.
             resolved: 'The database on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was close to its quota.'
             command: etcd-monitor diagnose
-            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+            run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1142,7 +1142,7 @@ spec:
               right now. The alert keeps firing until recovery is confirmed{{ end }}.
             resolved: 'The database on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} had almost reached its quota.'
             command: etcd-monitor diagnose
-            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+            run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1163,7 +1163,7 @@ spec:
               {{ $value | humanize1024 }}B.
             resolved: 'Much of the database on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was free space.'
             command: etcd-monitor diagnose
-            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+            run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFragmented.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1237,17 +1237,17 @@ spec:
           annotations:
             summary: '{{ if eq $labels.alarm "NOSPACE" }}The database of etcd cluster {{ $labels.cluster }} is full{{ else }}The {{ $labels.alarm }} alarm is active in etcd cluster {{ $labels.cluster }}{{ end }}.'
             description: >-
-              {{ $labels.cluster }} will reject writes until the {{ $labels.alarm }} alarm on {{ $labels.server_id }} is disarmed.
+              {{ $labels.cluster }} rejects writes until the {{ $labels.alarm }} alarm on {{ $labels.server_id }} is disarmed.
               {{- if eq $labels.alarm "NOSPACE" }} {{- range printf
               "max(etcd_mvcc_db_total_size_in_bytes and on (cluster, job, instance) (etcd_debugging_server_alarms{cluster=%q} or etcd_debugging_server_alarms{job=%q,server_id=%q}))"
               $labels.cluster $labels.cluster $labels.server_id | query }} Size: {{ .Value | humanize1024 }}B {{- range printf
               "min(etcd_server_quota_backend_bytes > 0 and on (cluster, job, instance) (etcd_debugging_server_alarms{cluster=%q} or etcd_debugging_server_alarms{job=%q,server_id=%q}))"
               $labels.cluster $labels.cluster $labels.server_id | query }}, quota:
-              {{ .Value | humanize1024 }}B{{ end }}.{{ end }} Free space first {{- else }} Do not disarm it until the cause is
+              {{ .Value | humanize1024 }}B{{ end }}.{{ end }} Reclaim database space, then disarm the alarm {{- else }} Do not disarm it until the cause is
               fixed{{ end }}.
             resolved: '{{ if eq $labels.alarm "NOSPACE" }}The database of etcd cluster {{ $labels.cluster }} was full{{ else }}The {{ $labels.alarm }} alarm was active in etcd cluster {{ $labels.cluster }}{{ end }}.'
             command: etcd-monitor diagnose
-            run_on: the host of a member of {{ $labels.cluster }}, as root
+            run_on: any etcd host in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAlarmActive.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1266,7 +1266,7 @@ spec:
               {{ $labels.cluster }} has {{ $value | printf "%.0f" }} keys, more than twice as many as a day ago.
             resolved: 'etcd cluster {{ $labels.cluster }} had many more keys than a day before.'
             command: etcd-monitor diagnose
-            run_on: the host of a member of {{ $labels.cluster }}, as root
+            run_on: any etcd host in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerKeysGrowth.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1286,7 +1286,7 @@ spec:
               without reusing or revoking them.
             resolved: 'Leases were piling up in etcd cluster {{ $labels.cluster }}.'
             command: etcd-monitor ctl --local lease list | head -1
-            run_on: the host of a member of {{ $labels.cluster }}, as root
+            run_on: any etcd host in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLeaseExplosion.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1387,11 +1387,11 @@ spec:
           annotations:
             summary: 'The database on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is filling up.'
             description: >-
-              At this rate, {{ or $labels.member $labels.pod $labels.instance }} will reach its quota in about
+              At its current growth rate, {{ or $labels.member $labels.pod $labels.instance }} will reach its quota in about
               {{ $value | humanizeDuration | reReplaceAll "( .+?) .*" "$1" }}. Then {{ $labels.cluster }} will reject writes.
             resolved: 'The database on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was filling up.'
             command: etcd-monitor ctl --local census --live=30s
-            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+            run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1427,13 +1427,13 @@ spec:
           annotations:
             summary: 'The database on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is about to reach its quota.'
             description: >-
-              {{ if $value }}At this rate, {{ or $labels.member $labels.pod $labels.instance }} will be full in about
+              {{ if $value }}At its current growth rate, {{ or $labels.member $labels.pod $labels.instance }} will be full in about
               {{ $value | humanizeDuration | reReplaceAll "( .+?) .*" "$1" }}{{ else }}Recovery of
               {{ or $labels.member $labels.pod $labels.instance }} has not been confirmed{{ end }}. At the quota, {{ $labels.cluster }}
               will reject writes.
             resolved: 'The database on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was about to reach its quota.'
             command: etcd-monitor ctl --local census --live=30s
-            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+            run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1454,7 +1454,7 @@ spec:
               {{ $value | printf "%.3g" | humanizePercentage }} of its file descriptors. At 100%, it will reject connections.
             resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was running out of file descriptors.'
             command: etcd-monitor diagnose
-            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+            run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdFileDescriptorsNearLimit.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1476,7 +1476,7 @@ spec:
               the cluster may lose its leader.
             resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was short of CPU.'
             command: etcd-monitor diagnose
-            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+            run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdCPUHigh.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1496,7 +1496,7 @@ spec:
               {{ $labels.cluster }} have been behind for several minutes. The member is holding their pending events in memory.
             resolved: 'Watchers on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} were not keeping up.'
             command: etcd-monitor diagnose
-            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+            run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSlowWatchers.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1520,7 +1520,7 @@ spec:
               watchers, more than twice as many as a day ago.
             resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} had many more watchers than a day before.'
             command: etcd-monitor diagnose
-            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+            run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWatcherExplosion.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1605,7 +1605,7 @@ spec:
               save a snapshot now: deleted keys stay in the history only until the next compaction.
             resolved: 'The number of keys in etcd cluster {{ $labels.cluster }} dropped sharply. The alert has expired, but the keys may still be missing.'
             command: etcd-monitor ctl --local snapshot save now.db
-            run_on: the host of a member of {{ $labels.cluster }}, as root
+            run_on: any etcd host in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdKeysFell.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1626,11 +1626,11 @@ spec:
           annotations:
             summary: 'The revision of etcd cluster {{ $labels.cluster }} has gone backwards.'
             description: >-
-              Within the last hour, {{ $labels.cluster }} lost data or was restored. Clients with watches will miss changes
-              until they are restarted.
+              Within the last hour, {{ $labels.cluster }} lost data or was restored. Restart clients that use watches,
+              or they will miss changes.
             resolved: 'The revision of etcd cluster {{ $labels.cluster }} went backwards. The alert has expired, but clients may still need a restart.'
             command: etcd-monitor diagnose
-            run_on: the host of a member of {{ $labels.cluster }}, as root
+            run_on: any etcd host in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdRevisionWentBack.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -1674,7 +1674,7 @@ spec:
               {{ $labels.cluster }}, but has a lower revision. What a client reads depends on the member it is connected to.
             resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} had different data from its peers.'
             command: etcd-monitor diagnose
-            run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.cluster }}, as root
+            run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDataDiffers.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 

@@ -796,13 +796,13 @@ spec:
             description: >-
               {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='alarm_active',member=%q,subject=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='alarm_active',member=%q,subject=%q}[2m]))"
               $labels.cluster $labels.member $labels.alarm $labels.cluster $labels.member $labels.alarm | query }}{{ .Labels.cause }} {{ end -}}
-              {{ $labels.cluster }} will reject writes until the {{ $labels.alarm }} alarm{{ with $labels.member }} on
+              {{ $labels.cluster }} rejects writes until the {{ $labels.alarm }} alarm{{ with $labels.member }} on
               {{ . }}{{ end }} is disarmed. {{- if eq $labels.alarm "NOSPACE" }} {{- range printf
               "max(etcd_monitor_member_db_size_bytes{cluster=%q,member=%q}) or max(last_over_time(etcd_monitor_member_db_size_bytes{cluster=%q}[1h]))"
               $labels.cluster $labels.member $labels.cluster | query }} Size: {{ .Value | humanize1024 }}B {{- range printf
               "min(etcd_monitor_member_db_quota_bytes{cluster=%q,member=%q}) or min(last_over_time(etcd_monitor_member_db_quota_bytes{cluster=%q}[1h]))"
               $labels.cluster $labels.member $labels.cluster | query }}, quota: {{ .Value | humanize1024 }}B{{ end }}.{{ end }}
-              Free space first {{- else }} Do not disarm it until the cause is fixed{{ end }}.
+              Reclaim database space, then disarm the alarm {{- else }} Do not disarm it until the cause is fixed{{ end }}.
             resolved: '{{ if eq $labels.alarm "NOSPACE" }}The database of etcd cluster {{ $labels.cluster }} was full{{ else }}The {{ $labels.alarm }} alarm was active in etcd cluster {{ $labels.cluster }}{{ end }}.'
             command: etcd-monitor {{ if eq $labels.alarm "NOSPACE" }}ctl repair nospace{{ else }}diagnose{{ end }} --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
@@ -865,8 +865,8 @@ spec:
             description: >-
               {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='revision_went_back'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='revision_went_back'}[2m]))"
               $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
-              Within the last hour, {{ $labels.cluster }} lost data or was restored. Clients with watches will miss changes
-              until they are restarted.
+              Within the last hour, {{ $labels.cluster }} lost data or was restored. Restart clients that use watches,
+              or they will miss changes.
             resolved: 'The revision of etcd cluster {{ $labels.cluster }} went backwards. The alert has expired, but clients may still need a restart.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
@@ -1194,7 +1194,7 @@ spec:
             description: >-
               {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='database_filling_up',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='database_filling_up',member=%q}[2m]))"
               $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
-              At this rate, {{ $labels.member }} will reach its quota in about
+              At its current growth rate, {{ $labels.member }} will reach its quota in about
               {{ $value | humanizeDuration | reReplaceAll "( .+?) .*" "$1" }}. Then {{ $labels.cluster }} will reject writes.
             resolved: 'The database on member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was filling up.'
             command: etcd-monitor ctl census --live=30s --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
@@ -1234,7 +1234,7 @@ spec:
             description: >-
               {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='database_filling_up',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='database_filling_up',member=%q}[2m]))"
               $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
-              {{ if $value }}At this rate, {{ $labels.member }} will be full in about
+              {{ if $value }}At its current growth rate, {{ $labels.member }} will be full in about
               {{ $value | humanizeDuration | reReplaceAll "( .+?) .*" "$1" }}{{ else }}Recovery of {{ $labels.member }} has not
               been confirmed{{ end }}. At the quota, {{ $labels.cluster }} will reject writes.
             resolved: 'The database on member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was about to reach its quota.'
@@ -2268,7 +2268,7 @@ spec:
               performance would go unnoticed.
             resolved: 'The {{ $labels.benchmark }} benchmark of etcd cluster {{ $labels.cluster }} was overdue.'
             command: kubectl get cronjobs,jobs -A | grep benchmark
-            run_on: a machine whose kubectl reaches the benchmark of {{ $labels.cluster }}
+            run_on: a machine with kubectl access to the benchmark of {{ $labels.cluster }}
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBenchmarkStale.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -2607,7 +2607,7 @@ spec:
             description: >-
               {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='quorum_unknown'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='quorum_unknown'}[2m]))"
               $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
-              Clients of {{ $labels.cluster }} may be unable to write, and EtcdQuorumLost would not fire.
+              Writes to {{ $labels.cluster }} may be failing without triggering EtcdQuorumLost.
             resolved: 'It was unknown whether etcd cluster {{ $labels.cluster }} had a quorum.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root

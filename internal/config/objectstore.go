@@ -34,8 +34,10 @@ var objectStoreKeys = []key{
 		doc: "Object store settings for backups whose location is an address like `s3://bucket/prefix`. " +
 			"For keys that are not set here, the usual AWS_ environment variables apply.",
 	},
-	{path: "backup.s3.endpoint", kind: kindText, derived: "AWS_ENDPOINT_URL_S3, AWS_ENDPOINT_URL, the profile's setting, or Amazon S3",
-		check: storeURL, doc: "URL of a compatible store, such as `https://minio.example:9000`."},
+	{
+		path: "backup.s3.endpoint", kind: kindText, derived: "AWS_ENDPOINT_URL_S3, AWS_ENDPOINT_URL, the profile's setting, or Amazon S3",
+		check: storeURL, doc: "URL of a compatible store, such as `https://minio.example:9000`.",
+	},
 	{
 		path: "backup.s3.region", kind: kindText, derived: "AWS_REGION, the profile's setting, or the region that the store reports",
 		doc: "Region of the bucket.",

@@ -48,11 +48,15 @@ func forms(t *testing.T) map[string][]byte {
 	return all
 }
 
+// Keeping longLabel makes the exporter's rules too large for one object.
+const longLabel = "the_business_unit_that_owns_and_pays_for_this_etcd_cluster"
+
 // Helm and the program fill the same forms, each with code of its own.
 func TestChartFollowsTheSite(t *testing.T) {
 	suite.Kubernetes(t)
 	for name, section := range map[string]string{
 		"default": `{}`,
+		"large":   `{"keep_labels": ["` + longLabel + `", "team"]}`,
 		"theirs": `{"cluster_label": "etcd", "keep_labels": ["cluster", "team"], "etcd_selector": "{job=~\"a\\\\.b\",c!=\"\"}",
 			"helper_alerts": false,
 			"native_limits": {"watchers": 2000000, "wal_fsync_p99_seconds_warning": "250ms", "request_p99_seconds": "2s"}}`,
@@ -94,8 +98,8 @@ func sameRules(t *testing.T, made []object, c *config.File) {
 	}
 	sameGroups(t, withoutCommands(groupsIn(t, made)...), withoutCommands(groupsIn(t, printed)...))
 
-	// With kept labels, both split the rules in the same way.
-	if len(c.Prometheus().Keep) == 0 {
+	// If the rules are too large, both split them in the same way.
+	if !slices.Contains(c.Prometheus().Keep, longLabel) {
 		return
 	}
 	for _, want := range printed {

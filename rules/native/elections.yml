@@ -81,7 +81,7 @@ groups:
             {{ $value | printf "%.0f" }} times within an hour.
           resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} restarted repeatedly.'
           command: journalctl -u etcd --since=-2h | etcd-monitor explain
-          run_on: the host running {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
+          run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberRestarting.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 

@@ -84,7 +84,7 @@ groups:
             {{ $value | humanizeDuration | reReplaceAll "( .+?) .*" "$1" }}. Then {{ $labels.cluster }} will reject writes.
           resolved: 'The database on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was filling up.'
           command: etcd-monitor ctl --local census --live=30s
-          run_on: the host running {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
+          run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -126,6 +126,6 @@ groups:
             will reject writes.
           resolved: 'The database on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was about to reach its quota.'
           command: etcd-monitor ctl --local census --live=30s
-          run_on: the host running {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
+          run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}

@@ -21,7 +21,7 @@ groups:
             commit them as fast as they arrive.
           resolved: 'Writes were queuing up on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }}.'
           command: etcd-monitor diagnose
-          run_on: the host running {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
+          run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProposalsPending.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -44,7 +44,7 @@ groups:
             {{ $labels.cluster }} failed within five minutes, although the member has a leader.
           resolved: 'Writes through member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} were failing.'
           command: journalctl -u etcd --since=-15min | etcd-monitor explain
-          run_on: the host running {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
+          run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProposalsFailing.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -66,7 +66,7 @@ groups:
             {{ $value | printf "%.0f" }} committed entries that it has not applied. At 5000, it will reject writes.
           resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} did not apply writes fast enough.'
           command: journalctl -u etcd --since=-15min | etcd-monitor explain
-          run_on: the host running {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
+          run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdApplyLag.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -87,6 +87,6 @@ groups:
             a snapshot to the member with the ID {{ $labels.peer }}, which cannot catch up without it.
           resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} failed to send a snapshot to {{ $labels.peer }}.'
           command: journalctl -u etcd | grep -E 'snapshot' | tail -20
-          run_on: the host running {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
+          run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerSnapshotSendFailing.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}

@@ -16,7 +16,7 @@ groups:
             {{ $value | printf "%.3g" | humanizePercentage }} of its file descriptors. At 100%, it will reject connections.
           resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was running out of file descriptors.'
           command: etcd-monitor diagnose
-          run_on: the host running {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
+          run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdFileDescriptorsNearLimit.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -38,7 +38,7 @@ groups:
             the cluster may lose its leader.
           resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was short of CPU.'
           command: etcd-monitor diagnose
-          run_on: the host running {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
+          run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdCPUHigh.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -58,7 +58,7 @@ groups:
             {{ $labels.cluster }} have been behind for several minutes. The member is holding their pending events in memory.
           resolved: 'Watchers on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} were not keeping up.'
           command: etcd-monitor diagnose
-          run_on: the host running {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
+          run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSlowWatchers.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -82,6 +82,6 @@ groups:
             watchers, more than twice as many as a day ago.
           resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} had many more watchers than a day before.'
           command: etcd-monitor diagnose
-          run_on: the host running {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
+          run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWatcherExplosion.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}

@@ -149,6 +149,6 @@ groups:
             {{ $labels.cluster }}, but has a lower revision. What a client reads depends on the member it is connected to.
           resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} had different data from its peers.'
           command: etcd-monitor diagnose
-          run_on: the host running {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
+          run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDataDiffers.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}

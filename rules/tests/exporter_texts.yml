@@ -24,8 +24,8 @@ tests:
             exp_annotations:
               summary: The database of etcd cluster c is full.
               description: >-
-                c rejects writes until the NOSPACE alarm on m1 is disarmed. Size: 2.25GiB, quota: 2GiB. Reclaim database space
-                before disarming it.
+                c rejects writes until the NOSPACE alarm on m1 is disarmed. Size: 2.25GiB, quota: 2GiB. Reclaim database space,
+                then disarm the alarm.
               resolved: The database of etcd cluster c was full.
               command: etcd-monitor ctl repair nospace --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='c'
               run_on: the exporter's host, as root

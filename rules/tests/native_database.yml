@@ -37,7 +37,7 @@ tests:
                 10.0.0.1:2379 is at 80.1% of its quota. At 100%, east will reject writes.
               resolved: The database on member 10.0.0.1:2379 of etcd cluster east was close to its quota.
               command: etcd-monitor diagnose
-              run_on: the host running 10.0.0.1:2379 in east, as root
+              run_on: the host of 10.0.0.1:2379 in east, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", severity: warning, origin: native, kind: database_near_quota, type: disk_usage}
@@ -47,7 +47,7 @@ tests:
                 m1 is at 85% of its quota. At 100%, prod will reject writes.
               resolved: The database on member m1 of etcd cluster prod was close to its quota.
               command: etcd-monitor diagnose
-              run_on: the host running prod/m1 in prod, as root
+              run_on: the host of prod/m1 in prod, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 
@@ -145,7 +145,7 @@ tests:
             exp_annotations:
               summary: The database of etcd cluster east is full.
               description: >-
-                east rejects writes until the NOSPACE alarm on aa is disarmed. Reclaim database space before disarming it.
+                east rejects writes until the NOSPACE alarm on aa is disarmed. Reclaim database space, then disarm the alarm.
               resolved: The database of etcd cluster east was full.
               command: etcd-monitor diagnose
               run_on: any etcd host in east, as root
@@ -155,7 +155,7 @@ tests:
             exp_annotations:
               summary: The database of etcd cluster prod is full.
               description: >-
-                prod rejects writes until the NOSPACE alarm on aa is disarmed. Reclaim database space before disarming it.
+                prod rejects writes until the NOSPACE alarm on aa is disarmed. Reclaim database space, then disarm the alarm.
               resolved: The database of etcd cluster prod was full.
               command: etcd-monitor diagnose
               run_on: any etcd host in prod, as root

@@ -81,7 +81,7 @@ tests:
               description: 10.0.0.1:2379 in east has 10001 watchers, more than twice as many as a day ago.
               resolved: Member 10.0.0.1:2379 of etcd cluster east had many more watchers than a day before.
               command: etcd-monitor diagnose
-              run_on: the host running 10.0.0.1:2379 in east, as root
+              run_on: the host of 10.0.0.1:2379 in east, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWatcherExplosion.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", severity: warning, origin: native, kind: watcher_explosion, type: resource}
@@ -90,7 +90,7 @@ tests:
               description: m1 in prod has 10002 watchers, more than twice as many as a day ago.
               resolved: Member m1 of etcd cluster prod had many more watchers than a day before.
               command: etcd-monitor diagnose
-              run_on: the host running prod/m1 in prod, as root
+              run_on: the host of prod/m1 in prod, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWatcherExplosion.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 

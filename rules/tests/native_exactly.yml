@@ -80,7 +80,7 @@ tests:
                 WAL syncs on 1 in c are taking over 1.024s (p99). Expect elections and failed writes.
               resolved: Disk syncs on member 1 of etcd cluster c were slow enough to cause elections.
               command: etcd-monitor diagnose
-              run_on: the host running 1 in c, as root
+              run_on: the host of 1 in c, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=c
 

@@ -37,7 +37,7 @@ tests:
                 At its current growth rate, m1 will reach its quota in about 11m 0s. Then prod will reject writes.
               resolved: The database on member m1 of etcd cluster prod was filling up.
               command: etcd-monitor ctl --local census --live=30s
-              run_on: the host running m1 in prod, as root
+              run_on: the host of m1 in prod, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
           - exp_labels: {cluster: prod, instance: m1, severity: critical, origin: native, kind: database_filling_up, type: disk_usage}
@@ -47,7 +47,7 @@ tests:
                 At its current growth rate, m1 will be full in about 11m 0s. At the quota, prod will reject writes.
               resolved: The database on member m1 of etcd cluster prod was about to reach its quota.
               command: etcd-monitor ctl --local census --live=30s
-              run_on: the host running m1 in prod, as root
+              run_on: the host of m1 in prod, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 

@@ -43,7 +43,7 @@ tests:
                 At its current growth rate, 10.0.0.1:2379 will reach its quota in about 22h 30m. Then east will reject writes.
               resolved: The database on member 10.0.0.1:2379 of etcd cluster east was filling up.
               command: etcd-monitor ctl --local census --live=30s
-              run_on: the host running 10.0.0.1:2379 in east, as root
+              run_on: the host of 10.0.0.1:2379 in east, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", severity: warning, origin: native, kind: database_filling_up, type: disk_usage}
@@ -53,7 +53,7 @@ tests:
                 At its current growth rate, m1 will reach its quota in about 23h 19m. Then prod will reject writes.
               resolved: The database on member m1 of etcd cluster prod was filling up.
               command: etcd-monitor ctl --local census --live=30s
-              run_on: the host running prod/m1 in prod, as root
+              run_on: the host of prod/m1 in prod, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 
@@ -118,7 +118,7 @@ tests:
               description: Defragmenting 10.0.0.1:2379 in east would free 210MiB.
               resolved: Much of the database on member 10.0.0.1:2379 of etcd cluster east was free space.
               command: etcd-monitor diagnose
-              run_on: the host running 10.0.0.1:2379 in east, as root
+              run_on: the host of 10.0.0.1:2379 in east, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFragmented.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", severity: info, origin: native, kind: database_fragmented, type: disk_usage}
@@ -127,7 +127,7 @@ tests:
               description: Defragmenting m1 in prod would free 270MiB.
               resolved: Much of the database on member m1 of etcd cluster prod was free space.
               command: etcd-monitor diagnose
-              run_on: the host running prod/m1 in prod, as root
+              run_on: the host of prod/m1 in prod, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFragmented.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 

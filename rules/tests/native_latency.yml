@@ -46,7 +46,7 @@ tests:
                 sync.
               resolved: Disk syncs on member 10.0.0.1:2379 of etcd cluster east were slow.
               command: etcd-monitor diagnose
-              run_on: the host running 10.0.0.1:2379 in east, as root
+              run_on: the host of 10.0.0.1:2379 in east, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", severity: warning, origin: native, kind: wal_fsync_slow, type: high_latency}
@@ -56,7 +56,7 @@ tests:
                 WAL syncs on m1 in prod are taking over 128ms (p99). Below 10ms is healthy. Every write waits for a sync.
               resolved: Disk syncs on member m1 of etcd cluster prod were slow.
               command: etcd-monitor diagnose
-              run_on: the host running prod/m1 in prod, as root
+              run_on: the host of prod/m1 in prod, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 
@@ -132,7 +132,7 @@ tests:
                 Commits on 10.0.0.1:2379 in east are taking over 256ms (p99). Below 25ms is healthy.
               resolved: Database commits on member 10.0.0.1:2379 of etcd cluster east were slow.
               command: journalctl -u etcd --since=-30min | etcd-monitor explain
-              run_on: the host running 10.0.0.1:2379 in east, as root
+              run_on: the host of 10.0.0.1:2379 in east, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBackendCommitSlow.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", severity: warning, origin: native, kind: backend_commit_slow, type: high_latency}
@@ -141,7 +141,7 @@ tests:
               description: Commits on m1 in prod are taking over 256ms (p99). Below 25ms is healthy.
               resolved: Database commits on member m1 of etcd cluster prod were slow.
               command: journalctl -u etcd --since=-30min | etcd-monitor explain
-              run_on: the host running prod/m1 in prod, as root
+              run_on: the host of prod/m1 in prod, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBackendCommitSlow.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 
@@ -204,7 +204,7 @@ tests:
                 including the peer's response time. They must fit within the heartbeat interval (100ms by default).
               resolved: The network from member 10.0.0.1:2379 of etcd cluster east to its peer bb was slow.
               command: etcd-monitor diagnose
-              run_on: the host running 10.0.0.1:2379 in east, as root
+              run_on: the host of 10.0.0.1:2379 in east, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdPeerRoundTripSlow.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", peer: "bb", severity: warning, origin: native, kind: peer_round_trip_slow, type: high_latency}
@@ -215,7 +215,7 @@ tests:
                 peer's response time. They must fit within the heartbeat interval (100ms by default).
               resolved: The network from member m1 of etcd cluster prod to its peer bb was slow.
               command: etcd-monitor diagnose
-              run_on: the host running prod/m1 in prod, as root
+              run_on: the host of prod/m1 in prod, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdPeerRoundTripSlow.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 
@@ -247,7 +247,7 @@ tests:
                 Followers may elect a new leader.
               resolved: Leader 10.0.0.1:2379 of etcd cluster east was sending heartbeats too late.
               command: journalctl -u etcd --since=-30min | etcd-monitor explain
-              run_on: the host running 10.0.0.1:2379 in east, as root
+              run_on: the host of 10.0.0.1:2379 in east, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerHeartbeatSendFailures.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", severity: warning, origin: native, kind: heartbeat_send_failures, type: high_latency}
@@ -258,7 +258,7 @@ tests:
                 may elect a new leader.
               resolved: Leader m1 of etcd cluster prod was sending heartbeats too late.
               command: journalctl -u etcd --since=-30min | etcd-monitor explain
-              run_on: the host running prod/m1 in prod, as root
+              run_on: the host of prod/m1 in prod, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerHeartbeatSendFailures.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 
@@ -290,7 +290,7 @@ tests:
                 linearizable read.
               resolved: Linearizable reads through member 10.0.0.1:2379 of etcd cluster east were slow.
               command: journalctl -u etcd --since=-30min | etcd-monitor explain
-              run_on: the host running 10.0.0.1:2379 in east, as root
+              run_on: the host of 10.0.0.1:2379 in east, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerSlowReadIndex.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", severity: warning, origin: native, kind: slow_read_index, type: high_latency}
@@ -301,7 +301,7 @@ tests:
                 read.
               resolved: Linearizable reads through member m1 of etcd cluster prod were slow.
               command: journalctl -u etcd --since=-30min | etcd-monitor explain
-              run_on: the host running prod/m1 in prod, as root
+              run_on: the host of prod/m1 in prod, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerSlowReadIndex.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 
@@ -331,7 +331,7 @@ tests:
               description: On 10.0.0.1:2379 in east, 0.11 requests per second are taking more than 100ms to apply.
               resolved: Member 10.0.0.1:2379 of etcd cluster east was slow to apply requests.
               command: journalctl -u etcd --since=-15min | etcd-monitor explain
-              run_on: the host running 10.0.0.1:2379 in east, as root
+              run_on: the host of 10.0.0.1:2379 in east, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSlowApplies.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", severity: warning, origin: native, kind: slow_applies, type: high_latency}
@@ -340,7 +340,7 @@ tests:
               description: On m1 in prod, 0.21 requests per second are taking more than 100ms to apply.
               resolved: Member m1 of etcd cluster prod was slow to apply requests.
               command: journalctl -u etcd --since=-15min | etcd-monitor explain
-              run_on: the host running prod/m1 in prod, as root
+              run_on: the host of prod/m1 in prod, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSlowApplies.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 

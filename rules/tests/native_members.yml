@@ -32,7 +32,7 @@ tests:
                 Prometheus cannot scrape 10.0.0.1:2379 in east. One more failure may cost the cluster its quorum.
               resolved: Member 10.0.0.1:2379 of etcd cluster east was down.
               command: etcd-monitor diagnose
-              run_on: the host running 10.0.0.1:2379 in east, as root
+              run_on: the host of 10.0.0.1:2379 in east, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDown.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", severity: warning, origin: native, kind: member_down, type: cluster_health}
@@ -42,7 +42,7 @@ tests:
                 Prometheus cannot scrape m1 in prod. One more failure may cost the cluster its quorum.
               resolved: Member m1 of etcd cluster prod was down.
               command: etcd-monitor diagnose
-              run_on: the host running prod/m1 in prod, as root
+              run_on: the host of prod/m1 in prod, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDown.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 
@@ -262,7 +262,7 @@ tests:
                 no fault tolerance until it is promoted.
               resolved: Member 10.0.0.1:2379 of etcd cluster east was a learner for too long.
               command: etcd-monitor ctl --local endpoint status --cluster -w table
-              run_on: the host running 10.0.0.1:2379 in east, as root
+              run_on: the host of 10.0.0.1:2379 in east, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLearnerStuck.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", severity: warning, origin: native, kind: learner_stuck, type: cluster_health}
@@ -273,7 +273,7 @@ tests:
                 tolerance until it is promoted.
               resolved: Member m1 of etcd cluster prod was a learner for too long.
               command: etcd-monitor ctl --local endpoint status --cluster -w table
-              run_on: the host running prod/m1 in prod, as root
+              run_on: the host of prod/m1 in prod, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLearnerStuck.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 
@@ -314,7 +314,7 @@ tests:
                 10.0.0.1:2379 in east restarted 3 times within an hour.
               resolved: Member 10.0.0.1:2379 of etcd cluster east restarted repeatedly.
               command: journalctl -u etcd --since=-2h | etcd-monitor explain
-              run_on: the host running 10.0.0.1:2379 in east, as root
+              run_on: the host of 10.0.0.1:2379 in east, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberRestarting.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", severity: warning, origin: native, kind: member_restarting, type: cluster_health}
@@ -324,7 +324,7 @@ tests:
                 m1 in prod restarted 4 times within an hour.
               resolved: Member m1 of etcd cluster prod restarted repeatedly.
               command: journalctl -u etcd --since=-2h | etcd-monitor explain
-              run_on: the host running prod/m1 in prod, as root
+              run_on: the host of prod/m1 in prod, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberRestarting.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 

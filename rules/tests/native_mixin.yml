@@ -96,7 +96,7 @@ tests:
               description: 1 is at 85% of its quota. At 100%, c will reject writes.
               resolved: The database on member 1 of etcd cluster c was close to its quota.
               command: etcd-monitor diagnose
-              run_on: the host running 1 in c, as root
+              run_on: the host of 1 in c, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=c
 
@@ -146,7 +146,7 @@ tests:
               description: 10 proposals through 1 in c failed within five minutes, although the member has a leader.
               resolved: Writes through member 1 of etcd cluster c were failing.
               command: journalctl -u etcd --since=-15min | etcd-monitor explain
-              run_on: the host running 1 in c, as root
+              run_on: the host of 1 in c, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProposalsFailing.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=c
 

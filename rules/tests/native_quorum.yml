@@ -291,7 +291,7 @@ tests:
                 One more failure may cost the cluster its quorum.
               resolved: Member 10.0.0.1:2379 of etcd cluster east was cut off from its peers.
               command: etcd-monitor diagnose
-              run_on: the host running 10.0.0.1:2379 in east, as root
+              run_on: the host of 10.0.0.1:2379 in east, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNetworkPartition.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", severity: warning, origin: native, kind: network_partition, type: network_partition}
@@ -303,7 +303,7 @@ tests:
                 One more failure may cost the cluster its quorum.
               resolved: Member m1 of etcd cluster prod was cut off from its peers.
               command: etcd-monitor diagnose
-              run_on: the host running prod/m1 in prod, as root
+              run_on: the host of prod/m1 in prod, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNetworkPartition.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 
@@ -346,7 +346,7 @@ tests:
                 One more failure may cost the cluster its quorum.
               resolved: Member etcd-1 of etcd cluster kube-etcd was cut off from its peers.
               command: etcd-monitor diagnose
-              run_on: the host running 10.0.0.1:2381 in kube-etcd, as root
+              run_on: the host of 10.0.0.1:2381 in kube-etcd, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNetworkPartition.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=kube-etcd
 

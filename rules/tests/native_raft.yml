@@ -33,7 +33,7 @@ tests:
                 them as fast as they arrive.
               resolved: Writes were queuing up on member 10.0.0.1:2379 of etcd cluster east.
               command: etcd-monitor diagnose
-              run_on: the host running 10.0.0.1:2379 in east, as root
+              run_on: the host of 10.0.0.1:2379 in east, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProposalsPending.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", severity: warning, origin: native, kind: proposals_pending, type: proposal_queue}
@@ -44,7 +44,7 @@ tests:
                 as they arrive.
               resolved: Writes were queuing up on member m1 of etcd cluster prod.
               command: etcd-monitor diagnose
-              run_on: the host running prod/m1 in prod, as root
+              run_on: the host of prod/m1 in prod, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProposalsPending.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 
@@ -93,7 +93,7 @@ tests:
                 6 proposals through 10.0.0.1:2379 in east failed within five minutes, although the member has a leader.
               resolved: Writes through member 10.0.0.1:2379 of etcd cluster east were failing.
               command: journalctl -u etcd --since=-15min | etcd-monitor explain
-              run_on: the host running 10.0.0.1:2379 in east, as root
+              run_on: the host of 10.0.0.1:2379 in east, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProposalsFailing.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", severity: warning, origin: native, kind: proposals_failing, type: proposal_queue}
@@ -102,7 +102,7 @@ tests:
               description: 10 proposals through m1 in prod failed within five minutes, although the member has a leader.
               resolved: Writes through member m1 of etcd cluster prod were failing.
               command: journalctl -u etcd --since=-15min | etcd-monitor explain
-              run_on: the host running prod/m1 in prod, as root
+              run_on: the host of prod/m1 in prod, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProposalsFailing.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 
@@ -138,7 +138,7 @@ tests:
                 will reject writes.
               resolved: Member 10.0.0.1:2379 of etcd cluster east did not apply writes fast enough.
               command: journalctl -u etcd --since=-15min | etcd-monitor explain
-              run_on: the host running 10.0.0.1:2379 in east, as root
+              run_on: the host of 10.0.0.1:2379 in east, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdApplyLag.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", severity: warning, origin: native, kind: apply_lag, type: proposal_queue}
@@ -148,7 +148,7 @@ tests:
                 m1 in prod has a backlog of 1101 committed entries that it has not applied. At 5000, it will reject writes.
               resolved: Member m1 of etcd cluster prod did not apply writes fast enough.
               command: journalctl -u etcd --since=-15min | etcd-monitor explain
-              run_on: the host running prod/m1 in prod, as root
+              run_on: the host of prod/m1 in prod, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdApplyLag.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 
@@ -181,7 +181,7 @@ tests:
                 cannot catch up without it.
               resolved: Member 10.0.0.1:2379 of etcd cluster east failed to send a snapshot to bb.
               command: journalctl -u etcd | grep -E 'snapshot' | tail -20
-              run_on: the host running 10.0.0.1:2379 in east, as root
+              run_on: the host of 10.0.0.1:2379 in east, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerSnapshotSendFailing.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", peer: "bb", severity: warning, origin: native, kind: snapshot_send_failing, type: proposal_queue}
@@ -192,6 +192,6 @@ tests:
                 up without it.
               resolved: Member m1 of etcd cluster prod failed to send a snapshot to bb.
               command: journalctl -u etcd | grep -E 'snapshot' | tail -20
-              run_on: the host running prod/m1 in prod, as root
+              run_on: the host of prod/m1 in prod, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerSnapshotSendFailing.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod

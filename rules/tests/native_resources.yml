@@ -43,7 +43,7 @@ tests:
               description: 10.0.0.1:2379 in east is using 80.1% of its file descriptors. At 100%, it will reject connections.
               resolved: Member 10.0.0.1:2379 of etcd cluster east was running out of file descriptors.
               command: etcd-monitor diagnose
-              run_on: the host running 10.0.0.1:2379 in east, as root
+              run_on: the host of 10.0.0.1:2379 in east, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdFileDescriptorsNearLimit.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", severity: warning, origin: native, kind: file_descriptors_near_limit, type: resource}
@@ -52,7 +52,7 @@ tests:
               description: m1 in prod is using 85% of its file descriptors. At 100%, it will reject connections.
               resolved: Member m1 of etcd cluster prod was running out of file descriptors.
               command: etcd-monitor diagnose
-              run_on: the host running prod/m1 in prod, as root
+              run_on: the host of prod/m1 in prod, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdFileDescriptorsNearLimit.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 
@@ -99,7 +99,7 @@ tests:
                 cluster may lose its leader.
               resolved: Member 10.0.0.1:2379 of etcd cluster east was short of CPU.
               command: etcd-monitor diagnose
-              run_on: the host running 10.0.0.1:2379 in east, as root
+              run_on: the host of 10.0.0.1:2379 in east, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdCPUHigh.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", severity: warning, origin: native, kind: cpu_high, type: resource}
@@ -110,7 +110,7 @@ tests:
                 lose its leader.
               resolved: Member m1 of etcd cluster prod was short of CPU.
               command: etcd-monitor diagnose
-              run_on: the host running prod/m1 in prod, as root
+              run_on: the host of prod/m1 in prod, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdCPUHigh.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 
@@ -141,7 +141,7 @@ tests:
                 pending events in memory.
               resolved: Watchers on member 10.0.0.1:2379 of etcd cluster east were not keeping up.
               command: etcd-monitor diagnose
-              run_on: the host running 10.0.0.1:2379 in east, as root
+              run_on: the host of 10.0.0.1:2379 in east, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSlowWatchers.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", instance: "prod/m1", member: "m1", pod: "etcd-1", via: "proxy", severity: warning, origin: native, kind: slow_watchers, type: resource}
@@ -152,6 +152,6 @@ tests:
                 in memory.
               resolved: Watchers on member m1 of etcd cluster prod were not keeping up.
               command: etcd-monitor diagnose
-              run_on: the host running prod/m1 in prod, as root
+              run_on: the host of prod/m1 in prod, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSlowWatchers.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod

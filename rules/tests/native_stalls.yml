@@ -41,6 +41,6 @@ tests:
               description: WAL syncs on m1 in prod took more than a second on 3 occasions in the last hour. Each stall can expire leases and cause an election.
               resolved: Member m1 of etcd cluster prod stalled repeatedly.
               command: journalctl -u etcd --since=-1h | etcd-monitor explain
-              run_on: the host running m1:2379 in prod, as root
+              run_on: the host of m1:2379 in prod, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberStalling.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod

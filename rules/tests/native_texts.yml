@@ -24,7 +24,7 @@ tests:
             exp_annotations:
               summary: The database of etcd cluster c is full.
               description: >-
-                c rejects writes until the NOSPACE alarm on 1 is disarmed. Size: 2.25GiB, quota: 2GiB. Reclaim database space before disarming it.
+                c rejects writes until the NOSPACE alarm on 1 is disarmed. Size: 2.25GiB, quota: 2GiB. Reclaim database space, then disarm the alarm.
               resolved: The database of etcd cluster c was full.
               command: etcd-monitor diagnose
               run_on: any etcd host in c, as root
@@ -72,7 +72,7 @@ tests:
                 Prometheus cannot scrape m1 in five. The cluster would keep its quorum after one more failure.
               resolved: Member m1 of etcd cluster five was down.
               command: etcd-monitor diagnose
-              run_on: the host running m1 in five, as root
+              run_on: the host of m1 in five, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDown.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=five
           - exp_labels: {cluster: learner, instance: m1, severity: warning, origin: native, kind: member_down, type: cluster_health}
@@ -82,6 +82,6 @@ tests:
                 Prometheus cannot scrape m1 in learner. One more failure may cost the cluster its quorum.
               resolved: Member m1 of etcd cluster learner was down.
               command: etcd-monitor diagnose
-              run_on: the host running m1 in learner, as root
+              run_on: the host of m1 in learner, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDown.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=learner

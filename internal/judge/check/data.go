@@ -35,7 +35,7 @@ var data = subject{name: Data, detectors: []func(*search){findInconsistency, fin
 		AlertDiffers: "Because the alert pages, it waits until the lower revision is confirmed.",
 	},
 	{
-		ID: RevisionWentBack, Meaning: "The whole cluster's revision went backwards, as after a restore.", Needs: []Source{ClientAPI},
+		ID: RevisionWentBack, Meaning: "The whole cluster's revision went backwards.", Needs: []Source{ClientAPI},
 		Traits: DecidesHealth | Consistency, Alert: "EtcdRevisionWentBack", Limits: lastsAnHour, Steps: restartWatchers,
 	},
 	{

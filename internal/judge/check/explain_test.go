@@ -67,9 +67,9 @@ func TestAlertsGetTheCauseOfTheirOwnFault(t *testing.T) {
 			alert:   "member_down m3", want: "Probable cause (certificate_wrong_usage on m3)",
 		},
 		{cluster: latent, alert: "quorum_lost", want: "member_down on m2 and m3"},
-		{cluster: Of(Leaderless, Killed, Killed), alert: "quorum_lost", want: "on m2 and m3): Nothing is listening at the client URL."},
+		{cluster: Of(Leaderless, Killed, Killed), alert: "quorum_lost", want: "on m2 and m3): Nothing is listening on the client port."},
 		{cluster: Of(Leaderless, Killed, hangs), alert: "quorum_lost", want: "on m2 and m3): Our requests are failing."},
-		{cluster: alarms, alert: "alarm_active m1 NOSPACE", want: "reached its space quota"},
+		{cluster: alarms, alert: "alarm_active m1 NOSPACE", want: "space quota was reached"},
 
 		{cluster: slow(cause.Disk, "m2"), alert: "wal_fsync_slow m2", want: "Probable cause (slow_disk on m2)"},
 		{cluster: slow(cause.Disk, "m2"), alert: "latency_high m3"},

@@ -36,8 +36,10 @@ var lostData = subject{name: LostData, checks: stopping(LosesData, replaceAMembe
 			return append(recoverData(s, f), display.Do("If this happens during a restore, the old data is to blame, not the backup: move it away first."))
 		}),
 	},
-	{ID: CorruptWAL, Meaning: "A member's write-ahead log or one of its snapshot files is damaged or incomplete.",
-		Steps: leastLoss(recoverData)},
+	{
+		ID: CorruptWAL, Meaning: "A member's write-ahead log or one of its snapshot files is damaged or incomplete.",
+		Steps: leastLoss(recoverData),
+	},
 	{ID: LostLog, Meaning: "A member is missing raft entries that it had acknowledged.", Steps: leastLoss(recoverData)},
 	{ID: CorruptDatabase, Meaning: "A member's database file is damaged.", Steps: leastLoss(recoverData)},
 	{ID: MembershipDamaged, Meaning: "The member list stored in a member's data is damaged or inconsistent.", Steps: leastLoss(recoverData)},

@@ -91,7 +91,7 @@ func findMemberState(s *search, m *cluster.Member) {
 	case !m.Up.OK && !cluster.IsTrue(m.Confirmed):
 		f := s.add(MemberUnknown, cluster.SeverityUnknown, m.Label, "It is not known whether member %s is up: %s.", m.Label, s.whyUnknown(m))
 		f.Figures = slices.Concat(failures(s.failedAt(m)), s.peerPortFigures(m))
-		f.briefs = withReasons("The state is unknown because "+s.whyUnknown(m), s.failedAt(m)...)
+		f.briefs = withReasons("Member health is unknown because "+s.whyUnknown(m), s.failedAt(m)...)
 	case m.Alarms == nil && m.Failure != nil && m.Failure.Reason == cluster.ReasonTimeout: // Any member's status has all alarms.
 		s.add(MemberUnknown, cluster.SeverityUnknown, m.Label,
 			"Member %s is running, but its status did not arrive in time, so it is not known whether an alarm is active.", m.Label)
@@ -150,10 +150,10 @@ func addDown(s *search, m *cluster.Member) {
 		briefs = slices.Insert(briefs, 0, "It is still leader, but we cannot reach its client port.")
 	case refused && peerPortOpen:
 		seen = " Nothing is listening at its client URL, although its peer port is open."
-		briefs = slices.Insert(briefs, 0, "Nothing is listening at the client URL, but the peer port is open.")
+		briefs = slices.Insert(briefs, 0, "Nothing is listening on the client port, but the peer port is open.")
 	case refused:
 		claim = NothingListens
-		briefs = slices.Insert(briefs, 0, "Nothing is listening at the client URL.")
+		briefs = slices.Insert(briefs, 0, "Nothing is listening on the client port.")
 	case peerPortOpen:
 		seen = " Its peer port accepts connections."
 		briefs = slices.Insert(briefs, 0, "Our requests are failing, but the peer port is open.")

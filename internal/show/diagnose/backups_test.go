@@ -14,13 +14,13 @@ func TestBackupsInReport(t *testing.T) {
 	many := make([]backup.Note, shownNotes+2)
 	many[0] = backup.Note{File: "a.db", Text: "it is empty"}
 	for want, view := range map[string]fleet.View{
-		"nothing is known about the backups":     {BackupsPending: true},
-		"backups cannot be read: refused": {Backups: &fleet.Backups{Failure: "refused"}},
-		"No backup was found":             {Backups: &fleet.Backups{OK: true}},
-		"runbook EtcdSnapshotNeverTaken":  {Backups: &fleet.Backups{OK: true}},
-		"a.db: it is empty":               {Backups: &fleet.Backups{OK: true, State: backup.State{LeftOut: many}}},
-		"2 more":                          {Backups: &fleet.Backups{OK: true, State: backup.State{Unread: many}}},
-		"warning   records endanger k3s":  {Backups: &fleet.Backups{OK: true, State: backup.State{Hazards: []backup.Hazard{hazard}}}},
+		"nothing is known about the backups": {BackupsPending: true},
+		"backups cannot be read: refused":    {Backups: &fleet.Backups{Failure: "refused"}},
+		"No backup was found":                {Backups: &fleet.Backups{OK: true}},
+		"runbook EtcdSnapshotNeverTaken":     {Backups: &fleet.Backups{OK: true}},
+		"a.db: it is empty":                  {Backups: &fleet.Backups{OK: true, State: backup.State{LeftOut: many}}},
+		"2 more":                             {Backups: &fleet.Backups{OK: true, State: backup.State{Unread: many}}},
+		"warning   records endanger k3s":     {Backups: &fleet.Backups{OK: true, State: backup.State{Hazards: []backup.Hazard{hazard}}}},
 
 		"etcd-monitor ctl snapshot check '/my snapshots/a'": {Backups: &fleet.Backups{OK: true, State: backup.State{Hazards: []backup.Hazard{hazard}}}},
 	} {

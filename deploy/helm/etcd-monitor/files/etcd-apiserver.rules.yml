@@ -88,7 +88,7 @@ groups:
             The database of {{ $labels.«cluster:» }} has used {{ $value | printf "%.3g" | humanizePercentage }} of the quota set in the rules. At 100%, Kubernetes will be unable to create or change objects {{- with printf "topk(1, label_replace(etcd_apiserver:writes:rate5m > 0, \"«cluster:»\", \"$1\", \"job\", \"(.+)\") and on («cluster:»«keep:, LABEL») ALERTS{«cluster:»=%q«keep:,LABEL=%q»,origin=\"apiserver\"})" $labels.«cluster:»«keep: $labels.LABEL» | query }}. The most frequently written resource is {{ . | first | label "resource" }}{{ end }}.
           resolved: 'The database{{ with $labels.storage }} {{ . }}{{ end }} of etcd cluster {{ $labels.«cluster:» }} was close to its quota.'
           command: kubectl get --raw /metrics | awk '/^apiserver_(storage|resource)_objects/ {print $2, $1}' | sort -g | tail
-          run_on: a machine whose kubectl reaches {{ $labels.«cluster:» }}
+          run_on: a machine with kubectl access to {{ $labels.«cluster:» }}
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAPIServerDatabaseNearQuota.md
           dashboard_url: /d/etcd-monitor-apiserver?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -117,7 +117,7 @@ groups:
             {{ if $value -}} The database of {{ $labels.«cluster:» }} has used {{ $value | printf "%.3g" | humanizePercentage }} of the quota set in the rules. At 100%, Kubernetes will be unable to create or change objects {{- with printf "topk(1, label_replace(etcd_apiserver:writes:rate5m > 0, \"«cluster:»\", \"$1\", \"job\", \"(.+)\") and on («cluster:»«keep:, LABEL») ALERTS{«cluster:»=%q«keep:,LABEL=%q»,origin=\"apiserver\"})" $labels.«cluster:»«keep: $labels.LABEL» | query }}. The most frequently written resource is {{ . | first | label "resource" }}{{ end }} {{- else }}{{ $labels.«cluster:» }} cannot be measured right now. The alert keeps firing until recovery is confirmed{{ end }}.
           resolved: 'The database{{ with $labels.storage }} {{ . }}{{ end }} of etcd cluster {{ $labels.«cluster:» }} had almost reached its quota.'
           command: kubectl get --raw /metrics | awk '/^apiserver_(storage|resource)_objects/ {print $2, $1}' | sort -g | tail
-          run_on: a machine whose kubectl reaches {{ $labels.«cluster:» }}
+          run_on: a machine with kubectl access to {{ $labels.«cluster:» }}
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAPIServerDatabaseNearQuota.md
           dashboard_url: /d/etcd-monitor-apiserver?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -142,7 +142,7 @@ groups:
             At its current growth rate, the database of {{ $labels.«cluster:» }} will reach its quota in {{ $value | humanizeDuration | reReplaceAll "( .+?) .*" "$1" }} {{- with printf "topk(1, label_replace(etcd_apiserver:writes:rate5m > 0, \"«cluster:»\", \"$1\", \"job\", \"(.+)\") and on («cluster:»«keep:, LABEL») ALERTS{«cluster:»=%q«keep:,LABEL=%q»,origin=\"apiserver\"})" $labels.«cluster:»«keep: $labels.LABEL» | query }}. The most frequently written resource is {{ . | first | label "resource" }}{{ end }}.
           resolved: 'The database{{ with $labels.storage }} {{ . }}{{ end }} of etcd cluster {{ $labels.«cluster:» }} was filling up.'
           command: kubectl get --raw /metrics | awk '/^apiserver_(storage|resource)_objects/ {print $2, $1}' | sort -g | tail
-          run_on: a machine whose kubectl reaches {{ $labels.«cluster:» }}
+          run_on: a machine with kubectl access to {{ $labels.«cluster:» }}
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAPIServerDatabaseNearQuota.md
           dashboard_url: /d/etcd-monitor-apiserver?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -159,7 +159,7 @@ groups:
             The API server of {{ $labels.«cluster:» }} estimates that {{ $labels.resource }} take up {{ $value | printf "%.3g" | humanizePercentage }} of the database quota, not counting old revisions.
           resolved: 'Much of the database of etcd cluster {{ $labels.«cluster:» }} was taken up by {{ $labels.resource }}.'
           command: kubectl get --raw /metrics | awk '/^apiserver_resource_size_estimate_bytes/ {print $2, $1}' | sort -g | tail
-          run_on: a machine whose kubectl reaches {{ $labels.«cluster:» }}
+          run_on: a machine with kubectl access to {{ $labels.«cluster:» }}
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAPIServerDatabaseNearQuota.md
           dashboard_url: /d/etcd-monitor-apiserver?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -177,7 +177,7 @@ groups:
             There are {{ $value | printf "%.0f" }} more {{ $labels.resource }} in {{ $labels.«cluster:» }} than at the lowest point of the last day.
           resolved: 'The number of {{ $labels.resource }} in etcd cluster {{ $labels.«cluster:» }} was growing fast.'
           command: kubectl get --raw /metrics | awk '/^apiserver_(storage|resource)_objects/ {print $2, $1}' | sort -g | tail
-          run_on: a machine whose kubectl reaches {{ $labels.«cluster:» }}
+          run_on: a machine with kubectl access to {{ $labels.«cluster:» }}
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAPIServerDatabaseNearQuota.md
           dashboard_url: /d/etcd-monitor-apiserver?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -194,7 +194,7 @@ groups:
             The slowest 1% of single-object requests from the API server of {{ $labels.«cluster:» }} to etcd are taking about {{ $value | printf "%.3g" | humanizeDuration }} or longer.
           resolved: 'API server requests to etcd cluster {{ $labels.«cluster:» }} were slow.'
           command: kubectl get --raw /metrics | awk '/^apiserver_storage_list_fetched_objects_total/ {print $2, $1}' | sort -g | tail
-          run_on: a machine whose kubectl reaches {{ $labels.«cluster:» }}
+          run_on: a machine with kubectl access to {{ $labels.«cluster:» }}
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAPIServerRequestsSlow.md
           dashboard_url: /d/etcd-monitor-apiserver?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -211,7 +211,7 @@ groups:
             {{ $value | printf "%.3g" | humanizePercentage }} of writes in {{ $labels.«cluster:» }} are failing. Before Kubernetes 1.28, the figure includes admission webhook failures.
           resolved: 'Writes from the API server to etcd cluster {{ $labels.«cluster:» }} were failing.'
           command: kubectl get --raw /readyz/etcd
-          run_on: a machine whose kubectl reaches {{ $labels.«cluster:» }}
+          run_on: a machine with kubectl access to {{ $labels.«cluster:» }}
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAPIServerWritesFailing.md
           dashboard_url: /d/etcd-monitor-apiserver?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -240,7 +240,7 @@ groups:
             {{ if $value -}} {{ $value | printf "%.3g" | humanizePercentage }} of writes in {{ $labels.«cluster:» }} are failing. The database may be full, or etcd may be unavailable. Before Kubernetes 1.28, the figure includes admission webhook failures {{- else }}{{ $labels.«cluster:» }} cannot be measured right now. The alert keeps firing until recovery is confirmed{{ end }}.
           resolved: 'Most writes from the API server to etcd cluster {{ $labels.«cluster:» }} were failing.'
           command: kubectl get --raw /readyz/etcd
-          run_on: a machine whose kubectl reaches {{ $labels.«cluster:» }}
+          run_on: a machine with kubectl access to {{ $labels.«cluster:» }}
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAPIServerWritesFailing.md
           dashboard_url: /d/etcd-monitor-apiserver?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /

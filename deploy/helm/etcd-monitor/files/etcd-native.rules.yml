@@ -70,7 +70,7 @@ groups:
             No scraped voting member of {{ $labels.«cluster:» }} sees a leader, so writes and linearizable reads are failing. Do not remove members or use --force-new-cluster.
           resolved: 'etcd cluster {{ $labels.«cluster:» }} had lost its quorum.'
           command: etcd-monitor diagnose
-          run_on: the host of a member of {{ $labels.«cluster:» }}, as root
+          run_on: any etcd host in {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdQuorumLost.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -109,7 +109,7 @@ groups:
             Prometheus cannot reach the voting members of {{ $labels.«cluster:» }}. Clients may or may not be affected.
           resolved: 'etcd cluster {{ $labels.«cluster:» }} was unreachable.'
           command: etcd-monitor diagnose
-          run_on: the host of a member of {{ $labels.«cluster:» }}, as root
+          run_on: any etcd host in {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdClusterUnreachable.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -128,7 +128,7 @@ groups:
             Other members of {{ $labels.«cluster:» }} have a leader, but {{ or $labels.member $labels.pod $labels.instance }} does not: it is cut off from its peers. Clients connected to it cannot write. {{ if printf "label_replace(etcd_server:failure_tolerance > 0, \"«cluster:»\", \"$1\", \"job\", \"(.+)\") and on («cluster:», via«keep:, LABEL») ALERTS{«cluster:»=%q«keep:,LABEL=%q»,alertname=\"EtcdServerMemberNoLeader\"}" $labels.«cluster:»«keep: $labels.LABEL» | query -}} The cluster would keep its quorum after one more failure {{- else }}One more failure may cost the cluster its quorum{{ end }}.
           resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} was cut off from its peers.'
           command: etcd-monitor diagnose
-          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
+          run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNetworkPartition.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -147,7 +147,7 @@ groups:
             Prometheus cannot scrape {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.«cluster:» }}. {{ if printf "label_replace(etcd_server:failure_tolerance > 0, \"«cluster:»\", \"$1\", \"job\", \"(.+)\") and on («cluster:», via«keep:, LABEL») ALERTS{«cluster:»=%q«keep:,LABEL=%q»,alertname=\"EtcdServerMemberDown\"}" $labels.«cluster:»«keep: $labels.LABEL» | query -}} The cluster would keep its quorum after one more failure {{- else }}One more failure may cost the cluster its quorum{{ end }}.
           resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} was down.'
           command: etcd-monitor diagnose
-          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
+          run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDown.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -164,7 +164,7 @@ groups:
             Members of {{ $labels.«cluster:» }} have a peer with the ID {{ $labels.server_id }} that is not a Prometheus target. Either it was never started, or it is running unmonitored and could fail without an alert. {{ if printf "label_replace(etcd_server:failure_tolerance > 0, \"«cluster:»\", \"$1\", \"job\", \"(.+)\") and on («cluster:», via«keep:, LABEL») ALERTS{«cluster:»=%q«keep:,LABEL=%q»,alertname=\"EtcdServerMemberMissing\"}" $labels.«cluster:»«keep: $labels.LABEL» | query -}} The cluster would keep its quorum after one more failure {{- else }}One more failure may cost the cluster its quorum{{ end }}.
           resolved: 'Member {{ $labels.server_id }} of etcd cluster {{ $labels.«cluster:» }} was not being scraped.'
           command: etcd-monitor ctl --local member list -w table
-          run_on: the host of a member of {{ $labels.«cluster:» }}, as root
+          run_on: any etcd host in {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDown.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -204,7 +204,7 @@ groups:
             {{ if $value }}If more than one leader is accepting writes, the data in {{ $labels.«cluster:» }} is diverging{{ else }}{{ $labels.«cluster:» }} cannot be measured right now. The alert keeps firing until recovery is confirmed{{ end }}.
           resolved: 'etcd cluster {{ $labels.«cluster:» }} had more than one leader.'
           command: etcd-monitor diagnose
-          run_on: the host of a member of {{ $labels.«cluster:» }}, as root
+          run_on: any etcd host in {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSplitBrain.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -224,7 +224,7 @@ groups:
             {{ $value | humanize }} members that are scraped as {{ $labels.«cluster:» }} are leaders. If they belong to different clusters, give each cluster its own `cluster` label. Until then, one cluster can lose its leader without an alert.
           resolved: 'Several leaders were being scraped as etcd cluster {{ $labels.«cluster:» }}.'
           command: etcd-monitor diagnose
-          run_on: the host of a member of {{ $labels.«cluster:» }}, as root
+          run_on: any etcd host in {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSplitBrain.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -252,7 +252,7 @@ groups:
             {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.«cluster:» }} has been a learner for more than an hour. A learner does not vote, so it adds no fault tolerance until it is promoted.
           resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} was a learner for too long.'
           command: etcd-monitor ctl --local endpoint status --cluster -w table
-          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
+          run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLearnerStuck.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -269,7 +269,7 @@ groups:
             Members of {{ $labels.«cluster:» }} have been running {{ $value | humanize }} different versions of etcd for more than 24 hours. An upgrade was probably left unfinished.
           resolved: 'The members of etcd cluster {{ $labels.«cluster:» }} were running different versions.'
           command: etcd-monitor ctl --local endpoint status --cluster -w table
-          run_on: the host of a member of {{ $labels.«cluster:» }}, as root
+          run_on: any etcd host in {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdVersionSkew.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -325,7 +325,7 @@ groups:
             The leader of {{ $labels.«cluster:» }} changed {{ $value | printf "%.0f" }} times within an hour. Each change blocks writes for a few seconds.
           resolved: 'The leader of etcd cluster {{ $labels.«cluster:» }} changed too often.'
           command: journalctl -u etcd --since=-1h | etcd-monitor explain
-          run_on: the host of a member of {{ $labels.«cluster:» }}, as root
+          run_on: any etcd host in {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLeaderFlapping.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -342,7 +342,7 @@ groups:
             {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.«cluster:» }} restarted {{ $value | printf "%.0f" }} times within an hour.
           resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} restarted repeatedly.'
           command: journalctl -u etcd --since=-2h | etcd-monitor explain
-          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
+          run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberRestarting.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -387,7 +387,7 @@ groups:
             WAL syncs on {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.«cluster:» }} are taking over {{ $value | humanizeDuration }} (p99). Below 10ms is healthy. Every write waits for a sync.
           resolved: 'Disk syncs on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} were slow.'
           command: etcd-monitor diagnose
-          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
+          run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -435,7 +435,7 @@ groups:
             {{ if $value }}WAL syncs on {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.«cluster:» }} are taking over {{ $value | humanizeDuration }} (p99). Expect elections and failed writes{{ else }}{{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.«cluster:» }} cannot be measured right now. The alert keeps firing until recovery is confirmed{{ end }}.
           resolved: 'Disk syncs on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} were slow enough to cause elections.'
           command: etcd-monitor diagnose
-          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
+          run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -470,7 +470,7 @@ groups:
             WAL syncs on {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.«cluster:» }} took more than a second on {{ $value | printf "%.0f" }} occasions in the last hour. Each stall can expire leases and cause an election.
           resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} stalled repeatedly.'
           command: journalctl -u etcd --since=-1h | etcd-monitor explain
-          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
+          run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberStalling.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -502,7 +502,7 @@ groups:
             Commits on {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.«cluster:» }} are taking over {{ $value | humanizeDuration }} (p99). Below 25ms is healthy.
           resolved: 'Database commits on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} were slow.'
           command: journalctl -u etcd --since=-30min | etcd-monitor explain
-          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
+          run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBackendCommitSlow.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -523,7 +523,7 @@ groups:
             Most round trips from {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.«cluster:» }} to the member with the ID {{ $labels.peer }} take more than {{ $value | humanizeDuration }}, including the peer's response time. They must fit within the heartbeat interval (100ms by default).
           resolved: 'The network from member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} to its peer {{ $labels.peer }} was slow.'
           command: etcd-monitor diagnose
-          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
+          run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdPeerRoundTripSlow.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -540,7 +540,7 @@ groups:
             {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.«cluster:» }} sent {{ $value | printf "%.0f" }} late heartbeats within five minutes. Its disk or CPU cannot keep up. Followers may elect a new leader.
           resolved: 'Leader {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} was sending heartbeats too late.'
           command: journalctl -u etcd --since=-30min | etcd-monitor explain
-          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
+          run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerHeartbeatSendFailures.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -557,7 +557,7 @@ groups:
             On {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.«cluster:» }}, {{ $value | printf "%.2f" }} requests per second are taking more than 100ms to apply.
           resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} was slow to apply requests.'
           command: journalctl -u etcd --since=-15min | etcd-monitor explain
-          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
+          run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSlowApplies.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -575,7 +575,7 @@ groups:
             Within five minutes, {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.«cluster:» }} had {{ $value | printf "%.0f" }} long waits for the leader to confirm a linearizable read.
           resolved: 'Linearizable reads through member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} were slow.'
           command: journalctl -u etcd --since=-30min | etcd-monitor explain
-          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
+          run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerSlowReadIndex.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -636,7 +636,7 @@ groups:
             The 99th percentile latency of {{ $labels.method }} requests to {{ $labels.«cluster:» }} is {{ $value | printf "%.3g" | humanizeDuration }}.
           resolved: '{{ $labels.method }} requests to etcd cluster {{ $labels.«cluster:» }} were slow.'
           command: etcd-monitor diagnose
-          run_on: the host of a member of {{ $labels.«cluster:» }}, as root
+          run_on: any etcd host in {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProbeLatencyHigh.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -686,7 +686,7 @@ groups:
             {{ if $value }}Clients of {{ $labels.«cluster:» }} are getting errors, which have used up at least 2% of the month's error budget within an hour{{ else }}{{ $labels.«cluster:» }} cannot be measured right now. The alert keeps firing until recovery is confirmed{{ end }}.
           resolved: 'Too many requests to etcd cluster {{ $labels.«cluster:» }} were failing.'
           command: etcd-monitor diagnose
-          run_on: the host of a member of {{ $labels.«cluster:» }}, as root
+          run_on: any etcd host in {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorBudgetBurn.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -720,7 +720,7 @@ groups:
             In recent hours, {{ $value | printf "%.3g" | humanizePercentage }} of the requests to {{ $labels.«cluster:» }} failed. At this rate, the month's error budget (0.1% of requests) will be used up within days.
           resolved: 'Too many requests to etcd cluster {{ $labels.«cluster:» }} failed over several hours.'
           command: etcd-monitor diagnose
-          run_on: the host of a member of {{ $labels.«cluster:» }}, as root
+          run_on: any etcd host in {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorsSlowBurn.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -740,7 +740,7 @@ groups:
             At least {{ $value | printf "%.0f" }} writes have been pending on {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.«cluster:» }} for several minutes: the leader cannot commit them as fast as they arrive.
           resolved: 'Writes were queuing up on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }}.'
           command: etcd-monitor diagnose
-          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
+          run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProposalsPending.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -759,7 +759,7 @@ groups:
             {{ $value | printf "%.0f" }} proposals through {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.«cluster:» }} failed within five minutes, although the member has a leader.
           resolved: 'Writes through member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} were failing.'
           command: journalctl -u etcd --since=-15min | etcd-monitor explain
-          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
+          run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProposalsFailing.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -777,7 +777,7 @@ groups:
             {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.«cluster:» }} has a backlog of {{ $value | printf "%.0f" }} committed entries that it has not applied. At 5000, it will reject writes.
           resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} did not apply writes fast enough.'
           command: journalctl -u etcd --since=-15min | etcd-monitor explain
-          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
+          run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdApplyLag.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -794,7 +794,7 @@ groups:
             {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.«cluster:» }} has repeatedly failed to send a snapshot to the member with the ID {{ $labels.peer }}, which cannot catch up without it.
           resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} failed to send a snapshot to {{ $labels.peer }}.'
           command: journalctl -u etcd | grep -E 'snapshot' | tail -20
-          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
+          run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerSnapshotSendFailing.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -813,7 +813,7 @@ groups:
             {{ or $labels.member $labels.pod $labels.instance }} is at {{ $value | printf "%.3g" | humanizePercentage }} of its quota. At 100%, {{ $labels.«cluster:» }} will reject writes.
           resolved: 'The database on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} was close to its quota.'
           command: etcd-monitor diagnose
-          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
+          run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -842,7 +842,7 @@ groups:
             {{ if $value }}{{ or $labels.member $labels.pod $labels.instance }} is at {{ $value | printf "%.3g" | humanizePercentage }} of its quota. At 100%, {{ $labels.«cluster:» }} will reject writes{{ else }}{{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.«cluster:» }} cannot be measured right now. The alert keeps firing until recovery is confirmed{{ end }}.
           resolved: 'The database on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} had almost reached its quota.'
           command: etcd-monitor diagnose
-          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
+          run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -860,7 +860,7 @@ groups:
             Defragmenting {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.«cluster:» }} would free {{ $value | humanize1024 }}B.
           resolved: 'Much of the database on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} was free space.'
           command: etcd-monitor diagnose
-          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
+          run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFragmented.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -915,10 +915,10 @@ groups:
         annotations:
           summary: '{{ if eq $labels.alarm "NOSPACE" }}The database of etcd cluster {{ $labels.«cluster:» }} is full{{ else }}The {{ $labels.alarm }} alarm is active in etcd cluster {{ $labels.«cluster:» }}{{ end }}.'
           description: >-
-            {{ $labels.«cluster:» }} will reject writes until the {{ $labels.alarm }} alarm on {{ $labels.server_id }} is disarmed. {{- if eq $labels.alarm "NOSPACE" }} {{- range printf "max(etcd_mvcc_db_total_size_in_bytes and on («cluster:», job, instance«keep:, LABEL») (etcd_debugging_server_alarms{«cluster:»=%q«keep:,LABEL=%q»} or etcd_debugging_server_alarms{job=%q,server_id=%q}))" $labels.«cluster:»«keep: $labels.LABEL» $labels.«cluster:» $labels.server_id | query }} Size: {{ .Value | humanize1024 }}B {{- range printf "min(etcd_server_quota_backend_bytes > 0 and on («cluster:», job, instance«keep:, LABEL») (etcd_debugging_server_alarms{«cluster:»=%q«keep:,LABEL=%q»} or etcd_debugging_server_alarms{job=%q,server_id=%q}))" $labels.«cluster:»«keep: $labels.LABEL» $labels.«cluster:» $labels.server_id | query }}, quota: {{ .Value | humanize1024 }}B{{ end }}.{{ end }} Free space first {{- else }} Do not disarm it until the cause is fixed{{ end }}.
+            {{ $labels.«cluster:» }} rejects writes until the {{ $labels.alarm }} alarm on {{ $labels.server_id }} is disarmed. {{- if eq $labels.alarm "NOSPACE" }} {{- range printf "max(etcd_mvcc_db_total_size_in_bytes and on («cluster:», job, instance«keep:, LABEL») (etcd_debugging_server_alarms{«cluster:»=%q«keep:,LABEL=%q»} or etcd_debugging_server_alarms{job=%q,server_id=%q}))" $labels.«cluster:»«keep: $labels.LABEL» $labels.«cluster:» $labels.server_id | query }} Size: {{ .Value | humanize1024 }}B {{- range printf "min(etcd_server_quota_backend_bytes > 0 and on («cluster:», job, instance«keep:, LABEL») (etcd_debugging_server_alarms{«cluster:»=%q«keep:,LABEL=%q»} or etcd_debugging_server_alarms{job=%q,server_id=%q}))" $labels.«cluster:»«keep: $labels.LABEL» $labels.«cluster:» $labels.server_id | query }}, quota: {{ .Value | humanize1024 }}B{{ end }}.{{ end }} Reclaim database space, then disarm the alarm {{- else }} Do not disarm it until the cause is fixed{{ end }}.
           resolved: '{{ if eq $labels.alarm "NOSPACE" }}The database of etcd cluster {{ $labels.«cluster:» }} was full{{ else }}The {{ $labels.alarm }} alarm was active in etcd cluster {{ $labels.«cluster:» }}{{ end }}.'
           command: etcd-monitor diagnose
-          run_on: the host of a member of {{ $labels.«cluster:» }}, as root
+          run_on: any etcd host in {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAlarmActive.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -936,7 +936,7 @@ groups:
             {{ $labels.«cluster:» }} has {{ $value | printf "%.0f" }} keys, more than twice as many as a day ago.
           resolved: 'etcd cluster {{ $labels.«cluster:» }} had many more keys than a day before.'
           command: etcd-monitor diagnose
-          run_on: the host of a member of {{ $labels.«cluster:» }}, as root
+          run_on: any etcd host in {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerKeysGrowth.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -953,7 +953,7 @@ groups:
             {{ $labels.«cluster:» }} has {{ $value | printf "%.0f" }} more leases than an hour ago. Clients are creating leases without reusing or revoking them.
           resolved: 'Leases were piling up in etcd cluster {{ $labels.«cluster:» }}.'
           command: etcd-monitor ctl --local lease list | head -1
-          run_on: the host of a member of {{ $labels.«cluster:» }}, as root
+          run_on: any etcd host in {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLeaseExplosion.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -1029,10 +1029,10 @@ groups:
         annotations:
           summary: 'The database on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} is filling up.'
           description: >-
-            At this rate, {{ or $labels.member $labels.pod $labels.instance }} will reach its quota in about {{ $value | humanizeDuration | reReplaceAll "( .+?) .*" "$1" }}. Then {{ $labels.«cluster:» }} will reject writes.
+            At its current growth rate, {{ or $labels.member $labels.pod $labels.instance }} will reach its quota in about {{ $value | humanizeDuration | reReplaceAll "( .+?) .*" "$1" }}. Then {{ $labels.«cluster:» }} will reject writes.
           resolved: 'The database on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} was filling up.'
           command: etcd-monitor ctl --local census --live=30s
-          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
+          run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -1064,10 +1064,10 @@ groups:
         annotations:
           summary: 'The database on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} is about to reach its quota.'
           description: >-
-            {{ if $value }}At this rate, {{ or $labels.member $labels.pod $labels.instance }} will be full in about {{ $value | humanizeDuration | reReplaceAll "( .+?) .*" "$1" }}{{ else }}Recovery of {{ or $labels.member $labels.pod $labels.instance }} has not been confirmed{{ end }}. At the quota, {{ $labels.«cluster:» }} will reject writes.
+            {{ if $value }}At its current growth rate, {{ or $labels.member $labels.pod $labels.instance }} will be full in about {{ $value | humanizeDuration | reReplaceAll "( .+?) .*" "$1" }}{{ else }}Recovery of {{ or $labels.member $labels.pod $labels.instance }} has not been confirmed{{ end }}. At the quota, {{ $labels.«cluster:» }} will reject writes.
           resolved: 'The database on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} was about to reach its quota.'
           command: etcd-monitor ctl --local census --live=30s
-          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
+          run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -1087,7 +1087,7 @@ groups:
             {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.«cluster:» }} is using {{ $value | printf "%.3g" | humanizePercentage }} of its file descriptors. At 100%, it will reject connections.
           resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} was running out of file descriptors.'
           command: etcd-monitor diagnose
-          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
+          run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdFileDescriptorsNearLimit.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -1105,7 +1105,7 @@ groups:
             {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.«cluster:» }} is using {{ $value | printf "%.3g" | humanizePercentage }} of the CPUs available to it. Heartbeats will soon be late, and the cluster may lose its leader.
           resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} was short of CPU.'
           command: etcd-monitor diagnose
-          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
+          run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdCPUHigh.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -1122,7 +1122,7 @@ groups:
             At least {{ $value | printf "%.0f" }} watchers on {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.«cluster:» }} have been behind for several minutes. The member is holding their pending events in memory.
           resolved: 'Watchers on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} were not keeping up.'
           command: etcd-monitor diagnose
-          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
+          run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSlowWatchers.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -1143,7 +1143,7 @@ groups:
             {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.«cluster:» }} has {{ $value | printf "%.0f" }} watchers, more than twice as many as a day ago.
           resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} had many more watchers than a day before.'
           command: etcd-monitor diagnose
-          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
+          run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWatcherExplosion.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -1214,7 +1214,7 @@ groups:
             {{ $labels.«cluster:» }} lost at least {{ $value | printf "%.0f" }} keys within minutes. If this could be a mistake, save a snapshot now: deleted keys stay in the history only until the next compaction.
           resolved: 'The number of keys in etcd cluster {{ $labels.«cluster:» }} dropped sharply. The alert has expired, but the keys may still be missing.'
           command: etcd-monitor ctl --local snapshot save now.db
-          run_on: the host of a member of {{ $labels.«cluster:» }}, as root
+          run_on: any etcd host in {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdKeysFell.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -1233,10 +1233,10 @@ groups:
         annotations:
           summary: 'The revision of etcd cluster {{ $labels.«cluster:» }} has gone backwards.'
           description: >-
-            Within the last hour, {{ $labels.«cluster:» }} lost data or was restored. Clients with watches will miss changes until they are restarted.
+            Within the last hour, {{ $labels.«cluster:» }} lost data or was restored. Restart clients that use watches, or they will miss changes.
           resolved: 'The revision of etcd cluster {{ $labels.«cluster:» }} went backwards. The alert has expired, but clients may still need a restart.'
           command: etcd-monitor diagnose
-          run_on: the host of a member of {{ $labels.«cluster:» }}, as root
+          run_on: any etcd host in {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdRevisionWentBack.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
@@ -1274,7 +1274,7 @@ groups:
             {{ or $labels.member $labels.pod $labels.instance }} has applied as many entries as its peers in {{ $labels.«cluster:» }}, but has a lower revision. What a client reads depends on the member it is connected to.
           resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} had different data from its peers.'
           command: etcd-monitor diagnose
-          run_on: the host of {{ or $labels.instance "a member" }} of {{ $labels.«cluster:» }}, as root
+          run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDataDiffers.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
