@@ -27,10 +27,24 @@ func TestMain(m *testing.M) {
 	// This comes first, because a test binary that is started as an etcd member must not change directory again.
 	etcdtest.Main()
 
-	if err := os.Chdir("../../deploy"); err != nil {
+	if err := changeDirectory("../../deploy"); err != nil {
 		panic(err)
 	}
 	os.Exit(withScratch(m))
+}
+
+// changeDirectory also updates PWD. Without it, a program in another mount namespace cannot
+// find the path of its working directory.
+func changeDirectory(dir string) error {
+	dir, err := filepath.Abs(dir)
+	if err != nil {
+		return err
+	}
+
+	if err := os.Chdir(dir); err != nil {
+		return err
+	}
+	return os.Setenv("PWD", dir)
 }
 
 // scratch is a directory that all tests share.
