@@ -17,7 +17,7 @@ import (
 // cgroupOf returns the name of a control group for the processes of a test.
 func cgroupOf(t *testing.T) string { return fmt.Sprintf("etcd-monitor-%s-%d", t.Name(), os.Getpid()) }
 
-// enterCgroup runs a command in a new control group, so that the namespace begins there.
+// enterCgroup runs a command in a new control group, so that a script can begin a namespace there.
 const enterCgroup = `groups=/sys/fs/cgroup; [ ! -d $groups/unified ] || groups=$groups/unified
 mkdir "$groups/$0" && echo $$ >"$groups/$0/cgroup.procs" && exec "$@"`
 
@@ -31,7 +31,7 @@ func apart(t *testing.T, programs []string, script string, args ...string) []str
 			t.Skipf("*** NOT TESTED: %v ***", err)
 		}
 	}
-	flags := []string{"--mount", "--net", "--pid", "--uts", "--ipc", "--cgroup", "--fork", "--kill-child"}
+	flags := []string{"--mount", "--net", "--pid", "--uts", "--ipc", "--fork", "--kill-child"}
 	if out, err := suite.Command(t, "unshare", append(flags, "true")...).CombinedOutput(); err != nil {
 		t.Skipf("*** NOT TESTED: only root may create namespaces: %v: %s ***", err, out)
 	}

@@ -3,7 +3,7 @@
 # control plane in static pods. It has its own network without a way out, and everything that it
 # writes is in DIR. It ends with its process:
 #
-#   unshare --mount --net --pid --uts --ipc --cgroup --fork --kill-child node.sh DIR PROGRAMS ETCD ETCD-MONITOR CGROUP
+#   unshare --mount --net --pid --uts --ipc --fork --kill-child node.sh DIR PROGRAMS ETCD ETCD-MONITOR CGROUP
 #
 # A kubelet ends all pods below its cgroup that it does not know. So it gets a new one, of this
 # name, which is left behind without processes.
@@ -14,6 +14,14 @@ address=10.99.0.10
 
 hostname cp-1
 mount -t proc proc /proc
+
+# systemd mounts cgroup v2 with nsdelegate, which forbids runc to move a process out of its cgroup
+# namespace; see cgroups(7). This check makes the mistake show on other machines, too.
+if grep -E '^([^ ]+ ){3}/\.\..* - cgroup2 ' /proc/self/mountinfo; then
+  echo "the group of the pods would lie outside the kubelet's cgroup namespace" >&2
+  exit 1
+fi
+
 mkdir -p "$work"/{containerd,state,image,network}
 for dir in /etc /opt /srv /var; do
   mkdir "$work/new$dir" "$work/old$dir" -p

@@ -1,8 +1,10 @@
-#!/usr/bin/env bash
+#!/usr/bin/env -S unshare --cgroup bash
 # Boots systemd in a copy of this machine's file system, from which the real one cannot be
 # reached, with the files of DIR added:
 #
-#   unshare --mount --net --pid --uts --ipc --cgroup --fork --kill-child systemd.sh DIR
+#   unshare --mount --net --pid --uts --ipc --fork --kill-child systemd.sh DIR
+#
+# systemd takes over every control group that it sees, so the first line hides those of the machine.
 set -euo pipefail
 dir=$(cd "$1" && pwd)
 
