@@ -1,5 +1,5 @@
 # For promu build, crossbuild and tarball. Releases are built with `make
-# release`, which sets the same variables.
+# release`, which sets the same variables. See docs/releasing.md before you use both.
 go:
   # The same as in go.mod; a test compares them.
   version: 1.26

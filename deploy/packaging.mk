@@ -1,5 +1,10 @@
 # Part of the Makefile: release archives, container images and installation.
-IMAGE ?= ghcr.io/etcd-monitor/etcd-monitor
+
+# A workflow's token can write only to the packages of its repository's owner, and the name of an
+# image must be in lower case.
+REPOSITORY = $(or $(GITHUB_REPOSITORY),etcd-monitor/etcd-monitor)
+OWNER = $(shell dirname '$(REPOSITORY)' | LC_ALL=C tr A-Z a-z)
+IMAGE ?= ghcr.io/$(OWNER)/etcd-monitor
 PREFIX ?= /usr/local
 PLATFORMS = linux/amd64 linux/arm64 linux/ppc64le linux/s390x darwin/amd64 darwin/arm64 windows/amd64 windows/arm64
 
@@ -14,12 +19,25 @@ build-windows: ## build bin/etcd-monitor.exe for windows/amd64
 
 build-all: build build-linux build-windows ## run build, build-linux and build-windows
 
+# promu crossbuild sets GOOS and GOARCH, runs make PREFIX=.build/OS-ARCH build, and expects the
+# binaries of .promu.yml there (base/rootfs/builder.sh in prometheus/golang-builder). Any other
+# PREFIX is meant for make install, and a build must not write to it.
+ifneq ($(filter .build/$(GOOS)-%,$(PREFIX)),)
+build: $(PREFIX)/etcd-monitor $(PREFIX)/etcd-monitor-operator
+
+.PHONY: $(PREFIX)/etcd-monitor $(PREFIX)/etcd-monitor-operator
+$(PREFIX)/etcd-monitor $(PREFIX)/etcd-monitor-operator:
+	$(BUILD) -o $@$(if $(filter windows,$(GOOS)),.exe) ./cmd/$(@F)
+endif
+
 .PHONY: crossbuild linked-licenses tarballs release reproducible
 # The name of the builder and of the branch would make two builds of one commit differ.
 crossbuild: BUILD_USER = release
 crossbuild: BRANCH = HEAD
+# The image keeps the modes of these files, and runs as another user. The make of macOS ignores
+# .SHELLFLAGS, so the loop needs its own set -e.
 crossbuild: ## build .build/OS-ARCH/etcd-monitor for each of PLATFORMS, plus the operator for Linux
-	@for p in $(PLATFORMS); do os=$${p%/*} arch=$${p#*/} ext=; [ $$os != windows ] || ext=.exe; \
+	@set -e; umask 022; for p in $(PLATFORMS); do os=$${p%/*} arch=$${p#*/} ext=; [ $$os != windows ] || ext=.exe; \
 		echo "$$os-$$arch"; rm -rf .build/$$os-$$arch; \
 		GOOS=$$os GOARCH=$$arch $(BUILD) -o .build/$$os-$$arch/etcd-monitor$$ext ./cmd/etcd-monitor; \
 		[ $$os != linux ] || GOOS=linux GOARCH=$$arch $(BUILD) -o .build/$$os-$$arch/etcd-monitor-operator ./cmd/etcd-monitor-operator; done
@@ -61,10 +79,13 @@ test-release: ## install the packages, an archive and the module outside the che
 # The workflow for a tag calls these. They need gh, docker and helm, and GH_TOKEN.
 # GitHub creates a package as a private one: after the first release, make the image and the chart public.
 TAG ?= v$(VERSION)
-CHARTS ?= oci://ghcr.io/etcd-monitor/charts
+CHARTS ?= oci://ghcr.io/$(OWNER)/charts
 REGISTRY = $(firstword $(subst /, ,$(IMAGE)))
 REGISTRY_USER ?= $(GITHUB_ACTOR)
 IMAGE_ARCHS = amd64 arm64
+# This takes an architecture and the flags for the tags.
+pack_image = docker build -f deploy/release.Dockerfile --platform linux/$(1) --build-arg ARCH=$(1) \
+	--label org.opencontainers.image.source=https://github.com/$(REPOSITORY) $(2) .build
 
 .PHONY: check-tag publish-files publish-image publish-chart
 check-tag: ## check that TAG matches VERSION, and that the version is in the changelog and has been recorded
@@ -75,14 +96,14 @@ check-tag: export TAG := $(TAG)
 
 publish-files:
 	awk '/^## / { ours = $$2 == "$(VERSION)"; next } ours' CHANGELOG.md | \
-		sed -E 's|\]\(([^):]+)\)|](https://github.com/etcd-monitor/etcd-monitor/blob/v$(VERSION)/\1)|g' > .build/notes.md
+		sed -E 's|\]\(([^):]+)\)|](https://github.com/$(REPOSITORY)/blob/v$(VERSION)/\1)|g' > .build/notes.md
 	gh release create 'v$(VERSION)' --verify-tag --title 'v$(VERSION)' --notes-file .build/notes.md .release/*
 
-# The Dockerfile runs nothing, so no emulation is needed. The workflow attests the digest that this prints.
+# deploy/release.Dockerfile runs nothing, so no emulation is needed. The workflow attests the digest that this prints.
 publish-image:
 	echo "$$GH_TOKEN" | docker login $(REGISTRY) -u '$(REGISTRY_USER)' --password-stdin
-	for arch in $(IMAGE_ARCHS); do \
-		docker build --platform linux/$$arch --build-arg ARCH=$$arch -t $(IMAGE):$(VERSION)-$$arch .; docker push $(IMAGE):$(VERSION)-$$arch; done
+	set -e; for arch in $(IMAGE_ARCHS); do \
+		$(call pack_image,$$arch,-t $(IMAGE):$(VERSION)-$$arch); docker push $(IMAGE):$(VERSION)-$$arch; done
 	docker buildx imagetools create -t $(IMAGE):$(VERSION) -t $(IMAGE):latest $(IMAGE_ARCHS:%=$(IMAGE):$(VERSION)-%)
 	digest=$$(docker buildx imagetools inspect $(IMAGE):$(VERSION) --format '{{json .Manifest.Digest}}' | tr -d '"'); \
 		printf 'name=%s\ndigest=%s\n' '$(IMAGE)' "$$digest" | tee -a "$${GITHUB_OUTPUT:-/dev/null}"
@@ -108,12 +129,18 @@ deps-update: ## update all modules to their latest versions; review the changes 
 	$(GO) get -u ./...
 	$(GO) mod tidy
 
+# The quotes allow spaces. A leading ~/ stays outside them, because zsh and sh pass it on unexpanded.
+INSTALL_DIR = $(subst "~/,~/","$(DESTDIR)$(PREFIX)/bin")
+
+# The PATH of sudo often has no Go. Then the binary of an earlier make build is installed.
 .PHONY: install uninstall
-install: build ## copy the binary to PREFIX/bin (PREFIX=/usr/local)
-	install -D -m 0755 bin/etcd-monitor $(DESTDIR)$(PREFIX)/bin/etcd-monitor
+install: $(if $(shell command -v $(GO) 2>/dev/null),build) ## copy the binary to PREFIX/bin (PREFIX=/usr/local)
+	@[ -f bin/etcd-monitor ] || { echo "bin/etcd-monitor is missing, and Go is not in PATH: run make build first, without sudo" >&2; exit 1; }
+	umask 022 && mkdir -p $(INSTALL_DIR)
+	install -m 0755 bin/etcd-monitor $(INSTALL_DIR)/etcd-monitor
 
 uninstall: ## remove the binary from PREFIX/bin
-	rm -f $(DESTDIR)$(PREFIX)/bin/etcd-monitor
+	rm -f $(INSTALL_DIR)/etcd-monitor
 
 ENDPOINTS ?= localhost:2379
 API_PORT ?= 8080
@@ -131,7 +158,7 @@ benchmark: build ## benchmark ENDPOINTS with 10000 mixed operations
 .PHONY: docker-build docker-test docker-run docker-stop dev dev-stop
 docker-build: ## build the container image (needs docker)
 	$(MAKE) crossbuild linked-licenses PLATFORMS=linux/$(ARCH)
-	docker build --platform linux/$(ARCH) --build-arg ARCH=$(ARCH) -t $(IMAGE):$(VERSION) -t $(IMAGE):latest .
+	$(call pack_image,$(ARCH),-t $(IMAGE):$(VERSION) -t $(IMAGE):latest)
 
 docker-test: docker-build ## build the image and start both of its programs
 	docker run --rm --network none --read-only --cap-drop ALL $(IMAGE):$(VERSION) --version
@@ -145,9 +172,13 @@ docker-stop: ## stop and remove the container that docker-run started
 	docker stop etcd-monitor
 	docker rm etcd-monitor
 
+COMPOSE = ETCD_MONITOR_IMAGE=$(IMAGE) ETCD_MONITOR_VERSION=$(VERSION) docker compose -f deploy/compose.yaml
+
+# The containers read the mounted files as other users, which a checkout made with umask 077 forbids.
 dev: docker-build ## start etcd, the exporter, Prometheus, Alertmanager and Grafana in Docker
-	ETCD_MONITOR_VERSION=$(VERSION) docker compose -f deploy/compose.yaml up -d
+	find deploy/compose deploy/grafana dashboards rules/*.rules.yml ! -perm -044 -exec chmod go+rX {} +
+	$(COMPOSE) up -d
 	@echo "status http://localhost:8080  Prometheus http://localhost:9090  Alertmanager http://localhost:9093  Grafana http://localhost:3000 (admin, admin)"
 
 dev-stop: ## stop the dev containers and remove their data
-	ETCD_MONITOR_VERSION=$(VERSION) docker compose -f deploy/compose.yaml down -v
+	$(COMPOSE) down -v

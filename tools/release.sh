@@ -7,6 +7,9 @@
 #   tools/release.sh sboms DIR PLATFORM...      a bill of materials for each program
 #   tools/release.sh chart DIR
 #
+# The image needs only the licences, so that step also works on macOS and without .git. The others
+# need a clone and GNU's programs.
+#
 # A commit gives the same bytes on any machine with the same version of Go: files come from git's
 # list, in order, with the time of the commit and without the owner and the umask of the builder.
 set -euo pipefail
@@ -14,15 +17,27 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 umask 022
 
 version=$(cat VERSION)
-SOURCE_DATE_EPOCH=$(git log -1 --format=%ct)
-export SOURCE_DATE_EPOCH LC_ALL=C TZ=UTC
+export LC_ALL=C TZ=UTC
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
+
+# readdress PATH... makes files name the image, the chart and the repository of whoever publishes them,
+# with the defaults of deploy/packaging.mk. Links to the manual stay, to match those in the binary.
+readdress() {
+  local repository=${GITHUB_REPOSITORY:-etcd-monitor/etcd-monitor} owner
+  owner=$(dirname "$repository" | tr A-Z a-z)
+
+  find "$@" -type f -not -name '*.png' -exec sed -E -i \
+    -e "s#ghcr\.io/etcd-monitor/etcd-monitor#${IMAGE:-ghcr.io/$owner/etcd-monitor}#g" \
+    -e "s#oci://ghcr\.io/etcd-monitor/charts#${CHARTS:-oci://ghcr.io/$owner/charts}#g" \
+    -e "s#(https://github\.com/|--repo )etcd-monitor/etcd-monitor(/releases|]|\$)#\1$repository\2#g" {} +
+}
 
 # copy_tracked DIR PATH... copies what git knows of these paths, without the sources and data of tests.
 copy_tracked() {
   mkdir -p "$1"
   git ls-files -z -- "${@:2}" | grep -zvE '\.go$|/testdata/|^rules/(tests|exporter|native)/|/\.helmignore$' | tar --null -T - -cf - | tar -C "$1" -xf -
+  readdress "$1"
 }
 
 # normalize DIR gives its files the same modes and times on every machine.
@@ -53,8 +68,11 @@ licenses() {
     # The standard library has the same licence as this module. The file in GOROOT depends on how Go
     # was installed: distributions move it, and on GitHub's runners it is executable.
     cp "$(go list -m -f '{{.Dir}}' golang.org/x/sys)/LICENSE" "$dir/go.LICENSE.txt"
-    normalize "$dir"
   done
+
+  # The image keeps the modes of its files, and those of the checkout depend on a umask.
+  cp LICENSE .build/licenses
+  chmod -R u=rwX,go=rX .build/licenses
 }
 
 archives() {
@@ -85,6 +103,7 @@ packages() {
   for name in etcd-monitor.service etcd-backup.service; do
     unit "$name" >"$work/$name"
   done
+  readdress "$work"
   copy_tracked "$work/doc" LICENSE README.md CHANGELOG.md CONTRIBUTING.md SECURITY.md config.example.yaml rules dashboards docs deploy
   cp -r .build/licenses/linux "$work/doc/licenses"
 
@@ -124,7 +143,12 @@ chart() {
 }
 
 case ${1:-} in
-licenses | archives | packages | sboms | chart) "$@" ;;
+licenses) "$@" ;;
+archives | packages | sboms | chart)
+  SOURCE_DATE_EPOCH=$(git log -1 --format=%ct)
+  export SOURCE_DATE_EPOCH
+  "$@"
+  ;;
 *)
   echo "usage: tools/release.sh licenses|archives|packages|sboms|chart ARGUMENTS, as in its first lines" >&2
   exit 2

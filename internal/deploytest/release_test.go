@@ -131,7 +131,10 @@ func TestReleasePlatformOfBills(t *testing.T) {
 func TestReleaseChart(t *testing.T) {
 	dir := t.TempDir()
 	runIn(t, dir, nil, "tar", "-xf", released(t, "etcd-monitor-"+ourVersion(t)+".tgz"))
-	runIn(t, ".", nil, "diff", "--recursive", "--exclude=.helmignore", "helm/etcd-monitor", filepath.Join(dir, "etcd-monitor"))
+
+	// These lines name whoever publishes the chart, which TestForkReleaseNamesItsImage checks.
+	const addresses = `--ignore-matching-lines=^home: \|^sources: \|^  repository: \|eq $repository `
+	runIn(t, ".", nil, "diff", "--recursive", "--exclude=.helmignore", addresses, "helm/etcd-monitor", filepath.Join(dir, "etcd-monitor"))
 }
 
 // TestReleaseGoInstall installs the last commit as a tagged module, from a clone that stands in for GitHub.

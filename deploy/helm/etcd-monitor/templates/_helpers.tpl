@@ -27,7 +27,7 @@ envFrom:
 {{- define "etcd-monitor.image" -}}
 {{- $repository := .Values.image.repository }}
 {{- if and .Values.global.imageRegistry (eq $repository "ghcr.io/etcd-monitor/etcd-monitor") }}
-{{- $repository = print (trimSuffix "/" .Values.global.imageRegistry) (trimPrefix "ghcr.io" $repository) }}
+{{- $repository = print (trimSuffix "/" .Values.global.imageRegistry) (regexFind "/.*" $repository) }}
 {{- end }}
 {{- $repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}
 {{- end }}
