@@ -1,5 +1,5 @@
-# The whole system in docker, for trials and development: `make dev` starts it,
-# `make dev-stop` stops it. It has three etcd members, etcd-monitor, Prometheus with
+# The whole system in docker, for trials and development: `docker compose up` or `make dev`
+# starts it, `make dev-stop` stops it. It has three etcd members, etcd-monitor, Prometheus with
 # the bundled rules, Alertmanager, which sends alerts to etcd-monitor, Pushgateway,
 # and Grafana with the bundled dashboards. Nothing is encrypted, only Grafana has a
 # login (admin, admin), and ports are open on this host only.
@@ -26,7 +26,7 @@ services:
       ETCD_ADVERTISE_CLIENT_URLS: http://etcd-1:2379
       ETCD_INITIAL_ADVERTISE_PEER_URLS: http://etcd-1:2380
     volumes: [etcd-1:/data]
-    ports: ["127.0.0.1:2379:2379"]
+    ports: ["127.0.0.1:${DEV_ETCD_PORT:-2379}:2379"]
   etcd-2:
     <<: *etcd
     hostname: etcd-2
@@ -47,12 +47,23 @@ services:
     volumes: [etcd-3:/data]
 
   etcd-monitor:
-    image: ghcr.io/etcd-monitor/etcd-monitor:${ETCD_MONITOR_VERSION:-latest}
+    # Compose builds the image if it can neither find nor pull it:
+    # https://docs.docker.com/reference/compose-file/build/#using-build-and-image
+    image: ${ETCD_MONITOR_IMAGE-ghcr.io/etcd-monitor/etcd-monitor}:${ETCD_MONITOR_VERSION:-latest}
+    build:
+      context: ..
     restart: unless-stopped
     read_only: true
     cap_drop: [ALL]
     security_opt: ["no-new-privileges:true"]
-    command: ["--endpoints=http://etcd-1:2379,http://etcd-2:2379,http://etcd-3:2379"]
+    command: [--config.file=/etc/etcd-monitor/etcd-monitor.yml]
+    # The commands in alerts name this file or none, and some of them write a snapshot.
+    volumes:
+      - ./compose/etcd-monitor.yml:/etc/etcd-monitor/etcd-monitor.yml:ro
+    environment:
+      ETCD_MONITOR_CONFIG_FILE: /etc/etcd-monitor/etcd-monitor.yml
+    tmpfs: [/tmp]
+    working_dir: /tmp
     ports: ["127.0.0.1:8080:8080", "127.0.0.1:9093:9093"] # the second is Alertmanager
 
   prometheus:
