@@ -17,6 +17,7 @@ import (
 	"github.com/alecthomas/kingpin/v2"
 
 	"github.com/etcd-monitor/etcd-monitor/benchmark"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/disk"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
@@ -127,7 +128,7 @@ func (f *benchmarkFlags) store(r printable) error {
 		if err := errors.Join(r.WriteJSON(tmp), tmp.Chmod(0o644), tmp.Close()); err != nil {
 			return err
 		}
-		return os.Rename(tmp.Name(), f.output)
+		return disk.Rename(tmp.Name(), f.output)
 	})
 }
 

@@ -1,4 +1,5 @@
-// Package disk reports the space of file systems, and what must stay free on them.
+// Package disk reports the space of file systems, and what must stay free on them. It also hides
+// how systems differ in renaming and removing files.
 package disk
 
 // A member of etcd dies if it cannot write, and creates its log in files of 64 MB. The disk of a

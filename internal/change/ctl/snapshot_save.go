@@ -175,7 +175,7 @@ func (s *snapshotSave) destination(c config.Cluster) (backend backup.Backend, na
 		return backend, name, named, err
 	}
 
-	if strings.HasSuffix(s.file, "/") {
+	if strings.HasSuffix(filepath.ToSlash(s.file), "/") {
 		if err := os.Mkdir(s.file, 0o755); err != nil && !errors.Is(err, fs.ErrExist) {
 			return nil, "", false, err
 		}

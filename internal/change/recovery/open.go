@@ -3,11 +3,11 @@ package recovery
 import (
 	"bytes"
 	"context"
-	"errors"
 	"fmt"
 	"os"
-	"syscall"
+	"slices"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/disk"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops/snapshot"
@@ -47,7 +47,8 @@ func Open(ctx context.Context, site platform.Site, directories, backups []string
 
 // Close removes the temporary copies.
 func (f *Files) Close() {
-	for _, done := range f.cleanup {
+	// The first directory contains the others, and Windows does not remove it while they are open.
+	for _, done := range slices.Backward(f.cleanup) {
 		done()
 	}
 }
@@ -99,7 +100,7 @@ func (f *Files) readBackup(ctx context.Context, name string) (*Source, error) {
 	if contents.Copied {
 		s.Kind = DatabaseFile
 	}
-	if errors.Is(err, syscall.ENOSPC) {
+	if disk.Full(err) {
 		return nil, fmt.Errorf("%s: too little space in %s to unpack or copy it: set TMPDIR to another directory", name, os.TempDir())
 	}
 	if datadir.Unreadable(err) {

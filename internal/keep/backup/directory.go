@@ -11,6 +11,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/disk"
 )
 
 const (
@@ -55,8 +57,11 @@ func At(path string) Directory {
 // metaCharacters begin the parts of a pattern that match more than themselves.
 const metaCharacters = `*?[`
 
+// escape returns the pattern that matches only that path. It uses brackets, because a backslash
+// separates directories on Windows, and escapes nothing there.
 func escape(name string) string {
-	return strings.NewReplacer(`\`, `\\`, `*`, `\*`, `?`, `\?`, `[`, `\[`).Replace(name)
+	escaped := strings.NewReplacer(`\`, `\\`, `*`, `[*]`, `?`, `[?]`, `[`, `[[]`).Replace(filepath.ToSlash(name))
+	return filepath.FromSlash(escaped)
 }
 
 // Of returns the directory of a file, and its name there.
@@ -125,7 +130,7 @@ func (d Directory) walk(ctx context.Context) ([]File, []Note, error) {
 // matches returns the files and directories that match the pattern. As in many shells, **
 // stands for any number of directories, including none.
 func (d Directory) matches() ([]string, error) {
-	before, after, deep := strings.Cut(d.pattern, "**/")
+	before, after, deep := strings.Cut(filepath.ToSlash(d.pattern), "**/")
 	if !deep {
 		return filepath.Glob(filepath.Join(escape(d.root), d.pattern))
 	}
@@ -180,7 +185,7 @@ func (d Directory) Put(_ context.Context, name string, r io.Reader, size int64) 
 
 // Remove implements [Backend].
 func (d Directory) Remove(_ context.Context, name string) error {
-	if err := os.Remove(d.Path(name)); !errors.Is(err, fs.ErrNotExist) {
+	if err := disk.Remove(d.Path(name)); !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	return nil

@@ -1,4 +1,4 @@
-//go:build linux || darwin || freebsd || netbsd || openbsd || dragonfly
+//go:build unix
 
 package backup
 
@@ -11,6 +11,26 @@ import (
 // lock locks a file for this process until the file is closed or the process
 // ends. It returns an error at once if another process holds the lock.
 func lock(f *os.File) error { return syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB) }
+
+// claim reserves a file or directory for removal until the result is closed. It fails if a process
+// has locked it.
+func claim(path string) (*os.File, error) {
+	f, err := os.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	if err := lock(f); err != nil {
+		return nil, errors.Join(err, f.Close())
+	}
+	return f, nil
+}
+
+// release calls change, which renames or removes a locked file, and closes the file. The lock lasts
+// until then, so that no other process takes the file for a stale one.
+func release(f *os.File, change func() error) error {
+	err := change()
+	return errors.Join(err, f.Close())
+}
 
 // InUse reports whether a file is the database of a running member, which locks it.
 func InUse(name string) bool {

@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"strings"
 	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/disk"
 )
 
 // partSuffix ends the names of files that are still being written.
@@ -71,16 +73,18 @@ func lockedTempDir(directory, base, prefix string) (path string, done func(), er
 		return "", nil, err
 	}
 
-	d, err := os.Open(path)
-	if err == nil {
-		err = lock(d)
+	remove := func() error {
+		return keepingTime(at, base, func() error { return os.RemoveAll(path) })
 	}
+	d, err := os.Open(path)
+	if err != nil {
+		return "", nil, errors.Join(err, remove())
+	}
+	done = func() { _ = release(d, remove) } // If this fails, the next run removes it.
+
+	err = lock(d)
 	if err == nil {
 		_, err = os.Stat(path)
-	}
-	done = func() {
-		_ = keepingTime(at, base, func() error { return os.RemoveAll(path) }) // if this fails, the next run removes it
-		_ = d.Close()
 	}
 	if err != nil {
 		done()
@@ -100,13 +104,11 @@ func removeStale(directory, prefix string) {
 		if !strings.HasPrefix(e.Name(), prefix) || !strings.HasSuffix(e.Name(), partSuffix) || !e.Type().IsRegular() && !e.IsDir() {
 			continue
 		}
-		f, err := os.Open(filepath.Join(directory, e.Name()))
+		f, err := claim(filepath.Join(directory, e.Name()))
 		if err != nil {
 			continue
 		}
-		if err := lock(f); err == nil {
-			_ = os.RemoveAll(f.Name())
-		}
+		_ = os.RemoveAll(f.Name())
 		_ = f.Close()
 	}
 }
@@ -117,30 +119,18 @@ func (p *Part) Publish() error {
 	if err := p.Sync(); err != nil {
 		return err
 	}
-	if err := os.Rename(p.Name(), p.name); err != nil {
+
+	rename := func() error { return disk.Rename(p.Name(), p.name) }
+	if err := release(p.File, rename); err != nil {
 		return err
 	}
-
-	closeErr := p.Close()
-	syncErr := syncDirectory(filepath.Dir(p.name))
-	return errors.Join(closeErr, syncErr)
+	return disk.SyncDirectory(filepath.Dir(p.name))
 }
 
 // Discard removes the file unless it was published.
 func (p *Part) Discard() {
-	if err := p.Close(); err == nil { // otherwise Publish has closed it
-		_ = os.Remove(p.Name())
-	}
-}
-
-// syncDirectory makes sure that a new name survives a crash.
-func syncDirectory(name string) error {
-	d, err := os.Open(name)
-	if err != nil {
-		return err
-	}
-	err = d.Sync()
-	return errors.Join(err, d.Close())
+	// This fails after Publish, as nothing has the temporary name. After any other failure, the next run removes the file.
+	_ = release(p.File, func() error { return disk.Remove(p.Name()) })
 }
 
 // Remove removes a backup and its record. The backup goes first, because a record

@@ -2,8 +2,13 @@ package backup
 
 import (
 	"os"
+	"path/filepath"
+	"strings"
 	"sync"
 	"testing"
+	"time"
+
+	"go.etcd.io/bbolt"
 )
 
 // TestTempDirsAtOnce: a directory that is not locked yet looks stale to the other callers.
@@ -26,4 +31,83 @@ func TestTempDirsAtOnce(t *testing.T) {
 		})
 	}
 	callers.Wait()
+}
+
+// Nobody has the files in a directory open all the time, so its lock must protect them.
+func TestTempDirLastsUntilDone(t *testing.T) {
+	parent := t.TempDir()
+	first, firstDone, err := TempDir(parent, "work")
+	if err != nil {
+		t.Fatal(err)
+	}
+	file := filepath.Join(first, "db")
+	put(t, file, 500, time.Now())
+
+	_, secondDone, err := TempDir(parent, "work")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := os.Stat(file); err != nil {
+		t.Errorf("the second caller has removed the work of the first: %v", err)
+	}
+
+	firstDone()
+	secondDone()
+	if left, err := os.ReadDir(parent); err != nil || len(left) > 0 {
+		t.Errorf("left behind: %v, %v", left, err)
+	}
+}
+
+func TestBackupIsChangedWhileItIsRead(t *testing.T) {
+	at := At(t.TempDir())
+	for name, change := range map[string]func() error{
+		"replace": func() error { return at.Put(t.Context(), "a.db", strings.NewReader("new"), 3) },
+		"remove":  func() error { return at.Remove(t.Context(), "a.db") },
+	} {
+		put(t, at.Path("a.db"), 500, time.Now())
+		content, err := at.Open(t.Context(), "a.db")
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		var reader sync.WaitGroup
+		reader.Go(func() {
+			time.Sleep(100 * time.Millisecond)
+			content.Close()
+		})
+		if err := change(); err != nil {
+			t.Errorf("%s: %v", name, err)
+		}
+		reader.Wait()
+	}
+}
+
+func TestFailedPutLeavesNothing(t *testing.T) {
+	at := At(t.TempDir())
+	if err := os.Mkdir(at.Path("taken"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+
+	if err := at.Put(t.Context(), "taken", strings.NewReader("new"), 3); err == nil {
+		t.Error("a directory was replaced")
+	}
+	if left, err := os.ReadDir(at.root); err != nil || len(left) != 1 {
+		t.Errorf("want only the directory: %v, %v", left, err)
+	}
+}
+
+func TestDatabaseInUse(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "db")
+	db, err := bbolt.Open(file, 0o600, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !InUse(file) {
+		t.Error("an open database is not in use")
+	}
+
+	db.Close()
+	if InUse(file) {
+		t.Error("a closed database is in use")
+	}
 }

@@ -2,11 +2,10 @@ package snapshot
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"syscall"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/disk"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 )
 
@@ -46,7 +45,7 @@ func Check(ctx context.Context, file, work string, minFree int64) (backup.Record
 		defer done()
 		err = testRestore(&r, database, work, minFree)
 	}
-	if errors.Is(err, syscall.ENOSPC) {
+	if disk.Full(err) {
 		r.ProvenAt = proven // there was no new test, and the backup is the same
 	}
 	return r, err

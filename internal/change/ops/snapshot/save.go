@@ -12,9 +12,9 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
-	"syscall"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/disk"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
@@ -84,7 +84,7 @@ func Save(ctx context.Context, o Options, file string) (backup.Record, error) {
 		if !o.Unproven {
 			err := testRestore(&r, part.Name(), o.Work, o.MinFree)
 			switch {
-			case errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT): // better than having no backup
+			case disk.Full(err): // better than having no backup
 				o.notice("the backup was not tested: " + err.Error())
 			case err != nil:
 				return r, err

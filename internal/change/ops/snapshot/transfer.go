@@ -11,6 +11,7 @@ import (
 	"path"
 	"path/filepath"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/disk"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 )
 
@@ -86,7 +87,7 @@ func Download(ctx context.Context, backend backup.Backend, name, directory strin
 		err = backup.CopyRecord(ctx, backend, name, file)
 	}
 	if err != nil { // the next attempt would refuse to replace the file
-		return "", errors.Join(err, os.Remove(file))
+		return "", errors.Join(err, disk.Remove(file))
 	}
 	return file, nil
 }
