@@ -1,10 +1,12 @@
 package logging
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"os"
 	"path/filepath"
+	"runtime"
 
 	"gopkg.in/natefinch/lumberjack.v2"
 )
@@ -33,7 +35,40 @@ func (f File) Open() (io.WriteCloser, error) {
 	if err := file.Close(); err != nil {
 		return nil, fmt.Errorf("log file: %w", err)
 	}
-	return &lumberjack.Logger{
+
+	rotated := &lumberjack.Logger{
 		Filename: f.Path, MaxSize: f.MaxSize, MaxBackups: f.MaxBackups, MaxAge: f.MaxDays, Compress: f.Compress,
-	}, nil
+	}
+	if runtime.GOOS == "windows" {
+		return lateRotation{rotated}, nil
+	}
+	return rotated, nil
+}
+
+// lateRotation lets a full file grow until it can be rotated. Windows does not rename a file that
+// somebody is reading, and lumberjack would drop every line meanwhile.
+type lateRotation struct{ *lumberjack.Logger }
+
+func (l lateRotation) Write(line []byte) (int, error) {
+	n, rotateErr := l.Logger.Write(line)
+	if rotateErr == nil || n > 0 {
+		return n, rotateErr
+	}
+
+	n, err := appendTo(l.Filename, line)
+	if err != nil {
+		return n, errors.Join(rotateErr, err)
+	}
+	return n, nil
+}
+
+// appendTo adds text to a file, which it creates if necessary.
+func appendTo(path string, text []byte) (int, error) {
+	file, err := os.OpenFile(path, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
+	if err != nil {
+		return 0, err
+	}
+
+	n, err := file.Write(text)
+	return n, errors.Join(err, file.Close())
 }

@@ -63,3 +63,33 @@ func TestInvalidFile(t *testing.T) {
 		t.Errorf("a directory instead of a file: %v", err)
 	}
 }
+
+// Windows does not rename a file that somebody is following.
+func TestNoLineIsLostWhileFileIsRead(t *testing.T) {
+	dir := t.TempDir()
+	path := filepath.Join(dir, "app.log")
+	f, err := File{Path: path, MaxSize: 1}.Open()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer f.Close()
+	reader, err := os.Open(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	line := make([]byte, 400<<10)
+	for range 3 {
+		if _, err := f.Write(line); err != nil {
+			t.Error(err)
+		}
+	}
+
+	reader.Close()
+	if _, err := f.Write(line); err != nil {
+		t.Error(err)
+	}
+	if files, err := os.ReadDir(dir); err != nil || len(files) != 2 {
+		t.Errorf("want the log and one rotated file: %v, %v", files, err)
+	}
+}
