@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"os"
 	"slices"
-	"syscall"
 	"time"
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
@@ -149,16 +148,6 @@ func (c *Cluster) unlockKilledUndelete(ctx context.Context, host string) error {
 		}
 	}
 	return nil
-}
-
-// processRuns returns false only if there is certainly no process with that ID.
-func processRuns(pid int) bool {
-	p, err := os.FindProcess(pid)
-	if err != nil {
-		return true
-	}
-	defer func() { _ = p.Release() }()
-	return !errors.Is(p.Signal(syscall.Signal(0)), os.ErrProcessDone)
 }
 
 // put writes the key if it does not exist.

@@ -1,0 +1,16 @@
+package ops
+
+import (
+	"math"
+	"os"
+	"testing"
+)
+
+func TestProcessRuns(t *testing.T) {
+	if !processRuns(os.Getpid()) {
+		t.Error("this process does not run")
+	}
+	if processRuns(math.MaxInt32) {
+		t.Error("a process runs with an ID that no system gives out")
+	}
+}
