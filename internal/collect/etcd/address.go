@@ -99,6 +99,7 @@ func DialHost(ctx context.Context, via config.Network, d *net.Dialer, network, a
 		return via.Dial(ctx, d, network, address)
 	}
 
+	d = withPromptRefusals(d)
 	conn, err := d.DialContext(ctx, network, address)
 	if host, port, _ := net.SplitHostPort(address); err != nil && host == "localhost" {
 		if other, no := d.DialContext(ctx, network, net.JoinHostPort("::1", port)); no == nil {
