@@ -3,14 +3,17 @@
     Builds etcd-monitor on Windows, like the Makefile on other systems.
 .DESCRIPTION
     Commands: build, build-all, clean, deps, deps-update, test, coverage, fmt,
-    run, benchmark, help. Tests that start real etcd members need POSIX signals,
-    so `test` and `coverage` skip them.
+    run, benchmark, help.
 
-    This script is tested with PowerShell on Linux, but not on Windows itself.
+    `test` and `coverage` run only the packages whose tests are known to pass on
+    Windows. For the others, run `make test` on Linux or in WSL.
+
+    This script is written for Windows PowerShell 5.1 and later. It is tested with
+    PowerShell 7 on Linux, but not on Windows itself.
 .EXAMPLE
     .\build.ps1 -Command build
 .EXAMPLE
-    .\build.ps1 -Command run -Endpoints localhost:2379
+    .\build.ps1 -Command run -Endpoints etcd-1:2379,etcd-2:2379
 #>
 [CmdletBinding()]
 param(
@@ -21,35 +24,73 @@ param(
     [string]$Platform = 'windows',
     [ValidateSet('amd64', 'arm64')]
     [string]$Arch = 'amd64',
-    [string]$Version = (Get-Content (Join-Path $PSScriptRoot 'VERSION') -TotalCount 1),
-    [string]$Endpoints = 'localhost:2379',
+    # The default is the content of the file VERSION.
+    [string]$Version,
+    [string[]]$Endpoints = 'localhost:2379',
     [int]$ApiPort = 8080
 )
 
 Set-StrictMode -Version Latest
 $ErrorActionPreference = 'Stop'
-Set-Location $PSScriptRoot
 
-# Invoke-Go runs go and ends the script with its exit code if that is not 0.
-function Invoke-Go {
-    & go @args
+# This cannot be the parameter's default, where Windows PowerShell does not always know the script's directory.
+if (-not $Version) {
+    $Version = Get-Content -LiteralPath (Join-Path $PSScriptRoot 'VERSION') -TotalCount 1
+}
+
+# make test-wine runs the tests of these packages as Windows programs.
+$TestedPackages = @(
+    './benchmark'
+    './collector'
+    './internal/base/logging'
+    './internal/cluster'
+    './internal/collect/membermetrics'
+    './internal/judge/cause'
+    './internal/judge/check'
+    './internal/judge/space'
+    './internal/keep/store'
+)
+
+function Test-Program([string]$Name) {
+    [bool](Get-Command $Name -CommandType Application -ErrorAction Ignore)
+}
+
+# Invoke-Program ends the script with the exit code of a program if that is not 0.
+function Invoke-Program([string]$Name, [string[]]$Arguments) {
+    # If the output is redirected, Windows PowerShell would treat any line on standard error as fatal.
+    $ErrorActionPreference = 'Continue'
+    & $Name @Arguments
     if ($LASTEXITCODE -ne 0) { exit $LASTEXITCODE }
 }
 
-function Get-Git {
+function Invoke-Go {
+    if (-not (Test-Program go)) { throw 'Go is not installed, or not in the PATH.' }
+
+    Invoke-Program go $args
+}
+
+# Read-Git must not be called Get-Git, which PowerShell would run in place of a missing git.
+function Read-Git {
+    if (-not (Test-Program git)) { return 'unknown' }
+
     # A source archive has no repository. Windows PowerShell would treat git's complaint as fatal.
     $ErrorActionPreference = 'Continue'
     $out = & git @args 2>$null
     if ($LASTEXITCODE -eq 0) { "$out" } else { 'unknown' }
 }
 
+function Invoke-Tests {
+    Write-Host "Testing only the $($TestedPackages.Count) packages known to pass on Windows. For all tests, run make test on Linux or in WSL."
+    Invoke-Go test -short @args @TestedPackages
+}
+
 function Build([string]$Os, [string]$Cpu, [string]$Output) {
     $v = 'github.com/prometheus/common/version'
-    $date = Get-Git log -1 --format=%cd --date=format:%Y%m%d-%H:%M:%S
+    $date = Read-Git log -1 --format=%cd --date=format:%Y%m%d-%H:%M:%S
     # A space would split the linker flag.
     $user = "$env:USERNAME@$env:COMPUTERNAME" -replace '\s', '_'
-    $ldflags = "-s -w -X $v.Version=$Version -X $v.Revision=$(Get-Git rev-parse HEAD) " +
-        "-X $v.Branch=$(Get-Git rev-parse --abbrev-ref HEAD) " +
+    $ldflags = "-s -w -X $v.Version=$Version -X $v.Revision=$(Read-Git rev-parse HEAD) " +
+        "-X $v.Branch=$(Read-Git rev-parse --abbrev-ref HEAD) " +
         "-X $v.BuildUser=$user -X $v.BuildDate=$date"
     $before = $env:GOOS, $env:GOARCH, $env:CGO_ENABLED
     try {
@@ -65,34 +106,41 @@ function Build([string]$Os, [string]$Cpu, [string]$Output) {
 
 function Get-Binary([string]$Os) { if ($Os -eq 'windows') { 'bin/etcd-monitor.exe' } else { "bin/etcd-monitor-$Os-$Arch" } }
 
-# Invoke-Monitor builds etcd-monitor for this operating system, runs it and exits with its exit code.
+# Invoke-Monitor builds etcd-monitor for this operating system and runs it.
 function Invoke-Monitor([string[]]$Flags) {
     $os = Invoke-Go env GOHOSTOS
     $binary = Get-Binary $os
     Build $os $Arch $binary
 
-    & "./$binary" "--endpoints=$Endpoints" @Flags
-    exit $LASTEXITCODE
+    $list = $Endpoints -join ','
+    Invoke-Program "./$binary" (@("--endpoints=$list") + $Flags)
 }
 
-switch ($Command) {
-    'build' { Build $Platform $Arch (Get-Binary $Platform) }
-    'build-all' { foreach ($os in 'windows', 'linux', 'darwin') { Build $os $Arch (Get-Binary $os) } }
-    'clean' {
-        foreach ($path in 'bin', '.build', 'coverage.out', 'coverage.html') {
-            if (Test-Path $path) { Remove-Item -Recurse -Force $path }
+# A script shares the current directory with the prompt that calls it.
+Push-Location -LiteralPath $PSScriptRoot
+try {
+    switch ($Command) {
+        'build' { Build $Platform $Arch (Get-Binary $Platform) }
+        'build-all' { foreach ($os in 'windows', 'linux', 'darwin') { Build $os $Arch (Get-Binary $os) } }
+        'clean' {
+            foreach ($path in 'bin', '.build', 'coverage.out', 'coverage.html') {
+                if (Test-Path $path) { Remove-Item -Recurse -Force $path }
+            }
         }
+        'deps' { Invoke-Go mod download; Invoke-Go mod verify }
+        'deps-update' { Invoke-Go get -u ./...; Invoke-Go mod tidy }
+        'test' { Invoke-Tests }
+        'coverage' {
+            Invoke-Tests -coverprofile coverage.out
+            Invoke-Go tool cover -html coverage.out -o coverage.html
+            Invoke-Go tool cover -func coverage.out
+        }
+        'fmt' { Invoke-Go fmt ./... }
+        'run' { Invoke-Monitor "--api-port=$ApiPort" }
+        'benchmark' { Invoke-Monitor '--run-benchmark', '--benchmark-type=mixed', '--benchmark-ops=10000' }
+        'help' { Get-Help $PSCommandPath -Detailed }
     }
-    'deps' { Invoke-Go mod download; Invoke-Go mod verify }
-    'deps-update' { Invoke-Go get -u ./...; Invoke-Go mod tidy }
-    'test' { Invoke-Go test -short ./... }
-    'coverage' {
-        Invoke-Go test -short -coverprofile coverage.out ./...
-        Invoke-Go tool cover -html coverage.out -o coverage.html
-        Invoke-Go tool cover -func coverage.out
-    }
-    'fmt' { Invoke-Go fmt ./... }
-    'run' { Invoke-Monitor "--api-port=$ApiPort" }
-    'benchmark' { Invoke-Monitor '--run-benchmark', '--benchmark-type=mixed', '--benchmark-ops=10000' }
-    'help' { Get-Help $PSCommandPath -Detailed }
+}
+finally {
+    Pop-Location
 }

@@ -11,7 +11,6 @@ import (
 	"debug/buildinfo"
 	"io"
 	"net"
-	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -67,16 +66,8 @@ func TestPowerShellInCheckout(t *testing.T) {
 		etcdtest.OK(t, cmd.Start())
 		t.Cleanup(func() { _ = cmd.Wait() })
 
-		etcdtest.Eventually(t, 10*time.Minute, "the exporter has been built and reports a quorum", func() bool {
-			response, err := http.Get("http://" + address + "/metrics")
-			if err != nil {
-				return false
-			}
-			defer response.Body.Close()
-
-			metrics, err := io.ReadAll(response.Body)
-			return err == nil && bytes.Contains(metrics, []byte(`etcd_monitor_cluster_has_quorum{cluster="default"} 1`))
-		})
+		// The script builds the exporter first.
+		awaitSample(t, 10*time.Minute, address, `etcd_monitor_cluster_has_quorum{cluster="default"} 1`)
 	})
 
 	t.Run("benchmark", func(t *testing.T) {
@@ -94,7 +85,7 @@ func TestPowerShellInCheckout(t *testing.T) {
 		if testing.Short() {
 			t.Skip("takes many minutes: make test-powershell runs it without SHORT=1")
 		}
-		p.checkSlowCommands(t, "collector")
+		p.checkSlowCommands(t)
 	})
 
 	t.Run("clean", func(t *testing.T) {
@@ -117,7 +108,7 @@ func TestPowerShellInCheckout(t *testing.T) {
 // TestPowerShellInSmallModule covers the slow commands cheaply, and without a git repository.
 func TestPowerShellInSmallModule(t *testing.T) {
 	suite.Alone(t)
-	smallModule(t).checkSlowCommands(t, "sum")
+	smallModule(t).checkSlowCommands(t)
 }
 
 // TestPowerShellUpdatesModules uses a directory as the module proxy, because the project's own updates would need the internet.
@@ -141,7 +132,7 @@ func TestPowerShellUpdatesModules(t *testing.T) {
 		p.write(t, versions+version+".info", `{"Version": "`+version+`"}`)
 	}
 	p.write(t, "go.mod", p.read(t, "go.mod")+"require example.com/library v1.0.0\n")
-	p.write(t, "sum/library.go", `package sum; import _ "example.com/library"`)
+	p.write(t, "internal/cluster/library.go", `package sum; import _ "example.com/library"`)
 
 	p.succeeds(t, "deps-update")
 	includes(t, p.read(t, "go.mod"), "example.com/library v1.1.0")
@@ -158,7 +149,7 @@ func TestPowerShellReportsFailures(t *testing.T) {
 	}{
 		{commands: "build build-all run benchmark fmt", file: "cmd/etcd-monitor/bad.go", text: "package main; func", want: "bad.go", code: 1},
 		{commands: "deps deps-update", file: "go.mod", text: "nonsense here", want: "nonsense", code: 1},
-		{commands: "test coverage", file: "sum/sum.go", text: "package sum; func Two() int { return 3 }", want: "FAIL: TestTwo", code: 1},
+		{commands: "test coverage", file: "internal/cluster/sum.go", text: "package sum; func Two() int { return 3 }", want: "FAIL: TestTwo", code: 1},
 		{commands: "run benchmark", want: "built bin/", code: 7},
 		{commands: "nonsense", want: "nonsense", code: 1},
 	} {
@@ -177,6 +168,31 @@ func TestPowerShellReportsFailures(t *testing.T) {
 				includes(t, string(out), test.want)
 			})
 		}
+	}
+}
+
+func TestPowerShellAtThePrompt(t *testing.T) {
+	suite.Alone(t)
+	p := smallModule(t)
+	p.write(t, "cmd/etcd-monitor/main.go", `package main; import "os"; func main() { println(os.Args[1]) }`)
+	run := "& $script run -Arch " + runtime.GOARCH
+
+	for _, test := range []struct{ name, line, want string }{
+		{name: "list", line: run + " -Endpoints a:1,http://b:2", want: "--endpoints=a:1,http://b:2\n"},
+		{name: "quoted list", line: run + " -Endpoints 'a:1,b:2'", want: "--endpoints=a:1,b:2\n"},
+		{name: "no git", line: `$env:PATH = "$(go env GOROOT)/bin"; ` + run, want: "built bin/"},
+		{name: "no go", line: `$env:PATH = ''; try { & $script } catch { "$_" }; exit 0`, want: "Go is not installed"},
+		{name: "directory", line: `$before = "$PWD"; ` + run + `; "stayed: $($before -eq $PWD)"`, want: "stayed: True"},
+		{
+			// Windows PowerShell 5.1 has not set the variable at that point, if it is called with -File.
+			name: "defaults",
+			line: `"needs the root: $((Get-Command $script).ScriptBlock.Ast.ParamBlock.Extent.Text.Contains('$PSScriptRoot'))"`,
+			want: "needs the root: False",
+		},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			includes(t, p.typed(t, test.line), test.want)
+		})
 	}
 }
 
@@ -209,13 +225,17 @@ func smallModule(t *testing.T) scriptProject {
 	p.write(t, "VERSION", "0.0.1\n")
 	p.write(t, "go.mod", "module example.com/small\ngo 1.24\n")
 	p.write(t, "cmd/etcd-monitor/main.go", `package main; import "syscall"; func main() { syscall.Exit(7) }`)
-	p.write(t, "sum/sum.go", "package sum; func Two() int { return 1 + 1 }")
-	p.write(t, "sum/sum_test.go", `package sum; import "testing"; func TestTwo(t *testing.T) { if Two() != 2 || !testing.Short() { t.Fail() } }`)
+	p.write(t, "internal/cluster/sum.go", "package sum; func Two() int { return 1 + 1 }")
+	p.write(t, "internal/cluster/sum_test.go", `package sum; import "testing"; func TestTwo(t *testing.T) { if Two() != 2 || !testing.Short() { t.Fail() } }`)
+	p.write(t, "linux/linux_test.go", `package linux; import "testing"; func TestNeedsLinux(t *testing.T) { t.Fail() }`)
+	for _, dir := range windowsPackages(t) {
+		p.write(t, dir+"/doc.go", "package sum")
+	}
 	return p
 }
 
-// checkSlowCommands runs the commands that cross-compile or test the whole module. pkg is a package that has tests.
-func (p scriptProject) checkSlowCommands(t *testing.T, pkg string) {
+// checkSlowCommands runs the commands that cross-compile or test.
+func (p scriptProject) checkSlowCommands(t *testing.T) {
 	t.Run("default", func(t *testing.T) {
 		p.succeeds(t)
 		p.builtFor(t, "bin/etcd-monitor.exe", "windows")
@@ -231,14 +251,15 @@ func (p scriptProject) checkSlowCommands(t *testing.T, pkg string) {
 
 	t.Run("test", func(t *testing.T) {
 		out := p.succeeds(t, "test")
-		for name := range strings.FieldsSeq(runIn(t, p.dir, nil, "go", "list", "./...")) {
-			includes(t, out, "\t"+name+"\t")
+		includes(t, out, "known to pass on Windows")
+		for _, dir := range windowsPackages(t) {
+			includes(t, out, strings.TrimPrefix(dir, ".")+"\t")
 		}
 	})
 
 	t.Run("coverage", func(t *testing.T) {
 		includes(t, p.succeeds(t, "coverage"), "total:", "100.0%")
-		includes(t, p.read(t, "coverage.html"), "<html>", "/"+pkg+"/")
+		includes(t, p.read(t, "coverage.html"), "<html>", "/internal/cluster/")
 	})
 }
 
@@ -249,10 +270,26 @@ func (p scriptProject) builtFor(t *testing.T, name, system string) {
 	includes(t, info.String(), "GOOS="+system, "GOARCH=amd64", "CGO_ENABLED=0")
 }
 
-// command returns a call of build.ps1 from another directory, with downloads and telemetry turned off.
+// command returns a call of build.ps1 as another shell makes it.
 func (p scriptProject) command(t *testing.T, args ...string) *exec.Cmd {
 	t.Helper()
-	cmd := suite.Command(t, "pwsh", append([]string{"-NoProfile", "-NonInteractive", "-File", filepath.Join(p.dir, "build.ps1")}, args...)...)
+	return p.powerShell(t, append([]string{"-File", filepath.Join(p.dir, "build.ps1")}, args...)...)
+}
+
+// typed returns the output of a line at PowerShell's own prompt, in which $script is build.ps1.
+func (p scriptProject) typed(t *testing.T, line string) string {
+	t.Helper()
+	out, err := p.powerShell(t, "-Command", "$script = '"+p.dir+"/build.ps1'; "+line).CombinedOutput()
+	if err != nil {
+		t.Fatalf("%s: %v\n%s", line, err, out)
+	}
+	return string(out)
+}
+
+// powerShell returns a call of PowerShell in another directory, with downloads and telemetry turned off.
+func (p scriptProject) powerShell(t *testing.T, args ...string) *exec.Cmd {
+	t.Helper()
+	cmd := suite.Command(t, "pwsh", append([]string{"-NoProfile", "-NonInteractive"}, args...)...)
 	cmd.Dir = t.TempDir()
 
 	// The tests that the script runs must not inherit our tier.
@@ -285,13 +322,4 @@ func (p scriptProject) write(t *testing.T, name, text string) {
 	file := filepath.Join(p.dir, name)
 	etcdtest.OK(t, os.MkdirAll(filepath.Dir(file), 0o755))
 	etcdtest.OK(t, os.WriteFile(file, []byte(text), 0o644))
-}
-
-func includes(t *testing.T, text string, parts ...string) {
-	t.Helper()
-	for _, part := range parts {
-		if !strings.Contains(text, part) {
-			t.Errorf("%q is missing from:\n%s", part, text)
-		}
-	}
 }

@@ -31,7 +31,7 @@ func TestWindowsBuildCommands(t *testing.T) {
 		t.Errorf("%d commands in build.ps1", len(commands))
 	}
 	for _, c := range commands {
-		if !regexp.MustCompile(`(?m)^    '` + c[1] + `' \{`).MatchString(script) {
+		if !regexp.MustCompile(`(?m)^ +'` + c[1] + `' \{`).MatchString(script) {
 			t.Errorf("build.ps1 does not implement %s", c[1])
 		}
 		if !regexp.MustCompile(`(?m)^`+c[1]+`:`).MatchString(targets) && !strings.Contains(targets, " "+c[1]+":") {
