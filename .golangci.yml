@@ -2,7 +2,7 @@ version: "2"
 
 run:
   timeout: 15m
-  build-tags: [powershell]
+  build-tags: [powershell, wine]
 
 linters:
   default: none

@@ -92,6 +92,22 @@ jobs:
           cache-dependency-path: "**/go.sum"
       - run: make test-powershell
 
+  wine:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    steps:
+      - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
+        with:
+          persist-credentials: false
+      - uses: actions/setup-go@4a3601121dd01d1626a1e23e37211e3254c1c06c # v6.4.0
+        with:
+          go-version: "1.26"
+          check-latest: true
+          cache-dependency-path: "**/go.sum"
+      - run: sudo apt-get update
+      - run: sudo apt-get install --yes --no-install-recommends wine wine64 binutils-mingw-w64-x86-64
+      - run: tools/as-root.sh make test-wine
+
   fuzz:
     runs-on: ubuntu-24.04
     timeout-minutes: 180
