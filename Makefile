@@ -151,6 +151,13 @@ test-powershell: ## test every build.ps1 command on Linux (needs pwsh); SHORT=1 
 	$(ALL_TIERS) $(COMPILE) test -tags powershell -vet off -count 1 -v -timeout 100m $(if $(SHORT),-short) \
 		-run '$(or $(value RUN),^TestPowerShell)' ./internal/deploytest
 
+# The test has no network, so the modules must be in the cache beforehand.
+.PHONY: test-wine
+test-wine: ## test the Windows binary under Wine against real etcd (needs Linux, root and Wine)
+	$(GO) mod download
+	$(ALL_TIERS) $(COMPILE) test -tags wine -exec '"$(CURDIR)/tools/wine.sh"' -vet off -count 1 -v -timeout 100m \
+		-run '$(or $(value RUN),^TestWine)' ./internal/deploytest
+
 .PHONY: tools rule-tools etcd-versions test-packages
 rule-tools: # the programs that the tests of rules and dashboards run
 	@for t in promtool prometheus amtool prometheus-replay alertmanager-replay; do tools/build.sh $$t; done
