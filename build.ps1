@@ -45,6 +45,7 @@ $TestedPackages = @(
     './internal/base/logging'
     './internal/cluster'
     './internal/collect/membermetrics'
+    './internal/collect/observe'
     './internal/judge/cause'
     './internal/judge/check'
     './internal/judge/space'
