@@ -17,6 +17,7 @@ import (
 
 // foreignFlags are flags of programs that are not linked into this test.
 var foreignFlags = []string{
+	"build", "build-arg", // docker
 	"conns", "fdatasync", // etcd's benchmark, fio
 	"rules.alert.for-grace-period",                                             // Prometheus
 	"no-block",                                                                 // systemctl

@@ -2,6 +2,7 @@ package config
 
 import (
 	"os"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -11,10 +12,26 @@ import (
 
 const example = "../../config.example.yaml"
 
+// installed returns a copy of a file with the usual mode. That of the original depends on the umask
+// of whoever made the checkout.
+func installed(t *testing.T, name string) string {
+	t.Helper()
+	data, err := os.ReadFile(name)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	file := filepath.Join(t.TempDir(), filepath.Base(name))
+	if err := os.WriteFile(file, data, 0o644); err != nil {
+		t.Fatal(err)
+	}
+	return file
+}
+
 // TestExample: the example in the root directory loads without warnings, and its
 // values are the defaults.
 func TestExample(t *testing.T) {
-	f, warnings, err := Load(example, Overrides{})
+	f, warnings, err := Load(installed(t, example), Overrides{})
 	if err != nil || len(warnings) > 0 {
 		t.Fatalf("%v\n%v", err, warnings)
 	}

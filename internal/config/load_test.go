@@ -16,7 +16,7 @@ import (
 // warnings.
 func TestDocumentExample(t *testing.T) {
 	const name = "testdata/document.example.yaml"
-	f, warnings, err := Load(name, Overrides{})
+	f, warnings, err := Load(installed(t, name), Overrides{})
 	if err != nil {
 		t.Fatal(err)
 	}

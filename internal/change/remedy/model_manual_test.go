@@ -244,7 +244,10 @@ func (p *simPolicy) until(blockers []simBlocker) time.Time {
 	}
 
 	for len(blockers) > 0 && !p.inHours(last) {
-		last = last.Truncate(hoursStep).Add(hoursStep)
+		// Truncate works in UTC, from which some time zones are not a whole number of steps away.
+		_, seconds := last.Zone()
+		offset := time.Duration(seconds) * time.Second
+		last = last.Add(offset).Truncate(hoursStep).Add(hoursStep - offset)
 	}
 	return last
 }

@@ -158,6 +158,8 @@ func TestOlderLogOfEtcd(t *testing.T) {
 func TestUnreadableIsNotDamaged(t *testing.T) {
 	for _, name := range []string{"snap/db", snapAtFive, "snap/0000000000000005.snap.db", "wal", newer} {
 		dir := dataDirWith(t, 4, map[string][]byte{newer: logOf(snapshotAtFive, committedNine), snapAtFive: snap})
+		dir, err := filepath.EvalSymlinks(dir) // Errors have the real path.
+		etcdtest.OK(t, err)
 		file := filepath.Join(dir, "member", name)
 		etcdtest.OK(t, os.RemoveAll(file))
 		etcdtest.OK(t, os.Symlink(file, file))

@@ -69,6 +69,7 @@ func Main() {
 				return nil, errors.New("tests have no name server")
 			}}
 		}
+		forgetUsersCluster()
 		if os.Getenv("GOGC") == "" {
 			debug.SetGCPercent(400)
 		}

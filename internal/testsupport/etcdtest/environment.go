@@ -1,0 +1,27 @@
+package etcdtest
+
+import (
+	"os"
+	"slices"
+	"strings"
+)
+
+// forgetUsersCluster removes the variables with which an operator's shell names a real cluster
+// and its login. A process that a test has started keeps the variables that the test gave it.
+func forgetUsersCluster() {
+	startedByGoTest := slices.Contains(os.Args, "-test.paniconexit0")
+	if !startedByGoTest {
+		return
+	}
+
+	for _, variable := range os.Environ() {
+		name, _, _ := strings.Cut(variable, "=")
+		namesCluster := strings.HasPrefix(name, "ETCDCTL_") || name == "ETCD_MONITOR_ENDPOINTS" || name == "ETCD_MONITOR_CONFIG_FILE"
+		if !namesCluster {
+			continue
+		}
+		if err := os.Unsetenv(name); err != nil {
+			fatal(err)
+		}
+	}
+}
