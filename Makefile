@@ -68,7 +68,7 @@ build: ## build bin/etcd-monitor
 .PHONY: run
 run: build ## run a local etcd cluster and an exporter that monitors it
 	@$(BUILD) -o .build/run ./tools/run
-	@exec .build/run --exporter bin/etcd-monitor
+	@exec .build/run --exporter bin/etcd-monitor --write-config .build/demo.yml
 
 .PHONY: demo
 demo: build ## run the whole system on this machine, with a menu of faults
@@ -84,13 +84,14 @@ demo: build ## run the whole system on this machine, with a menu of faults
 # The compiler and the linker take a fifth less time if they collect their garbage less often.
 test check test-race test-rules lint: export GOGC ?= 400
 
+# With the flags of make run, nothing is compiled twice, and no C compiler is needed.
 test: ## run the tests that need only Go: table tests, simulated members and the basics on real etcd
-	$(GO) test $(PACKAGES)
+	$(COMPILE) test $(PACKAGES)
 
 check: ## check formatting, then run vet and make test without real etcd
 	@bad=$$(find . -name '*.go' -not -path './.cache/*' -exec gofmt -l {} +); \
 		[ -z "$$bad" ] || { echo "not formatted (make fmt): $$bad"; exit 1; }
-	$(GO) test -short -vet all $(PACKAGES)
+	$(COMPILE) test -short -vet all $(PACKAGES)
 
 TESTRUN = GO='$(GO)' ETCDTEST_MEMBER='$(CURDIR)/.build/member' ETCDTEST_EXPORTER='$(CURDIR)/.build/etcd-monitor' \
 	.build/testrun -timeout $(TIMEOUT) $(if $(CI),-skips .ci/skips.txt)

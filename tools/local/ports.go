@@ -62,16 +62,20 @@ func Addr(what, want string, free func(addr string) error, stdout io.Writer) (st
 
 // Free returns an error if we cannot listen on an address.
 func Free(addr string) error {
+	ln, err := net.Listen("tcp", addr)
+	if err != nil {
+		return err
+	}
+	if err := ln.Close(); err != nil {
+		return err
+	}
+
 	// Some systems let two programs listen on the same port with different addresses. The
 	// second one would not receive connections to localhost.
 	if conn, err := net.DialTimeout("tcp", reachable(addr), time.Second); err == nil {
 		return errors.Join(errors.New("the address is in use"), conn.Close())
 	}
-	ln, err := net.Listen("tcp", addr)
-	if err != nil {
-		return err
-	}
-	return ln.Close()
+	return nil
 }
 
 // reachable returns an address for connecting to a listener on addr.

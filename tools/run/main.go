@@ -23,6 +23,7 @@ type options struct {
 	exporter string
 	ports    []int    // client ports, one per member; 0 means any free port
 	listen   string   // of the exporter, host:port
+	config   string   // the file to write for other commands; empty means none
 	flags    []string // additional flags for the exporter
 }
 
@@ -35,6 +36,7 @@ func parse(args []string, stderr io.Writer) (options, error) {
 	set.StringVar(&o.exporter, "exporter", "bin/etcd-monitor", "path to the exporter")
 	ports := set.String("client-ports", "2379,22379,32379", "client ports of the members, one per member; 0 means any free port")
 	set.StringVar(&o.listen, "listen-address", ":8080", "listen address of the exporter, as [host]:port; port 0 means any free port")
+	set.StringVar(&o.config, "write-config", "", "configuration file that names the cluster for other commands, for as long as it runs")
 	set.Usage = func() {
 		fmt.Fprintln(stderr, "usage: run [flags] [-- flags for etcd-monitor serve]")
 		set.SetOutput(stderr)
@@ -67,11 +69,20 @@ const startLimit = time.Minute
 
 func main() {
 	etcdtest.Main()
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	ctx, stop := signal.NotifyContext(context.Background(), stopSignals()...)
 	go withParent(stop)
 	code := run(ctx, os.Args[1:], os.Stdout, os.Stderr)
 	stop()
 	os.Exit(code)
+}
+
+// stopSignals includes the signal of a closed terminal, unless nohup has turned it off.
+func stopSignals() []os.Signal {
+	signals := []os.Signal{os.Interrupt, syscall.SIGTERM}
+	if !signal.Ignored(syscall.SIGHUP) {
+		signals = append(signals, syscall.SIGHUP)
+	}
+	return signals
 }
 
 // withParent calls stop when the parent process ends, if that is go run: on SIGTERM, it
@@ -136,6 +147,16 @@ func serve(ctx context.Context, o options, stdout, stderr io.Writer) (err error)
 	if err != nil {
 		return interrupted(ctx, err)
 	}
+
+	members := shown(cluster, leader)
+	if o.config != "" {
+		if err := writeConfig(o.config, members); err != nil {
+			return err
+		}
+		// Another etcd may get these ports later.
+		defer func() { err = errors.Join(err, os.RemoveAll(o.config)) }()
+	}
+
 	// One endpoint is enough, as the exporter discovers the other members.
 	e, err := local.Start("the exporter", o.exporter, append([]string{
 		"serve", "--endpoints=" + cluster.Member(0).Endpoint(), "--web.listen-address=" + listen,
@@ -148,7 +169,7 @@ func serve(ctx context.Context, o options, stdout, stderr io.Writer) (err error)
 		return interrupted(ctx, err)
 	}
 
-	guide(stdout, local.URL(listen), shown(cluster, leader))
+	guide(stdout, local.URL(listen), members)
 	select {
 	case <-ctx.Done():
 		fmt.Fprintln(stdout, "stopping ...")

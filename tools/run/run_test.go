@@ -10,6 +10,7 @@ import (
 	"net"
 	"net/http"
 	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -52,10 +53,10 @@ func TestParse(t *testing.T) {
 	for _, test := range []struct {
 		args, want string // want: the options, or part of the error
 	}{
-		{"", "{bin/etcd-monitor [2379 22379 32379] :8080 []}"},
+		{"", "{bin/etcd-monitor [2379 22379 32379] :8080  []}"},
 		{"--exporter x --client-ports 1,0, --listen-address [::1]:9", `"" is not a port number`},
-		{"--exporter x --client-ports 1,0 --listen-address [::1]:9", "{x [1 0] [::1]:9 []}"},
-		{"-- --log.level=debug", "{bin/etcd-monitor [2379 22379 32379] :8080 [--log.level=debug]}"},
+		{"--exporter x --client-ports 1,0 --listen-address [::1]:9", "{x [1 0] [::1]:9  []}"},
+		{"-- --log.level=debug", "{bin/etcd-monitor [2379 22379 32379] :8080  [--log.level=debug]}"},
 		{"bin/etcd-monitor", `unexpected argument "bin/etcd-monitor"`},
 		{"--client-ports 65536", `--client-ports: "65536" is not a port number`},
 		{"--listen-address 8080", `--listen-address: "8080" is not [host]:port`},
@@ -122,10 +123,15 @@ func TestRun(t *testing.T) {
 	ctx, interrupt := context.WithCancel(t.Context())
 	defer interrupt()
 	out, code := &screen{}, make(chan int)
-	args := []string{"--exporter", os.Args[0], "--client-ports", port + ",0,0", "--listen-address", "127.0.0.1:" + port, "--", "--more"}
+	config := filepath.Join(tmp, "demo.yml")
+	args := []string{
+		"--exporter", os.Args[0], "--client-ports", port + ",0,0", "--listen-address", "127.0.0.1:" + port, "--write-config", config, "--", "--more",
+	}
 	go func() { code <- run(ctx, args, out, out) }()
 	etcdtest.Eventually(t, time.Minute, "the guide is shown", func() bool { return strings.Contains(out.String(), "Ctrl-C") })
 	urls := regexp.MustCompile(`http://(127\.0\.0\.1:\d+)`).FindAllStringSubmatch(out.String(), -1)
+	written, err := os.ReadFile(config)
+	etcdtest.OK(t, err)
 	interrupt()
 	if got := <-code; got != 0 {
 		t.Errorf("exit code is %d", got)
@@ -134,6 +140,13 @@ func TestRun(t *testing.T) {
 	m := regexp.MustCompile(`exporter: --endpoints=(\S+) --web.listen-address=\S+ --more\n`).FindStringSubmatch(out.String())
 	if m == nil || !strings.Contains(out.String(), "m0      http://"+m[1]) {
 		t.Errorf("the exporter was not started with the first member only: %q", m)
+	}
+	want := []byte("etcd:\n  endpoints:\n")
+	for _, row := range regexp.MustCompile(`m\d +(http://\S+)`).FindAllStringSubmatch(out.String(), -1) {
+		want = fmt.Appendf(want, "    - %s\n", row[1])
+	}
+	if !bytes.Equal(written, want) {
+		t.Errorf("the configuration is\n%swant\n%s", written, want)
 	}
 	for _, note := range []string{"client port " + port + " is not", "cannot listen on 127.0.0.1:" + port} {
 		if !strings.Contains(out.String(), note) {
@@ -175,5 +188,25 @@ func TestRunFails(t *testing.T) {
 	}
 	if left, err := os.ReadDir(tmp); err != nil || len(left) > 0 {
 		t.Errorf("left behind: %v, %v", left, err)
+	}
+}
+
+// Without the configuration, a command would use port 2379, which may belong to the host's own etcd.
+func TestREADMEUsesOnlyTheDemoCluster(t *testing.T) {
+	makefile, err := os.ReadFile("../../Makefile")
+	etcdtest.OK(t, err)
+	readme, err := os.ReadFile("../../README.md")
+	etcdtest.OK(t, err)
+
+	config := regexp.MustCompile(`--write-config (\S+)`).FindSubmatch(makefile)
+	commands := regexp.MustCompile(`(?m)^(bin/)?etcd-monitor (benchmark|diagnose|ctl|serve|-).*`).FindAll(readme, -1)
+	if config == nil || len(commands) == 0 {
+		t.Fatalf("make run writes %q, and the README has %d commands", config, len(commands))
+	}
+
+	for _, command := range commands {
+		if want := "--config.file=" + string(config[1]); !strings.Contains(string(command), want) {
+			t.Errorf("%s: want %s", command, want)
+		}
 	}
 }
