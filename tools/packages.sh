@@ -26,3 +26,6 @@ has iostat || install "make drills will skip the steps with iostat and pidstat" 
 has shellcheck || install "printed steps will not be checked with it" shellcheck
 has zsh || install "printed steps will not be pasted into it" zsh
 has dash || install "printed steps will not be pasted into it" dash
+has iptables || install ".ci/as-newcomer will fail" iptables
+has ss || install ".ci/as-newcomer will fail" iproute2
+[[ -e /usr/share/i18n/locales/de_DE ]] || install ".ci/as-newcomer will fail" locales
