@@ -56,7 +56,7 @@ var layers = []struct {
 	{testSide, []string{"internal/testsupport/buildtest", "internal/testsupport/freeport", "internal/testsupport/limits", "internal/testsupport/simulated", "internal/testsupport/promise"}},
 	{testSide, []string{"internal/testsupport/etcdtest", "internal/testsupport/etcdtest/fake", "internal/testsupport/alerttest", "internal/testsupport/grafanatest", "internal/testsupport/oracle", "internal/testsupport/witness"}},
 	{testSide, []string{"internal/testsupport/staging"}},
-	{testSide, []string{"internal/testsupport/s3test", "internal/testsupport/drill", "internal/testsupport/incident", "internal/testsupport/checktest", "internal/testsupport/shelltest", "internal/testsupport/hosttest"}},
+	{testSide, []string{"internal/testsupport/s3test", "internal/testsupport/drill", "internal/testsupport/incident", "internal/testsupport/checktest", "internal/testsupport/shelltest", "internal/testsupport/hosttest", "internal/testsupport/setups"}},
 	{"shared by test programs", []string{"tools/local"}},
 	{"test programs", []string{"tools/run", "tools/demo", "tools/faults", "tools/benchcompare", "tools/mutate", "tools/testrun"}},
 	{"generators", []string{"tools/dashboards", "tools/rules"}},

@@ -1,0 +1,97 @@
+package setups
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"strconv"
+	"testing"
+
+	"go.yaml.in/yaml/v2"
+
+	"github.com/etcd-monitor/etcd-monitor/collector"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+)
+
+// defaultSamples is what probe.samples: 0 stands for in a fleet as small as these.
+const defaultSamples = 10
+
+// Settings are the configuration and the flags of an exporter.
+type Settings struct {
+	// Source is "chart", "defaults", "package", or the flags of a piece of advice.
+	Source string
+	// ProbeRate is the number of background reads of one kind per second, member and exporter; 0 if
+	// probes are off.
+	ProbeRate float64
+	// WriteProbe is set if there are as many writes, spread over the members.
+	WriteProbe bool
+	// LocalEndpoint is set if an exporter is given one member, and discovers the others.
+	LocalEndpoint bool
+
+	monitoring map[string]any    // the section of the configuration file
+	flags      map[string]string // by name, without dashes
+}
+
+// Collectors says for each collector whether it is on.
+func (s Settings) Collectors() map[string]bool {
+	on := map[string]bool{}
+	for _, c := range collector.Infos() {
+		on[c.Name] = cmp.Or(s.flags["collector."+c.Name], strconv.FormatBool(c.Default)) == "true"
+	}
+	return on
+}
+
+// Collects reports whether a collector, such as "probes" or "digest", is on.
+func (s Settings) Collects(name string) bool { return s.Collectors()[name] }
+
+// Load returns the configuration for a cluster with the name "test".
+func (s Settings) Load(t testing.TB, endpoints []string) *config.File {
+	t.Helper()
+	sections := map[string]any{"etcd": map[string]any{"name": "test", "endpoints": endpoints}}
+	if s.monitoring != nil {
+		sections["monitoring"] = s.monitoring
+	}
+	text, err := yaml.Marshal(sections)
+	must(t, err)
+
+	path := filepath.Join(t.TempDir(), "config.yml")
+	must(t, os.WriteFile(path, text, 0o600))
+
+	file, _, err := config.Load(path, config.Overrides{Flags: maps.Clone(s.flags), Collectors: s.Collectors()})
+	must(t, err)
+	return file
+}
+
+// allSettings returns what we ship or recommend. Of settings that monitor alike, it keeps the first.
+func allSettings(t testing.TB) []Settings {
+	t.Helper()
+	var distinct []Settings
+	seen := map[string]bool{}
+	for _, s := range readSources(t) {
+		file := s.Load(t, []string{"localhost:2379"})
+		if probe := file.Probe(); probe.Enabled {
+			s.ProbeRate = float64(cmp.Or(probe.Samples, defaultSamples)) / file.MetricsInterval().Seconds()
+			s.WriteProbe = probe.Write
+		}
+
+		// The number of samples is compared through the rate, because 0 stands for the default.
+		flags := maps.Clone(s.flags)
+		delete(flags, "probe.samples")
+
+		effect := fmt.Sprint(s.ProbeRate, s.LocalEndpoint, s.monitoring, flags)
+		if !seen[effect] {
+			seen[effect] = true
+			distinct = append(distinct, s)
+		}
+	}
+	return distinct
+}
+
+func must(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}

@@ -1,0 +1,45 @@
+// Package setups has the table of set-ups in which the exporter and the rules must do their main job.
+// The settings are read from the files that ship or recommend them, so a change there is tested too.
+package setups
+
+import (
+	"fmt"
+	"testing"
+	"time"
+)
+
+var (
+	voterCounts     = []int{1, 2, 3, 5}
+	scrapeIntervals = []time.Duration{15 * time.Second, 30 * time.Second, time.Minute}
+)
+
+// Setup is a cluster with its exporters and the Prometheus that scrapes them.
+type Setup struct {
+	Name      string // unique, and usable as the name of a subtest
+	Voters    int
+	Exporters int // 1, or one for each voter; each monitors all members
+	Scrape    time.Duration
+	Settings
+}
+
+// All returns set-ups in which any two of these meet in every possible way: the settings, the number of
+// voters, one exporter or one per node, and the scrape interval.
+//
+// Settings and voters have the most values, so no table can be shorter than their product. The other two
+// rotate through it.
+func All(t testing.TB) []Setup {
+	t.Helper()
+	var all []Setup
+	for i, settings := range allSettings(t) {
+		for j, voters := range voterCounts {
+			s := Setup{Voters: voters, Exporters: 1, Scrape: scrapeIntervals[(i+j)%len(scrapeIntervals)], Settings: settings}
+			if (i+j)%2 == 0 {
+				s.Exporters = voters
+			}
+
+			s.Name = fmt.Sprintf("%s,voters=%d,exporters=%d,scrape=%.0fs", s.Source, s.Voters, s.Exporters, s.Scrape.Seconds())
+			all = append(all, s)
+		}
+	}
+	return all
+}

@@ -1,0 +1,129 @@
+package setups
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"go.yaml.in/yaml/v2"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+)
+
+const tuningPage = "docs/tuning.md"
+
+// readSources reads the settings from the repository. The chart's come first, so that they meet a single
+// voter and the shortest scrape interval: its probes are the sparsest there.
+func readSources(t testing.TB) []Settings {
+	t.Helper()
+	root := repositoryRoot(t)
+	all := fromManifest(t, "chart", read(t, root, "deploy/kubernetes/kubeadm.yaml"))
+	all = append(all, Settings{Source: "defaults"}, fromFile(t, "package", read(t, root, "deploy/package/etcd-monitor.yml")))
+
+	// These are the chart with each of its presets, which internal/deploytest keeps up to date.
+	manifests, err := os.ReadDir(filepath.Join(root, "deploy/kubernetes"))
+	must(t, err)
+	for _, m := range manifests {
+		source := "chart-" + strings.TrimSuffix(m.Name(), ".yaml")
+		all = append(all, fromManifest(t, source, read(t, root, "deploy/kubernetes/"+m.Name()))...)
+	}
+
+	return append(all, fromAdvice(read(t, root, tuningPage))...)
+}
+
+// fromManifest returns the settings in the ConfigMaps of a manifest.
+func fromManifest(t testing.TB, source, text string) (found []Settings) {
+	t.Helper()
+	for document := range strings.SplitSeq(text, "\n---\n") {
+		if !strings.Contains(document, "\nkind: ConfigMap\n") {
+			continue
+		}
+
+		var configMap struct{ Data map[string]string }
+		must(t, yaml.Unmarshal([]byte(document), &configMap))
+		found = append(found, fromFile(t, source, configMap.Data["etcd-monitor.yml"]))
+	}
+	return found
+}
+
+// fromFile returns the settings in a configuration file.
+func fromFile(t testing.TB, source, text string) Settings {
+	t.Helper()
+	type cluster struct{ Endpoints []string }
+	var file struct {
+		Etcd       cluster
+		Clusters   []cluster
+		Monitoring map[string]any
+	}
+	must(t, yaml.Unmarshal([]byte(text), &file))
+
+	first := file.Etcd
+	if len(file.Clusters) > 0 {
+		first = file.Clusters[0]
+	}
+	return Settings{Source: source, LocalEndpoint: len(first.Endpoints) == 1, monitoring: file.Monitoring}
+}
+
+// advice matches flags that are recommended together: a code span, or a command line.
+var advice = regexp.MustCompile("(?m)`--[^`]+`|^etcd-monitor serve .*")
+
+// fromAdvice returns the settings that a page of the manual recommends.
+func fromAdvice(text string) (found []Settings) {
+	for _, piece := range advice.FindAllString(text, -1) {
+		flags := map[string]string{}
+		var words []string
+		for word := range strings.FieldsSeq(strings.Trim(piece, "`")) {
+			if name, value, ok := monitoringFlag(word); ok {
+				flags[name] = value
+				words = append(words, strings.TrimPrefix(word, "--"))
+			}
+		}
+
+		if len(flags) > 0 {
+			found = append(found, Settings{Source: strings.Join(words, ","), flags: flags})
+		}
+	}
+	return found
+}
+
+// monitoringFlag parses a word that sets how clusters are monitored. A flag that lacks its value is only
+// being mentioned.
+func monitoringFlag(word string) (name, value string, ok bool) {
+	name, value, hasValue := strings.Cut(strings.TrimPrefix(word, "--"), "=")
+	name, negated := strings.CutPrefix(name, "no-")
+	if !hasValue {
+		value = strconv.FormatBool(!negated)
+	}
+
+	flags := config.Flags()
+	i := slices.IndexFunc(flags, func(f config.Flag) bool { return f.Name == name })
+	if i < 0 {
+		return name, value, strings.HasPrefix(name, "collector.")
+	}
+	return name, value, strings.HasPrefix(flags[i].Key, "monitoring.") && (hasValue || flags[i].Switch)
+}
+
+func repositoryRoot(t testing.TB) string {
+	t.Helper()
+	dir, err := os.Getwd()
+	must(t, err)
+
+	for ; dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
+		if _, err := os.Stat(filepath.Join(dir, tuningPage)); err == nil {
+			return dir
+		}
+	}
+	t.Fatalf("no parent of the working directory has %s", tuningPage)
+	return ""
+}
+
+func read(t testing.TB, root, path string) string {
+	t.Helper()
+	text, err := os.ReadFile(filepath.Join(root, path))
+	must(t, err)
+	return string(text)
+}
