@@ -49,10 +49,11 @@ const (
 	ReasonAuthDisabled   Reason = "auth_disabled"
 	ReasonAuthNotAsked   Reason = "auth_not_required"
 	ReasonNoURLForMember Reason = "not_configured"
+	ReasonTruncated      Reason = "truncated"
 )
 
 // BlindReasons lists the causes that only blind spots have.
-var BlindReasons = []Reason{ReasonProxy, ReasonNotEtcd, ReasonAuthDisabled, ReasonAuthNotAsked, ReasonNoURLForMember}
+var BlindReasons = []Reason{ReasonProxy, ReasonNotEtcd, ReasonAuthDisabled, ReasonAuthNotAsked, ReasonNoURLForMember, ReasonTruncated}
 
 // wording is how a blind spot is described.
 type wording struct {
@@ -133,6 +134,10 @@ var reasonWording = map[Reason]wording{
 	ReasonAuthNotAsked: {
 		text:   "A login is configured, but etcd does not ask for it: authentication is off, or etcd takes the user from the client certificate.",
 		advice: "If authentication is meant to be off, or the certificate names the right user, remove the login from the configuration.",
+	},
+	ReasonTruncated: {
+		text:   "A member exposes more series than etcd-monitor keeps, so some of its requests or peers are not checked.",
+		advice: "Restarting the member clears its unused series. To get all series, let Prometheus scrape the member's own metrics.",
 	},
 	ReasonNoURLForMember: {
 		text:   "No configured URL serves a member's own metrics, so its disk, requests and watchers are not checked.",

@@ -14,6 +14,16 @@ type Digest struct {
 	Histograms []DigestHistogram
 	// Truncated: the member exposes more series than the limit; some are missing.
 	Truncated bool
+	// OnlyHistogramsLost is set if the digest is truncated, but has all its Values.
+	OnlyHistogramsLost bool
+}
+
+// LacksValues reports whether some of the Values were left out, so that their sums may be too low.
+func (d Digest) LacksValues() bool { return d.Truncated && !d.OnlyHistogramsLost }
+
+// IsServerError reports whether a gRPC code counts as an error of etcd, as in the bundled rules.
+func IsServerError(code string) bool {
+	return slices.Contains([]string{"Unknown", "ResourceExhausted", "Internal", "Unavailable", "DataLoss", "DeadlineExceeded"}, code)
 }
 
 // DigestValue is one series. Labels are in the order in which the metric

@@ -15,6 +15,7 @@ func (m *monitor) blindSpots(v *View, cfg config.Cluster, w Schedule) []cluster.
 	spots := slices.Concat(v.Verdict.BlindSpots, m.discovery.blindSpots(), m.observer.BlindSpots(&v.Verdict))
 	if w.Digest && !cfg.NoMemberMetrics {
 		spots = append(spots, m.unreadMetrics(&v.Verdict, cfg, w)...)
+		spots = append(spots, truncatedMetrics(v.Digests)...)
 	}
 
 	if v.Verdict.LoginUnused {
@@ -32,6 +33,17 @@ func (m *monitor) blindSpots(v *View, cfg config.Cluster, w Schedule) []cluster.
 			b.Subject == cluster.SubjectWriteProbe && (!w.Probe.Enabled || !w.Probe.Write)
 	})
 	return cluster.SortedBlindSpots(spots)
+}
+
+// truncatedMetrics returns the members whose own metrics were not all kept.
+func truncatedMetrics(digests []Digest) []cluster.BlindSpot {
+	var spots []cluster.BlindSpot
+	for i := range digests {
+		if d := &digests[i]; d.Truncated {
+			spots = append(spots, cluster.SubjectMemberMetrics.Failed(d.Member, d.Endpoint, cluster.Failure{Reason: cluster.ReasonTruncated}))
+		}
+	}
+	return spots
 }
 
 // unreadMetrics returns the members that are not down, and whose own metrics cannot be read.

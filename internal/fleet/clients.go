@@ -56,7 +56,7 @@ func requestCounts(d cluster.Digest, own ownRequests) (methods, versions []reque
 				last++
 			}
 			methods[last].all += v.Value
-			if slices.Contains(faults, v.Labels[2]) {
+			if cluster.IsServerError(v.Labels[2]) {
 				methods[last].failed += v.Value
 			}
 		}

@@ -77,7 +77,7 @@ func readingOf(d cluster.Digest, own ownRequests) reading {
 	r.cpu = d.Value(cluster.DigestCPU)
 	r.received = d.Value(cluster.DigestNetworkReceive)
 	r.sent = d.Value(cluster.DigestNetworkTransmit)
-	if d.Truncated { // the sum may be incomplete
+	if d.LacksValues() {
 		return r
 	}
 
@@ -91,12 +91,8 @@ func readingOf(d cluster.Digest, own ownRequests) reading {
 	return r
 }
 
-// The methods that the bundled rules do not count as requests, and the codes that
-// they count as errors.
-var (
-	streams = []string{"Watch", "LeaseKeepAlive", "Snapshot"}
-	faults  = []string{"Unknown", "ResourceExhausted", "Internal", "Unavailable", "DataLoss", "DeadlineExceeded"}
-)
+// streams are the methods that the bundled rules do not count as requests.
+var streams = []string{"Watch", "LeaseKeepAlive", "Snapshot"}
 
 // record stores the digest of a member, and how many requests we have sent to it.
 func (r *readings) record(id cluster.ID, digest cluster.Digest, own ownRequests) {

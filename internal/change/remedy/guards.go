@@ -126,7 +126,7 @@ func backingUp(f *ops.Facts) string {
 		case counted && active > 0:
 			return "a backup is being taken from " + m.Label
 		case counted, m.Status == nil: // A member that does not answer is a reason of its own.
-		case !read || d.Truncated: // Complete metrics lack the counter only until the first backup.
+		case !read || d.LacksValues(): // Complete metrics lack the counter only until the first backup.
 			return "the metrics of " + m.Label + " cannot be read, so it is unknown whether a backup is being taken from it"
 		}
 	}

@@ -16,10 +16,8 @@ import (
 )
 
 const (
-	// maxLine is the maximum length of a line, in bytes.
+	// maxLine is the maximum length of a line, in bytes. Longer ones are skipped.
 	maxLine = 64 << 10
-	// maxDigestSeries limits the size of a digest; each histogram bucket counts as a series.
-	maxDigestSeries = 240
 	// maxCount is the maximum value of a counter, so that sums cannot overflow.
 	maxCount = 1 << 53
 )
@@ -35,28 +33,34 @@ type exposition struct {
 // Parsing everything would take ten times as long, and most of the two thousand lines are not
 // needed.
 type parser struct {
+	members []cluster.ID // of the cluster; empty if they are not known
+
 	partial []byte // the beginning of an incomplete line
 	labels  labels // of the current line
 	key     []byte // of the current series
 
-	member     cluster.ID
-	quota      cluster.Opt[float64]
-	series     int
-	truncated  bool
-	values     map[string]*cluster.DigestValue
-	histograms map[string]*cluster.DigestHistogram
+	member      cluster.ID
+	quota       cluster.Opt[float64]
+	series      map[seriesGroup]int
+	truncated   bool
+	lacksValues bool
+	values      map[string]*cluster.DigestValue
+	histograms  map[string]*cluster.DigestHistogram
 }
 
-func newParser() *parser {
-	return &parser{values: map[string]*cluster.DigestValue{}, histograms: map[string]*cluster.DigestHistogram{}}
+func newParser(members []cluster.ID) *parser {
+	return &parser{
+		members: members, series: map[seriesGroup]int{},
+		values: map[string]*cluster.DigestValue{}, histograms: map[string]*cluster.DigestHistogram{},
+	}
 }
 
 // buffers holds read buffers for reuse, as there may be hundreds of members.
 var buffers = sync.Pool{New: func() any { b := make([]byte, 32<<10); return &b }}
 
-// parse reads and parses metrics until the end of r.
-func parse(r io.Reader) (exposition, error) {
-	p := newParser()
+// parse reads and parses metrics until the end of r. If members are given, other peers are left out.
+func parse(r io.Reader, members ...cluster.ID) (exposition, error) {
+	p := newParser(members)
 	buf := buffers.Get().(*[]byte)
 	defer buffers.Put(buf)
 	if _, err := io.CopyBuffer(p, r, *buf); err != nil {
@@ -65,14 +69,12 @@ func parse(r io.Reader) (exposition, error) {
 	return p.finish()
 }
 
-// Write returns an error if a line is too long. It does not retain b.
+// Write implements io.Writer. It never fails.
 func (p *parser) Write(b []byte) (int, error) {
 	written := len(b)
 	for {
 		line, rest, ended := bytes.Cut(b, []byte("\n"))
-		if len(p.partial)+len(line) > maxLine {
-			return 0, fmt.Errorf("a line is longer than %d bytes", maxLine)
-		}
+		line = line[:min(len(line), maxLine+1-len(p.partial))] // One more byte shows that it is too long.
 		if !ended {
 			p.partial = append(p.partial, line...)
 			return written, nil
@@ -88,6 +90,10 @@ func (p *parser) Write(b []byte) (int, error) {
 
 // finish parses the last line and returns the result.
 func (p *parser) finish() (exposition, error) {
+	if len(p.partial) > maxLine {
+		return exposition{}, fmt.Errorf("exposition: it ends within a line of more than %d bytes", maxLine)
+	}
+
 	p.line(p.partial)
 	if len(p.values) == 0 && len(p.histograms) == 0 {
 		return exposition{}, errors.New("exposition: it contains no etcd metrics")
@@ -105,6 +111,14 @@ func (p *parser) line(l []byte) {
 	name, _, _ := bytes.Cut(l, []byte("{"))
 	name, _, _ = bytes.Cut(name, []byte(" "))
 	rest := l[len(name):]
+
+	// Any client can cause such a line, because etcd copies its version into a label.
+	if len(l) > maxLine {
+		for _, n := range natives[string(name)] {
+			p.noteLoss(n)
+		}
+		return
+	}
 
 	// etcd initially exposes hundreds of combinations of method and code with the value 0. They
 	// show that the metric exists, but must not use up the series of the digest.
@@ -136,7 +150,8 @@ func (p *parser) line(l []byte) {
 // addSeries adds a series of etcd to the digest. rest is its line without the name.
 func (p *parser) addSeries(n native, rest []byte) {
 	value, ok := p.parseSeries(rest)
-	if !ok || n.only[0] != "" && string(p.labels.get(n.only[0])) != n.only[1] {
+	selected := n.only[0] == "" || string(p.labels.get(n.only[0])) == n.only[1]
+	if !ok || !selected || p.aboutFormerPeer(n) {
 		return
 	}
 
@@ -157,13 +172,13 @@ func (p *parser) addSeries(n native, rest []byte) {
 	}
 }
 
-// value returns the current series, creating it if necessary. It returns nil if the digest is full.
+// value returns the current series, creating it if necessary. It returns nil if there is no room.
 func (p *parser) value(n native) *cluster.DigestValue {
 	v := p.values[string(p.key)]
 	if v != nil {
 		return v
 	}
-	if !p.reserveSeries() {
+	if !p.reserveSeries(n) {
 		return nil
 	}
 
@@ -189,7 +204,7 @@ func (p *parser) labelValues(n native) []string {
 func (p *parser) histogram(n native, value float64) {
 	h := p.histograms[string(p.key)]
 	if h == nil {
-		if !p.reserveSeries() {
+		if !p.reserveSeries(n) {
 			return
 		}
 		h = &cluster.DigestHistogram{Name: n.name, Labels: p.labelValues(n)}
@@ -219,24 +234,17 @@ func (p *parser) histogram(n native, value float64) {
 		}
 	}
 
-	if !p.reserveSeries() { // without its upper buckets, every quantile would be too low
+	if !p.reserveSeries(n) { // without its upper buckets, every quantile would be too low
 		delete(p.histograms, string(p.key))
 		return
 	}
 	h.Buckets = append(h.Buckets, cluster.DigestBucket{Upper: upper, Count: uint64(value)})
 }
 
-// reserveSeries counts a new series, and reports whether it fits into the digest.
-func (p *parser) reserveSeries() bool {
-	p.series++
-	p.truncated = p.truncated || p.series > maxDigestSeries
-	return p.series <= maxDigestSeries
-}
-
 // digest sorts the series and corrects impossible values. The number of streams can be negative
 // because it is the difference of two lines that etcd did not write at the same instant.
 func (p *parser) digest() cluster.Digest {
-	out := cluster.Digest{Truncated: p.truncated}
+	out := cluster.Digest{Truncated: p.truncated, OnlyHistogramsLost: p.truncated && !p.lacksValues}
 	out.Values, out.Histograms = slices.Grow(out.Values, len(p.values)), slices.Grow(out.Histograms, len(p.histograms))
 
 	for _, v := range p.values {

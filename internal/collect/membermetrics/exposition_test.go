@@ -96,7 +96,7 @@ func TestDigestIsBounded(t *testing.T) {
 	}
 	e, err := parse(strings.NewReader(b.String()))
 	d := e.digest
-	if err != nil || !d.Truncated || len(d.Values) > maxDigestSeries {
+	if err != nil || !d.Truncated || len(d.Values) > maxGroupSeries+strings.Count(example, "\n") {
 		t.Errorf("%d values, truncated %v, err %v", len(d.Values), d.Truncated, err)
 	}
 }
@@ -207,9 +207,12 @@ func FuzzParse(f *testing.F) {
 			return
 		}
 		d := e.digest
-		series := len(d.Values) + len(d.Histograms)
+		series := map[string]int{}
+		for _, v := range d.Values {
+			series[v.Name]++
+		}
 		for _, h := range d.Histograms {
-			series += len(h.Buckets)
+			series[h.Name] += 1 + len(h.Buckets)
 			wantLabels(t, h.Labels)
 			if !slices.IsSortedFunc(h.Buckets, func(a, b cluster.DigestBucket) int { return cmp.Or(cmp.Compare(a.Upper, b.Upper), -1) }) {
 				t.Errorf("buckets %v", h.Buckets)
@@ -218,8 +221,10 @@ func FuzzParse(f *testing.F) {
 				t.Errorf("the sum of %s is not a number", h.Name)
 			}
 		}
-		if series > maxDigestSeries {
-			t.Errorf("%d series", series)
+		for name, n := range series {
+			if n > 2*maxGroupSeries { // Requests form two groups.
+				t.Errorf("%d series of %s", n, name)
+			}
 		}
 		seen := map[string]bool{}
 		for _, v := range d.Values {

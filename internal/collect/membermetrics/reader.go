@@ -308,7 +308,7 @@ func (r *Reader) Open(ctx context.Context, member cluster.ID) (io.ReadCloser, er
 		cancel()
 		return nil, err
 	}
-	return &parsingBody{body: body, cancel: cancel, parser: newParser(), done: func(e exposition) { r.storeDigest(s, e, at, nil) }}, nil
+	return &parsingBody{body: body, cancel: cancel, parser: newParser(r.memberIDs()), done: func(e exposition) { r.storeDigest(s, e, at, nil) }}, nil
 }
 
 // untilClosed returns a context that is cancelled with ctx or by Close.
@@ -332,5 +332,12 @@ func (r *Reader) fetch(ctx context.Context, s *source) (exposition, error) {
 		return exposition{}, err
 	}
 	defer func() { _ = body.Close() }()
-	return parse(body)
+	return parse(body, r.memberIDs()...)
+}
+
+// memberIDs returns the members that were last passed to Follow.
+func (r *Reader) memberIDs() []cluster.ID {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.members
 }

@@ -185,10 +185,7 @@ func (s *parsingBody) Read(p []byte) (int, error) {
 	if s.parser == nil {
 		return n, err
 	}
-	if _, broken := s.parser.Write(p[:n]); broken != nil {
-		s.parser = nil
-		return n, err
-	}
+	_, _ = s.parser.Write(p[:n]) // It never fails.
 	if err == io.EOF {
 		if e, invalid := s.parser.finish(); invalid == nil {
 			s.done(e)

@@ -24,7 +24,7 @@ var polledMethods = []string{"Maintenance/Status", "Cluster/MemberList", "Health
 // callsBetween returns the calls a second by method, the most frequent first. ranges is the rate of
 // reads without our own. It returns none if a missing series may have been cut off.
 func callsBetween(before, after cluster.Digest, ranges float64) []cluster.Rate {
-	if before.Truncated || after.Truncated {
+	if before.LacksValues() || after.LacksValues() {
 		return nil
 	}
 

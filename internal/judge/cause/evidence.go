@@ -82,7 +82,7 @@ var counted = []string{
 
 // Counters returns the part of a digest that must be kept for LoadBetween.
 func Counters(d cluster.Digest) cluster.Digest {
-	kept := cluster.Digest{At: d.At, Truncated: d.Truncated}
+	kept := cluster.Digest{At: d.At, Truncated: d.Truncated, OnlyHistogramsLost: d.OnlyHistogramsLost}
 	for _, v := range d.Values {
 		if slices.Contains(counted, v.Name) {
 			kept.Values = append(kept.Values, v)

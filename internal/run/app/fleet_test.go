@@ -1,6 +1,7 @@
 package app
 
 import (
+	"bytes"
 	"crypto"
 	"crypto/rand"
 	"crypto/rsa"
@@ -38,6 +39,9 @@ func fakeFleet(t testing.TB, clusters int) []*fake.Cluster {
 	etcdtest.OK(t, err)
 	etcdtest.OK(t, resp.Body.Close())
 	fleet := fake.Fleet(t, clusters, 3)
+	for i, s := range fleet[0].Servers() { // Round trips are only kept for members of the cluster.
+		text = bytes.ReplaceAll(text, fmt.Appendf(nil, `To="%x"`, e.Member(i).ID()), fmt.Appendf(nil, `To="%x"`, s.ID))
+	}
 	for _, c := range fleet {
 		c.Expose(string(text))
 	}
