@@ -34,7 +34,7 @@ Every scrape queries the members again in [a round of requests](how-it-works.md#
 
 * Some values are collected in the background or over time: counters, moving windows, the [digest](#digest) and the last hash comparison. They have a timestamp metric, or their description states their age.
 * If the scrape timeout is too short to check the quorum, ` + "`etcd_monitor_cluster_has_quorum`" + ` and ` + "`etcd_monitor_cluster_has_leader`" + ` may be up to 5 seconds old.
-* If earlier rounds are still waiting for slow members, a scrape may reach its timeout before its own round can begin. The scrape then returns the responses that the most recent round still in progress has received so far. ` + "`etcd_monitor_scrape_snapshot_age_seconds`" + ` is the age of that round.
+* If earlier rounds are still waiting for slow members, a scrape may reach its timeout before its own round can begin. The scrape then returns the responses that the most recent round still in progress has received so far. ` + "`etcd_monitor_scrape_snapshot_age_seconds`" + ` is the age of that round. A round that is more than 2 seconds past its deadline is not used: the quorum is then unknown, with the reason ` + "`stuck`" + `.
 
 `
 

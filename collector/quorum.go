@@ -8,7 +8,7 @@ import (
 var (
 	clusterUp = gauge("etcd_monitor_cluster_up",
 		"Whether any etcd server in the cluster is responding, even if only with an error such as permission denied. "+
-			"Present for every configured cluster, unless the scrape timeout is too short to query it.", "cluster")
+			"Present for every configured cluster, unless the scrape timeout is too short to query it or the exporter is stuck.", "cluster")
 	hasQuorum = gauge("etcd_monitor_cluster_has_quorum",
 		"Whether the cluster has a quorum, confirmed by a linearizable read. "+
 			"Absent if unknown; etcd_monitor_cluster_quorum_unknown gives the reason.", "cluster")
@@ -49,7 +49,8 @@ var quorumFamilies = []*family{
 
 func collectQuorum(s *sink, view *fleet.View) {
 	v := &view.Verdict
-	if v.Up || v.QuorumUnknown != cluster.UnknownDeadlineTooShort { // otherwise nobody had the time to answer
+	couldAnswer := v.QuorumUnknown != cluster.UnknownDeadlineTooShort && v.QuorumUnknown != cluster.UnknownStuck
+	if v.Up || couldAnswer {
 		s.add(clusterUp, bit(v.Up))
 	}
 	flag(s, hasQuorum, v.HasQuorum)

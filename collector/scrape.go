@@ -28,8 +28,10 @@ var scrapeFamilies = []*family{
 }
 
 func collectScrape(s *sink, view *fleet.View) {
-	s.add(scrapeDuration, view.Verdict.Took.Seconds())
-	s.add(snapshotAge, view.SnapshotAge.Seconds())
+	if !view.Verdict.Start.IsZero() {
+		s.add(scrapeDuration, view.Verdict.Took.Seconds())
+		s.add(snapshotAge, view.SnapshotAge.Seconds())
+	}
 	s.add(scrapeRounds, float64(view.Rounds))
 	for method, n := range view.RPCs {
 		s.add(scrapeRPCs, float64(n), method)

@@ -55,4 +55,5 @@ var unknownHelp = map[Unknown]string{
 	UnknownUnconfigured:      "Some voters are not reachable through any endpoint, and they may form a quorum.",
 	UnknownDeadlineTooShort:  "The reads had less than two seconds to complete before the deadline, and an election alone can take that long.",
 	UnknownInconclusiveReads: "Reads failed, but for a reason that does not prove that the quorum is lost.",
+	UnknownStuck:             "etcd-monitor itself is stuck: its checks are overdue, and their last results are too old to show.",
 }

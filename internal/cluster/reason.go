@@ -74,10 +74,11 @@ const (
 	UnknownUnconfigured      Unknown = "unconfigured_members" // voters exist that no endpoint reaches
 	UnknownDeadlineTooShort  Unknown = "deadline_too_short"   // the scrape left less than two seconds
 	UnknownInconclusiveReads Unknown = "inconclusive"         // reads failed for a reason that does not prove a lost quorum
+	UnknownStuck             Unknown = "stuck"                // our own rounds do not end
 )
 
 // Unknowns lists every Unknown, in documentation order.
 var Unknowns = []Unknown{
 	UnknownNoAnswer, UnknownAuth, UnknownTLS, UnknownLearnerOnly, UnknownProxy,
-	UnknownNoMemberList, UnknownUnconfigured, UnknownDeadlineTooShort, UnknownInconclusiveReads,
+	UnknownNoMemberList, UnknownUnconfigured, UnknownDeadlineTooShort, UnknownInconclusiveReads, UnknownStuck,
 }

@@ -64,6 +64,10 @@ type monitor struct {
 
 	refilled bool // the history of earlier processes was loaded; only run uses it
 
+	// sampling is held for reading while a probe's result is recorded, and for writing while labels
+	// change. A result that followed the removal of its member would create series that never end.
+	sampling sync.RWMutex
+
 	recording sync.Mutex // held while a round is recorded; guards the fields below
 	lastState lastState
 	counted   int // members of this cluster that are included in size
@@ -154,13 +158,14 @@ func (m *monitor) config() config.Cluster {
 }
 
 // observe waits for a round that starts after the call. If ctx ends first, it
-// returns a verdict on the answers so far. Start is zero if it is not the cluster's turn yet.
+// returns a verdict on the answers so far. Start is zero if it is not the cluster's turn yet,
+// or if its rounds are stuck.
 func (m *monitor) observe(ctx context.Context) cluster.Verdict {
 	if !m.awaitAdmission(ctx) {
 		return cluster.Verdict{QuorumUnknown: cluster.UnknownDeadlineTooShort}
 	}
 	m.discovery.await(ctx)
-	m.awaitMark()
+	m.awaitMark(ctx)
 	return m.observer.Observe(ctx).Verdict
 }
 
@@ -176,9 +181,7 @@ func (m *monitor) record(r observe.Round) {
 	t.changes = m.store.Record(v)
 	t.quorum = m.quorum.record(v)
 
-	for _, label := range m.labels.update(v) {
-		m.opts.Sink.Forget(m.name, label)
-	}
+	m.relabel(v)
 	m.count(len(m.labels.all()))
 	m.stalls.record(&v)
 	m.terms.record(&v)

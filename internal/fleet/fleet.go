@@ -288,12 +288,9 @@ func (f *Fleet) CompareHashes(ctx context.Context, name string) error {
 	return m.compareHashes(ctx)
 }
 
-// Latest returns all clusters as of their last rounds. It makes no calls to etcd.
+// Latest returns all clusters as of their last rounds, unless those are outdated. It makes no calls to etcd.
 func (f *Fleet) Latest() []View {
-	return fromAll(f, func(m *monitor) View {
-		v, _ := m.store.Latest()
-		return m.view(v)
-	})
+	return fromAll(f, func(m *monitor) View { return m.view(m.latest()) })
 }
 
 // MemberMetrics opens the metrics that a member itself exposes, in the text

@@ -3,6 +3,7 @@ package fleet
 import (
 	"maps"
 	"sync"
+	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
@@ -16,6 +17,7 @@ const maxLabels = 256
 type labels struct {
 	mu   sync.Mutex // guards the fields below
 	byID map[cluster.ID]string
+	asOf time.Time // start of the newest round
 }
 
 func (l *labels) of(id cluster.ID) (string, bool) {
@@ -39,6 +41,11 @@ func (l *labels) update(v cluster.Verdict) (gone []string) {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	if v.Start.Before(l.asOf) { // A round that ends late would bring back a member that has left.
+		return nil
+	}
+	l.asOf = v.Start
+
 	old, now := l.byID, present
 	if confirmed := cluster.IsFalse(v.MembershipStale); !confirmed && old != nil {
 		// Without a confirmed member list, no member counts as removed.
@@ -55,4 +62,13 @@ func (l *labels) update(v cluster.Verdict) (gone []string) {
 		}
 	}
 	return gone
+}
+
+// relabel takes the members from a round, and ends the probe series of those that are gone.
+func (m *monitor) relabel(v cluster.Verdict) {
+	m.sampling.Lock()
+	defer m.sampling.Unlock()
+	for _, label := range m.labels.update(v) {
+		m.opts.Sink.Forget(m.name, label)
+	}
 }

@@ -2,9 +2,14 @@ package fleet
 
 import (
 	"slices"
+	"sync"
 	"testing"
+	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/observe"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 )
 
 func labelled(confirmed bool, names map[cluster.ID]string) cluster.Verdict {
@@ -49,5 +54,53 @@ func TestLabelsAreBounded(t *testing.T) {
 	}
 	if n := len(l.all()); n > maxLabels {
 		t.Errorf("%d labels", n)
+	}
+}
+
+func TestLateRoundChangesNoLabel(t *testing.T) {
+	t.Parallel()
+	var l labels
+	late, newer := labelled(true, map[cluster.ID]string{1: "old"}), labelled(true, map[cluster.ID]string{2: "new"})
+	newer.Start = late.Start.Add(time.Second)
+	l.update(newer)
+
+	gone := l.update(late)
+	if _, restored := l.of(1); restored || len(gone) > 0 {
+		t.Errorf("the labels are %v, and %q are gone", l.all(), gone)
+	}
+}
+
+// preempted is a Sink that is interrupted just before it records a sample.
+type preempted struct {
+	recorder
+
+	meanwhile func()
+}
+
+func (p *preempted) Observe(cluster, member, op string, took time.Duration) {
+	p.meanwhile()
+	p.recorder.Observe(cluster, member, op, took)
+}
+
+func TestNoSampleFollowsTheRemovalOfItsMember(t *testing.T) {
+	t.Parallel()
+	sink := &preempted{}
+	f := New(Options{Sink: sink})
+	defer f.Stop()
+	m, err := f.newMonitor(config.Cluster{Name: "c", Endpoints: []string{"http://127.0.0.1:1"}}, config.History{})
+	etcdtest.OK(t, err)
+	defer m.close()
+	m.labels.update(labelled(true, map[cluster.ID]string{1: "m1"}))
+
+	var removal sync.WaitGroup
+	sink.meanwhile = func() {
+		removal.Go(func() { m.record(observe.Round{Verdict: labelled(true, nil)}) })
+		<-time.After(50 * time.Millisecond) // Simulated time would stand still while the round waits for a lock.
+	}
+	m.Probed(observe.ProbeResult{Member: 1, Op: observe.OpWrite, Ended: time.Now(), Latencies: []time.Duration{time.Millisecond}})
+	removal.Wait()
+
+	if last := sink.of("c"); last != "without m1" {
+		t.Errorf("the last call of the sink was %q", last)
 	}
 }

@@ -15,6 +15,9 @@ import (
 
 // Probed implements observe.ProbeSink.
 func (m *monitor) Probed(r observe.ProbeResult) {
+	m.sampling.RLock()
+	defer m.sampling.RUnlock()
+
 	label, known := m.labels.of(r.Member)
 	if !known {
 		return

@@ -61,7 +61,8 @@ func (q *lastQuorum) complete(v cluster.Verdict) cluster.Verdict {
 	defer q.mu.Unlock()
 	q.update(v) // a lost quorum shows seconds before its round ends
 	last := &q.shown
-	if v.QuorumUnknown != cluster.UnknownDeadlineTooShort || last.Start.IsZero() || v.Start.Sub(last.Start.Add(last.Took)) > substituteAge {
+	answered := last.Start.Add(min(last.Took, longestRound)) // A round that hung had its answers long before it ended.
+	if v.QuorumUnknown != cluster.UnknownDeadlineTooShort || last.Start.IsZero() || v.Start.Sub(answered) > substituteAge {
 		return v
 	}
 	v.Up = v.Up || last.Up      // without any answer, nobody had the time

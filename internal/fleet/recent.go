@@ -81,8 +81,11 @@ func (m *monitor) recentView(ctx context.Context, maxAge time.Duration) View {
 	for shared := true; ; {
 		select {
 		case <-m.newRound():
-			if v := m.newest(); v.recentEnough(asked) || !shared {
+			if v := m.newest(); v.recentEnough(asked) {
 				return v
+			}
+			if !shared {
+				return m.lastResort(asked)
 			}
 			shared = false // that round was running already; the next one is new
 		case <-polls.C:
@@ -102,7 +105,7 @@ func (m *monitor) recentView(ctx context.Context, maxAge time.Duration) View {
 			if now, ok := m.soFar(); ok {
 				return now
 			}
-			return m.newest()
+			return m.lastResort(asked)
 		}
 	}
 }

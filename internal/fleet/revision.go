@@ -27,20 +27,35 @@ const (
 // restarts together with etcd, and would otherwise take a restored cluster as it finds it.
 type storedMark struct {
 	first  sync.Once
-	loaded atomic.Bool // until then, storing ours would overwrite it
+	tried  <-chan struct{} // closed when the first attempt to load it has ended, or is out of time
+	loaded atomic.Bool     // until then, storing ours would overwrite it
 
 	mu   sync.Mutex // guards the fields below
 	kept cluster.RevisionMark
 	at   time.Time
 }
 
-// awaitMark makes the first attempt to load the mark, so that the first round can compare.
-func (m *monitor) awaitMark() {
+// awaitMark makes the first attempt to load the mark, so that the first round can compare. The
+// attempt runs in the background, because a read from a disk that hangs ignores its deadline.
+func (m *monitor) awaitMark(ctx context.Context) {
 	m.mark.first.Do(func() {
-		ctx, cancel := context.WithTimeout(m.base, markWait)
-		defer cancel()
-		m.loadMark(ctx)
+		attempt, cancel := context.WithTimeout(m.base, markWait)
+		m.mark.tried = attempt.Done()
+		m.users.Go(func() {
+			defer cancel()
+			m.loadMark(attempt)
+		})
 	})
+	if m.mark.loaded.Load() {
+		return
+	}
+
+	ctx, cancel := withTimeFraction(ctx, 2)
+	defer cancel()
+	select {
+	case <-m.mark.tried:
+	case <-ctx.Done():
+	}
 }
 
 // loadMark reports whether it is known now what the history has.
@@ -69,7 +84,7 @@ func (m *monitor) loadMark(ctx context.Context) bool {
 
 // resumeMark loads the mark if the first attempt failed, and compares the cluster with it at once.
 func (m *monitor) resumeMark(ctx context.Context) {
-	m.awaitMark()
+	m.awaitMark(ctx)
 	for wait := markRetry; !m.mark.loaded.Load(); wait = min(2*wait, archiveRetry) {
 		if !background.Sleep(ctx, wait) {
 			return

@@ -11,8 +11,8 @@ import (
 // 3.6.6, quotas come from the members' own metrics, which have been read by the time quotasDue.
 func (m *monitor) holdWrites(quotasDue time.Time) func() (bool, *cluster.Failure) {
 	return func() (bool, *cluster.Failure) {
-		v, observed := m.store.Latest()
-		if !observed {
+		v := m.latest()
+		if v.Start.IsZero() {
 			return true, nil
 		}
 		return holdWrite(&v, m.metrics.Quotas(v.Members, m.config().QuotaBytes), time.Now().Before(quotasDue))

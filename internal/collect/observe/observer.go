@@ -140,12 +140,12 @@ func (c *Observer) Dialer() *etcd.Dialer { return c.dialer }
 // Observe returns the result of a round that started after Observe was called.
 // Concurrent callers share the round. If ctx ends first, Observe returns the
 // answers so far, with unanswered calls as timeouts. If the caller's own round
-// has not even started by then, the answers are those of the newest running
-// round.
+// has not even started by then, the answers are those of SoFar.
 func (c *Observer) Observe(ctx context.Context) Round { return c.rounds.get(ctx) }
 
 // SoFar returns the answers so far of the newest running round, with unanswered
-// calls as timeouts, or false if no round is running. It makes no calls.
+// calls as timeouts, or false if no round is running. It makes no calls. If the rounds
+// are stuck, the verdict says only that, and its Start is zero.
 func (c *Observer) SoFar() (Round, bool) { return c.rounds.soFar() }
 
 // Rounds returns the number of rounds that were started.

@@ -26,6 +26,10 @@ const overlapGrace = 1250 * time.Millisecond
 // maxRounds is how many rounds may run at once.
 const maxRounds = 5
 
+// maxOverrun is how long after its deadline a round is still shown to callers that arrived after
+// it began. Its requests have ended by then, so its answers only get older.
+const maxOverrun = 2 * time.Second
+
 // startedRound is a round that has started.
 type startedRound interface {
 	// run asks the questions and returns when all are answered or ctx ends.
@@ -40,7 +44,7 @@ type startedRound interface {
 // that arrives while a round is running waits for the next, together with all
 // others that arrive meanwhile. If the running round takes long, the next one
 // starts beside it. Only a caller that has to leave before its round can start
-// gets the answers so far of the newest running round.
+// gets the answers so far of the newest running round, unless that is stuck.
 type rounds struct {
 	start func() startedRound
 	grace time.Duration
@@ -59,6 +63,11 @@ type sharedRound struct {
 	deadline time.Time     // the latest deadline of the waiting callers
 	r        startedRound  // nil until it starts
 	done     chan struct{} // closed when the round has ended, or will never start
+}
+
+// cutoff returns when the requests of a round that has started are cancelled.
+func (r *sharedRound) cutoff() time.Time {
+	return r.began.Add(max(r.deadline.Sub(r.began), minRoundTime))
 }
 
 func (s *rounds) get(ctx context.Context) Round {
@@ -87,27 +96,39 @@ func (s *rounds) get(ctx context.Context) Round {
 	case <-ctx.Done():
 	}
 	s.mu.Lock()
-	if n := len(s.active); mine.r == nil && n > 0 {
-		mine = s.active[n-1] // ours never started, which does not mean that the members are silent
-	}
 	r := mine.r
 	s.mu.Unlock()
-	if r == nil {
-		return unanswered()
+	if r != nil {
+		return r.result()
 	}
-	return r.result()
+
+	// Ours never started, which does not mean that the members are silent.
+	if other, running := s.soFar(); running {
+		return other
+	}
+	return unanswered()
 }
 
-// soFar returns the answers so far of the newest running round, if there is one.
+// soFar returns the answers so far of the newest running round, if there is one. A round that is
+// well past its deadline does not count. If such rounds leave no room for another one, the result
+// has no answers and says that they are stuck.
 func (s *rounds) soFar() (Round, bool) {
 	s.mu.Lock()
-	if len(s.active) == 0 {
+	running := len(s.active)
+	if running == 0 {
 		s.mu.Unlock()
 		return Round{}, false
 	}
-	r := s.active[len(s.active)-1].r
+	newest := s.active[running-1]
 	s.mu.Unlock()
-	return r.result(), true
+
+	switch {
+	case time.Since(newest.cutoff()) <= maxOverrun:
+		return newest.r.result(), true
+	case running == maxRounds:
+		return Round{Verdict: cluster.Verdict{QuorumUnknown: cluster.UnknownStuck}}, true
+	}
+	return Round{}, false
 }
 
 // unanswered returns an empty round, for callers that come too late to ask any
@@ -163,11 +184,7 @@ func (s *rounds) advanceIn(d time.Duration) {
 }
 
 func (s *rounds) run(r *sharedRound) {
-	deadline := r.deadline
-	if least := r.began.Add(minRoundTime); deadline.Before(least) {
-		deadline = least
-	}
-	ctx, cancel := context.WithDeadline(context.Background(), deadline)
+	ctx, cancel := context.WithDeadline(context.Background(), r.cutoff())
 	defer cancel()
 	r.r.run(ctx)
 	close(r.done)

@@ -128,6 +128,8 @@ func findSplit(s *search) {
 
 func findQuorum(s *search) {
 	switch v := &s.Verdict; {
+	case v.QuorumUnknown == cluster.UnknownStuck:
+		s.add(QuorumUnknown, cluster.SeverityUnknown, "", "It is not known whether the cluster has a quorum: etcd-monitor itself is stuck.")
 	case v.Start.IsZero():
 		s.add(NotObserved, cluster.SeverityUnknown, "", "The cluster has not been checked yet.")
 	case !v.Up && v.Imitated():
@@ -285,6 +287,10 @@ func findOutWhatIsDown(s *Situation, _ Finding) []display.Step {
 
 // findOutAboutQuorum passes on the members' own view, which is no proof, but all that is known.
 func findOutAboutQuorum(s *Situation, f Finding) (steps []display.Step) {
+	if s.Verdict.QuorumUnknown == cluster.UnknownStuck {
+		return []display.Step{display.Do("Restart etcd-monitor.")}
+	}
+
 	for _, m := range s.Verdict.Members {
 		if m.Learner && cluster.IsTrue(m.Up) {
 			steps = append(steps, display.Do("Member "+m.Label+" is a learner, which serves almost no requests until it is promoted. "+

@@ -16,6 +16,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 )
 
@@ -194,6 +195,9 @@ func (q *apiRequest) freshView() (fleet.View, error) {
 func (q *apiRequest) useView(v fleet.View, err error) (fleet.View, error) {
 	if err != nil {
 		return v, q.mapError(err)
+	}
+	if v.Verdict.QuorumUnknown == cluster.UnknownStuck {
+		return v, refuse(http.StatusServiceUnavailable, "not_ready", "etcd-monitor is stuck and has no recent observation of the cluster").after(time.Second)
 	}
 	if v.Verdict.Start.IsZero() {
 		return v, refuse(http.StatusServiceUnavailable, "not_ready", "the cluster has not been observed yet").after(time.Second)

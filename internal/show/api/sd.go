@@ -22,7 +22,7 @@ type targetGroup struct {
 func (a *api) discovery(w http.ResponseWriter, r *http.Request) {
 	views := a.Fleet.Latest()
 	if !a.Fleet.Ready() || slices.ContainsFunc(views, func(v fleet.View) bool { return v.Verdict.Start.IsZero() }) {
-		http.Error(w, "etcd-monitor is starting: not every cluster has been observed yet", http.StatusServiceUnavailable)
+		http.Error(w, "etcd-monitor is starting or stuck: not every cluster has a recent observation", http.StatusServiceUnavailable)
 		return
 	}
 
