@@ -29,7 +29,7 @@ var (
 )
 
 // selfFamilies are the metrics about the exporter itself.
-var selfFamilies = slices.Concat([]*family{reloadSuccessful, reloadSuccessTime, buildInfo}, notificationFamilies, storageFamilies, remedyFamilies)
+var selfFamilies = slices.Concat([]*family{reloadSuccessful, reloadSuccessTime, buildInfo, logDropped}, notificationFamilies, storageFamilies, remedyFamilies)
 
 // Options of an Exporter.
 type Options struct {

@@ -133,6 +133,7 @@ func (sc scenario) exporter(t *testing.T) *Exporter {
 		e.ShowRemedies(func() []Remedy {
 			return []Remedy{{Cluster: "prod", Policy: "fragmentation"}, {Cluster: "prod", Policy: "nospace", Held: true, Failed: true, Results: map[string]int{"failed": 1, "helped": 0}}}
 		})
+		e.ShowLog(func() uint64 { return 7 })
 		e.ShowLocks(func() map[string]bool { return map[string]bool{"prod": false} })
 	}
 	return e

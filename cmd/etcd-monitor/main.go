@@ -27,6 +27,7 @@ import (
 )
 
 func main() {
+	ownsProcess = true
 	trimVariables()
 	ctl.RunAsEtcdctl()
 	if info, ok := debug.ReadBuildInfo(); ok {

@@ -21,7 +21,6 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/collector"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/logging"
-	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/httpserver"
@@ -86,35 +85,34 @@ func (f *serveFlags) run(ctx context.Context, stdout, stderr io.Writer) error {
 		return asUsageError(err)
 	}
 
-	var level slog.LevelVar
+	if ownsProcess {
+		saveMemory(ctx, c.File.API().Pprof)
+	}
+
 	settings := c.File.Logging()
-	log, done, err := openLog(ctx, settings, &level, cli.Unchecked(stdout), stderr) // the log reports its own losses
+	log, err := openLog(ctx, settings, cli.Unchecked(stdout), stderr) // the log reports its own losses
 	if err != nil {
 		return err
 	}
-	defer func() {
-		if err := done(); err != nil {
-			fmt.Fprintf(stderr, "etcd-monitor: %v\n", err)
-		}
-	}()
-	defer logging.Capture(log)()
+	defer logging.Capture(log.Logger)()
 
 	c.Warnings = append(unknownVars, c.Warnings...)
-	err = f.serve(ctx, c, log, &level, hangups)
+	err = f.serve(ctx, c, log, hangups)
 	if err != nil && settings.Format == "json" && settings.Output != "stdout" && settings.Output != "file" {
 		log.Error("cannot serve", "err", err)
-		return cli.LoggedError(err)
+		err = cli.LoggedError(err)
 	}
-	return err
+	return log.finish(stderr, err)
 }
 
 // serve runs the server until ctx ends.
-func (f *serveFlags) serve(ctx context.Context, c app.Configuration, log *slog.Logger, level *slog.LevelVar, hangups <-chan os.Signal) error {
+func (f *serveFlags) serve(ctx context.Context, c app.Configuration, log *serverLog, hangups <-chan os.Signal) error {
 	options, err := f.options(ctx, c)
 	if err != nil {
 		return cli.UsageError(err)
 	}
-	options.Logger, options.LogLevel = log, level
+	options.Logger, options.LogLevel = log.Logger, &log.level
+	options.AuditLogger, options.LostLogLines = log.audit, log.queue.Lost
 
 	log.Info("starting etcd-monitor", "version", version.Version, "revision", version.GetRevision(), "go", version.GoVersion)
 	a, err := app.New(options)
@@ -131,33 +129,11 @@ func (f *serveFlags) serve(ctx context.Context, c app.Configuration, log *slog.L
 		log.Warn("the default endpoint does not answer", "hint", hint)
 	}
 
-	if err := runReloading(ctx, a, log, hangups); err != nil {
+	if err := runReloading(ctx, a, log.Logger, hangups); err != nil {
 		return err
 	}
 	log.Info("stopped")
 	return nil
-}
-
-// openLog opens the configured log. The caller must call done after the last line; it reports
-// lines that could not be written.
-func openLog(ctx context.Context, l config.Logging, level *slog.LevelVar, stdout, stderr io.Writer) (log *slog.Logger, done func() error, err error) {
-	o := logging.Options{Writer: stderr, Level: l.Level, Format: l.Format, Var: level}
-	end := func() error { return nil }
-	switch l.Output {
-	case "stdout":
-		o.Writer = stdout
-	case "file":
-		f, err := textfile.Await(ctx, logging.File(l.File).Open) // a pipe waits for its reader
-		if err != nil {
-			return nil, nil, fmt.Errorf("logging.file.path: %w", err)
-		}
-		o.Writer, end = f, f.Close
-	}
-	log, flush, err := logging.New(o)
-	if err != nil {
-		return nil, nil, errors.Join(err, end())
-	}
-	return log, func() error { return errors.Join(flush(), end()) }, nil
 }
 
 // runReloading runs the app and reloads the configuration on every signal.

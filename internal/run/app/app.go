@@ -4,6 +4,7 @@
 package app
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"net"
@@ -46,6 +47,9 @@ type Options struct {
 	Prefix        string   // of all routes, as in /etcd; "" for none
 	ExternalURL   *url.URL // at which clients reach etcd-monitor; nil to use that of the request
 	Logger        *slog.Logger
+
+	AuditLogger  *slog.Logger  // for AuditLog; nil to use Logger
+	LostLogLines func() uint64 // counts what Logger has lost; may be nil
 
 	// Load reads the configuration for a reload; nil if there is no file.
 	Load     func() (Configuration, error)
@@ -156,6 +160,7 @@ func assemble(o Options, naming *config.Naming, stored storage) (*App, error) {
 	})
 	exporter.ShowRemedies(a.policyMetrics)
 	exporter.ShowLocks(a.lockMetrics)
+	exporter.ShowLog(o.LostLogLines)
 
 	alerts := alert.Options{
 		Logger: o.Logger, Naming: naming, Console: o.Alerts.Log, Keep: o.Alerts.Keep,
@@ -177,7 +182,7 @@ func assemble(o Options, naming *config.Naming, stored storage) (*App, error) {
 
 	var changes *slog.Logger
 	if o.AuditLog {
-		changes = o.Logger
+		changes = cmp.Or(o.AuditLogger, o.Logger)
 	}
 	a.auditor = api.NewAuditor(changes, stored.records)
 	a.remedies.Audit = a.auditor.Kept().Add

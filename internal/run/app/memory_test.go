@@ -133,8 +133,8 @@ func TestSoakMemory(t *testing.T) {
 
 	const all = 2 // the defaults
 	for i, r := range three[all:] {
-		if own := median(r.memory.own); own > 20<<20 {
-			t.Errorf("%d KiB of own memory with three members, want at most 20 MiB: %s", own>>10, features[all+i].name)
+		if own := median(r.memory.own); own > 13.5*(1<<20) {
+			t.Errorf("%d KiB of own memory with three members, want at most 13.5 MiB: %s", own>>10, features[all+i].name)
 		}
 	}
 	if own := median(many[all].memory.own) >> 20; own > 48 {

@@ -1,0 +1,50 @@
+package main
+
+import (
+	"context"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func TestGCFollowsTheHeap(t *testing.T) {
+	const small, large, quiet, busy = 5 << 20, 12 << 20, 1 << 20, 50 << 20
+	for name, tc := range map[string]struct {
+		gogc, limit string
+		spell       heapUsage // the live heap and the allocations per interval, in the second of three minutes
+		want        []int
+	}{
+		"three members":  {spell: heapUsage{live: small, allocated: quiet}, want: []int{50}},
+		"unit and chart": {limit: "230MiB", spell: heapUsage{live: small, allocated: quiet}, want: []int{50}},
+		"a fleet":        {spell: heapUsage{live: large, allocated: quiet}, want: []int{50, 100, 50}},
+		"a benchmark":    {spell: heapUsage{live: small, allocated: busy}, want: []int{50, 100, 50}},
+		"GOGC wins":      {gogc: "100", spell: heapUsage{live: large, allocated: busy}},
+	} {
+		t.Setenv("GOGC", tc.gogc)
+		t.Setenv("GOMEMLIMIT", tc.limit)
+		synctest.Test(t, func(t *testing.T) {
+			ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
+			defer cancel()
+
+			began, heap := time.Now(), heapUsage{allocated: busy}
+			read := func() heapUsage {
+				heap.live = small
+				if time.Since(began).Truncate(time.Minute) == time.Minute {
+					heap.live = tc.spell.live
+					heap.allocated += tc.spell.allocated
+				}
+				return heap
+			}
+
+			var got []int
+			tuneGC(ctx, read, func(percent int) int {
+				got = append(got, percent)
+				return 0
+			})
+			if !slices.Equal(got, tc.want) {
+				t.Errorf("%s: percentages %v, want %v", name, got, tc.want)
+			}
+		})
+	}
+}

@@ -1,0 +1,12 @@
+package collector
+
+var logDropped = counter("etcd_monitor_log_dropped_lines_total",
+	"Log lines lost because the reader of the log had stalled or the write failed.")
+
+// ShowLog adds the counter of lost log lines, unless lost is nil. Call it at most once.
+func (e *Exporter) ShowLog(lost func() uint64) {
+	if lost == nil {
+		return
+	}
+	e.self.MustRegister(&ownCollector{[]*family{logDropped}, func(add addFunc) { add(logDropped, float64(lost())) }})
+}
