@@ -57,6 +57,30 @@ func TestProbeOfASteadyDelay(t *testing.T) {
 	})
 }
 
+// A stall may hit the grant of the lease and be over before the write. Two slow requests do not add
+// up, because a client makes only one.
+func TestWriteProbeReportsItsSlowerRequest(t *testing.T) {
+	for name, delays := range map[string]map[string]time.Duration{
+		"grant": {"Lease/LeaseGrant": 3 * time.Second, "KV/Put": time.Second},
+		"put":   {"Lease/LeaseGrant": time.Second, "KV/Put": 3 * time.Second},
+	} {
+		simulate(t, name, func(t *testing.T) {
+			f, c := readyToProbe(t, 1)
+			f.Server(0).Tell(fake.Script{Before: func(ctx context.Context, method string) error {
+				background.Sleep(ctx, delays[method])
+				return ctx.Err()
+			}})
+
+			w := &writer{c: c, key: often.Key}
+			took, err := w.put(t.Context(), c.current()[0])
+			etcdtest.OK(t, err)
+			if want := 3*time.Second + trip; took != want {
+				t.Errorf("the write took %v, want %v", took, want)
+			}
+		})
+	}
+}
+
 // An election interrupts reads, and clients retry them. To clients this is just a
 // slow read, so it is counted as a normal sample.
 func TestProbeOutlastsAnElection(t *testing.T) {

@@ -129,8 +129,10 @@ func TestGrowthOfAShortHistory(t *testing.T) {
 		m.Record(v)
 		m.Point(nil)
 	}
-	for id, g := range m.Summary(at(2000)).Growth {
-		if g.Size != 4<<20/10. {
+
+	growth := m.Summary(at(2000)).Growth
+	for id := cluster.ID(1); id <= 7; id++ {
+		if g := growth[id]; g.Size != 4<<20/10. {
 			t.Errorf("member %v grows by %v", id, g.Size)
 		}
 	}
