@@ -1,16 +1,20 @@
 package cluster
 
 import (
+	"maps"
 	"math"
 	"slices"
 )
+
+// EnoughSamples is how many samples a Latency needs to have all its quantiles.
+const EnoughSamples = quantileSamples
 
 // quantiles that are published, with the number of samples that each requires. With
 // fewer samples a high percentile is just the maximum.
 var quantiles = []struct {
 	q       float64
 	samples int
-}{{0.5, 10}, {0.95, 20}, {0.99, 100}}
+}{{0.5, 10}, {0.95, 20}, {0.99, EnoughSamples}}
 
 // Latency summarises a window of latency samples, in seconds.
 type Latency struct {
@@ -18,6 +22,8 @@ type Latency struct {
 	Sum       float64
 	Min, Max  float64             // 0 without samples
 	Quantiles map[float64]float64 // 0.5, 0.95, 0.99, as far as Count supports them
+
+	recent *Latency // nil unless the window was stretched
 }
 
 // LatencyOf summarises samples in seconds. It sorts them in place. Quantiles use the
@@ -37,6 +43,25 @@ func LatencyOf(samples []float64) Latency {
 		}
 	}
 	return l
+}
+
+// StretchLatency summarises a window that reaches further back than usual, because its recent part has too
+// few samples. The older samples only supply the quantiles that are missing, so the others react as fast
+// as ever.
+func StretchLatency(recent, whole Latency) Latency {
+	whole.Quantiles = maps.Clone(whole.Quantiles)
+	maps.Copy(whole.Quantiles, recent.Quantiles)
+	whole.recent = &recent
+	return whole
+}
+
+// RecentLatency undoes StretchLatency. Checks use it, because old samples would delay a finding and
+// then prolong it.
+func RecentLatency(l Latency) Latency {
+	if l.recent == nil {
+		return l
+	}
+	return *l.recent
 }
 
 func nearestRank(sorted []float64, q float64) float64 {

@@ -49,7 +49,7 @@ func (e *Evidence) doubtAboutSpeed() string {
 		if sign := e.signOfSlowness(m); sign != "" {
 			return sign
 		}
-		if _, measured := e.Reads[m.ID].Quantiles[0.5]; !measured && !m.Learner {
+		if _, measured := cluster.RecentLatency(e.Reads[m.ID]).Quantiles[0.5]; !measured && !m.Learner {
 			unmeasured = append(unmeasured, m.Label)
 		}
 	}
@@ -68,7 +68,7 @@ func (e *Evidence) signOfSlowness(m *cluster.Member) string {
 		}
 	}
 
-	if median := e.Reads[m.ID].Quantiles[0.5]; e.exceeds(median, config.ThresholdMaxLatency) {
+	if median := cluster.RecentLatency(e.Reads[m.ID]).Quantiles[0.5]; e.exceeds(median, config.ThresholdMaxLatency) {
 		return fmt.Sprintf("Linearizable reads through member %s are slow: at least half took %s or longer.", m.Label, display.Seconds(median))
 	}
 

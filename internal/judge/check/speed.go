@@ -200,7 +200,7 @@ func (s *search) slowReads(member cluster.ID, limit float64) (typical float64, s
 			return 0, false
 		}
 	}
-	return typicalIfSlow(s.Reads[member], limit)
+	return typicalIfSlow(cluster.RecentLatency(s.Reads[member]), limit)
 }
 
 // typicalIfSlow returns a latency that at least half of the samples reach, if that is far above

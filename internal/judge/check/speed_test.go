@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	. "github.com/etcd-monitor/etcd-monitor/internal/testsupport/checktest"
 )
@@ -29,6 +30,12 @@ func TestSpeedAtTheDefaultThresholds(t *testing.T) {
 		return Three().Metrics(2, nil, cluster.DigestHistogram{Name: cluster.DigestWALFsync, Count: 1000, Buckets: buckets})
 	}
 	reads := func(n int, seconds float64) Cluster { return Three().With(ReadsTake(n, seconds, "m2")) }
+	stretched := func(n int, recent, old float64) Cluster {
+		return reads(n, recent).With(func(v *fleet.View) {
+			whole := append(slices.Repeat([]float64{old}, 100-n), slices.Repeat([]float64{recent}, n)...)
+			v.Latency[0].Latency = cluster.StretchLatency(v.Latency[0].Latency, cluster.LatencyOf(whole))
+		})
+	}
 	stalls := func(why cluster.StallCause, milliseconds int, secondsAgo ...int) Cluster {
 		return Three().With(Stalled(why, time.Duration(milliseconds)*time.Millisecond, secondsAgo...))
 	}
@@ -58,6 +65,9 @@ func TestSpeedAtTheDefaultThresholds(t *testing.T) {
 		{name: "5 reads of 201 ms", cluster: reads(5, 0.201), want: "warning reads_slow m2"},
 		{name: "4 reads of 500 ms", cluster: reads(4, 0.5)},
 		{name: "3 reads of 501 ms", cluster: reads(3, 0.501), want: "warning reads_slow m2"},
+		{name: "3 slow reads after old fast ones", cluster: stretched(3, 0.501, 0.001), want: "warning reads_slow m2"},
+		{name: "3 fast reads after old slow ones", cluster: stretched(3, 0.001, 0.501)},
+		{name: "1 slow read after old slow ones", cluster: stretched(1, 0.501, 0.501)},
 
 		{name: "the disk stalls for 1999 ms", cluster: stalls(cluster.StallDisk, 1999, 1)},
 		{name: "the disk stalls for 2 s", cluster: stalls(cluster.StallDisk, 2000, 1), want: "warning member_stalled m2"},

@@ -36,7 +36,7 @@ type Options struct {
 	Points  int           // history points; default 1000
 	Changes int           // changes of leader or membership; default 100
 	Samples int           // latency samples per member and operation; default 1000
-	MaxAge  time.Duration // of a latency sample; default 10 minutes
+	MaxAge  time.Duration // of a latency sample, unless there are too few; default 10 minutes
 }
 
 // Memory keeps the history of one cluster in memory. It is safe for concurrent
@@ -198,7 +198,7 @@ type Summary struct {
 	Track     cluster.Track
 	Growth    map[cluster.ID]cluster.Growth // only members that have been observed for cluster.GrowthMinSpan
 	AnyGrowth map[cluster.ID]cluster.Growth // also from a shorter observation
-	Latency   []Latency                     // only windows with samples; sorted
+	Latency   []Latency                     // only windows with recent samples; sorted
 	Rejected  []Rejected                    // sorted
 }
 

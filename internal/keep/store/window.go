@@ -13,6 +13,10 @@ import (
 // longer than any call may take.
 const tick = 100 * time.Nanosecond
 
+// maxStretch is the factor by which a window may exceed its usual length to have enough samples for a
+// 99th percentile. That spares etcd the load of more probes.
+const maxStretch = 3
+
 // sample is one latency. Together with its entry in window.sorted it takes 12
 // bytes.
 type sample struct {
@@ -26,6 +30,7 @@ type sample struct {
 type window struct {
 	samples ring[sample]
 	sorted  []uint32 // ticks
+	old     int      // how many of the first samples are kept beyond the usual age
 	latency cluster.Latency
 	stale   bool // latency is outdated
 }
@@ -49,9 +54,19 @@ func (w *window) add(s sample, maxAge int32) {
 	w.stale = true
 }
 
-// expire drops samples older than maxAge, in seconds.
+// expire drops samples older than maxAge, in seconds, except those that the window must stretch to.
 func (w *window) expire(now, maxAge int32) {
-	for w.samples.n > 0 && now-w.samples.at(0).at > maxAge {
+	for w.old < w.samples.n && now-w.samples.at(w.old).at > maxAge {
+		w.old++
+		w.stale = true
+	}
+
+	for w.old > 0 {
+		needed := w.samples.n <= cluster.EnoughSamples
+		withinReach := now-w.samples.at(0).at <= maxStretch*maxAge
+		if needed && withinReach {
+			return
+		}
 		w.drop()
 	}
 }
@@ -60,20 +75,33 @@ func (w *window) drop() {
 	i, _ := slices.BinarySearch(w.sorted, w.samples.at(0).took)
 	w.sorted = slices.Delete(w.sorted, i, i+1)
 	w.samples.pop()
+	w.old = max(w.old-1, 0)
 	w.stale = true
 }
 
 // sum returns the latency summary of the window; scratch is an empty slice to
 // reuse.
 func (w *window) sum(scratch []float64) cluster.Latency {
-	if w.stale {
-		for _, t := range w.sorted {
-			scratch = append(scratch, float64(t)/float64(time.Second/tick))
+	if !w.stale {
+		return w.latency
+	}
+
+	for _, t := range w.sorted {
+		scratch = append(scratch, inSeconds(t))
+	}
+	w.latency, w.stale = cluster.LatencyOf(scratch), false
+
+	if w.old > 0 {
+		recent := scratch[:0]
+		for i := w.old; i < w.samples.n; i++ {
+			recent = append(recent, inSeconds(w.samples.at(i).took))
 		}
-		w.latency, w.stale = cluster.LatencyOf(scratch), false
+		w.latency = cluster.StretchLatency(cluster.LatencyOf(recent), w.latency)
 	}
 	return w.latency
 }
+
+func inSeconds(ticks uint32) float64 { return float64(ticks) / float64(time.Second/tick) }
 
 // Latency summarizes the window of one operation through one member.
 type Latency struct {
@@ -117,10 +145,10 @@ func (m *Memory) seconds(t time.Time) int32 {
 }
 
 func (m *Memory) maxAge() int32 {
-	return int32(min(m.opts.MaxAge/time.Second, math.MaxInt32/2))
+	return int32(min(m.opts.MaxAge/time.Second, math.MaxInt32/maxStretch))
 }
 
-// latencies returns the summaries of all windows that still have samples at that
+// latencies returns the summaries of all windows that have recent samples at that
 // time, sorted by member and operation.
 func (m *Memory) latencies(now time.Time) []Latency {
 	var list []Latency
@@ -128,8 +156,8 @@ func (m *Memory) latencies(now time.Time) []Latency {
 	for id, h := range m.members.entries {
 		for op, w := range h.value.windows {
 			w.expire(m.seconds(now), m.maxAge())
-			if w.samples.n == 0 {
-				continue
+			if w.samples.n == w.old {
+				continue // Old samples alone say nothing about the present.
 			}
 			if w.stale {
 				scratch = slices.Grow(scratch, w.samples.n) // usually far fewer than Options.Samples

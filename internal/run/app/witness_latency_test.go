@@ -81,6 +81,10 @@ func (s *scraped) wantLatencies(w *witness.Witness, member string, quantiles ...
 	for op, field := range map[string]string{
 		witness.Linearizable: "read_latency", witness.Serializable: "serializable_read_latency", witness.Write: "write_latency",
 	} {
+		if !w.Sends(op) {
+			continue
+		}
+
 		label := fmt.Sprintf("op=%q", op)
 		samples := metrics.of("probe_latency_seconds_count", member, label)
 		for _, q := range quantiles {

@@ -1892,7 +1892,7 @@ components:
           items: {$ref: '#/components/schemas/Gap'}
           description: Which of the fields above are null because they are unknown, and the reasons.
     Window:
-      description: Latency in milliseconds of the last 1000 probes of each member, limited to the last 10 minutes. Percentiles are those of the slowest member.
+      description: Latency in milliseconds of the last 1000 probes of each member, limited to the last 10 minutes, or to 30 minutes as far as it takes to have 100 probes. Percentiles are those of the slowest member, and use the older probes only if they need them.
       type: object
       additionalProperties: false
       required: [p50, p95, p99, min, max, avg, samples, unavailable]

@@ -8,6 +8,7 @@ import (
 	"context"
 	"math/rand/v2"
 	"net"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -68,6 +69,9 @@ func Start(t testing.TB, o Options) *Witness {
 	})
 	return w
 }
+
+// Sends reports whether the client sends that kind of request.
+func (w *Witness) Sends(kind string) bool { return slices.Contains(w.opts.Kinds, kind) }
 
 // useConnection opens a connection and sends requests on it for connectionLife.
 func (w *Witness) useConnection(ctx context.Context, random *rand.Rand) error {
