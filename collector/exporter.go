@@ -129,15 +129,12 @@ func (e *Exporter) clusters(views []fleet.View) []*dto.MetricFamily {
 // cluster adds the series of one cluster.
 func (e *Exporter) cluster(s *sink, v *fleet.View) {
 	s.cluster = identify(e.site, v.Verdict.Cluster, v.Labels)
-	s.prose = e.has(proseName)
+	s.prose, s.probes = e.has(proseName), e.probes
 	for _, r := range e.rows {
 		if r.name == probesName && !e.probing.Load() {
 			continue
 		}
 		start := time.Now()
-		if r.name == probesName && e.probes != nil {
-			e.probes.collect(s, v.Verdict.Cluster)
-		}
 		err := collect(r, s, v)
 		if err != nil {
 			e.log.Error("collector failed", "cluster", v.Verdict.Cluster, "collector", r.name, "err", err)

@@ -31,8 +31,9 @@ var (
 			"so add the timeouts to its last bucket when calculating a percentile.", "cluster", "member", "op", "reason")
 	probeLatency = &family{
 		name: "etcd_monitor_probe_latency_seconds",
-		help: "Latency of the last 1000 probes within the past 10 minutes. For a probe that timed out, the time spent waiting is used. " +
-			"A quantile appears once there are enough samples: 0.5 needs 10, 0.95 needs 20, 0.99 needs 100. " +
+		help: "Latency of probes. For a probe that timed out, the time spent waiting is used. " +
+			"Quantiles cover the last 1000 probes within 10 minutes, or up to 30 minutes if they need more samples: " +
+			"0.5 needs 10, 0.95 needs 20, 0.99 needs 100. The sum and count are cumulative. " +
 			"Meant for graphs; the rules use the histogram.",
 		kind:   dto.MetricType_SUMMARY,
 		labels: []string{"cluster", "member", "op"},
@@ -42,8 +43,14 @@ var (
 var probeFamilies = []*family{probeDuration, probeWait, probesAnswered, probeErrors, probeLatency}
 
 func collectProbes(s *sink, view *fleet.View) {
+	if s.probes != nil {
+		s.probes.collect(s, view.Verdict.Cluster, view.Latency)
+		return
+	}
+
+	// A program that builds its own views, and has no Probes, supplies the totals too.
 	for _, l := range view.Latency {
-		s.summary(probeLatency, l.Count, l.Sum, l.Quantiles, l.Member, l.Op)
+		s.summary(probeLatency, uint64(l.Count), l.Sum, l.Quantiles, l.Member, l.Op)
 	}
 }
 
@@ -142,8 +149,9 @@ func (p *Probes) Forget(clusterName, member string) {
 	maps.DeleteFunc(p.clusters[clusterName], func(k probeKey, _ *probeStats) bool { return k.member == member })
 }
 
-// collect adds the series of one cluster.
-func (p *Probes) collect(s *sink, clusterName string) {
+// collect adds the series of one cluster. Only the quantiles of the summary come from the windows. Its sum
+// and count are counters to Prometheus, which would take each decrease for a restart.
+func (p *Probes) collect(s *sink, clusterName string, windows []fleet.Latency) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for k, t := range p.clusters[clusterName] {
@@ -162,5 +170,18 @@ func (p *Probes) collect(s *sink, clusterName string) {
 		wait := &dto.Metric{}
 		_ = t.wait.Write(wait)
 		s.put(probeWait, wait, []string{k.member, k.op})
+
+		totals := wait.GetHistogram()
+		s.summary(probeLatency, totals.GetSampleCount(), totals.GetSampleSum(), k.quantilesIn(windows), k.member, k.op)
 	}
+}
+
+// quantilesIn returns the quantiles of this kind of probe, or nil if it has no window.
+func (k probeKey) quantilesIn(windows []fleet.Latency) map[float64]float64 {
+	for _, w := range windows {
+		if w.Member == k.member && w.Op == k.op {
+			return w.Quantiles
+		}
+	}
+	return nil
 }

@@ -74,8 +74,10 @@ func probesOf(t *testing.T, p *Probes) map[string]float64 {
 	s := newSink()
 	for name := range p.clusters {
 		s.cluster = identify(promql.Site{}, name, nil)
-		p.collect(s, name)
+		p.collect(s, name, nil)
 	}
+	delete(s.families, probeLatency) // It repeats the count of the waits.
+
 	got := map[string]float64{}
 	for _, f := range s.gathered() {
 		kind := map[string]string{probeDuration.name: "duration", probeWait.name: "wait", probesAnswered.name: "answered", probeErrors.name: "errors"}[f.GetName()]

@@ -22,6 +22,7 @@ type sink struct {
 	cluster  identity // of the series that are added next
 	info     *family  // family with the labels of the clusters; nil if there are none
 	prose    bool     // whether labels may hold sentences
+	probes   *Probes  // nil for none
 
 	// A scrape of a hundred members has thousands of series, each with many
 	// small parts. They are allocated in blocks.
@@ -68,8 +69,8 @@ func (s *sink) add(f *family, value float64, labels ...string) {
 	s.put(f, &n.metric, labels)
 }
 
-func (s *sink) summary(f *family, count int, sum float64, quantiles map[float64]float64, labels ...string) {
-	d := &dto.Summary{SampleCount: new(uint64(count)), SampleSum: &sum}
+func (s *sink) summary(f *family, count uint64, sum float64, quantiles map[float64]float64, labels ...string) {
+	d := &dto.Summary{SampleCount: &count, SampleSum: &sum}
 	for q, v := range quantiles {
 		d.Quantile = append(d.Quantile, &dto.Quantile{Quantile: &q, Value: &v})
 	}
