@@ -19,7 +19,8 @@ import (
 func goList(t *testing.T, args ...string) []byte {
 	t.Helper()
 	var stderr strings.Builder
-	cmd := exec.CommandContext(t.Context(), "go", append([]string{"list"}, args...)...)
+	// With other compiler flags than those of make, -export would compile everything again.
+	cmd := exec.CommandContext(t.Context(), "tools/compile.sh", append([]string{"list"}, args...)...)
 	cmd.Stderr = &stderr
 	out, err := cmd.Output()
 	if err != nil {
