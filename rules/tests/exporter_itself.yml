@@ -358,6 +358,30 @@ tests:
       - {eval_time: 19m, expr: 'count(ALERTS{alertname="EtcdMonitorScrapeErrors",alertstate="firing"})', exp_samples: [{value: 1}]}
       - {eval_time: 20m, expr: 'ALERTS{alertname="EtcdMonitorScrapeErrors",alertstate="firing"}', exp_samples: []}
 
+  - name: a stuck exporter pages, unless another one sees the quorum
+    interval: 1m
+    input_series:
+      - {series: 'up{instance="a:8080",job="etcd-monitor"}', values: '1x40'}
+      - {series: 'etcd_monitor_build_info{instance="a:8080",job="etcd-monitor"}', values: '1x40'}
+      - {series: 'up{instance="b:8080",job="etcd-monitor"}', values: '1x40'}
+      - {series: 'etcd_monitor_build_info{instance="b:8080",job="etcd-monitor"}', values: '1x40'}
+      - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x4 stale _x19 1x15'}
+      - {series: 'etcd_monitor_cluster_has_quorum{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x4 stale _x19 1x15'}
+      - {series: 'etcd_monitor_cluster_quorum_unknown{cluster="prod",reason="stuck",instance="a:8080",job="etcd-monitor"}', values: '_x5 1x19 stale'}
+      - {series: 'etcd_monitor_cluster_up{cluster="shared",instance="a:8080",job="etcd-monitor"}', values: '1x4 stale _x19 1x15'}
+      - {series: 'etcd_monitor_cluster_has_quorum{cluster="shared",instance="a:8080",job="etcd-monitor"}', values: '1x4 stale _x19 1x15'}
+      - {series: 'etcd_monitor_cluster_quorum_unknown{cluster="shared",reason="stuck",instance="a:8080",job="etcd-monitor"}', values: '_x5 1x19 stale'}
+      - {series: 'etcd_monitor_cluster_up{cluster="shared",instance="b:8080",job="etcd-monitor"}', values: '1x40'}
+      - {series: 'etcd_monitor_cluster_has_quorum{cluster="shared",instance="b:8080",job="etcd-monitor"}', values: '1x40'}
+    promql_expr_test:
+      - {eval_time: 10m, expr: 'ALERTS{alertstate="firing",severity="critical"}', exp_samples: []}
+      - eval_time: 12m
+        expr: ALERTS{alertname="EtcdMonitorScrapeErrors",alertstate="firing",severity="critical"}
+        exp_samples:
+          - {value: 1, labels: 'ALERTS{alertname="EtcdMonitorScrapeErrors",alertstate="firing",cluster="prod",severity="critical",origin="exporter",kind="quorum_unknown",type="monitoring"}'}
+      - {eval_time: 24m, expr: 'count(ALERTS{alertstate="firing",severity="critical"})', exp_samples: [{value: 1}]}
+      - {eval_time: 29m, expr: 'ALERTS{alertstate="firing",severity="critical"}', exp_samples: []}
+
   - name: members whose own metrics cannot be read, unless they are down
     interval: 1m
     input_series:
