@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
-	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	. "github.com/etcd-monitor/etcd-monitor/internal/testsupport/checktest"
 )
@@ -31,10 +30,7 @@ func TestSpeedAtTheDefaultThresholds(t *testing.T) {
 	}
 	reads := func(n int, seconds float64) Cluster { return Three().With(ReadsTake(n, seconds, "m2")) }
 	stretched := func(n int, recent, old float64) Cluster {
-		return reads(n, recent).With(func(v *fleet.View) {
-			whole := append(slices.Repeat([]float64{old}, 100-n), slices.Repeat([]float64{recent}, n)...)
-			v.Latency[0].Latency = cluster.StretchLatency(v.Latency[0].Latency, cluster.LatencyOf(whole))
-		})
+		return reads(n, recent).With(OlderReadsTook(old))
 	}
 	stalls := func(why cluster.StallCause, milliseconds int, secondsAgo ...int) Cluster {
 		return Three().With(Stalled(why, time.Duration(milliseconds)*time.Millisecond, secondsAgo...))

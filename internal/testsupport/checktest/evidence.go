@@ -116,6 +116,18 @@ func ReadsTake(reads int, seconds float64, members ...string) func(*fleet.View) 
 	}
 }
 
+// OlderReadsTook stretches the windows of ReadsTake with older reads that took so many seconds.
+func OlderReadsTook(seconds float64) func(*fleet.View) {
+	return func(v *fleet.View) {
+		v.Latency = slices.Clone(v.Latency)
+		for i, l := range v.Latency {
+			older := slices.Repeat([]float64{seconds}, cluster.EnoughSamples-l.Count)
+			recent := slices.Repeat([]float64{l.Max}, l.Count)
+			v.Latency[i].Latency = cluster.StretchLatency(l.Latency, cluster.LatencyOf(slices.Concat(older, recent)))
+		}
+	}
+}
+
 // Expires is a cluster with a certificate that expires after that time.
 func Expires(in time.Duration) Cluster {
 	return Three().Presents(cluster.Certificate{Endpoint: "https://m1:2379", Kind: "server", Subject: "CN=m1", NotAfter: Now.Add(in)})
