@@ -82,7 +82,7 @@ demo: build ## run the whole system on this machine, with a menu of faults
 .NOTPARALLEL:
 .PHONY: test check test-race test-rules test-integration test-rest test-all
 # The compiler and the linker take a fifth less time if they collect their garbage less often.
-test check test-race test-rules lint: export GOGC ?= 400
+test check test-race test-rules test-promtool lint: export GOGC ?= 400
 
 # With the flags of make run, nothing is compiled twice, and no C compiler is needed.
 test: ## run the tests that need only Go: table tests, simulated members and the basics on real etcd
@@ -108,8 +108,9 @@ test-rules: rule-tools test-programs ## test the rules and dashboards (promtool,
 	@$(call tier,rules) -p 2 $(PACKAGES) -- -vet off
 
 .PHONY: test-promtool
-test-promtool: ## run promtool test rules rules/tests/*.yml as a user would; test-rules covers the same files
-	"$$(tools/build.sh promtool)" test rules rules/tests/*.yml
+test-promtool: ## run promtool test rules on rules/tests/*.yml, one file per processor; test-rules covers the same files
+	promtool=$$(tools/build.sh promtool) && \
+		printf '%s\n' rules/tests/*.yml | xargs -n 1 -P "$$(getconf _NPROCESSORS_ONLN)" "$$promtool" test rules
 
 test-integration: tools test-programs ## test against real etcd 3.4 to 3.7, Prometheus, Alertmanager and more, with the race detector
 	@$(FIND_RACE); rc=0; \
@@ -176,6 +177,10 @@ etcd-versions: ## build or download the older etcd servers for tests and print t
 
 test-packages: ## install the Debian packages that some tests require (needs root or sudo)
 	@tools/packages.sh
+
+.PHONY: wine-packages
+wine-packages: ## install the Debian packages that test-wine requires (needs root or sudo)
+	@tools/packages.sh wine
 
 .PHONY: vet-others
 vet-others: ## run go vet for Windows and macOS

@@ -14,6 +14,12 @@ install() { # CONSEQUENCE PACKAGES...
 }
 has() { command -v "$1" >/dev/null; }
 
+# Wine is large, and only make test-wine needs it.
+if [[ ${1:-} == wine ]]; then
+  install "make test-wine will fail" wine wine64 binutils-mingw-w64-x86-64
+  exit
+fi
+
 has chromium || install "tests in a browser will be skipped" chromium
 has npm || install "what dashboards show will not be tested" nodejs npm
 compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null || install "writing history to it will not be tested" postgresql

@@ -104,8 +104,7 @@ jobs:
           go-version: "1.26"
           check-latest: true
           cache-dependency-path: "**/go.sum"
-      - run: sudo apt-get update
-      - run: sudo apt-get install --yes --no-install-recommends wine wine64 binutils-mingw-w64-x86-64
+      - run: make wine-packages
       - run: tools/as-root.sh make test-wine
 
   fuzz:
