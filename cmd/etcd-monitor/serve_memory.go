@@ -15,7 +15,7 @@ import (
 
 const (
 	// Between two collections, the heap grows by one of these percentages.
-	defaultGCPercent, frugalGCPercent = 100, 50
+	defaultGCPercent, frugalGCPercent = 100, 55
 	// smallHeap is the largest live heap that is cheap to collect more often, in bytes.
 	smallHeap = 8 << 20
 	// quietAllocation is the most that a quiet exporter allocates in a heapInterval, in bytes.

@@ -15,10 +15,10 @@ func TestGCFollowsTheHeap(t *testing.T) {
 		spell       heapUsage // the live heap and the allocations per interval, in the second of three minutes
 		want        []int
 	}{
-		"three members":  {spell: heapUsage{live: small, allocated: quiet}, want: []int{50}},
-		"unit and chart": {limit: "230MiB", spell: heapUsage{live: small, allocated: quiet}, want: []int{50}},
-		"a fleet":        {spell: heapUsage{live: large, allocated: quiet}, want: []int{50, 100, 50}},
-		"a benchmark":    {spell: heapUsage{live: small, allocated: busy}, want: []int{50, 100, 50}},
+		"three members":  {spell: heapUsage{live: small, allocated: quiet}, want: []int{55}},
+		"unit and chart": {limit: "230MiB", spell: heapUsage{live: small, allocated: quiet}, want: []int{55}},
+		"a fleet":        {spell: heapUsage{live: large, allocated: quiet}, want: []int{55, 100, 55}},
+		"a benchmark":    {spell: heapUsage{live: small, allocated: busy}, want: []int{55, 100, 55}},
 		"GOGC wins":      {gogc: "100", spell: heapUsage{live: large, allocated: busy}},
 	} {
 		t.Setenv("GOGC", tc.gogc)
