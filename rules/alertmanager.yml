@@ -157,17 +157,29 @@ inhibit_rules:
       - 'severity =~ "warning|info"'
     equal: [cluster]
 
-  # A full database is also a large one.
-  - source_matchers: ['alertname =~ "Etcd(Server)?(AlarmActive)"', 'alarm = "NOSPACE"', 'origin =~ "exporter|native"']
+  # A database that is full, or about to be, is also a large one.
+  - source_matchers:
+      - 'alertname =~ "Etcd(Server)?(AlarmActive|DatabaseFillingUp)"'
+      - 'alarm != "CORRUPT"'
+      - 'origin =~ "exporter|native"'
+      - 'severity = "critical"'
     target_matchers:
       - 'alertname =~ "Etcd(Server)?(DatabaseNearQuota|DatabaseFragmented)"'
       - 'origin =~ "exporter|native"'
       - 'severity =~ "warning|info"'
     equal: [cluster]
 
-  # The revisions of two clusters have nothing to do with each other.
-  - source_matchers: ['alertname =~ "Etcd.+"', 'kind =~ "split_brain|cluster_id_mismatch"', 'origin = "exporter"']
-    target_matchers: ['alertname = "EtcdRevisionLag"', 'origin = "exporter"', 'severity =~ "warning|info"']
+  # A page about the service as a whole covers slow and failing requests, and lagging members.
+  - source_matchers:
+      - 'alertname =~ "Etcd.+"'
+      - 'kind =~ "latency_slo_burn|grpc_error_budget_burn|split_brain|cluster_id_mismatch"'
+      - 'origin =~ "exporter|native"'
+      - 'severity != "warning"'
+      - 'fault_severity != "warning"'
+    target_matchers:
+      - 'alertname =~ "Etcd(Server)?(ProbeLatencyHigh|LatencySLOBurn|GRPCRequestsSlow|GRPCErrorBudgetBurn|GRPCErrorsSlowBurn|SlowApplies|SlowReadIndex|RevisionLag)"'
+      - 'origin =~ "exporter|native"'
+      - 'severity =~ "warning|info"'
     equal: [cluster]
 
   # An exporter that is down no longer monitors its clusters.

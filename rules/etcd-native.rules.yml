@@ -184,7 +184,7 @@ groups:
       # the targets exist but are down. If discovery drops them, it ends when an exporter shows that
       # the cluster was removed, or after a day. It does not begin for members behind an exporter
       # that is down: that says nothing about them, and EtcdMonitorDown pages once for all its
-      # clusters.
+      # clusters. In a crash loop, the moments between two crashes do not clear it.
       - alert: EtcdServerClusterUnreachable
         expr: |-
           group by (cluster, via) (label_replace(label_join(
@@ -195,7 +195,11 @@ groups:
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
           # clears
           unless on (cluster, via) label_replace(label_join(
-            etcd_server:has_leader or etcd_server:cluster_retired
+            etcd_server:has_leader unless on (cluster, job, via) (
+              min_over_time(etcd_server:reachable[3m]) == 0
+              and resets(etcd_server:reachable[30m]) >= 4 and avg_over_time(etcd_server:reachable[30m]) < 0.8
+            )
+            or etcd_server:cluster_retired
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
           unless on (cluster, via) (
             label_replace(etcd_monitor:exporter_missed, "via", "proxy", "", "")
@@ -413,6 +417,14 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdVersionSkew.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
+  - name: etcd-native-reachability
+    rules:
+      # Whether any voting member can be scraped, 1 or 0.
+      - record: etcd_server:reachable
+        expr: >-
+          group by (cluster, job, via) (etcd_server:has_leader)
+          or 0 * group by (cluster, job, via) (last_over_time(etcd_server:has_leader[5m]))
+
   # What only an exporter can show. Without one, this group records nothing.
   - name: etcd-native-removals
     rules:
@@ -586,7 +598,15 @@ groups:
           min_over_time(etcd_server:has_leader[3m]) == 1 and etcd_server:has_leader and etcd_server:has_leader offset 3m
           unless etcd_server:wal_fsync_stuck
 
-      # A defragmentation keeps this from beginning, but does not end it.
+      # Whether syncs took over a quarter of a second in the last two minutes, 1 or 0.
+      - record: etcd_server:wal_fsync_slow:ongoing
+        expr: >-
+          max by (cluster, job, via, instance, pod, member) (
+            histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket[2m])) >= 0
+            or histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds[2m])) >= 0
+          ) > bool 0.256
+
+      # This does not begin for a defragmentation, or for a single spell that is over when `for` ends.
       - alert: EtcdServerWALFsyncSlow
         expr: |-
           # starts
@@ -596,6 +616,8 @@ groups:
           unless on (cluster, via, instance, pod, member) (
             label_replace(label_join(
               max_over_time(etcd_disk_defrag_inflight[6m]) == 1
+              or etcd_server:wal_fsync_slow:ongoing == 0 and resets(etcd_server:wal_fsync_slow:ongoing[1h]) == 1
+              and etcd_server:wal_fsync_slow:ongoing offset 5m == 1
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
             unless on (cluster, via, instance, pod, member) ALERTS{alertname="EtcdServerWALFsyncSlow",alertstate="firing",severity="critical"}
           )
@@ -1394,9 +1416,11 @@ groups:
           and etcd_server:db_file_ratio > 0.5
           and etcd_server:db_file_ratio > etcd_server:db_file_ratio offset 3m
 
-      # The file is nearly full, or little time is left, as between two batches of writes.
+      # The file is nearly full, or little time was left just now, as between two batches of writes.
       - record: etcd_server:db_endangered
-        expr: etcd_server:db_file_ratio > 0.95 or etcd_server:db_filling_seconds < 15 * 60
+        expr: >-
+          etcd_server:db_file_ratio > 0.95
+          or etcd_server:db_filling_seconds and min_over_time(etcd_server:db_filling_seconds[6m]) < 15 * 60
 
       - alert: EtcdServerDatabaseFillingUp
         expr: |-
@@ -1415,7 +1439,6 @@ groups:
               (etcd_server:db_file_ratio unless etcd_server:db_endangered) or etcd_server:target_removed
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
           )
-        keep_firing_for: 5m
         labels: {severity: critical, origin: native, kind: database_filling_up, type: disk_usage}
         annotations:
           summary: 'The database on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is about to reach its quota.'

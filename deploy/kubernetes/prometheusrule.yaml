@@ -176,14 +176,17 @@ spec:
             )
 
         # An election takes seconds, `for` is a minute. If two exporters disagree, the one that
-        # sees a quorum is right, because a read succeeded. The longer range is for an exporter
+        # sees a quorum is right, because a read succeeded. The first case is for outages that keep
+        # recurring, each shorter than `for`. The last range is for an exporter
         # or a last member that keeps crashing, and never answers for a whole minute.
         # keep_firing_for is as long as the failures stay in the windows of the burn rates.
         - alert: EtcdQuorumLost
           expr: |-
             # starts
             max by (cluster) (
-              etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])
+              min_over_time(etcd_monitor_cluster_has_quorum[2m])
+              and resets(etcd_monitor_cluster_has_quorum[30m]) >= 4 and avg_over_time(etcd_monitor_cluster_has_quorum[30m]) < 0.9
+              or etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])
               or on (cluster) max_over_time(etcd_monitor_cluster_has_quorum[5m])
             ) == 0
             unless on (cluster) etcd_monitor:quorum_unsettled
@@ -219,7 +222,9 @@ spec:
           expr: |-
             # starts
             max by (cluster) (
-              etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m])
+              min_over_time(etcd_monitor_cluster_up[3m])
+              and resets(etcd_monitor_cluster_up[30m]) >= 4 and avg_over_time(etcd_monitor_cluster_up[30m]) < 0.9
+              or etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m])
               or on (cluster) max_over_time(etcd_monitor_cluster_up[5m])
             ) == 0
             or (
@@ -253,7 +258,7 @@ spec:
               group by (cluster, job, instance) (etcd_monitor:exporter_missed)
               or on (cluster) group by (cluster) (last_over_time(etcd_monitor_cluster_up[1h]))
             )
-            unless on (cluster) etcd_monitor_cluster_up
+            unless on (cluster) (etcd_monitor_cluster_up or etcd_monitor_cluster_quorum_unknown)
           for: 10m
           labels: {severity: warning, origin: exporter, kind: cluster_not_observed, type: monitoring}
           annotations:
@@ -1214,8 +1219,14 @@ spec:
             and on (cluster, member) etcd_monitor:db_file_ratio > 0.5
             and on (cluster, member) etcd_monitor:db_file_ratio > etcd_monitor:db_file_ratio offset 3m
 
-        # The page ends when the file stops growing, unless it is nearly full or little time is left,
-        # as between two batches of writes.
+        # The file is nearly full, or little time was left just now, as between two batches of writes.
+        # Unlike keep_firing_for, this ends when the file shrinks, and repeats no old forecast.
+        - record: etcd_monitor:db_endangered
+          expr: >-
+            etcd_monitor:db_file_ratio > 0.95
+            or etcd_monitor:db_filling_seconds
+            and (last_over_time(etcd_monitor:db_seconds_left[6m]) or min_over_time(etcd_monitor:db_filling_seconds[6m]) < 15 * 60)
+
         - alert: EtcdDatabaseFillingUp
           expr: |-
             # starts
@@ -1223,11 +1234,10 @@ spec:
             or (
               # holds
               0 * group by (cluster, member) (ALERTS{alertname="EtcdDatabaseFillingUp",alertstate="firing",severity="critical"})
-              and on (cluster, member) (etcd_monitor:member_unseen or etcd_monitor:db_file_ratio)
+              and on (cluster, member) (last_over_time(etcd_monitor:member_unseen[3m]) or etcd_monitor:db_file_ratio)
               # clears
-              unless on (cluster, member) (etcd_monitor:db_file_ratio <= 0.95 unless etcd_monitor:db_filling_seconds < 15 * 60)
+              unless on (cluster, member) (etcd_monitor:db_file_ratio unless etcd_monitor:db_endangered)
             )
-          keep_firing_for: 5m
           labels: {severity: critical, origin: exporter, kind: database_filling_up, type: disk_usage}
           annotations:
             summary: 'The database on {{ $labels.member }} in etcd cluster {{ $labels.cluster }} is about to reach its quota.'
@@ -1465,7 +1475,8 @@ spec:
             + on (cluster, member, op) etcd_monitor:probes_failed:rate5m
         # The failures of a member that was down do not count while a majority was up. In a
         # rolling restart every member has some, although clients could always use the others.
-        # The ranges cover that of the rate, and the scrape before it.
+        # The ranges cover that of the rate, and the scrape before it. No voters are counted
+        # while all are down, which excuses a restart of the only member, but must not excuse a crash loop.
         - record: etcd_monitor:probes_bad:rate5m
           expr: >-
             (etcd_monitor:probes_slow:rate5m or etcd_monitor:probes_failed:rate5m * 0)
@@ -1473,7 +1484,10 @@ spec:
               etcd_monitor:probes_failed:rate5m
               unless on (cluster, member) (
                 min_over_time(etcd_monitor_member_up[8m]) == 0
-                and on (cluster) min_over_time(etcd_monitor_cluster_voters_up[8m]) >= min_over_time(etcd_monitor_cluster_quorum_size[8m])
+                and on (cluster) (
+                  min_over_time(etcd_monitor_cluster_voters_up[8m]) >= min_over_time(etcd_monitor_cluster_quorum_size[8m])
+                  unless resets(etcd_monitor_cluster_up[30m]) >= 4
+                )
               )
               or etcd_monitor:probes_failed:rate5m * 0
             )
@@ -1498,15 +1512,15 @@ spec:
             quantile by (cluster, op) (0.5,
             sum_over_time(etcd_monitor:probes_bad:rate5m[6h]) / sum_over_time(etcd_monitor:probes:rate5m[6h]))
 
-        # Per member, to tell one slow member from a slow cluster. A 99th percentile
-        # of ten samples means nothing, so this needs 30 samples in five minutes.
+        # Per member, to tell one slow member from a slow cluster. With sparse probes,
+        # the 99th percentile is a single sample, so at least two must be slow.
         # Interpolation can lift the percentile above a limit that lies inside a bucket, so some probes
         # must be beyond that bucket. They are counted from the bucket that begins at 10 ms.
         # The timeouts of a member that was down raise its percentile, but are no reason for this alert.
         - alert: EtcdProbeLatencyHigh
           expr: >-
             etcd_monitor:probe_latency_seconds:p99 > on (cluster) group_left () etcd_monitor:threshold{name="max_latency_seconds"}
-            and on (cluster, member, op) etcd_monitor:probes_answered:rate5m >= 0.1
+            and on (cluster, member, op) (etcd_monitor:probes_answered:rate5m >= 0.12 or etcd_monitor:probes_slow:rate5m > 1.5 / 300)
             unless on (cluster, member, op) (
               etcd_monitor:probes_slow:rate5m < 0.001 * etcd_monitor:probes_answered:rate5m
               and on (cluster) etcd_monitor:threshold{name="max_latency_seconds"} > 0.01
@@ -1539,13 +1553,29 @@ spec:
             etcd_monitor:probes_bad:ratio1h > 14.4 * 0.001
             and on (cluster, op) etcd_monitor:probes_bad:ratio5m > 14.4 * 0.001
 
+        # Whether probes were slow or failed in the last two minutes, 1 or 0. Each reset ends a spell.
+        - record: etcd_monitor:probes_bad:ongoing
+          expr: >-
+            group by (cluster, op) (
+              rate(etcd_monitor_probe_errors_total[2m]) > 0 and on (cluster, member, op) etcd_monitor:probes_bad:rate5m > 0
+            )
+            or on (cluster, op) (
+              histogram_quantile(0.99, sum by (cluster, op, le) (rate(etcd_monitor_probe_duration_seconds_bucket[2m]))) >= 0
+              or histogram_quantile(0.99, sum by (cluster, op) (rate(etcd_monitor_probe_duration_seconds[2m]))) >= 0
+            ) > bool on (cluster) group_left () etcd_monitor:threshold{name="max_latency_seconds"}
+
         # There are enough probes and history, and no page of an outage already says that requests
-        # fail.
+        # fail. A single spell that is over when `for` ends does not count, unless it cost the quorum.
         - record: etcd_monitor:probes_conclusive
           expr: >-
-            sum by (cluster, op) (etcd_monitor:probes:rate5m) >= 0.1
+            sum by (cluster, op) (etcd_monitor:probes:rate5m) >= 0.02
             and on (cluster, op) last_over_time(etcd_monitor:probes_bad:ratio5m[10m] offset 30m)
             unless on (cluster) ALERTS{alertname=~"EtcdQuorumLost|EtcdClusterUnreachable|EtcdAlarmActive",alertstate="firing"}
+            unless on (cluster, op) (
+              etcd_monitor:probes_bad:ongoing == 0 and resets(etcd_monitor:probes_bad:ongoing[1h]) == 1
+              and etcd_monitor:probes_bad:fast_burn offset 2m
+              unless on (cluster) min_over_time(etcd_monitor_cluster_has_quorum[8m]) == 0
+            )
 
         # The page needs conclusive probes to begin, but not to stay.
         - alert: EtcdLatencySLOBurn
@@ -1582,7 +1612,7 @@ spec:
           expr: >-
             etcd_monitor:probes_bad:ratio6h > 6 * 0.001
             and on (cluster, op) etcd_monitor:probes_bad:ratio30m > 6 * 0.001
-            and on (cluster, op) sum by (cluster, op) (etcd_monitor:probes:rate5m) >= 0.1
+            and on (cluster, op) sum by (cluster, op) (etcd_monitor:probes:rate5m) >= 0.02
             and on (cluster, op) last_over_time(etcd_monitor:probes_bad:ratio5m[10m] offset 3h)
             unless on (cluster, op) (
               etcd_monitor:probes_bad:ratio5m <= 6 * 0.001
@@ -1691,9 +1721,17 @@ spec:
               etcd_monitor:wal_fsync_seconds:p99_floor >= bool on (cluster) group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_critical"}
             )
 
+        # Whether syncs came within a bucket of that limit in the last two minutes, 1 or 0.
+        - record: etcd_monitor:wal_fsync_slow:ongoing
+          expr: >-
+            max by (cluster, member) (
+              histogram_quantile(0.99, rate(etcd_monitor_member_wal_fsync_duration_seconds_bucket[2m])) >= 0
+              or histogram_quantile(0.99, rate(etcd_monitor_member_wal_fsync_duration_seconds[2m])) >= 0
+            ) >= bool on (cluster) group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_critical"} / 2
+
         # Syncs have been that slow for four minutes, or the whole cluster suffers: then the page
         # names the cause before EtcdLatencySLOBurn fires. The syncs of a defragmentation do not
-        # count.
+        # count, nor does a single spell that is over.
         - record: etcd_monitor:wal_fsync_harmful
           expr: >-
             (
@@ -1701,6 +1739,7 @@ spec:
               or (etcd_monitor:wal_fsync_seconds:critical > 0 and on (cluster) (etcd_monitor:probes_bad:fast_burn and etcd_monitor:probes_conclusive))
             )
             unless on (cluster, member) max_over_time(etcd_monitor_member_defrag_inflight[6m]) == 1
+            unless (etcd_monitor:wal_fsync_slow:ongoing == 0 and resets(etcd_monitor:wal_fsync_slow:ongoing[1h]) == 1)
 
         # Members whose percentile may be missing although they are not idle: they were unseen, or
         # their disk is so slow that too few syncs end.
@@ -2302,7 +2341,7 @@ spec:
         - record: etcd_monitor:exporter_cluster
           expr: >-
             group by (cluster, job, instance) (
-              etcd_monitor_cluster_up
+              etcd_monitor_cluster_up or etcd_monitor_cluster_quorum_unknown
               or (etcd_monitor:exporter_cluster and on (job, instance) up == 0)
             )
 
@@ -2576,7 +2615,7 @@ spec:
             description: >-
               {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='quorum_unknown'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='quorum_unknown'}[2m]))"
               $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
-              Members of {{ $labels.cluster }} are responding, but etcd-monitor cannot confirm a quorum: {{ $labels.reason }}. If the
+              etcd-monitor cannot confirm a quorum in {{ $labels.cluster }}: {{ $labels.reason }}. If the
               cluster loses its quorum, EtcdQuorumLost will not fire.
             resolved: 'It was unknown whether etcd cluster {{ $labels.cluster }} had a quorum.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'

@@ -42,6 +42,8 @@ var (
 	slowDisk    = exporter("EtcdWALFsyncSlow", "warning", "wal_fsync_slow", "member", "m0")
 	diskPage    = exporter("EtcdWALFsyncSlow", "critical", "wal_fsync_slow", "member", "m0")
 	latencyPage = exporter("EtcdLatencySLOBurn", "critical", "latency_slo_burn")
+	slowBurn    = exporter("EtcdLatencySLOBurn", "warning", "latency_slo_burn")
+	nearQuota   = exporter("EtcdDatabaseNearQuota", "warning", "database_near_quota", "member", "m0")
 	quorumLost  = exporter("EtcdQuorumLost", "critical", "quorum_lost")
 	unreachable = exporter("EtcdClusterUnreachable", "critical", "cluster_unreachable")
 	noSpace     = exporter("EtcdAlarmActive", "critical", "alarm_active", "alarm", "NOSPACE", "member", "m0")
@@ -142,6 +144,16 @@ var mutes = []struct {
 	{known(slowDisk), latencyPage, false},
 	{diskPage, latencyPage, false},
 	{known(diskPage), latencyPage, false},
+
+	// No warning repeats a page, but a warning mutes neither itself nor the cause.
+	{latencyPage, exporter("EtcdProbeLatencyHigh", "warning", "latency_high", "member", "m1"), true},
+	{known(latencyPage), slowBurn, true},
+	{known(slowBurn), slowBurn, false},
+	{latencyPage, slowDisk, false},
+	{native("EtcdServerGRPCErrorBudgetBurn", "critical", "grpc_error_budget_burn"), exporter("EtcdGRPCErrorsSlowBurn", "warning", "grpc_errors_slow_burn"), true},
+	{exporter("EtcdDatabaseFillingUp", "critical", "database_filling_up", "member", "m0"), nearQuota, true},
+	{exporter("EtcdDatabaseFillingUp", "warning", "database_filling_up", "member", "m0"), nearQuota, false},
+	{corrupt, nearQuota, false},
 
 	// Neither a second fault is hidden, nor the same one when it comes back, nor what a repair has left.
 	{known(cutOff), exporter("EtcdProposalsFailing", "warning", "proposals_failing", "member", "m2"), false},

@@ -83,7 +83,9 @@ func TestRangesHoldScrapes(t *testing.T) {
 		for _, m := range ranged.FindAllStringSubmatch(expr, -1) {
 			found++
 			least := 2 * time.Minute
-			if slices.Contains(counting, m[1]) {
+			// These records only hold a page back, so it is safe for them to have no result.
+			mayBeEmpty := strings.HasSuffix(r.Record, ":ongoing")
+			if slices.Contains(counting, m[1]) && !mayBeEmpty {
 				least = 5 * time.Minute
 			}
 			if d, err := model.ParseDuration(m[3]); err != nil || time.Duration(d) < least {

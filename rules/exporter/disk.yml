@@ -87,9 +87,17 @@ groups:
             etcd_monitor:wal_fsync_seconds:p99_floor >= bool on (cluster) group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_critical"}
           )
 
+      # Whether syncs came within a bucket of that limit in the last two minutes, 1 or 0.
+      - record: etcd_monitor:wal_fsync_slow:ongoing
+        expr: >-
+          max by (cluster, member) (
+            histogram_quantile(0.99, rate(etcd_monitor_member_wal_fsync_duration_seconds_bucket[2m])) >= 0
+            or histogram_quantile(0.99, rate(etcd_monitor_member_wal_fsync_duration_seconds[2m])) >= 0
+          ) >= bool on (cluster) group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_critical"} / 2
+
       # Syncs have been that slow for four minutes, or the whole cluster suffers: then the page
       # names the cause before EtcdLatencySLOBurn fires. The syncs of a defragmentation do not
-      # count.
+      # count, nor does a single spell that is over.
       - record: etcd_monitor:wal_fsync_harmful
         expr: >-
           (
@@ -97,6 +105,7 @@ groups:
             or (etcd_monitor:wal_fsync_seconds:critical > 0 and on (cluster) (etcd_monitor:probes_bad:fast_burn and etcd_monitor:probes_conclusive))
           )
           unless on (cluster, member) max_over_time(etcd_monitor_member_defrag_inflight[6m]) == 1
+          unless (etcd_monitor:wal_fsync_slow:ongoing == 0 and resets(etcd_monitor:wal_fsync_slow:ongoing[1h]) == 1)
 
       # Members whose percentile may be missing although they are not idle: they were unseen, or
       # their disk is so slow that too few syncs end.

@@ -119,8 +119,14 @@ groups:
           and on (cluster, member) etcd_monitor:db_file_ratio > 0.5
           and on (cluster, member) etcd_monitor:db_file_ratio > etcd_monitor:db_file_ratio offset 3m
 
-      # The page ends when the file stops growing, unless it is nearly full or little time is left,
-      # as between two batches of writes.
+      # The file is nearly full, or little time was left just now, as between two batches of writes.
+      # Unlike keep_firing_for, this ends when the file shrinks, and repeats no old forecast.
+      - record: etcd_monitor:db_endangered
+        expr: >-
+          etcd_monitor:db_file_ratio > 0.95
+          or etcd_monitor:db_filling_seconds
+          and (last_over_time(etcd_monitor:db_seconds_left[6m]) or min_over_time(etcd_monitor:db_filling_seconds[6m]) < 15 * 60)
+
       - alert: EtcdDatabaseFillingUp
         expr: |-
           # starts
@@ -128,11 +134,10 @@ groups:
           or (
             # holds
             0 * group by (cluster, member) (ALERTS{alertname="EtcdDatabaseFillingUp",alertstate="firing",severity="critical"})
-            and on (cluster, member) (etcd_monitor:member_unseen or etcd_monitor:db_file_ratio)
+            and on (cluster, member) (last_over_time(etcd_monitor:member_unseen[3m]) or etcd_monitor:db_file_ratio)
             # clears
-            unless on (cluster, member) (etcd_monitor:db_file_ratio <= 0.95 unless etcd_monitor:db_filling_seconds < 15 * 60)
+            unless on (cluster, member) (etcd_monitor:db_file_ratio unless etcd_monitor:db_endangered)
           )
-        keep_firing_for: 5m
         labels: {severity: critical, origin: exporter, kind: database_filling_up, type: disk_usage}
         annotations:
           summary: 'The database on {{ $labels.member }} in etcd cluster {{ $labels.cluster }} is about to reach its quota.'

@@ -91,7 +91,8 @@ groups:
           + on (cluster, member, op) etcd_monitor:probes_failed:rate5m
       # The failures of a member that was down do not count while a majority was up. In a
       # rolling restart every member has some, although clients could always use the others.
-      # The ranges cover that of the rate, and the scrape before it.
+      # The ranges cover that of the rate, and the scrape before it. No voters are counted
+      # while all are down, which excuses a restart of the only member, but must not excuse a crash loop.
       - record: etcd_monitor:probes_bad:rate5m
         expr: >-
           (etcd_monitor:probes_slow:rate5m or etcd_monitor:probes_failed:rate5m * 0)
@@ -99,7 +100,10 @@ groups:
             etcd_monitor:probes_failed:rate5m
             unless on (cluster, member) (
               min_over_time(etcd_monitor_member_up[8m]) == 0
-              and on (cluster) min_over_time(etcd_monitor_cluster_voters_up[8m]) >= min_over_time(etcd_monitor_cluster_quorum_size[8m])
+              and on (cluster) (
+                min_over_time(etcd_monitor_cluster_voters_up[8m]) >= min_over_time(etcd_monitor_cluster_quorum_size[8m])
+                unless resets(etcd_monitor_cluster_up[30m]) >= 4
+              )
             )
             or etcd_monitor:probes_failed:rate5m * 0
           )
@@ -124,15 +128,15 @@ groups:
           quantile by (cluster, op) (0.5,
           sum_over_time(etcd_monitor:probes_bad:rate5m[6h]) / sum_over_time(etcd_monitor:probes:rate5m[6h]))
 
-      # Per member, to tell one slow member from a slow cluster. A 99th percentile
-      # of ten samples means nothing, so this needs 30 samples in five minutes.
+      # Per member, to tell one slow member from a slow cluster. With sparse probes,
+      # the 99th percentile is a single sample, so at least two must be slow.
       # Interpolation can lift the percentile above a limit that lies inside a bucket, so some probes
       # must be beyond that bucket. They are counted from the bucket that begins at 10 ms.
       # The timeouts of a member that was down raise its percentile, but are no reason for this alert.
       - alert: EtcdProbeLatencyHigh
         expr: >-
           etcd_monitor:probe_latency_seconds:p99 > on (cluster) group_left () etcd_monitor:threshold{name="max_latency_seconds"}
-          and on (cluster, member, op) etcd_monitor:probes_answered:rate5m >= 0.1
+          and on (cluster, member, op) (etcd_monitor:probes_answered:rate5m >= 0.12 or etcd_monitor:probes_slow:rate5m > 1.5 / 300)
           unless on (cluster, member, op) (
             etcd_monitor:probes_slow:rate5m < 0.001 * etcd_monitor:probes_answered:rate5m
             and on (cluster) etcd_monitor:threshold{name="max_latency_seconds"} > 0.01
@@ -165,13 +169,29 @@ groups:
           etcd_monitor:probes_bad:ratio1h > 14.4 * 0.001
           and on (cluster, op) etcd_monitor:probes_bad:ratio5m > 14.4 * 0.001
 
+      # Whether probes were slow or failed in the last two minutes, 1 or 0. Each reset ends a spell.
+      - record: etcd_monitor:probes_bad:ongoing
+        expr: >-
+          group by (cluster, op) (
+            rate(etcd_monitor_probe_errors_total[2m]) > 0 and on (cluster, member, op) etcd_monitor:probes_bad:rate5m > 0
+          )
+          or on (cluster, op) (
+            histogram_quantile(0.99, sum by (cluster, op, le) (rate(etcd_monitor_probe_duration_seconds_bucket[2m]))) >= 0
+            or histogram_quantile(0.99, sum by (cluster, op) (rate(etcd_monitor_probe_duration_seconds[2m]))) >= 0
+          ) > bool on (cluster) group_left () etcd_monitor:threshold{name="max_latency_seconds"}
+
       # There are enough probes and history, and no page of an outage already says that requests
-      # fail.
+      # fail. A single spell that is over when `for` ends does not count, unless it cost the quorum.
       - record: etcd_monitor:probes_conclusive
         expr: >-
-          sum by (cluster, op) (etcd_monitor:probes:rate5m) >= 0.1
+          sum by (cluster, op) (etcd_monitor:probes:rate5m) >= 0.02
           and on (cluster, op) last_over_time(etcd_monitor:probes_bad:ratio5m[10m] offset 30m)
           unless on (cluster) ALERTS{alertname=~"EtcdQuorumLost|EtcdClusterUnreachable|EtcdAlarmActive",alertstate="firing"}
+          unless on (cluster, op) (
+            etcd_monitor:probes_bad:ongoing == 0 and resets(etcd_monitor:probes_bad:ongoing[1h]) == 1
+            and etcd_monitor:probes_bad:fast_burn offset 2m
+            unless on (cluster) min_over_time(etcd_monitor_cluster_has_quorum[8m]) == 0
+          )
 
       # The page needs conclusive probes to begin, but not to stay.
       - alert: EtcdLatencySLOBurn
@@ -208,7 +228,7 @@ groups:
         expr: >-
           etcd_monitor:probes_bad:ratio6h > 6 * 0.001
           and on (cluster, op) etcd_monitor:probes_bad:ratio30m > 6 * 0.001
-          and on (cluster, op) sum by (cluster, op) (etcd_monitor:probes:rate5m) >= 0.1
+          and on (cluster, op) sum by (cluster, op) (etcd_monitor:probes:rate5m) >= 0.02
           and on (cluster, op) last_over_time(etcd_monitor:probes_bad:ratio5m[10m] offset 3h)
           unless on (cluster, op) (
             etcd_monitor:probes_bad:ratio5m <= 6 * 0.001

@@ -7,7 +7,7 @@ groups:
       - record: etcd_monitor:exporter_cluster
         expr: >-
           group by (cluster, job, instance) (
-            etcd_monitor_cluster_up
+            etcd_monitor_cluster_up or etcd_monitor_cluster_quorum_unknown
             or (etcd_monitor:exporter_cluster and on (job, instance) up == 0)
           )
 
@@ -281,7 +281,7 @@ groups:
           description: >-
             {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='quorum_unknown'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='quorum_unknown'}[2m]))"
             $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
-            Members of {{ $labels.cluster }} are responding, but etcd-monitor cannot confirm a quorum: {{ $labels.reason }}. If the
+            etcd-monitor cannot confirm a quorum in {{ $labels.cluster }}: {{ $labels.reason }}. If the
             cluster loses its quorum, EtcdQuorumLost will not fire.
           resolved: 'It was unknown whether etcd cluster {{ $labels.cluster }} had a quorum.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'

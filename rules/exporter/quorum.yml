@@ -13,14 +13,17 @@ groups:
           )
 
       # An election takes seconds, `for` is a minute. If two exporters disagree, the one that
-      # sees a quorum is right, because a read succeeded. The longer range is for an exporter
+      # sees a quorum is right, because a read succeeded. The first case is for outages that keep
+      # recurring, each shorter than `for`. The last range is for an exporter
       # or a last member that keeps crashing, and never answers for a whole minute.
       # keep_firing_for is as long as the failures stay in the windows of the burn rates.
       - alert: EtcdQuorumLost
         expr: |-
           # starts
           max by (cluster) (
-            etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])
+            min_over_time(etcd_monitor_cluster_has_quorum[2m])
+            and resets(etcd_monitor_cluster_has_quorum[30m]) >= 4 and avg_over_time(etcd_monitor_cluster_has_quorum[30m]) < 0.9
+            or etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])
             or on (cluster) max_over_time(etcd_monitor_cluster_has_quorum[5m])
           ) == 0
           unless on (cluster) etcd_monitor:quorum_unsettled
@@ -56,7 +59,9 @@ groups:
         expr: |-
           # starts
           max by (cluster) (
-            etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m])
+            min_over_time(etcd_monitor_cluster_up[3m])
+            and resets(etcd_monitor_cluster_up[30m]) >= 4 and avg_over_time(etcd_monitor_cluster_up[30m]) < 0.9
+            or etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m])
             or on (cluster) max_over_time(etcd_monitor_cluster_up[5m])
           ) == 0
           or (
@@ -90,7 +95,7 @@ groups:
             group by (cluster, job, instance) (etcd_monitor:exporter_missed)
             or on (cluster) group by (cluster) (last_over_time(etcd_monitor_cluster_up[1h]))
           )
-          unless on (cluster) etcd_monitor_cluster_up
+          unless on (cluster) (etcd_monitor_cluster_up or etcd_monitor_cluster_quorum_unknown)
         for: 10m
         labels: {severity: warning, origin: exporter, kind: cluster_not_observed, type: monitoring}
         annotations:

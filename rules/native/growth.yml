@@ -94,9 +94,11 @@ groups:
           and etcd_server:db_file_ratio > 0.5
           and etcd_server:db_file_ratio > etcd_server:db_file_ratio offset 3m
 
-      # The file is nearly full, or little time is left, as between two batches of writes.
+      # The file is nearly full, or little time was left just now, as between two batches of writes.
       - record: etcd_server:db_endangered
-        expr: etcd_server:db_file_ratio > 0.95 or etcd_server:db_filling_seconds < 15 * 60
+        expr: >-
+          etcd_server:db_file_ratio > 0.95
+          or etcd_server:db_filling_seconds and min_over_time(etcd_server:db_filling_seconds[6m]) < 15 * 60
 
       - alert: EtcdServerDatabaseFillingUp
         expr: |-
@@ -115,7 +117,6 @@ groups:
               (etcd_server:db_file_ratio unless etcd_server:db_endangered) or etcd_server:target_removed
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
           )
-        keep_firing_for: 5m
         labels: {severity: critical, origin: native, kind: database_filling_up, type: disk_usage}
         annotations:
           summary: 'The database on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is about to reach its quota.'

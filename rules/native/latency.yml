@@ -59,7 +59,15 @@ groups:
           min_over_time(etcd_server:has_leader[3m]) == 1 and etcd_server:has_leader and etcd_server:has_leader offset 3m
           unless etcd_server:wal_fsync_stuck
 
-      # A defragmentation keeps this from beginning, but does not end it.
+      # Whether syncs took over a quarter of a second in the last two minutes, 1 or 0.
+      - record: etcd_server:wal_fsync_slow:ongoing
+        expr: >-
+          max by (cluster, job, via, instance, pod, member) (
+            histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket[2m])) >= 0
+            or histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds[2m])) >= 0
+          ) > bool 0.256
+
+      # This does not begin for a defragmentation, or for a single spell that is over when `for` ends.
       - alert: EtcdServerWALFsyncSlow
         expr: |-
           # starts
@@ -69,6 +77,8 @@ groups:
           unless on (cluster, via, instance, pod, member) (
             label_replace(label_join(
               max_over_time(etcd_disk_defrag_inflight[6m]) == 1
+              or etcd_server:wal_fsync_slow:ongoing == 0 and resets(etcd_server:wal_fsync_slow:ongoing[1h]) == 1
+              and etcd_server:wal_fsync_slow:ongoing offset 5m == 1
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
             unless on (cluster, via, instance, pod, member) ALERTS{alertname="EtcdServerWALFsyncSlow",alertstate="firing",severity="critical"}
           )

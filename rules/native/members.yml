@@ -125,7 +125,7 @@ groups:
       # the targets exist but are down. If discovery drops them, it ends when an exporter shows that
       # the cluster was removed, or after a day. It does not begin for members behind an exporter
       # that is down: that says nothing about them, and EtcdMonitorDown pages once for all its
-      # clusters.
+      # clusters. In a crash loop, the moments between two crashes do not clear it.
       - alert: EtcdServerClusterUnreachable
         expr: |-
           group by (cluster, via) (label_replace(label_join(
@@ -136,7 +136,11 @@ groups:
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
           # clears
           unless on (cluster, via) label_replace(label_join(
-            etcd_server:has_leader or etcd_server:cluster_retired
+            etcd_server:has_leader unless on (cluster, job, via) (
+              min_over_time(etcd_server:reachable[3m]) == 0
+              and resets(etcd_server:reachable[30m]) >= 4 and avg_over_time(etcd_server:reachable[30m]) < 0.8
+            )
+            or etcd_server:cluster_retired
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
           unless on (cluster, via) (
             label_replace(etcd_monitor:exporter_missed, "via", "proxy", "", "")
@@ -353,3 +357,11 @@ groups:
           run_on: any etcd host in {{ $labels.cluster }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdVersionSkew.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+  - name: etcd-native-reachability
+    rules:
+      # Whether any voting member can be scraped, 1 or 0.
+      - record: etcd_server:reachable
+        expr: >-
+          group by (cluster, job, via) (etcd_server:has_leader)
+          or 0 * group by (cluster, job, via) (last_over_time(etcd_server:has_leader[5m]))

@@ -43,18 +43,18 @@ tests:
       - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="c2",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+120x376 45237.6+117.6x13'}
       - {series: 'etcd_monitor_probe_errors_total{cluster="c2",member="m1",op="read_serializable",reason="timeout",instance="a:8080",job="etcd-monitor"}', values: '0+12x370 4440x19'}
       - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="c2",member="m1",op="read_serializable",instance="a:8080",job="etcd-monitor"}', values: '0+108x370 40080+120x19'}
-      # The minimum is one probe in ten seconds. The second and third cluster have
+      # The minimum is one probe in fifty seconds. The second and third cluster have
       # two members, each with an exporter of its own.
       - {series: 'etcd_monitor_probe_errors_total{cluster="tenth",member="m1",op="write",reason="timeout",instance="a:8080",job="etcd-monitor"}', values: '0+6x390'}
       - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="tenth",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+6x390'}
-      - {series: 'etcd_monitor_probe_errors_total{cluster="more",member="m1",op="write",reason="timeout",instance="a:8080",job="etcd-monitor"}', values: '0+3.18x390'}
-      - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="more",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+3.18x390'}
-      - {series: 'etcd_monitor_probe_errors_total{cluster="fewer",member="m1",op="write",reason="timeout",instance="a:8080",job="etcd-monitor"}', values: '0+2.85x390'}
-      - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="fewer",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+2.85x390'}
-      - {series: 'etcd_monitor_probe_errors_total{cluster="more",member="m2",op="write",reason="timeout",instance="b:8080",job="etcd-monitor"}', values: '0+3.18x390'}
-      - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="more",member="m2",op="write",instance="b:8080",job="etcd-monitor"}', values: '0+3.18x390'}
-      - {series: 'etcd_monitor_probe_errors_total{cluster="fewer",member="m2",op="write",reason="timeout",instance="b:8080",job="etcd-monitor"}', values: '0+2.85x390'}
-      - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="fewer",member="m2",op="write",instance="b:8080",job="etcd-monitor"}', values: '0+2.85x390'}
+      - {series: 'etcd_monitor_probe_errors_total{cluster="more",member="m1",op="write",reason="timeout",instance="a:8080",job="etcd-monitor"}', values: '0+0.636x390'}
+      - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="more",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+0.636x390'}
+      - {series: 'etcd_monitor_probe_errors_total{cluster="fewer",member="m1",op="write",reason="timeout",instance="a:8080",job="etcd-monitor"}', values: '0+0.57x390'}
+      - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="fewer",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+0.57x390'}
+      - {series: 'etcd_monitor_probe_errors_total{cluster="more",member="m2",op="write",reason="timeout",instance="b:8080",job="etcd-monitor"}', values: '0+0.636x390'}
+      - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="more",member="m2",op="write",instance="b:8080",job="etcd-monitor"}', values: '0+0.636x390'}
+      - {series: 'etcd_monitor_probe_errors_total{cluster="fewer",member="m2",op="write",reason="timeout",instance="b:8080",job="etcd-monitor"}', values: '0+0.57x390'}
+      - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="fewer",member="m2",op="write",instance="b:8080",job="etcd-monitor"}', values: '0+0.57x390'}
       - {series: 'etcd_monitor_probe_errors_total{cluster="fewer",member="m1",op="read_serializable",reason="timeout",instance="a:8080",job="etcd-monitor"}', values: '0x390'}
       - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="fewer",member="m1",op="read_serializable",instance="a:8080",job="etcd-monitor"}', values: '0+120x390'}
       # One kind of probe has been running for only twenty minutes.

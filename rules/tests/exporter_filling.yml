@@ -26,6 +26,8 @@ tests:
       - eval_time: 30m
         expr: sum by (cluster) (count_over_time(ALERTS{alertname="EtcdDatabaseFillingUp",alertstate="firing",severity="warning"}[30m]))
         exp_samples: [{value: 16, labels: '{cluster="prod"}'}]
+      # The page ends with the repair, so that no later message repeats its forecast.
+      - {eval_time: 25m, expr: 'ALERTS{alertname="EtcdDatabaseFillingUp"}', exp_samples: []}
     alert_rule_test:
       - alertname: EtcdDatabaseFillingUp
         eval_time: 9m

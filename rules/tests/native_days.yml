@@ -1,6 +1,6 @@
 # Alerts that take a day or longer. '1x3' is 1 1 1 1.
 rule_files: [../native/members.yml, ../native/space.yml, ../native/resources.yml]
-group_eval_order: [etcd-native-members, etcd-native-database, etcd-native-resources]
+group_eval_order: [etcd-native-members, etcd-native-reachability, etcd-native-database, etcd-native-resources]
 evaluation_interval: 5m
 
 tests:

@@ -1,6 +1,6 @@
 # Growth over minutes. internal/ruletest/filling_test.go generates more shapes and speeds.
 rule_files: [../native/members.yml, ../native/removals.yml, ../native/elections.yml, ../native/growth.yml]
-group_eval_order: [etcd-native-members, etcd-native-removals, etcd-native-elections, etcd-native-growth]
+group_eval_order: [etcd-native-members, etcd-native-reachability, etcd-native-removals, etcd-native-elections, etcd-native-growth]
 evaluation_interval: 1m
 
 tests:
@@ -26,6 +26,8 @@ tests:
       - eval_time: 30m
         expr: sum by (cluster) (count_over_time(ALERTS{alertname="EtcdServerDatabaseFillingUp",alertstate="firing",severity="warning"}[30m]))
         exp_samples: [{value: 16, labels: '{cluster="prod"}'}]
+      # The page ends with the repair, so that no later message repeats its forecast.
+      - {eval_time: 25m, expr: 'ALERTS{alertname="EtcdServerDatabaseFillingUp"}', exp_samples: []}
     alert_rule_test:
       - alertname: EtcdServerDatabaseFillingUp
         eval_time: 9m

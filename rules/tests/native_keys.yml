@@ -1,6 +1,6 @@
 # A sharp fall in the number of keys, in etcd's own metrics.
 rule_files: [../native/members.yml, ../native/revision.yml]
-group_eval_order: [etcd-native-members, etcd-native-revision]
+group_eval_order: [etcd-native-members, etcd-native-reachability, etcd-native-revision]
 evaluation_interval: 1m
 
 tests:

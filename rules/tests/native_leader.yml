@@ -1,6 +1,6 @@
 # How often the leader may change.
 rule_files: [../native/members.yml, ../native/elections.yml]
-group_eval_order: [etcd-native-members, etcd-native-elections]
+group_eval_order: [etcd-native-members, etcd-native-reachability, etcd-native-elections]
 evaluation_interval: 1m
 
 tests:

@@ -1,6 +1,6 @@
 # Members that are down, missing, restarting or learners. '1x3' is 1 1 1 1.
 rule_files: [../native/members.yml, ../native/removals.yml, ../native/elections.yml]
-group_eval_order: [etcd-native-members, etcd-native-removals, etcd-native-elections]
+group_eval_order: [etcd-native-members, etcd-native-reachability, etcd-native-removals, etcd-native-elections]
 evaluation_interval: 30s
 
 tests:

@@ -18,12 +18,13 @@ const (
 	shortRecovery = 4 * time.Minute
 )
 
-// routingDelay is what routes add that group several clusters together.
-func (s setup) routingDelay() time.Duration {
+// addedDelay is what rarer scrapes add, and routes that group several clusters together.
+func (s setup) addedDelay() time.Duration {
+	delay := s.scrapeInterval() - scrapeEvery
 	if s.plain {
-		return groupInterval
+		delay += groupInterval
 	}
-	return 0
+	return delay
 }
 
 // situation is why clients cannot write, and who could tell.
@@ -36,7 +37,7 @@ type situation struct {
 func (m moment) situation() situation {
 	return situation{
 		noQuorum: !m.hasQuorum(), noSpace: m.anyHas(full), observed: m.observed(),
-		running: howMany(m.runs), exporters: howMany(m.exporterRuns), seeing: howMany(m.exporterSees), scraped: howMany(m.scraped),
+		running: m.howMany(m.runs), exporters: m.howMany(m.exporterRuns), seeing: m.howMany(m.exporterSees), scraped: m.howMany(m.scraped),
 	}
 }
 
@@ -73,7 +74,7 @@ func (j judge) checkOutagesPage(cluster string) {
 		if now.observed {
 			required, delay = seenOutagePages, delayIfObserved
 		}
-		if m.at >= changed+delay+j.routingDelay() {
+		if m.at >= changed+delay+j.addedDelay() {
 			j.require(required, j.rings(m.at, fits), "at %v, %s has none of %v after %v", m.at, cluster, now.kinds(), m.at-changed)
 		}
 	}
@@ -101,7 +102,7 @@ func (j judge) checkDowntimePages(cluster string) {
 		downtime += scrapeEvery
 
 		fits := pageFor(cluster, kinds...)
-		if downtime >= delayAtMost+j.routingDelay() && !j.dismissed(m.at, fits) {
+		if downtime >= delayAtMost+j.addedDelay() && !j.dismissed(m.at, fits) {
 			j.require(downtimePages, j.rings(m.at, fits), "at %v, clients of %s have been unable to write for %v in all", m.at, cluster, downtime)
 		}
 	}
@@ -127,7 +128,7 @@ var deadlines = []deadline{
 	{
 		requirement: splitBrainPages, kind: "split_brain", within: 4 * time.Minute,
 		visible: func(m moment, _ int) bool {
-			return howMany(func(i int) bool { return m.seenServing(i) && m.leads(i) }) > 1
+			return m.howMany(func(i int) bool { return m.seenServing(i) && m.leads(i) }) > 1
 		},
 	},
 	{
@@ -142,12 +143,14 @@ var deadlines = []deadline{
 		requirement: otherDataPages, kind: "member_data_differs", within: 15 * time.Minute,
 		visible: func(m moment, i int) bool {
 			ahead := func(peer int) bool { return m.seenServing(peer) && m.revision(peer) > m.revision(i) }
-			return m.seenServing(i) && howMany(ahead) > 0
+			return m.seenServing(i) && m.howMany(ahead) > 0
 		},
 	},
 	{
 		requirement: slowDiskPages, kind: "wal_fsync_slow", within: 12 * time.Minute,
-		visible: func(m moment, i int) bool { return m.seenByExporter() && m.serves(i) && m.has(i, slowSyncs) },
+		visible: func(m moment, i int) bool {
+			return m.seenByExporter() && m.collects("digest") && m.serves(i) && m.has(i, slowSyncs)
+		},
 	},
 	{
 		requirement: slowDiskPages, kind: "wal_fsync_slow", within: 12 * time.Minute,
@@ -157,7 +160,7 @@ var deadlines = []deadline{
 
 func (j judge) checkDeadlines(cluster string) {
 	for _, d := range deadlines {
-		for member := range 3 {
+		for member := range j.voters() {
 			j.checkDeadline(d, cluster, member)
 		}
 	}
@@ -188,7 +191,7 @@ func (j judge) checkDeadline(d deadline, cluster string, member int) {
 
 func (j judge) checkFillingPages(f fault) {
 	if f.trouble == filling {
-		paged := j.rings(f.to-scrapeEvery, pageFor(f.owner, f.reportedAs()))
+		paged := j.rings(f.to-scrapeEvery, pageFor(f.owner, j.kindOf(f)))
 		j.require(fillingPages, paged, "%v", f)
 	}
 }

@@ -33,7 +33,7 @@ func (j judge) checkResolvedMeansRepaired(f fault) {
 
 // checkPageOutlastsExporter requires that the exporter's own page for a fault stays when its address is gone.
 func (j judge) checkPageOutlastsExporter(f fault) {
-	allKilled := f.trouble == killed && len(f.hit) == 3
+	allKilled := f.trouble == killed && len(f.hit) == j.voters()
 	reports := func(a sentAlert) bool {
 		unreachable := allKilled && pageFor(f.owner, "cluster_unreachable")(a)
 		return !a.native() && (unreachable || j.reports(a, f))
@@ -48,7 +48,7 @@ func (j judge) checkPageOutlastsExporter(f fault) {
 
 		_, moved := m.done(exportersMoved, m.ownerOfExporters(f.owner))
 		switch {
-		case m.vanishing && howMany(m.exporterRuns) == 0:
+		case m.vanishing && m.howMany(m.exporterRuns) == 0:
 			if paged {
 				j.require(outlastsVanishing, j.rings(m.at, reports), "at %v, no page is left for %v", m.at, f)
 			}

@@ -16,6 +16,7 @@ import (
 // pager is what PagerDuty was told in a night, and what people silenced.
 type pager struct {
 	events   []message
+	warnings []message // as Slack got them
 	silences []silence
 	matchers []labels.Matchers // of each silence
 }
@@ -26,6 +27,9 @@ func newPager(t *testing.T, messages []message) pager {
 	for _, m := range messages {
 		if m.Receiver == "pagerduty" {
 			p.events = append(p.events, m)
+		}
+		if m.Receiver == "slack" && m.Status == "firing" && m.Alerts[0].Labels["severity"] == "warning" {
+			p.warnings = append(p.warnings, m)
 		}
 		for _, s := range m.Silences {
 			matchers, err := parse.Matchers(s.Matchers)

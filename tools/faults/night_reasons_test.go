@@ -45,7 +45,7 @@ func (m moment) showsSubjectOf(a sentAlert) bool {
 }
 
 func (m moment) inSubjectOf(a sentAlert, is func(member int) bool) bool {
-	return howMany(func(i int) bool { return a.covers(m.name(i)) && is(i) }) > 0
+	return m.howMany(func(i int) bool { return a.covers(m.name(i)) && is(i) }) > 0
 }
 
 // justifies reports whether what a page says is true. A kind that no night stages is never justified.
@@ -61,21 +61,21 @@ func (m moment) justifies(a sentAlert) bool {
 	switch a.Labels["kind"] {
 	case "quorum_lost":
 		// A minority that is cut off looks the same, if the majority is hidden from Prometheus.
-		onlyMinority := a.native() && howMany(m.scraped) > 0 && howMany(m.seenServing) == 0
+		onlyMinority := a.native() && m.howMany(m.scraped) > 0 && m.howMany(m.seenServing) == 0
 		return !m.hasQuorum() || onlyMinority
 	case "network_partition":
 		return !m.hasQuorum() && m.anyHas(partitioned)
 	case "cluster_unreachable":
 		if a.native() {
-			return howMany(m.scraped) == 0
+			return m.howMany(m.scraped) == 0
 		}
-		return howMany(m.exporterConnects) == 0
+		return m.howMany(m.exporterConnects) == 0
 	case "quorum_unknown":
 		return m.anyHas(lockedOut) && !m.seenByExporter()
 	case "monitor_down":
 		instance := a.Labels["instance"]
 		ours := instance == "" || strings.HasPrefix(instance, m.ownerOfExporters(m.cluster))
-		return ours && howMany(m.exporterRuns) == 0
+		return ours && m.howMany(m.exporterRuns) == 0
 	case "clients_locked_out":
 		return m.locksClientsOut()
 	case "database_near_quota":
@@ -83,10 +83,10 @@ func (m moment) justifies(a sentAlert) bool {
 	case "database_filling_up":
 		return above(0.5)
 	case "grpc_error_budget_burn":
-		return m.busy && (!m.writable() || howMany(stranded) > 0)
+		return m.busy && (!m.writable() || m.howMany(stranded) > 0)
 	case "latency_slo_burn":
-		probesFail := !m.hasQuorum() || howMany(stranded) > 0 || m.anyHas(exporterCut)
-		return probesFail || m.anyHas(slowSyncs)
+		probesFail := !m.hasQuorum() || m.howMany(stranded) > 0 || m.anyHas(exporterCut)
+		return probesFail || m.anyHas(slowSyncs) || m.anyHas(slowReads)
 	}
 
 	return slices.ContainsFunc(m.faults, func(f fault) bool { return f.active(m.at) && m.reports(a, f) })
@@ -96,15 +96,15 @@ func (m moment) justifies(a sentAlert) bool {
 func (n night) reports(a sentAlert, f fault) bool {
 	start := moment{night: &n, cluster: f.owner, at: f.from}
 	hit := func(i int) bool { return slices.Contains(f.hit, i) }
-	return a.Labels["kind"] == f.reportedAs() && a.names(f.owner) && start.inSubjectOf(a, hit)
+	return a.Labels["kind"] == n.kindOf(f) && a.names(f.owner) && start.inSubjectOf(a, hit)
 }
 
-// reportedAs is the kind of the page that says that a trouble is there.
-func (f fault) reportedAs() string {
-	if slices.Contains([]trouble{killed, nodesLost, partitioned}, f.trouble) && len(f.hit) >= 2 {
+// kindOf returns the kind of the page that says that a trouble is there.
+func (s setup) kindOf(f fault) string {
+	if slices.Contains([]trouble{killed, nodesLost, partitioned}, f.trouble) && s.voters()-len(f.hit) < s.quorum() {
 		return "quorum_lost"
 	}
-	if f.trouble == refusing && len(f.hit) == 3 {
+	if f.trouble == refusing && len(f.hit) == s.voters() {
 		return "clients_locked_out"
 	}
 	return map[trouble]string{

@@ -14,7 +14,7 @@ const (
 )
 
 func (m moment) quorumState() quorumState {
-	allScraped := howMany(m.runs) > 0 && howMany(m.scraped) == howMany(m.runs)
+	allScraped := m.howMany(m.runs) > 0 && m.howMany(m.scraped) == m.howMany(m.runs)
 	switch {
 	case m.exporterRules && !m.seenByExporter(), m.nativeRules && !allScraped:
 		return quorumUnseen

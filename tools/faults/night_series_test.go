@@ -18,6 +18,7 @@ const (
 // scraper collects the series of a night. They are those that pages read.
 type scraper struct {
 	round, rounds int
+	interval      time.Duration
 	series        map[string][]float64
 }
 
@@ -45,11 +46,17 @@ func (s sampler) gauge(metric string, v float64) { s.values(metric)[s.round] = v
 func (s sampler) flag(metric string, is bool) { s.gauge(metric, oneIf(is)) }
 
 // counter grows by one a second while something happens, and starts anew after a gap.
-func (s sampler) counter(metric string, happens bool) { s.grow(metric, oneIf(happens)) }
+func (s sampler) counter(metric string, happens bool) { s.grow(metric, oneIf(happens)*s.events(1)) }
 
-func (s sampler) grow(metric string, perSecond float64) {
+// events returns how many whole events of a steady rate fall into the present round.
+func (s sampler) events(perSecond float64) float64 {
+	perRound := perSecond * s.interval.Seconds()
+	return math.Floor(perRound*float64(s.round+1)) - math.Floor(perRound*float64(s.round))
+}
+
+func (s sampler) grow(metric string, by float64) {
 	values := s.values(metric)
-	values[s.round] = perSecond * scrapeEvery.Seconds()
+	values[s.round] = by
 	if s.round > 0 && !math.IsNaN(values[s.round-1]) {
 		values[s.round] += values[s.round-1]
 	}
@@ -61,11 +68,11 @@ var (
 	syncBounds  = []float64{0.004, 0.256, 0.512, 1.024, math.Inf(1)}
 )
 
-func (s sampler) histogram(metric string, bounds []float64, happens bool, seconds float64) {
-	s.counter(metric+"_count", happens)
-	s.grow(metric+"_sum", oneIf(happens)*seconds)
+func (s sampler) histogram(metric string, bounds []float64, count, seconds float64) {
+	s.grow(metric+"_count", count)
+	s.grow(metric+"_sum", count*seconds)
 	for _, le := range bounds {
-		s.with(`le="%v"`, le).counter(metric+"_bucket", happens && seconds <= le)
+		s.with(`le="%v"`, le).grow(metric+"_bucket", count*oneIf(seconds <= le))
 	}
 }
 
@@ -78,11 +85,12 @@ func oneIf(is bool) float64 {
 
 // scrapes returns what Prometheus stores until the end.
 func (n night) scrapes(end time.Duration) map[string][]float64 {
-	s := sampler{scraper: &scraper{rounds: int((nightPast+end)/scrapeEvery) + 1, series: map[string][]float64{}}}
+	interval := n.scrapeInterval()
+	s := sampler{scraper: &scraper{rounds: int((nightPast+end)/interval) + 1, interval: interval, series: map[string][]float64{}}}
 	for ; s.round < s.rounds; s.round++ {
 		for _, cluster := range nightClusters {
-			m := moment{night: &n, cluster: cluster, at: time.Duration(s.round)*scrapeEvery - nightPast}
-			for i := range 3 {
+			m := moment{night: &n, cluster: cluster, at: time.Duration(s.round)*interval - nightPast}
+			for i := range n.voters() {
 				if n.exporterRules && i < n.exporters {
 					m.scrapeExporter(s, i)
 				}
@@ -108,7 +116,7 @@ func (m moment) scrapeExporter(s sampler, i int) {
 		// A successor that starts early already has the new configuration.
 		afterMove := m
 		afterMove.at = max(m.at, move.at)
-		m.scrapeAddress(s.with(target, owner, i+3), i, !afterMove.removed())
+		m.scrapeAddress(s.with(target, owner, i+m.voters()), i, !afterMove.removed())
 	}
 }
 
@@ -129,10 +137,10 @@ func (m moment) scrapeAddress(s sampler, i int, hasCluster bool) {
 // reportCluster adds what one exporter says of the cluster.
 func (m moment) reportCluster(s sampler, i int) {
 	reaches := func(member int) bool { return m.runs(member) && !m.has(i, exporterCut) }
-	s.flag("etcd_monitor_cluster_up", howMany(reaches) > 0)
+	s.flag("etcd_monitor_cluster_up", m.howMany(reaches) > 0)
 	s.with(`collector="quorum"`).gauge("etcd_monitor_scrape_collector_success", 1)
 	switch {
-	case howMany(reaches) == 0:
+	case m.howMany(reaches) == 0:
 		s.with(`reason="no_answer"`).gauge("etcd_monitor_cluster_quorum_unknown", 1)
 	case m.has(i, lockedOut):
 		s.with(`reason="auth"`).gauge("etcd_monitor_cluster_quorum_unknown", 1)
@@ -144,9 +152,9 @@ func (m moment) reportCluster(s sampler, i int) {
 		s.with(`reason="cluster_id"`).flag("etcd_monitor_cluster_split_brain", m.anyHas(ownCluster))
 		s.gauge("etcd_monitor_cluster_ids", 1+oneIf(m.anyHas(ownCluster)))
 		s.flag("etcd_monitor_cluster_membership_stale", !m.hasQuorum())
-		s.gauge("etcd_monitor_cluster_voters", 3)
-		s.gauge("etcd_monitor_cluster_quorum_size", 2)
-		s.gauge("etcd_monitor_cluster_voters_up", float64(howMany(m.runs)))
+		s.gauge("etcd_monitor_cluster_voters", float64(m.voters()))
+		s.gauge("etcd_monitor_cluster_quorum_size", float64(m.quorum()))
+		s.gauge("etcd_monitor_cluster_voters_up", float64(m.howMany(m.runs)))
 	}
 
 	replacement, replaced := m.done(memberReplaced, m.cluster)
@@ -155,7 +163,7 @@ func (m moment) reportCluster(s sampler, i int) {
 		s.with(`endpoint="https://m%d:2379",reason="refused"`, replacement.member).gauge("etcd_monitor_member_unreachable", 1)
 	}
 
-	for member := range 3 {
+	for member := range m.voters() {
 		own := s.with("member=%q", m.name(member))
 		endpoint := fmt.Sprintf(`endpoint="https://%s:2379"`, m.name(member))
 		discovered := stale && member == replacement.member
@@ -169,9 +177,7 @@ func (m moment) reportCluster(s sampler, i int) {
 		}
 
 		own.flag("etcd_monitor_member_up", reaches(member))
-		probe, answers := own.with(`op="read_linearizable"`), reaches(member) && m.serves(member)
-		probe.histogram("etcd_monitor_probe_duration_seconds", probeBounds, answers, m.syncSeconds(member))
-		probe.with(`reason="timeout"`).counter("etcd_monitor_probe_errors_total", !answers)
+		m.reportProbes(own.with(`op="read_linearizable"`), member, reaches(member) && m.serves(member))
 		if !reaches(member) {
 			own.with(`%s,reason="refused"`, endpoint).gauge("etcd_monitor_member_unreachable", 1)
 			continue
@@ -183,11 +189,25 @@ func (m moment) reportCluster(s sampler, i int) {
 	}
 }
 
+func (m moment) reportProbes(s sampler, member int, answered bool) {
+	if !m.collects("probes") {
+		return
+	}
+
+	sent := s.events(cmp.Or(m.shipped.ProbeRate, 1))
+	s.histogram("etcd_monitor_probe_duration_seconds", probeBounds, sent*oneIf(answered), m.readSeconds(member))
+	s.with(`reason="timeout"`).grow("etcd_monitor_probe_errors_total", sent*oneIf(!answered))
+}
+
+func (m moment) syncs(s sampler, member int, metric string) {
+	s.histogram(metric, syncBounds, s.events(1)*oneIf(m.serves(member)), m.syncSeconds(member))
+}
+
 func (m moment) id(member int) string { return m.cluster + "-" + m.name(member) }
 
 // reportMember adds what the exporter says of a member that answers.
 func (m moment) reportMember(s sampler, i int) {
-	s.flag("etcd_monitor_member_partition_suspected", !m.serves(i) && howMany(m.runs) >= 2)
+	s.flag("etcd_monitor_member_partition_suspected", !m.serves(i) && m.howMany(m.runs) >= m.quorum())
 	s.flag("etcd_monitor_member_accepts_connections", m.accepts(i))
 
 	size, growth := m.database(i)
@@ -197,13 +217,16 @@ func (m moment) reportMember(s sampler, i int) {
 	s.gauge("etcd_monitor_member_db_seconds_to_quota", secondsToQuota(size, growth))
 	s.gauge("etcd_monitor_member_db_quota_bytes", nightQuota)
 
-	s.histogram("etcd_monitor_member_wal_fsync_duration_seconds", syncBounds, m.serves(i), m.syncSeconds(i))
-	if m.floorGauge && m.serves(i) {
-		s.gauge("etcd_monitor_member_wal_fsync_p99_floor_seconds", m.syncSeconds(i))
-	}
-
 	if m.serves(i) {
 		s.flag("etcd_monitor_member_data_differs", m.has(i, otherData))
+	}
+	if !m.collects("digest") {
+		return
+	}
+
+	m.syncs(s, i, "etcd_monitor_member_wal_fsync_duration_seconds")
+	if m.floorGauge && m.serves(i) {
+		s.gauge("etcd_monitor_member_wal_fsync_p99_floor_seconds", m.syncSeconds(i))
 	}
 	m.requests(s.with(`service="etcdserverpb.KV",method="Put"`), i, "etcd_monitor_member_grpc_requests_total", "code")
 }
@@ -232,10 +255,10 @@ func (m moment) scrapeMember(s sampler, i int) {
 	s.gauge("etcd_debugging_mvcc_keys_total", 1000)
 	s.counter("process_cpu_seconds_total", true)
 	s.counter("etcd_mvcc_put_total", m.busy && m.serves(i) && m.writable())
-	s.histogram("etcd_disk_wal_fsync_duration_seconds", syncBounds, m.serves(i), m.syncSeconds(i))
+	m.syncs(s, i, "etcd_disk_wal_fsync_duration_seconds")
 	m.requests(s.with(`grpc_service="etcdserverpb.KV",grpc_type="unary"`), i, "grpc_server_handled_total", "grpc_code")
 
-	for peer := range 3 {
+	for peer := range m.voters() {
 		if peer != i {
 			s.with("Remote=%q", m.id(peer)).flag("etcd_network_active_peers", m.connected(i) && m.connected(peer))
 			s.with("To=%q", m.id(peer)).counter("etcd_network_peer_round_trip_time_seconds_count", true)

@@ -1,12 +1,15 @@
 package faults
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/setups"
 )
 
-// nightClusters are the clusters of every night. Each has three members.
+// nightClusters are the clusters of every night.
 var nightClusters = []string{"north", "south"}
 
 // shared is the owner of exporters that watch both clusters.
@@ -24,6 +27,7 @@ const (
 	filling      trouble = "databases fill steadily up to the quota"
 	ownCluster   trouble = "members started as a new cluster"
 	slowSyncs    trouble = "slow disks"
+	slowReads    trouble = "slow reads, without a known cause"
 	otherData    trouble = "members with other data"
 	twoLeaders   trouble = "split brain"
 	expiringSoon trouble = "certificates near their end"
@@ -105,7 +109,15 @@ type setup struct {
 	barelySlow                 bool // slow syncs are in the same bucket as the limit
 	floorGauge                 bool // the exporter reports a lower bound for the p99 of syncs
 	shuffle                    uint64
+	shipped                    setups.Setup // if it is zero: three voters, and the exporter's defaults
 }
+
+func (s setup) voters() int { return cmp.Or(s.shipped.Voters, 3) }
+func (s setup) quorum() int { return s.voters()/2 + 1 }
+
+func (s setup) scrapeInterval() time.Duration { return cmp.Or(s.shipped.Scrape, scrapeEvery) }
+
+func (s setup) collects(name string) bool { return s.shipped.Name == "" || s.shipped.Collects(name) }
 
 // night is the staged truth.
 type night struct {
@@ -182,10 +194,10 @@ func (m moment) removed() bool {
 	return ok
 }
 
-// name returns m0, m1 or m2. Their replacements are m3, m4 and m5.
+// name returns m0, m1 and so on. With three voters, the replacement of m0 is m3.
 func (m moment) name(member int) string {
 	if c, ok := m.done(memberReplaced, m.cluster); ok && c.member == member {
-		member += 3
+		member += m.voters()
 	}
 	return fmt.Sprint("m", member)
 }
@@ -197,17 +209,20 @@ func (m moment) hits(owner string, i int, troubles ...trouble) bool {
 }
 
 func (m moment) has(i int, troubles ...trouble) bool { return m.hits(m.cluster, i, troubles...) }
-func (m moment) anyHas(t trouble) bool               { return m.has(0, t) || m.has(1, t) || m.has(2, t) }
+
+func (m moment) anyHas(t trouble) bool {
+	return m.howMany(func(i int) bool { return m.has(i, t) }) > 0
+}
 
 func (m moment) runs(member int) bool      { return !m.has(member, killed, nodesLost, ownCluster) }
 func (m moment) connected(member int) bool { return m.runs(member) && !m.has(member, partitioned) }
 func (m moment) serves(member int) bool    { return m.connected(member) && m.hasQuorum() }
-func (m moment) hasQuorum() bool           { return howMany(m.connected) >= 2 }
+func (m moment) hasQuorum() bool           { return m.howMany(m.connected) >= m.quorum() }
 func (m moment) writable() bool            { return m.hasQuorum() && !m.anyHas(full) }
 
 // leads is true for the first member that serves, and in a split brain for the second too.
 func (m moment) leads(member int) bool {
-	before := howMany(func(other int) bool { return other < member && m.serves(other) })
+	before := m.howMany(func(other int) bool { return other < member && m.serves(other) })
 	return m.serves(member) && (before == 0 || before == 1 && m.anyHas(twoLeaders))
 }
 
@@ -253,17 +268,24 @@ func (m moment) syncSeconds(member int) float64 {
 	return 0.9
 }
 
+func (m moment) readSeconds(member int) float64 {
+	if m.has(member, slowReads) {
+		return 0.4
+	}
+	return m.syncSeconds(member)
+}
+
 func (m moment) accepts(member int) bool { return m.runs(member) && !m.has(member, refusing) }
 
 // locksClientsOut reports whether only clients that are already connected can work.
-func (m moment) locksClientsOut() bool { return howMany(m.runs) > 0 && howMany(m.accepts) == 0 }
+func (m moment) locksClientsOut() bool { return m.howMany(m.runs) > 0 && m.howMany(m.accepts) == 0 }
 
 func (m moment) exporterRuns(i int) bool {
 	return i < m.exporters && !m.hits(m.ownerOfExporters(m.cluster), i, exporterDead, nodesLost)
 }
 
 func (m moment) exporterConnects(i int) bool {
-	return m.exporterRuns(i) && !m.has(i, exporterCut) && howMany(m.runs) > 0
+	return m.exporterRuns(i) && !m.has(i, exporterCut) && m.howMany(m.runs) > 0
 }
 
 func (m moment) exporterSees(i int) bool {
@@ -276,7 +298,7 @@ func (m moment) scraped(member int) bool {
 	return m.runs(member) && !hidden && !m.removed()
 }
 
-func (m moment) seenByExporter() bool { return m.exporterRules && howMany(m.exporterSees) > 0 }
+func (m moment) seenByExporter() bool { return m.exporterRules && m.howMany(m.exporterSees) > 0 }
 
 // seenServing reports whether the native rules get the metrics of a member that serves.
 func (m moment) seenServing(member int) bool {
@@ -285,11 +307,11 @@ func (m moment) seenServing(member int) bool {
 
 // observed reports whether any loaded rules get word from a member.
 func (m moment) observed() bool {
-	return m.seenByExporter() || m.nativeRules && howMany(m.scraped) > 0
+	return m.seenByExporter() || m.nativeRules && m.howMany(m.scraped) > 0
 }
 
-func howMany(is func(int) bool) (n int) {
-	for i := range 3 {
+func (s setup) howMany(is func(int) bool) (n int) {
+	for i := range s.voters() {
 		if is(i) {
 			n++
 		}

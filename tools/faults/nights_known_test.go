@@ -24,6 +24,7 @@ func TestHardNights(t *testing.T) {
 	exporter, native := setup{exporters: 1, exporterRules: true}, setup{exporters: 1, nativeRules: true}
 	both := setup{exporters: 1, exporterRules: true, nativeRules: true}
 	vanishing := func(s setup) setup { s.vanishing = true; return s }
+	single := func(s setup) setup { s.shipped.Voters = 1; return s }
 	silence := []press{pressAt(7*time.Minute, "north", 0)}
 
 	for name, n := range map[string]night{
@@ -69,6 +70,18 @@ func TestHardNights(t *testing.T) {
 				{work: exportersMoved, owner: shared, at: 2 * time.Minute},
 				{work: clusterRemoved, owner: "north", at: 2 * time.Minute},
 			},
+		},
+		"the only member keeps crashing": {
+			setup: single(native), faults: []fault{inNorth(1, 35, killed, 0).flapping(time.Minute, time.Minute)},
+		},
+		"the only member keeps vanishing": {
+			setup: single(vanishing(native)), faults: []fault{inNorth(1, 35, killed, 0).flapping(90*time.Second, time.Minute)},
+		},
+		"all members keep crashing together": {
+			setup: exporter, faults: []fault{inNorth(1, 70, killed, 0, 1, 2).flapping(time.Minute, 3*time.Minute)},
+		},
+		"a database fills within an hour": {
+			setup: both, faults: []fault{inNorth(1, 60, filling, 0, 1, 2), inNorth(60, 65, full, 0, 1, 2)},
 		},
 		"the last member keeps crashing": {
 			setup:  native,

@@ -38,12 +38,13 @@ const (
 	secondOutageWakes  requirement = "a second outage opens a new incident"
 	relapseWakesNobody requirement = "a short recovery keeps the incident"
 	fillingPages       requirement = "a filling database pages before writes stop"
+	noWarningFollows   requirement = "no warning repeats an open page"
 )
 
 var requirements = []requirement{
 	pageHasReason, seenOutagePages, blindOutagePages, downtimePages, lockoutPages, splitBrainPages, otherDataPages, slowDiskPages,
 	openUntilRepair, outlastsSilence, outlastsVanishing, outlastsMove, incidentsClose, independent, endsWithMember, endsWithCluster,
-	endsWithSuccessor, secondOutageWakes, relapseWakesNobody, fillingPages,
+	endsWithSuccessor, secondOutageWakes, relapseWakesNobody, fillingPages, noWarningFollows,
 }
 
 // fewestNights is the number of nights to which each requirement must apply.
@@ -97,6 +98,7 @@ func drawNights(t *testing.T, count int) {
 type judge struct {
 	night
 	pager
+	posts  []byte // from Prometheus to Alertmanager
 	t      *testing.T
 	broken map[requirement]bool // has a key for each requirement that applied
 }
@@ -115,8 +117,20 @@ func (j judge) require(r requirement, holds bool, format string, args ...any) {
 
 // test returns the requirements that applied, and whether each was broken.
 func (n night) test(t *testing.T) map[requirement]bool {
+	j := n.replay(t)
+	j.checkClustersAreIndependent()
+	return j.broken
+}
+
+// replay checks all that a single replay can show.
+func (n night) replay(t *testing.T) judge {
 	posts := n.evaluate(t, n.end())
-	j := judge{night: n, pager: n.page(t, posts), t: t, broken: map[requirement]bool{}}
+	j := judge{night: n, pager: n.page(t, posts), posts: posts, t: t, broken: map[requirement]bool{}}
+	t.Cleanup(func() {
+		if t.Failed() {
+			n.describe(t, j.pager)
+		}
+	})
 
 	j.checkPagesHaveReasons()
 	for _, cluster := range nightClusters {
@@ -133,12 +147,8 @@ func (n night) test(t *testing.T) map[requirement]bool {
 		j.checkFillingPages(f)
 	}
 	j.checkIncidentsClose()
-	j.checkClustersAreIndependent(posts)
-
-	if t.Failed() {
-		n.describe(t, j.pager)
-	}
-	return j.broken
+	j.checkNoWarningFollowsPage()
+	return j
 }
 
 func (n night) evaluate(t *testing.T, end time.Duration) []byte {
@@ -153,7 +163,7 @@ func (n night) input(end time.Duration) evaluation {
 
 	return evaluation{
 		First: epoch.Add(-nightPast), From: epoch.Add(-2 * evaluateEvery), Until: epoch.Add(end), Limit: epoch.Add(end),
-		Scrape: scrapeEvery, Evaluation: evaluateEvery, Past: 70 * time.Minute, Shuffle: n.shuffle, Series: series,
+		Scrape: n.scrapeInterval(), Evaluation: evaluateEvery, Past: 70 * time.Minute, Shuffle: n.shuffle, Series: series,
 	}
 }
 
@@ -180,11 +190,11 @@ func (n night) page(t *testing.T, posts []byte) pager {
 }
 
 // checkClustersAreIndependent uses our routes, because with others the messages of both clusters are the same ones.
-func (j judge) checkClustersAreIndependent(posts []byte) {
+func (j judge) checkClustersAreIndependent() {
 	n, together := j.night, j.pager
 	if n.plain {
 		n.plain = false
-		together = n.page(j.t, posts)
+		together = n.page(j.t, j.posts)
 	}
 
 	for i, cluster := range nightClusters {

@@ -93,7 +93,9 @@ groups:
         expr: |-
           # starts
           max by («cluster:»«keep:, LABEL») (
-            etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])
+            min_over_time(etcd_monitor_cluster_has_quorum[2m])
+            and resets(etcd_monitor_cluster_has_quorum[30m]) >= 4 and avg_over_time(etcd_monitor_cluster_has_quorum[30m]) < 0.9
+            or etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])
             or on («cluster:»«keep:, LABEL») max_over_time(etcd_monitor_cluster_has_quorum[5m])
           ) == 0
           unless on («cluster:»«keep:, LABEL») etcd_monitor:quorum_unsettled
@@ -121,7 +123,9 @@ groups:
         expr: |-
           # starts
           max by («cluster:»«keep:, LABEL») (
-            etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m])
+            min_over_time(etcd_monitor_cluster_up[3m])
+            and resets(etcd_monitor_cluster_up[30m]) >= 4 and avg_over_time(etcd_monitor_cluster_up[30m]) < 0.9
+            or etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m])
             or on («cluster:»«keep:, LABEL») max_over_time(etcd_monitor_cluster_up[5m])
           ) == 0
           or (
@@ -149,7 +153,7 @@ groups:
           (
             group by («cluster:», job, instance«keep:, LABEL») (etcd_monitor:exporter_missed)
             or on («cluster:»«keep:, LABEL») group by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_up[1h]))
-          ) unless on («cluster:»«keep:, LABEL») etcd_monitor_cluster_up
+          ) unless on («cluster:»«keep:, LABEL») (etcd_monitor_cluster_up or etcd_monitor_cluster_quorum_unknown)
         for: 10m
         labels: {severity: warning, origin: exporter, kind: cluster_not_observed, type: monitoring}
         annotations:
@@ -851,6 +855,9 @@ groups:
           clamp_min(round(
             min by («cluster:», member«keep:, LABEL») (etcd_monitor_member_db_seconds_to_quota or etcd_monitor:db_filling_seconds) < 15 * 60
           , 60), 60) and on («cluster:», member«keep:, LABEL») etcd_monitor:db_filling_seconds and on («cluster:», member«keep:, LABEL») etcd_monitor:db_file_ratio > 0.5 and on («cluster:», member«keep:, LABEL») etcd_monitor:db_file_ratio > etcd_monitor:db_file_ratio offset 3m
+      - record: etcd_monitor:db_endangered
+        expr: |-
+          etcd_monitor:db_file_ratio > 0.95 or etcd_monitor:db_filling_seconds and (last_over_time(etcd_monitor:db_seconds_left[6m]) or min_over_time(etcd_monitor:db_filling_seconds[6m]) < 15 * 60)
       - alert: EtcdDatabaseFillingUp
         expr: |-
           # starts
@@ -858,11 +865,10 @@ groups:
           or (
             # holds
             0 * group by («cluster:», member«keep:, LABEL») (ALERTS{alertname="EtcdDatabaseFillingUp",alertstate="firing",severity="critical"})
-            and on («cluster:», member«keep:, LABEL») (etcd_monitor:member_unseen or etcd_monitor:db_file_ratio)
+            and on («cluster:», member«keep:, LABEL») (last_over_time(etcd_monitor:member_unseen[3m]) or etcd_monitor:db_file_ratio)
             # clears
-            unless on («cluster:», member«keep:, LABEL») (etcd_monitor:db_file_ratio <= 0.95 unless etcd_monitor:db_filling_seconds < 15 * 60)
+            unless on («cluster:», member«keep:, LABEL») (etcd_monitor:db_file_ratio unless etcd_monitor:db_endangered)
           )
-        keep_firing_for: 5m
         labels: {severity: critical, origin: exporter, kind: database_filling_up, type: disk_usage}
         annotations:
           summary: 'The database on {{ $labels.member }} in etcd cluster {{ $labels.«cluster:» }} is about to reach its quota.'
@@ -1066,7 +1072,10 @@ groups:
             etcd_monitor:probes_failed:rate5m
             unless on («cluster:», member«keep:, LABEL») (
               min_over_time(etcd_monitor_member_up[8m]) == 0
-              and on («cluster:»«keep:, LABEL») min_over_time(etcd_monitor_cluster_voters_up[8m]) >= min_over_time(etcd_monitor_cluster_quorum_size[8m])
+              and on («cluster:»«keep:, LABEL») (
+                min_over_time(etcd_monitor_cluster_voters_up[8m]) >= min_over_time(etcd_monitor_cluster_quorum_size[8m])
+                unless resets(etcd_monitor_cluster_up[30m]) >= 4
+              )
             )
             or etcd_monitor:probes_failed:rate5m * 0
           )
@@ -1084,7 +1093,7 @@ groups:
           quantile by («cluster:», op«keep:, LABEL») (0.5, sum_over_time(etcd_monitor:probes_bad:rate5m[6h]) / sum_over_time(etcd_monitor:probes:rate5m[6h]))
       - alert: EtcdProbeLatencyHigh
         expr: |-
-          etcd_monitor:probe_latency_seconds:p99 > on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="max_latency_seconds"} and on («cluster:», member, op«keep:, LABEL») etcd_monitor:probes_answered:rate5m >= 0.1 unless on («cluster:», member, op«keep:, LABEL») (
+          etcd_monitor:probe_latency_seconds:p99 > on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="max_latency_seconds"} and on («cluster:», member, op«keep:, LABEL») (etcd_monitor:probes_answered:rate5m >= 0.12 or etcd_monitor:probes_slow:rate5m > 1.5 / 300) unless on («cluster:», member, op«keep:, LABEL») (
             etcd_monitor:probes_slow:rate5m < 0.001 * etcd_monitor:probes_answered:rate5m
             and on («cluster:»«keep:, LABEL») etcd_monitor:threshold{name="max_latency_seconds"} > 0.01
           ) unless on («cluster:», member, op«keep:, LABEL») (etcd_monitor:probes_bad:rate5m < 0.01 * etcd_monitor:probes:rate5m and etcd_monitor:probes_failed:rate5m > 0) unless on («cluster:», member«keep:, LABEL») max_over_time(etcd_monitor_member_defrag_inflight[10m]) == 1
@@ -1104,9 +1113,21 @@ groups:
       - record: etcd_monitor:probes_bad:fast_burn
         expr: |-
           etcd_monitor:probes_bad:ratio1h > 14.4 * 0.001 and on («cluster:», op«keep:, LABEL») etcd_monitor:probes_bad:ratio5m > 14.4 * 0.001
+      - record: etcd_monitor:probes_bad:ongoing
+        expr: |-
+          group by («cluster:», op«keep:, LABEL») (
+            rate(etcd_monitor_probe_errors_total[2m]) > 0 and on («cluster:», member, op«keep:, LABEL») etcd_monitor:probes_bad:rate5m > 0
+          ) or on («cluster:», op«keep:, LABEL») (
+            histogram_quantile(0.99, sum by («cluster:», op, le«keep:, LABEL») (rate(etcd_monitor_probe_duration_seconds_bucket[2m]))) >= 0
+            or histogram_quantile(0.99, sum by («cluster:», op«keep:, LABEL») (rate(etcd_monitor_probe_duration_seconds[2m]))) >= 0
+          ) > bool on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="max_latency_seconds"}
       - record: etcd_monitor:probes_conclusive
         expr: |-
-          sum by («cluster:», op«keep:, LABEL») (etcd_monitor:probes:rate5m) >= 0.1 and on («cluster:», op«keep:, LABEL») last_over_time(etcd_monitor:probes_bad:ratio5m[10m] offset 30m) unless on («cluster:»«keep:, LABEL») ALERTS{alertname=~"EtcdQuorumLost|EtcdClusterUnreachable|EtcdAlarmActive",alertstate="firing"}
+          sum by («cluster:», op«keep:, LABEL») (etcd_monitor:probes:rate5m) >= 0.02 and on («cluster:», op«keep:, LABEL») last_over_time(etcd_monitor:probes_bad:ratio5m[10m] offset 30m) unless on («cluster:»«keep:, LABEL») ALERTS{alertname=~"EtcdQuorumLost|EtcdClusterUnreachable|EtcdAlarmActive",alertstate="firing"} unless on («cluster:», op«keep:, LABEL») (
+            etcd_monitor:probes_bad:ongoing == 0 and resets(etcd_monitor:probes_bad:ongoing[1h]) == 1
+            and etcd_monitor:probes_bad:fast_burn offset 2m
+            unless on («cluster:»«keep:, LABEL») min_over_time(etcd_monitor_cluster_has_quorum[8m]) == 0
+          )
       - alert: EtcdLatencySLOBurn
         expr: |-
           # starts
@@ -1133,7 +1154,7 @@ groups:
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
       - alert: EtcdLatencySLOBurn
         expr: |-
-          etcd_monitor:probes_bad:ratio6h > 6 * 0.001 and on («cluster:», op«keep:, LABEL») etcd_monitor:probes_bad:ratio30m > 6 * 0.001 and on («cluster:», op«keep:, LABEL») sum by («cluster:», op«keep:, LABEL») (etcd_monitor:probes:rate5m) >= 0.1 and on («cluster:», op«keep:, LABEL») last_over_time(etcd_monitor:probes_bad:ratio5m[10m] offset 3h) unless on («cluster:», op«keep:, LABEL») (
+          etcd_monitor:probes_bad:ratio6h > 6 * 0.001 and on («cluster:», op«keep:, LABEL») etcd_monitor:probes_bad:ratio30m > 6 * 0.001 and on («cluster:», op«keep:, LABEL») sum by («cluster:», op«keep:, LABEL») (etcd_monitor:probes:rate5m) >= 0.02 and on («cluster:», op«keep:, LABEL») last_over_time(etcd_monitor:probes_bad:ratio5m[10m] offset 3h) unless on («cluster:», op«keep:, LABEL») (
             etcd_monitor:probes_bad:ratio5m <= 6 * 0.001
             and on («cluster:»«keep:, LABEL») last_over_time(ALERTS{origin="exporter",kind=~"quorum_lost|cluster_unreachable|alarm_active|network_partition|latency_high|wal_fsync_slow|peer_round_trip_slow",severity!="none",alertstate="firing"}[35m])
           )
@@ -1213,12 +1234,18 @@ groups:
           etcd_monitor:wal_fsync_seconds:p99_floor * on («cluster:», member«keep:, LABEL») (
             etcd_monitor:wal_fsync_seconds:p99_floor >= bool on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_critical"}
           )
+      - record: etcd_monitor:wal_fsync_slow:ongoing
+        expr: |-
+          max by («cluster:», member«keep:, LABEL») (
+            histogram_quantile(0.99, rate(etcd_monitor_member_wal_fsync_duration_seconds_bucket[2m])) >= 0
+            or histogram_quantile(0.99, rate(etcd_monitor_member_wal_fsync_duration_seconds[2m])) >= 0
+          ) >= bool on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_critical"} / 2
       - record: etcd_monitor:wal_fsync_harmful
         expr: |-
           (
             (min_over_time(etcd_monitor:wal_fsync_seconds:critical[4m]) > 0 and etcd_monitor:wal_fsync_seconds:critical offset 4m > 0)
             or (etcd_monitor:wal_fsync_seconds:critical > 0 and on («cluster:»«keep:, LABEL») (etcd_monitor:probes_bad:fast_burn and etcd_monitor:probes_conclusive))
-          ) unless on («cluster:», member«keep:, LABEL») max_over_time(etcd_monitor_member_defrag_inflight[6m]) == 1
+          ) unless on («cluster:», member«keep:, LABEL») max_over_time(etcd_monitor_member_defrag_inflight[6m]) == 1 unless (etcd_monitor:wal_fsync_slow:ongoing == 0 and resets(etcd_monitor:wal_fsync_slow:ongoing[1h]) == 1)
       - record: etcd_monitor:wal_fsync_unseen
         expr: |-
           group by («cluster:», member«keep:, LABEL») (
@@ -1687,7 +1714,7 @@ groups:
       - record: etcd_monitor:exporter_cluster
         expr: |-
           group by («cluster:», job, instance«keep:, LABEL») (
-            etcd_monitor_cluster_up
+            etcd_monitor_cluster_up or etcd_monitor_cluster_quorum_unknown
             or (etcd_monitor:exporter_cluster and on (job, instance) up == 0)
           )
       - record: etcd_monitor:exporter_lost
@@ -1890,7 +1917,7 @@ groups:
         annotations:
           summary: 'It is unknown whether etcd cluster {{ $labels.«cluster:» }} has a quorum ({{ $labels.reason }}).'
           description: >-
-            {{ range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='quorum_unknown'} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='quorum_unknown'}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.«cluster:»«keep: $labels.LABEL» | query }}{{ .Labels.cause }} {{ end -}} Members of {{ $labels.«cluster:» }} are responding, but etcd-monitor cannot confirm a quorum: {{ $labels.reason }}. If the cluster loses its quorum, EtcdQuorumLost will not fire.
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='quorum_unknown'} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='quorum_unknown'}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.«cluster:»«keep: $labels.LABEL» | query }}{{ .Labels.cause }} {{ end -}} etcd-monitor cannot confirm a quorum in {{ $labels.«cluster:» }}: {{ $labels.reason }}. If the cluster loses its quorum, EtcdQuorumLost will not fire.
           resolved: 'It was unknown whether etcd cluster {{ $labels.«cluster:» }} had a quorum.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
           run_on: the exporter's host, as root

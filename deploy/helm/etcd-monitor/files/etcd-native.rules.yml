@@ -94,7 +94,11 @@ groups:
           , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)"))
           # clears
           unless on («cluster:», via«keep:, LABEL») label_replace(label_join(
-            etcd_server:has_leader or etcd_server:cluster_retired
+            etcd_server:has_leader unless on («cluster:», job, via«keep:, LABEL») (
+              min_over_time(etcd_server:reachable[3m]) == 0
+              and resets(etcd_server:reachable[30m]) >= 4 and avg_over_time(etcd_server:reachable[30m]) < 0.8
+            )
+            or etcd_server:cluster_retired
           , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
           unless on («cluster:», via«keep:, LABEL») (
             label_replace(etcd_monitor:exporter_missed, "via", "proxy", "", "")
@@ -273,6 +277,11 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdVersionSkew.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
+  - name: etcd-native-reachability
+    rules:
+      - record: etcd_server:reachable
+        expr: |-
+          group by («cluster:», job, via«keep:, LABEL») (etcd_server:has_leader) or 0 * group by («cluster:», job, via«keep:, LABEL») (last_over_time(etcd_server:has_leader[5m]))
   - name: etcd-native-removals
     rules:
       - record: etcd_server:target_removed
@@ -404,6 +413,12 @@ groups:
       - record: etcd_server:wal_fsync_measurable
         expr: |-
           min_over_time(etcd_server:has_leader[3m]) == 1 and etcd_server:has_leader and etcd_server:has_leader offset 3m unless etcd_server:wal_fsync_stuck
+      - record: etcd_server:wal_fsync_slow:ongoing
+        expr: |-
+          max by («cluster:», job, via, instance, pod, member«keep:, LABEL») (
+            histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket«selector:{SELECTOR}»[2m])) >= 0
+            or histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds«selector:{SELECTOR}»[2m])) >= 0
+          ) > bool 0.256
       - alert: EtcdServerWALFsyncSlow
         expr: |-
           # starts
@@ -413,6 +428,8 @@ groups:
           unless on («cluster:», via, instance, pod, member«keep:, LABEL») (
             label_replace(label_join(
               max_over_time(etcd_disk_defrag_inflight«selector:{SELECTOR}»[6m]) == 1
+              or etcd_server:wal_fsync_slow:ongoing == 0 and resets(etcd_server:wal_fsync_slow:ongoing[1h]) == 1
+              and etcd_server:wal_fsync_slow:ongoing offset 5m == 1
             , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
             unless on («cluster:», via, instance, pod, member«keep:, LABEL») ALERTS{alertname="EtcdServerWALFsyncSlow",alertstate="firing",severity="critical"}
           )
@@ -1041,7 +1058,7 @@ groups:
           clamp_min(round(etcd_server:db_filling_seconds < 15 * 60, 60), 60) and etcd_server:db_file_ratio > 0.5 and etcd_server:db_file_ratio > etcd_server:db_file_ratio offset 3m
       - record: etcd_server:db_endangered
         expr: |-
-          etcd_server:db_file_ratio > 0.95 or etcd_server:db_filling_seconds < 15 * 60
+          etcd_server:db_file_ratio > 0.95 or etcd_server:db_filling_seconds and min_over_time(etcd_server:db_filling_seconds[6m]) < 15 * 60
       - alert: EtcdServerDatabaseFillingUp
         expr: |-
           # starts
@@ -1059,7 +1076,6 @@ groups:
               (etcd_server:db_file_ratio unless etcd_server:db_endangered) or etcd_server:target_removed
             , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
           )
-        keep_firing_for: 5m
         labels: {severity: critical, origin: native, kind: database_filling_up, type: disk_usage}
         annotations:
           summary: 'The database on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} is about to reach its quota.'
