@@ -84,6 +84,10 @@ demo: build ## run the whole system on this machine, with a menu of faults
 # The compiler and the linker take a fifth less time if they collect their garbage less often.
 test check test-race test-rules test-promtool lint: export GOGC ?= 400
 
+# These call go themselves. With the flags of tools/compile.sh, they reuse what it has compiled.
+test-rules test-kubernetes lint: export CGO_ENABLED = 0
+test-rules test-kubernetes lint: export GOFLAGS := $(strip $(GOFLAGS) -trimpath -gcflags=all=-dwarf=false)
+
 # With the flags of make run, nothing is compiled twice, and no C compiler is needed.
 test: ## run the tests that need only Go: table tests, simulated members and the basics on real etcd
 	$(COMPILE) test $(PACKAGES)
@@ -196,9 +200,9 @@ fmt: ## format the Go code
 
 .PHONY: generate scenes pictures dashboard-pictures page-pictures golden record-release docs
 generate: ## generate the rule files, dashboards/*.json and their copies in the chart
-	$(GO) run ./tools/rules
-	$(GO) run ./tools/dashboards
-	$(GO) test ./internal/deploytest -run '^TestChartHoldsWhatIsShipped$$' -update
+	$(COMPILE) run ./tools/rules
+	$(COMPILE) run ./tools/dashboards
+	$(COMPILE) test -vet off ./internal/deploytest -run '^TestChartHoldsWhatIsShipped$$' -update
 
 scenes: ## record the series that the dashboard tests replay (twelve minutes)
 	$(ALL_TIERS) $(GO) test -count 1 -timeout 30m ./dashboards -run '^TestRecordScenes$$' -record
