@@ -51,6 +51,7 @@ func (l lab) expect(verdict string, args ...string) (output string) {
 
 func needsRaceDetector(t *testing.T) {
 	t.Helper()
+	t.Setenv("CGO_ENABLED", "1") // make turns it off for this tier.
 	if out, err := suite.Command(t, "go", "build", "-race", "runtime/cgo").CombinedOutput(); err != nil {
 		t.Skipf("*** NO RACE DETECTOR: that a data race fails the run is not tested: %s ***", out)
 	}
