@@ -110,7 +110,7 @@ func noLimitReached(r Report) Bottleneck {
 		for _, m := range unmeasured {
 			b.Evidence = append(b.Evidence, "the metrics of "+m.Member+" could not be read")
 		}
-		if s := r.Schedule; s != nil && s.Achieved >= 0.98*s.Offered && r.Operations.ErrorRate() == 0 {
+		if r.keptUp() && r.Operations.ErrorRate() == 0 {
 			b.What, b.Evidence[0] = "none", "etcd kept up with the offered rate, and nothing that was measured is at its limit"
 		}
 	}

@@ -20,10 +20,10 @@ import (
 // include the write. Failed writes stay charged, because etcd may still have
 // made them.
 type quotaBudget struct {
-	maxFraction   float64 // maximum fraction of the quota; 0 for no limit
-	keySpace      int64   // maximum number of different keys that the run writes
-	txnKeys       int64   // keys written per transaction
-	fragmentation float64 // bytes, see maxFragmentation
+	maxFraction   float64      // maximum fraction of the quota; 0 for no limit
+	keySpace      int64        // maximum number of different keys that the run writes
+	txnKeys       atomic.Int64 // keys written per transaction in the current phase
+	fragmentation float64      // bytes, see maxFragmentation
 
 	sent, keys   atomic.Int64 // charged so far: bytes, and number of keys
 	acknowledged atomic.Int64 // the part of sent that succeeded
@@ -61,11 +61,12 @@ const (
 
 func newQuotaBudget(c Config) *quotaBudget {
 	r := &quotaBudget{
-		maxFraction: c.Fuse.QuotaShare, keySpace: c.keyCount(), txnKeys: 1, fragmentation: maxFragmentation(c.KeySize + c.ValueSize),
+		maxFraction: c.Fuse.QuotaShare, keySpace: c.keyCount(), fragmentation: maxFragmentation(c.KeySize + c.ValueSize),
 		databases: map[cluster.ID]database{},
 	}
+	r.txnKeys.Store(1)
 	if c.Type == Txns {
-		r.txnKeys = int64(c.TxnOps)
+		r.txnKeys.Store(int64(c.TxnOps))
 	}
 	r.limit.Store(math.MaxInt64)
 	return r
@@ -92,7 +93,7 @@ func (r *quotaBudget) cost(m rpc.Method, request []byte) (keys, bytes int64) {
 	case rpc.Put, rpc.LeaseGrant:
 		keys = 1
 	case rpc.Txn:
-		keys = r.txnKeys
+		keys = r.txnKeys.Load()
 	default:
 		return 0, 0
 	}

@@ -41,10 +41,8 @@ const manyErrors = 0.01
 // Compare returns how after differs from before. A figure counts as worse if its
 // whole range is beyond allowed, a fraction such as 0.05.
 func Compare(before, after Report, allowed float64) (Comparison, error) {
-	a, b, width := slicesOf(before, after)
-	if len(a) < minSlices || len(b) < minSlices {
-		return Comparison{}, fmt.Errorf("the runs are too short to compare: %d and %d slices of %s, %d are needed",
-			len(a), len(b), width, minSlices)
+	if err := checkLengths(before, after); err != nil {
+		return Comparison{}, err
 	}
 	if before.Type != after.Type {
 		return Comparison{}, fmt.Errorf("a run of %s cannot be compared with one of %s", before.Type, after.Type)
@@ -52,8 +50,8 @@ func Compare(before, after Report, allowed float64) (Comparison, error) {
 
 	stalls, stalled := compareStalls(before, after, allowed)
 	p := runPair{
-		before: a, after: b, allowed: allowed, stalled: stalled, short: eitherIsShort(before, after),
-		contentionBefore: before.contention(), contentionAfter: after.contention(),
+		before: slicesOf(before, before), after: slicesOf(after, before), allowed: allowed, stalled: stalled,
+		short: before.short(), contention: max(before.contention(), after.contention()),
 	}
 
 	x, y := before.Latency, after.Latency
@@ -116,17 +114,42 @@ func compareErrors(before, after Report, allowed float64) FigureChange {
 	return f
 }
 
-// slicesOf returns the time slices to compare: seconds, or tenths of a second for short
-// runs. The last one is left out because it is shorter than the others.
-func slicesOf(before, after Report) (a, b []Point, width string) {
-	if !eitherIsShort(before, after) {
-		return withoutLast(before.Series), withoutLast(after.Series), "a second"
+func checkLengths(before, after Report) error {
+	a, b, width := withoutLast(before.Series), withoutLast(after.Series), "a second"
+	if before.short() || after.short() {
+		a, b, width = withoutLast(before.Tenths), withoutLast(after.Tenths), "a tenth of a second"
 	}
-	return withoutLast(before.Tenths), withoutLast(after.Tenths), "a tenth of a second"
+
+	if len(a) < minSlices || len(b) < minSlices {
+		return fmt.Errorf("the runs are too short to compare: %d and %d slices of %s, %d are needed", len(a), len(b), width, minSlices)
+	}
+	return nil
 }
 
-func eitherIsShort(before, after Report) bool {
-	return min(before.Duration, after.Duration) < 2*minSlices
+// slicesOf returns the time slices of a run: seconds, or tenths of a second if the first run is
+// short. The last one is left out because it is shorter than the others.
+func slicesOf(r, first Report) []Point {
+	points := r.Series
+	if first.short() {
+		points = r.Tenths
+	}
+	points = slices.Clone(withoutLast(points))
+
+	// A slice without a success has no figures. It must count as the slowest, or a stall would hide it.
+	for i, p := range points {
+		if p.Ops == 0 && first.expectsOperations(p) {
+			points[i].Ops = 1
+			points[i].Max = max(p.Seconds, valueOf(r.Latency.Max))
+		}
+	}
+	return points
 }
+
+// expectsOperations reports whether, after this first run, a slice cannot be empty by chance.
+func (r Report) expectsOperations(p Point) bool {
+	return p.Errors > 0 || r.Throughput*p.Seconds >= fewOperations
+}
+
+func (r Report) short() bool { return r.Duration < 2*minSlices }
 
 func withoutLast(points []Point) []Point { return points[:max(0, len(points)-1)] }

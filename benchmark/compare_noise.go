@@ -33,94 +33,108 @@ var (
 	}
 )
 
+// cost puts a value or a ratio on a scale on which higher is worse. It is logarithmic, because
+// noise is proportional.
+func (f judgedFigure) cost(value float64) float64 {
+	if f.higherIsBetter {
+		return -math.Log(value)
+	}
+	return math.Log(value)
+}
+
+// costs returns the cost of each slice that has the figure.
+func (f judgedFigure) costs(points []Point) []float64 {
+	costs := values(points, f.of)
+	for i, v := range costs {
+		costs[i] = f.cost(v)
+	}
+	return costs
+}
+
 // runPair is what is needed to judge the figures of two runs.
+//
+// Only the first run decides how much of a loss is excused, and the loss never falls if a slice of
+// the second run gets slower. So a fault cannot become the noise that hides it.
 type runPair struct {
 	before, after []Point
 	allowed       float64
-	stalled       bool // the second run stalled for longer than chance explains
-	short         bool // a run lasted only a few seconds
-
-	contentionBefore, contentionAfter float64
+	stalled       bool    // the second run stalled for longer than chance explains
+	short         bool    // the first run lasted only a few seconds
+	contention    float64 // the higher of both runs
 }
 
-// judge compares the values of a figure for the whole runs.
+// judge compares a figure, given its values for the whole runs.
 func (p runPair) judge(figure judgedFigure, before, after *float64) FigureChange {
 	f := newFigureChange(figure.name, before, after)
-	f.Low, f.High = p.rangeOf(figure, f.Change)
-
-	loss := f.Change
-	best, worst := f.Low, f.High
-	if figure.higherIsBetter {
-		loss = -f.Change
-		best, worst = -f.High, -f.Low
+	a, b := figure.costs(p.before), figure.costs(p.after)
+	if before == nil || len(a) < minSlices || len(b) == 0 {
+		f.undecided = true
+		return f
 	}
 
-	// All comparisons with NaN are false, so an unknown figure is undecided.
+	least, most := p.addedCost(figure, a, b, figure.cost(1+f.Change))
+	f.Low, f.High = math.Expm1(least), math.Expm1(most)
+	loss, best, worst := f.Change, f.Low, f.High
+	if figure.higherIsBetter {
+		f.Low, f.High = math.Expm1(-most), math.Expm1(-least)
+		loss, best, worst = -f.Change, -f.High, -f.Low
+	}
+
+	// All comparisons with NaN are false, so an unknown figure is not fine.
 	fine := loss <= p.allowed && worst <= p.allowed+figure.resolution
 	f.Worse = best > p.allowed
 	f.undecided = !fine && !f.Worse
 	return f
 }
 
-// rangeOf returns the range around a measured change, or NaN if it is unknown. It
-// works with logarithms, because noise is proportional and no loss exceeds 100 %.
-func (p runPair) rangeOf(figure judgedFigure, change float64) (low, high float64) {
-	a, b := values(p.before, figure.of), values(p.after, figure.of)
-	if len(a) < minSlices {
-		return math.NaN(), math.NaN()
-	}
-	whole := math.Log1p(change)
-	levelA, varianceA := meanAndVariance(batchLevels(a))
+// addedCost returns the range of the cost that the second run adds. It takes the costs of the slices
+// of both runs, and what the figure of the whole run has added, which may be NaN.
+func (p runPair) addedCost(figure judgedFigure, a, b []float64, whole float64) (least, most float64) {
+	// One brief pause spans two slices, and a long run has several.
+	count := min(len(a), len(b))
+	paused := min(2+count/10, (count-1)/2)
+	a, b = capWorst(a, paused), capWorst(b, paused)
 
-	// A fault must not count as the noise that excuses it, so only the first run's noise is used.
-	if p.stalled || p.slowPeriod(figure) {
-		below, above := p.margins(figure, welchMargin(varianceA, varianceA))
-		return math.Expm1(whole - below), math.Expm1(whole + above)
-	}
-	if len(b) < minSlices {
-		return math.NaN(), math.NaN()
+	added := mean(b) - mean(a)
+	if math.IsNaN(whole) {
+		whole = added
 	}
 
-	// One brief pause can multiply the p99 of a run, so the range also covers the change of the typical slice.
-	levelB, varianceB := meanAndVariance(batchLevels(b))
-	typical := levelB - levelA
-	below, above := p.margins(figure, welchMargin(varianceA, varianceB))
-	return math.Expm1(min(whole, typical) - below), math.Expm1(max(whole, typical) + above)
-}
+	// At full speed, the percentiles of a whole run can improve when its slow part gets slower, because
+	// that part then has fewer operations. So unlike the throughput, they do not limit the loss.
+	if figure.higherIsBetter {
+		added = min(added, whole)
+	} else {
+		added = max(added, p.slowPeriod(figure))
+	}
+	if p.stalled {
+		added = max(added, whole)
+	}
 
-// margins returns how far the range extends below and above a change. Only measurements can
-// excuse a loss: the noise within the runs, and contention that the first run did not have.
-// Assumed variation widens only the worse end, or it would override the user's own limit.
-// Short runs are the exception, because a few seconds understate the noise.
-func (p runPair) margins(figure judgedFigure, noise float64) (below, above float64) {
-	excused := max(0, p.contentionAfter-p.contentionBefore)
+	// Assumed variation must not override the user's limit, except that a few seconds understate the noise.
+	excused := noise(a)
 	if p.short {
-		excused = max(excused, figure.drift)
+		excused = math.Hypot(excused, figure.drift)
 	}
-
-	better := math.Hypot(noise, excused)
-	worse := math.Hypot(noise, max(figure.drift, p.contentionBefore, p.contentionAfter))
-	if figure.higherIsBetter {
-		return worse, better
-	}
-	return better, worse
+	possible := math.Hypot(max(noise(a), noise(b)), max(figure.drift, p.contention))
+	return added - excused, max(added, whole) + possible
 }
 
-// slowPeriod reports whether, for several seconds, a latency was far above that of any slice of the first run.
-func (p runPair) slowPeriod(figure judgedFigure) bool {
+// slowPeriod returns the cost that the slowest seconds of the second run add to the slowest slice of the
+// first. It is -Inf unless they are far slower.
+func (p runPair) slowPeriod(figure judgedFigure) float64 {
 	const minSeconds = 2.5
-	if figure.higherIsBetter {
-		return false
-	}
+	slowest := slices.Max(values(p.before, figure.of))
+	slowerFirst := func(a, b Point) int { return cmp.Compare(figure.of(b), figure.of(a)) }
 
-	limit := outlierFactor * slices.Max(values(p.before, figure.of))
 	seconds := 0.0
-	for _, point := range p.after {
-		if figure.of(point) > limit {
-			seconds += point.Seconds
+	for _, point := range slices.SortedFunc(slices.Values(p.after), slowerFirst) {
+		seconds += point.Seconds
+		if ratio := figure.of(point) / slowest; seconds > minSeconds && ratio > outlierFactor {
+			return figure.cost(ratio)
 		}
 	}
-	return seconds > minSeconds
+	return math.Inf(-1)
 }
 
 // contention returns the fraction of the host's CPU that other programs used, if none
@@ -148,14 +162,40 @@ func values(points []Point, of func(Point) float64) []float64 {
 	return out
 }
 
-// batchLevels divides x into minSlices batches, and returns the logarithms of their
-// medians. Neighbouring slices are correlated, so they would understate the noise.
-func batchLevels(x []float64) []float64 {
-	levels := make([]float64, minSlices)
-	for i := range levels {
-		levels[i] = math.Log(medianOf(x[i*len(x)/minSlices : (i+1)*len(x)/minSlices]))
+// capWorst lowers that many of the highest costs to the next one, which statistics calls winsorizing.
+func capWorst(costs []float64, count int) []float64 {
+	limit := slices.Sorted(slices.Values(costs))[len(costs)-1-count]
+	capped := make([]float64, len(costs))
+	for i, cost := range costs {
+		capped[i] = min(cost, limit)
 	}
-	return levels
+	return capped
+}
+
+// noise returns half the 98 % interval for the difference between two runs with costs like these. It
+// divides them into batches, because neighbouring slices are correlated, and would understate it.
+func noise(costs []float64) float64 {
+	// This is the 99 % quantile of the t-distribution for five batches. Each of three figures can fail by chance.
+	const student = 3.747
+	if len(costs) < minSlices {
+		return 0
+	}
+
+	variance := 0.0
+	for i := range minSlices {
+		batch := costs[i*len(costs)/minSlices : (i+1)*len(costs)/minSlices]
+		deviation := mean(batch) - mean(costs)
+		variance += deviation * deviation / (minSlices - 1)
+	}
+	return student * math.Sqrt(2*variance/minSlices)
+}
+
+func mean(x []float64) float64 {
+	sum := 0.0
+	for _, v := range x {
+		sum += v
+	}
+	return sum / float64(len(x))
 }
 
 // medianOf returns the lower median, or 0 without values.
@@ -164,33 +204,4 @@ func medianOf(x []float64) float64 {
 		return 0
 	}
 	return slices.Sorted(slices.Values(x))[(len(x)-1)/2]
-}
-
-// welchMargin returns half the 95 % interval of Welch's t-test, given the variances of the batches of two runs.
-func welchMargin(a, b float64) float64 {
-	if a+b == 0 {
-		return 0
-	}
-	freedom := (minSlices - 1) * (a + b) * (a + b) / (a*a + b*b)
-	return student95(freedom) * math.Sqrt((a+b)/minSlices)
-}
-
-func meanAndVariance(x []float64) (mean, variance float64) {
-	for _, v := range x {
-		mean += v / float64(len(x))
-	}
-	for _, v := range x {
-		variance += (v - mean) * (v - mean) / float64(len(x)-1)
-	}
-	return mean, variance
-}
-
-// student95 is the 97.5 % quantile of Student's t-distribution, by the
-// Cornish-Fisher expansion. From four degrees of freedom on, its error is at
-// most 1 %.
-func student95(freedom float64) float64 {
-	const z = 1.959964
-	z3, z5 := z*z*z, z*z*z*z*z
-	n := max(freedom, 1)
-	return z + (z3+z)/(4*n) + (5*z5+16*z3+3*z)/(96*n*n) + (3*z5*z*z+19*z5+17*z3-15*z)/(384*n*n*n)
 }

@@ -1,6 +1,8 @@
 package benchmark
 
 import (
+	"encoding/json"
+	"fmt"
 	"math"
 	"math/rand/v2"
 	"slices"
@@ -176,6 +178,17 @@ func compared(t *testing.T, before, after Report) (Comparison, string) {
 	}
 	if strings.Contains(text, "NaN") || strings.Contains(text, "Inf") {
 		t.Errorf("a value is not a number:\n%s", text)
+	}
+
+	encoded, err := json.Marshal(c)
+	etcdtest.OK(t, err)
+	var decoded Comparison
+	etcdtest.OK(t, json.Unmarshal(encoded, &decoded))
+	for i, f := range c.Figures {
+		f.undecided = false
+		if fmt.Sprint(f) != fmt.Sprint(decoded.Figures[i]) {
+			t.Errorf("%v is decoded as %v", f, decoded.Figures[i])
+		}
 	}
 	return c, text
 }

@@ -3,6 +3,8 @@ package benchmark
 import (
 	"math"
 	"slices"
+
+	"google.golang.org/grpc/codes"
 )
 
 const (
@@ -26,8 +28,8 @@ func compareStalls(before, after Report, allowed float64) (f FigureChange, beyon
 	}
 	limit := max(minStall, outlierFactor*slowest)
 
-	a, deviation := stalledFraction(before, limit)
-	b, _ := stalledFraction(after, limit)
+	a, deviation := stalledFraction(before, before, limit)
+	b, _ := stalledFraction(after, before, limit)
 	f = newFigureChange("stalled", &a, &b)
 
 	long := b > chanceFraction || b*after.Duration > chanceSeconds
@@ -41,17 +43,21 @@ func compareStalls(before, after Report, allowed float64) (f FigureChange, beyon
 
 // stalledFraction returns the fraction of a run in which an operation was waiting that took more than
 // limit seconds, or none succeeded. Its standard deviation assumes that stalls occur at random.
-func stalledFraction(r Report, limit float64) (fraction, deviation float64) {
+func stalledFraction(r, first Report, limit float64) (fraction, deviation float64) {
+	timedOut := slices.ContainsFunc(r.Errors, func(e ErrorReport) bool { return e.Code == codes.DeadlineExceeded.String() })
+
 	counted := r.Duration // the time from here on is accounted for
 	for _, p := range slices.Backward(finestSlices(r)) {
-		operationsExpected := p.Errors > 0 || r.Throughput*p.Seconds >= fewOperations
 		wait := 0.0
 		switch {
 		case p.Max > limit:
 			wait = p.Max
-		case p.Ops == 0 && p.Seconds > limit && operationsExpected:
-			// Operations that time out leave no latency.
+		case p.Ops == 0 && p.Seconds > limit && first.expectsOperations(p):
 			wait = p.Seconds
+		}
+		if p.Errors > 0 && timedOut {
+			// Operations that time out leave no latency.
+			wait = max(wait, r.Settings.Timeout)
 		}
 
 		end := p.At + p.Seconds
@@ -69,7 +75,7 @@ func stalledFraction(r Report, limit float64) (fraction, deviation float64) {
 
 // finestSlices returns the shortest slices that cover the whole run.
 func finestSlices(r Report) []Point {
-	if r.Duration < 2*minSlices {
+	if r.short() {
 		return r.Tenths
 	}
 	return r.Series

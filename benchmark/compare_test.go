@@ -3,7 +3,6 @@ package benchmark
 import (
 	"bytes"
 	"encoding/json"
-	"math"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -37,12 +36,15 @@ func TestCompare(t *testing.T) {
 		{"slower", run(800, 0.01, 0.02), true},
 		{"higher latency", run(1000, 0.013, 0.02), true},
 		{"slower, but within the limit", run(970, 0.01, 0.005), false},
-		{"slower, but with too much noise", run(930, 0.01, 0.5), false},
+		{"slower and unsteady", run(800, 0.01, 0.3), true},
 	} {
 		got, err := Compare(before, c.after, 0.05)
 		if err != nil || got.Regressed() != c.regressed {
 			t.Errorf("%s: %v, %+v", c.name, err, got.Figures)
 		}
+	}
+	if c, text := compared(t, run(1000, 0.01, 0.3), run(930, 0.01, 0.02)); c.Regressed() {
+		t.Errorf("the first run's noise does not excuse a small loss:\n%s", text)
 	}
 	failing := run(1000, 0.01, 0.02)
 	failing.Operations.Failed = 500
@@ -58,11 +60,6 @@ func TestCompare(t *testing.T) {
 	short.Series = short.Series[:4]
 	if _, err := Compare(before, short, 0.05); err == nil {
 		t.Error("a run of four seconds was compared")
-	}
-	for freedom, want := range map[float64]float64{4: 2.776, 10: 2.228, 30: 2.042, 1000: 1.962} {
-		if got := student95(freedom); math.Abs(got-want) > 0.03 {
-			t.Errorf("Student, %g degrees of freedom: %.3f, want %.3f", freedom, got, want)
-		}
 	}
 }
 
@@ -165,7 +162,7 @@ func TestCompareFindsSteadyLosses(t *testing.T) {
 		"beyond a strict limit":   {loss: 0.03, allowed: 0.01, worse: true},
 		"host busy in both runs":  {loss: 0.4, allowed: 0.05, busyBefore: 0.95, busyAfter: 0.95, worse: true},
 		"host busy in the first":  {loss: 0.4, allowed: 0.05, busyBefore: 0.95, worse: true},
-		"host busy in the second": {loss: 0.4, allowed: 0.05, busyAfter: 0.95},
+		"host busy in the second": {loss: 0.4, allowed: 0.05, busyAfter: 0.95, worse: true},
 	} {
 		before, after := steadyReport(), steadyReport()
 		before.Server.Client.HostBusy = &test.busyBefore

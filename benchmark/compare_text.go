@@ -29,7 +29,11 @@ func (c Comparison) WriteText(w io.Writer) error {
 
 	var rows [][]string
 	for _, f := range figures {
-		rows = append(rows, []string{f.Name, f.format(f.Before), f.format(f.After), change(f.Change), f.interval(), f.verdict()})
+		before, after := f.format(f.Before), f.format(f.After)
+		if f.Worse && before == after {
+			before, after = contrast(f.Name, f.Before, f.After)
+		}
+		rows = append(rows, []string{f.Name, before, after, change(f.Change), f.interval(), f.verdict()})
 	}
 	t.table("figure\tbefore\tafter\tchange\trange with noise\t", rows)
 
@@ -53,11 +57,8 @@ func (c Comparison) result() string {
 }
 
 func (f FigureChange) format(value float64) string {
-	switch {
-	case math.IsNaN(value):
+	if math.IsNaN(value) {
 		return "unknown"
-	case f.Name == "stalled":
-		return fmt.Sprintf("%.1f %%", 100*value)
 	}
 	return formatValue(f.Name, value)
 }

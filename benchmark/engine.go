@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -129,7 +130,7 @@ func (d *driver) tryEngine(ctx context.Context, endpoint string, k keyspace, ref
 			return fuseError{budget.exhaustedError()}
 		}
 	}
-	if err := c.exchange(calls); err != nil {
+	if err := d.exchangePaced(ctx, c, calls); err != nil {
 		return fmt.Errorf("writes: %w", err)
 	}
 
@@ -152,7 +153,7 @@ func (d *driver) tryEngine(ctx context.Context, endpoint string, k keyspace, ref
 	for i := range calls {
 		calls[i] = &rpc.Call{Slot: i, Method: rpc.Range, Request: encode(&pb.RangeRequest{Key: written[i].Key})}
 	}
-	if err := c.exchange(calls); err != nil {
+	if err := d.exchangePaced(ctx, c, calls); err != nil {
 		return fmt.Errorf("reads: %w", err)
 	}
 	for i, call := range calls {
@@ -167,6 +168,24 @@ func (d *driver) tryEngine(ctx context.Context, endpoint string, k keyspace, ref
 	}
 	if n := varintField(answer, deletedCount); n != checkedKeys {
 		return wrongAnswerError{fmt.Errorf("%d keys deleted, want %d", n, checkedKeys)}
+	}
+	return nil
+}
+
+// exchangePaced makes the calls of the check. With a rate, only a few are in flight together.
+func (d *driver) exchangePaced(ctx context.Context, c *caller, calls []*rpc.Call) error {
+	if d.c.Rate == 0 {
+		return c.exchange(calls)
+	}
+
+	const together = 4
+	interval := time.Duration(together * float64(time.Second) / d.c.preparationRate())
+	for group := range slices.Chunk(calls, together) {
+		next := time.Now().Add(interval)
+		if err := c.exchange(group); err != nil {
+			return err
+		}
+		background.Sleep(ctx, time.Until(next))
 	}
 	return nil
 }
@@ -208,7 +227,7 @@ func (c *caller) exchange(calls []*rpc.Call) error {
 	}
 	c.conn.Flush()
 
-	ended := make([]bool, len(calls))
+	ended := map[int]bool{}
 	for n := 0; n < len(calls); {
 		var err error
 		c.done, err = c.conn.Receive(c.done[:0])

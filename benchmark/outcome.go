@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"slices"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 )
 
 // Outcome is how a run ended. The exit code, the reports and the pushed metrics all follow from it.
@@ -52,8 +54,9 @@ func (r Report) decide(ctx context.Context, failure error) (outcome Outcome, rea
 	case failure != nil:
 		return OutcomeFailed, failure.Error()
 	case r.TooManyErrors():
-		return OutcomeTooManyErrors, fmt.Sprintf("%.3g%% of the operations failed or were never sent, more than the allowed %.3g%%",
-			100*r.Operations.ErrorRate(), 100*r.MaxErrors)
+		usual := func(percent float64) string { return fmt.Sprintf("%.3g%%", percent) }
+		failed, allowed := display.Contrast(100*r.Operations.ErrorRate(), 100*r.MaxErrors, usual, "%")
+		return OutcomeTooManyErrors, failed + " of the operations failed or were never sent, more than the allowed " + allowed
 	case slices.ContainsFunc(r.SLOs, knownMiss):
 		return OutcomeMissed, "an SLO was missed"
 	case r.Missed():

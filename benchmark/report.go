@@ -28,6 +28,8 @@ type Report struct {
 	Started  time.Time `json:"started"`
 	Duration float64   `json:"duration_seconds"` // of the measurement only
 	Settings Settings  `json:"settings"`
+	// Preparation is zero if the workload needs no keys, and in reports of version 1.3.0 and earlier.
+	Preparation Preparation `json:"preparation,omitzero"`
 
 	Outcome Outcome `json:"outcome,omitempty"` // empty in reports of version 1.2.0 and earlier
 	Reason  string  `json:"reason,omitempty"`  // why the run did not pass

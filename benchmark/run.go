@@ -15,7 +15,6 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/benchmark/rpc"
 	"github.com/etcd-monitor/etcd-monitor/benchmark/rpc/grpc"
-	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
 )
 
 // run is one run, from the first observation of the cluster to the removal of its
@@ -116,14 +115,12 @@ func runID() string {
 // measure writes the keys, warms up and measures.
 func (r *run) measure() (Report, error) {
 	r.work = newWorkload(r.c, r.keys, r.seed)
-	if r.c.needsKeys() {
-		if err := r.populate(); err != nil {
-			return Report{}, err
-		}
+	prepared, err := r.populate()
+	if err != nil {
+		return Report{}, err
 	}
 
 	if w, ok := r.work.(*watchedWrites); ok {
-		var err error
 		r.watchers, err = newWatchers(r.driver, w, r.keys)
 		if err != nil {
 			return Report{}, err
@@ -146,6 +143,7 @@ func (r *run) measure() (Report, error) {
 	v := r.observer.observe(ctx)
 
 	report := r.report(o)
+	report.Preparation = prepared
 	report.Server = r.serverReport(newMemberReports(before, after, v), o)
 	report.Bottleneck = bottleneck(report)
 	report.SLOs = r.c.SLO.evaluate(report, r.c.Targets)
@@ -168,23 +166,6 @@ func (r *run) serverReport(members []MemberReport, o phaseResult) ServerReport {
 		s.Client.CPUSeconds, s.Client.CPUPerOp = &used, new(used/float64(o.ended))
 	}
 	return s
-}
-
-// populate writes all keys. It fails if one of the writes does.
-func (r *run) populate() error {
-	c := r.c
-	c.Type, c.Distribution, c.KeySpace = Write, Sequential, r.c.keyCount()
-	work := newWorkload(c, r.keys, r.seed)
-	p := newPhase(work, r.c.keyCount())
-	r.c.progress(Progress{Phase: "populate", Total: r.c.keyCount(), P99: math.NaN(), Left: -1})
-	o, err := r.runPhase(p, 0)
-	if err != nil {
-		return fmt.Errorf("populate: %w", err)
-	}
-	for what, f := range newTotals(work.kinds(), o.recorders).failures {
-		return fmt.Errorf("populate: %d writes failed: %s: %s", f.count, what.code, etcd.Plain(rpc.Put.Path(), f.text))
-	}
-	return nil
 }
 
 // warmUp runs the load before the measurement.

@@ -1,16 +1,11 @@
 package benchmark
 
 import (
-	"errors"
-	"io"
 	"net/http"
 	"net/http/httptest"
 	"strings"
 	"testing"
 	"time"
-
-	dto "github.com/prometheus/client_model/go"
-	"github.com/prometheus/common/expfmt"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
@@ -54,7 +49,7 @@ func TestRunAndPush(t *testing.T) {
 // pushed pushes a report, and returns the gauges that arrive, by name and labels.
 func pushed(t *testing.T, r Report) map[string]float64 {
 	t.Helper()
-	gauges := map[string]float64{}
+	var gauges map[string]float64
 	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, req *http.Request) {
 		for _, part := range []string{"PUT /metrics/job/" + DefaultJob, "/cluster/" + r.Cluster, "/type/" + r.Type} {
 			if line := req.Method + " " + req.URL.Path; !strings.Contains(line, part) {
@@ -62,23 +57,7 @@ func pushed(t *testing.T, r Report) map[string]float64 {
 			}
 		}
 
-		decoder := expfmt.NewDecoder(req.Body, expfmt.ResponseFormat(req.Header))
-		for {
-			var family dto.MetricFamily
-			if err := decoder.Decode(&family); err != nil {
-				if !errors.Is(err, io.EOF) {
-					t.Error(err)
-				}
-				return
-			}
-			for _, m := range family.GetMetric() {
-				words := []string{family.GetName()}
-				for _, l := range m.GetLabel() {
-					words = append(words, l.GetName()+"="+l.GetValue())
-				}
-				gauges[strings.Join(words, " ")] = m.GetGauge().GetValue()
-			}
-		}
+		gauges = gaugesIn(t, req)
 	}))
 	defer server.Close()
 

@@ -59,7 +59,8 @@ func (s Search) run(ctx context.Context, c Config) (Report, error) {
 			return best, fmt.Errorf("at %.0f operations per second: %w", rate, err)
 		}
 
-		met := r.Outcome == OutcomePassed && r.Schedule.Achieved >= minAchievedFraction*rate
+		achieved := r.keptUp() || r.Schedule.Achieved >= minAchievedFraction*rate
+		met := r.Outcome == OutcomePassed && achieved
 		steps = append(steps, SearchStep{Rate: rate, Throughput: r.Throughput, P99: r.Latency.P99, ErrorRate: r.Operations.ErrorRate(), Met: met})
 		if met || best.Schema == "" {
 			best = r

@@ -43,7 +43,7 @@ func TestFindRate(t *testing.T) {
 func TestFindRateEndsIfTheFirstStepIsLate(t *testing.T) {
 	onFakes(t, 1, func(t *testing.T, c *fake.Cluster, cfg Config) {
 		c.Server(0).Tell(taking(100 * time.Millisecond))
-		cfg.Clients, cfg.SLO.P99Seconds = 20, 60
+		cfg.Clients, cfg.SLO.P99Seconds = 4, 60 // Eight clients manage 80 operations a second.
 
 		r, err := FindRate(t.Context(), cfg, Search{From: 100, Most: 2000, Step: time.Second})
 		if err != nil || len(r.Search) != 1 || r.Search[0].Met || r.Settings.Rate != 100 {

@@ -47,7 +47,7 @@ func (s SLO) evaluate(r Report, others SLO) []SLOResult {
 	}
 
 	var out []SLOResult
-	add := func(name string, asked, fallback float64, actual *float64, relevant, atLeast bool) {
+	add := func(name string, asked, fallback float64, actual *float64, relevant bool) {
 		result := SLOResult{Name: name, Target: asked, Actual: actual, Asked: asked > 0}
 		if !result.Asked {
 			result.Target = fallback
@@ -55,21 +55,78 @@ func (s SLO) evaluate(r Report, others SLO) []SLOResult {
 		if !result.Asked && (!relevant || fallback == 0) {
 			return
 		}
-		result.Met = actual != nil && (atLeast && *actual >= result.Target || !atLeast && *actual <= result.Target)
-		if name == "p99_latency" && r.lacksTail() {
-			result.Met = false
-		}
+		result.Met = r.meets(result)
 		out = append(out, result)
 	}
 
-	add("read_throughput", s.ReadThroughput, others.ReadThroughput, pointer(reads), reads.OK, true)
-	add("write_throughput", s.WriteThroughput, others.WriteThroughput, pointer(writes), writes.OK, true)
-	add("p99_latency", s.P99Seconds, others.P99Seconds, r.Latency.P99, true, false)
+	add("read_throughput", s.ReadThroughput, others.ReadThroughput, pointer(reads), reads.OK)
+	add("write_throughput", s.WriteThroughput, others.WriteThroughput, pointer(writes), writes.OK)
+	add("p99_latency", s.P99Seconds, others.P99Seconds, r.Latency.P99, true)
 	if s.AskErrorRate {
 		rate := r.Operations.ErrorRate()
 		out = append(out, SLOResult{Name: "error_rate", Target: s.ErrorRate, Actual: &rate, Asked: true, Met: rate <= s.ErrorRate})
 	}
 	return out
+}
+
+// meets judges a target for the p99 or a throughput.
+func (r Report) meets(s SLOResult) bool {
+	const rounding = 1e-9
+
+	switch {
+	case s.Actual == nil:
+		return false
+	case s.Name == "p99_latency":
+		return *s.Actual <= s.Target && !r.lacksTail()
+	case *s.Actual >= s.Target:
+		return true
+	}
+
+	// The measured throughput includes the wait for the last replies, so it stays just below the rate.
+	return r.keptUp() && r.servedRate(s.Name == "read_throughput") >= s.Target*(1-rounding)
+}
+
+// keptUp reports whether a run outlasted its schedule only by the wait for the last replies. A backlog
+// makes that wait grow, so it is held against the latency in the first half of the run.
+func (r Report) keptUp() bool {
+	const briefPause = 0.1 // seconds
+	if r.Schedule == nil || r.Operations.NeverSent > 0 {
+		return false
+	}
+
+	slowest := values(finestSlices(r), func(p Point) float64 { return p.Max })
+	excused := medianOf(slowest[:(len(slowest)+1)/2]) + briefPause
+	if r.Service != nil {
+		// In a very short run, a backlog could pass for that pause.
+		excused = min(excused, valueOf(r.Service.Max)+r.Duration/100)
+	}
+
+	scheduled := r.Duration * r.Schedule.Achieved / r.Schedule.Offered
+	return r.Duration-scheduled <= excused
+}
+
+// servedRate returns the offered rate of reads or of writes, less the share of them that failed.
+func (r Report) servedRate(reads bool) float64 {
+	var o Operations
+	for _, k := range r.Kinds {
+		if k.Read == reads && !k.Aside {
+			o.Succeeded += k.Succeeded
+			o.Failed += k.Failed
+		}
+	}
+	if o.Succeeded == 0 {
+		return 0
+	}
+
+	// A mixed run draws each operation at random, which must not decide about a target.
+	share := 1.0
+	switch {
+	case r.Type == Mixed && reads:
+		share = r.Settings.ReadRatio
+	case r.Type == Mixed:
+		share = 1 - r.Settings.ReadRatio
+	}
+	return r.Schedule.Offered * share * (1 - o.ErrorRate())
 }
 
 // lacksTail reports whether more than 1 % of the operations or events have no latency. They count

@@ -1,7 +1,11 @@
 package benchmark
 
 import (
+	"context"
 	"testing"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest/fake"
 )
 
 func TestSLO(t *testing.T) {
@@ -44,4 +48,70 @@ func TestSLO(t *testing.T) {
 			t.Errorf("%s is met without a measurement", s.Name)
 		}
 	}
+}
+
+func TestTargetEqualsRate(t *testing.T) {
+	for name, test := range map[string]struct {
+		latency time.Duration
+		clients int // on each of two connections
+		target  float64
+		want    string
+	}{
+		"nearby":            {25 * time.Millisecond, 5, 100, "PASS: etcd kept up"},
+		"distant":           {600 * time.Millisecond, 50, 100, "PASS: etcd kept up"},
+		"above the rate":    {25 * time.Millisecond, 5, 100.01, "FAIL: 99.5/s, the target is at least 100.0/s"},
+		"a growing backlog": {110 * time.Millisecond, 5, 100, "FAIL"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			onFakes(t, 1, func(t *testing.T, c *fake.Cluster, cfg Config) {
+				c.Server(0).Tell(taking(test.latency))
+				cfg.Clients, cfg.SLO.WriteThroughput = test.clients, test.target
+				r := completes(t, cfg, Operations{Succeeded: 300})
+
+				prints(t, r, "SLO write_throughput: "+test.want)
+				equal(t, "throughput", r.Throughput, 300/r.Duration)
+			})
+		})
+	}
+}
+
+// With enough clients, every operation starts on time, and the backlog is inside etcd.
+func TestBacklogInTheServerMissesTheRate(t *testing.T) {
+	onFakes(t, 1, func(t *testing.T, c *fake.Cluster, cfg Config) {
+		cfg.Clients, cfg.SLO.WriteThroughput = 50, 100
+		cfg.Ready = func() {
+			began := time.Now()
+			c.Server(0).Tell(fake.Script{Before: func(context.Context, string) error {
+				time.Sleep(time.Since(began) / 10)
+				return nil
+			}})
+		}
+
+		prints(t, completes(t, cfg, Operations{Succeeded: 300}), "SLO write_throughput: FAIL")
+	})
+}
+
+func TestMixedRunMeetsItsShares(t *testing.T) {
+	onFakes(t, 1, func(t *testing.T, c *fake.Cluster, cfg Config) {
+		c.Server(0).Tell(fake.Script{Delay: 25 * time.Millisecond, Range: findsEveryKey})
+		cfg.Type, cfg.SLO = Mixed, SLO{ReadThroughput: 70, WriteThroughput: 30}
+
+		prints(t, completes(t, cfg, Operations{Succeeded: 300}), "outcome: passed")
+	})
+}
+
+func TestVerdictsTellNumbersApart(t *testing.T) {
+	for want, s := range map[string]SLOResult{
+		"149.97/s, the target is at least 150.00/s": {Name: "write_throughput", Target: 150, Actual: new(149.97)},
+		"120/s, the target is at least 150/s":       {Name: "write_throughput", Target: 150, Actual: new(120.3)},
+		"50.02 ms, the target is at most 50.00 ms":  {Name: "p99_latency", Target: 0.05, Actual: new(0.05002)},
+		"1.001 %, the target is at most 1.000 %":    {Name: "error_rate", Target: 0.01, Actual: new(0.01001)},
+	} {
+		if got := s.summary(); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+
+	r := Report{Operations: Operations{Succeeded: 98_999, Failed: 1001}, MaxErrors: 0.01}
+	prints(t, r.Conclude(t.Context(), nil), "1.001% of the operations", "allowed 1.000%")
 }

@@ -91,6 +91,9 @@ func (t *textWriter) heading(r Report) {
 	}
 
 	t.line("  %s", details)
+	if p := r.Preparation; p.Keys > 0 {
+		t.line("  written beforehand: %s, %d bytes, in %s", display.Count(p.Keys, "key"), p.Bytes, display.PreciseSeconds(p.Seconds))
+	}
 }
 
 func (t *textWriter) counts(r Report) {
@@ -260,6 +263,8 @@ func (r Report) sloVerdict(s SLOResult) string {
 		return fmt.Sprintf("UNKNOWN: %d operations are too few, it takes %d", r.Latency.Count, minOpsForP99)
 	case !s.Asked:
 		return "info: " + s.summary()
+	case s.Met && strings.HasSuffix(s.Name, "_throughput") && valueOf(s.Actual) < s.Target:
+		return "PASS: etcd kept up with the offered rate, the target is at least " + formatValue(s.Name, s.Target)
 	case s.Met:
 		return "PASS: " + s.summary()
 	case r.Outcome.incomplete():
@@ -287,15 +292,33 @@ func (t *textWriter) outcome(r Report) {
 
 // summary returns the measured value and the target.
 func (s SLOResult) summary() string {
-	actual := "not measured"
+	actual, target := "not measured", formatValue(s.Name, s.Target)
 	if s.Actual != nil {
 		actual = formatValue(s.Name, *s.Actual)
 	}
-	target := "at least"
-	if s.Name == "p99_latency" || s.Name == "error_rate" {
-		target = "at most"
+	if s.Actual != nil && !s.Met {
+		actual, target = contrast(s.Name, *s.Actual, s.Target)
 	}
-	return fmt.Sprintf("%s, the target is %s %s", actual, target, formatValue(s.Name, s.Target))
+
+	bound := "at least"
+	if s.Name == "p99_latency" || s.Name == "error_rate" {
+		bound = "at most"
+	}
+	return fmt.Sprintf("%s, the target is %s %s", actual, bound, target)
+}
+
+// contrast is formatValue for two values that must not look the same.
+func contrast(name string, a, b float64) (textA, textB string) {
+	scale, unit := 1000.0, " ms"
+	switch name {
+	case "throughput", "read_throughput", "write_throughput":
+		scale, unit = 1, "/s"
+	case "errors", "error_rate", "stalled":
+		scale, unit = 100, " %"
+	}
+
+	usual := func(v float64) string { return formatValue(name, v/scale) }
+	return display.Contrast(scale*a, scale*b, usual, unit)
 }
 
 // formatValue formats the value of an SLO or of a compared figure, with its unit.
@@ -303,6 +326,8 @@ func formatValue(name string, v float64) string {
 	switch name {
 	case "throughput", "read_throughput", "write_throughput":
 		return fmt.Sprintf("%.0f/s", v)
+	case "stalled":
+		return fmt.Sprintf("%.1f %%", 100*v)
 	case "errors", "error_rate":
 		return fmt.Sprintf("%.3g %%", 100*v)
 	}

@@ -105,8 +105,7 @@ var fieldNames = strings.NewReplacer(
 	"\nread ratio: ", "\nread_ratio: ",
 )
 
-// startBenchmark begins a run. If the request says so, it waits for the end of the run,
-// but not longer than the timeout of the API.
+// startBenchmark begins a run. If the request says so, it waits for the end of the run.
 func (a *api) startBenchmark(w http.ResponseWriter, r *http.Request) error {
 	q := a.newRequest(r)
 	var b benchmarkRequest
@@ -131,11 +130,7 @@ func (a *api) startBenchmark(w http.ResponseWriter, r *http.Request) error {
 	}
 
 	if b.Wait {
-		select {
-		case <-a.Benchmarks.Ended(run.ID):
-		case <-time.After(a.Settings.Timeout * 9 / 10):
-		case <-r.Context().Done():
-		}
+		a.awaitBenchmark(w, r, run, c.Rate > 0)
 		run = a.runOf(run.ID, run)
 	}
 
@@ -144,6 +139,34 @@ func (a *api) startBenchmark(w http.ResponseWriter, r *http.Request) error {
 		code = http.StatusAccepted
 	}
 	return a.sendCreated(w, run, "/performance/benchmark/"+run.ID, code)
+}
+
+// awaitBenchmark waits until the run ends, or nearly for the timeout of the API. A paced preparation
+// does not count, because it can take longer than that by itself.
+func (a *api) awaitBenchmark(w http.ResponseWriter, r *http.Request, run jobs.Run, paced bool) {
+	limit := a.Settings.Timeout * 9 / 10
+	expired := time.NewTimer(limit)
+	poll := time.Tick(min(limit/2, 100*time.Millisecond))
+
+	for {
+		select {
+		case <-a.Benchmarks.Ended(run.ID):
+			return
+		case <-expired.C:
+			return
+		case <-r.Context().Done():
+			return
+		case <-poll:
+		}
+
+		progress := a.runOf(run.ID, run).Progress
+		preparing := progress == nil || progress.Phase == "populate"
+		if paced && preparing {
+			expired.Reset(limit)
+			// This fails only if the connection is closed, or has no deadline to extend.
+			_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(2 * a.Settings.Timeout))
+		}
+	}
 }
 
 // runOf returns the current state of a run.

@@ -60,6 +60,15 @@ func (s services) Put(context.Context, *pb.PutRequest) (*pb.PutResponse, error) 
 	return &pb.PutResponse{Header: s.cluster.header(s.ID)}, nil
 }
 
+// Txn counts as one write, whatever it contains.
+func (s services) Txn(ctx context.Context, _ *pb.TxnRequest) (*pb.TxnResponse, error) {
+	written, err := s.Put(ctx, nil)
+	if err != nil {
+		return nil, err
+	}
+	return &pb.TxnResponse{Header: written.GetHeader(), Succeeded: true}, nil
+}
+
 func (s services) MemberList(context.Context, *pb.MemberListRequest) (*pb.MemberListResponse, error) {
 	script := s.script()
 	if script.Learner {

@@ -1,0 +1,171 @@
+package benchmark
+
+import (
+	"fmt"
+	"math"
+	"time"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+
+	"github.com/etcd-monitor/etcd-monitor/benchmark/rpc"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
+)
+
+// Limits for the preparation of a run that has a rate.
+const (
+	minPreparationRate = 50 // requests per second
+
+	// A batch is far below etcd's defaults for --max-txn-ops (128) and --max-request-bytes (1.5 MiB).
+	maxBatchKeys  = 16
+	maxBatchBytes = 64_000
+	putOverhead   = 16 // bytes that the encoding adds to a key and its value
+
+	// A paced preparation can outlast a leader or a login, so failed writes are repeated.
+	populateTries = 3
+)
+
+// Preparation describes the keys that were written before the measurement.
+type Preparation struct {
+	Keys    int64   `json:"keys"`
+	Bytes   int64   `json:"bytes"` // of the keys and their values
+	Seconds float64 `json:"seconds"`
+}
+
+// preparationRate returns the requests per second before the measurement of a run that has a rate.
+func (c Config) preparationRate() float64 { return max(c.Rate, minPreparationRate) }
+
+// batchSize returns how many keys one request of a paced preparation writes.
+func (c Config) batchSize() int64 {
+	fitting := int64(maxBatchBytes / (c.KeySize + c.ValueSize + putOverhead))
+	return max(1, min(fitting, maxBatchKeys, c.keyCount()))
+}
+
+// populate writes the keys that the workload needs, if any.
+func (r *run) populate() (Preparation, error) {
+	if !r.c.needsKeys() {
+		return Preparation{}, nil
+	}
+
+	write := r.populateAtFullSpeed
+	if r.c.Rate > 0 {
+		write = r.populateGently
+	}
+
+	began := time.Now()
+	if err := write(); err != nil {
+		return Preparation{}, fmt.Errorf("populate: %w", err)
+	}
+
+	keys := r.c.keyCount()
+	return Preparation{Keys: keys, Bytes: keys * int64(r.c.KeySize+r.c.ValueSize), Seconds: time.Since(began).Seconds()}, nil
+}
+
+// populateAtFullSpeed fails if one of its writes does.
+func (r *run) populateAtFullSpeed() error {
+	c := r.c
+	c.Type, c.Distribution, c.KeySpace = Write, Sequential, r.c.keyCount()
+
+	r.c.progress(Progress{Phase: "populate", Total: c.KeySpace, P99: math.NaN(), Left: -1})
+	return r.runWrites(newPhase(newWorkload(c, r.keys, r.seed), c.KeySpace))
+}
+
+// populateGently sends the first request alone, to learn whether etcd accepts such requests.
+func (r *run) populateGently() error {
+	size := r.c.batchSize()
+	_, err := r.writeBatches(size, []int64{0})
+	if err != nil && size > 1 && !r.ended() {
+		r.c.Logger.Warn("a transaction failed, so the keys are written one by one", "err", err)
+		size = 1
+		_, err = r.writeBatches(size, []int64{0})
+	}
+	if err != nil {
+		return err
+	}
+
+	var pending []int64
+	for first := size; first < r.c.keyCount(); first += size {
+		pending = append(pending, first)
+	}
+	seconds := float64(len(pending)) / r.c.preparationRate()
+	r.c.progress(Progress{Phase: "populate", Total: r.c.keyCount(), P99: math.NaN(), Left: seconds})
+
+	for try := 0; try < populateTries && len(pending) > 0; try++ {
+		pending, err = r.writeBatches(size, pending)
+	}
+	return err
+}
+
+// writeBatches writes the batches that begin with the given keys, and returns those that can be tried again.
+func (r *run) writeBatches(size int64, firstKeys []int64) (failed []int64, err error) {
+	budget := r.observer.budget
+	usualSize := budget.txnKeys.Swap(size)
+	defer budget.txnKeys.Store(usualSize)
+
+	work := &batches{
+		keys: r.keys, value: randomValue(r.c.ValueSize, r.seed), size: size, total: r.c.keyCount(),
+		firstKeys: firstKeys, written: make([]bool, len(firstKeys)),
+	}
+	p := newPhase(work, int64(len(firstKeys)))
+	p.pacer = &pacer{rate: r.c.preparationRate()}
+
+	err = r.runWrites(p)
+	if r.ended() {
+		return nil, err
+	}
+
+	for i, written := range work.written {
+		if !written {
+			failed = append(failed, firstKeys[i])
+		}
+	}
+	return failed, err
+}
+
+// runWrites runs a phase to its end, and returns an error if any of its writes failed.
+func (r *run) runWrites(p *phase) error {
+	o, err := r.runPhase(p, 0)
+	if err != nil {
+		return err
+	}
+
+	for what, f := range newTotals(p.work.kinds(), o.recorders).failures {
+		return fmt.Errorf("%d writes failed: %s: %s", f.count, what.code, etcd.Plain(rpc.Put.Path(), f.text))
+	}
+	return nil
+}
+
+// batches is a workload in which each operation writes some consecutive keys.
+type batches struct {
+	keys        keyspace
+	value       []byte
+	size, total int64 // keys in a batch, and in the run
+
+	firstKeys []int64 // by operation
+	written   []bool  // by operation
+}
+
+func (*batches) kinds() []kind         { return []kind{{name: "write"}} }
+func (*batches) templates() []template { return nil }
+
+func (b *batches) begin(o *op) {
+	first := b.firstKeys[o.index]
+	if b.size == 1 {
+		o.Method, o.Request = rpc.Put, encode(b.put(first))
+		return
+	}
+
+	txn := &pb.TxnRequest{}
+	for key := first; key < min(first+b.size, b.total); key++ {
+		txn.Success = append(txn.Success, &pb.RequestOp{Request: &pb.RequestOp_RequestPut{RequestPut: b.put(key)}})
+	}
+	o.Method, o.Request = rpc.Txn, encode(txn)
+}
+
+func (b *batches) put(key int64) *pb.PutRequest {
+	return &pb.PutRequest{Key: b.keys.key(key), Value: b.value}
+}
+
+func (b *batches) end(o *op) (more bool, problem string) {
+	b.written[o.index] = true
+	return false, ""
+}
