@@ -185,7 +185,9 @@ func unaggregated(uid, expr string) string {
 	}
 	for _, m := range kept.FindAllStringSubmatch(expr, -1) {
 		for l := range words(m[1]) {
-			if l == "pod" || l == "namespace" || uid != "etcd-monitor-native" && (l == "instance" || l == "job") {
+			// The job of a benchmark is chosen by whoever pushes it.
+			identifies := uid == "etcd-monitor-native" || uid == "etcd-monitor-benchmark" && l == "job"
+			if l == "pod" || l == "namespace" || !identifies && (l == "instance" || l == "job") {
 				return "it keeps " + l
 			}
 		}

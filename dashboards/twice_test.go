@@ -57,6 +57,9 @@ func TestScrapedTwice(t *testing.T) {
 		return cluster == memberDown || cluster != "" && cluster != repaired && s.Labels["le"] == ""
 	})
 	double := single.with(func(s *recordedSeries) bool {
+		if strings.HasPrefix(s.Labels["__name__"], "etcd_monitor_benchmark_") {
+			s.Labels["exported_job"] = s.Labels["job"]
+		}
 		s.Labels["job"], s.Labels["instance"] = twin, twin
 		return strings.HasPrefix(s.Labels["__name__"], "etcd_monitor_")
 	})

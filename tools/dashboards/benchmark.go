@@ -9,8 +9,8 @@ func benchmark() *dashboard {
 	d.choose("cluster", "Cluster", clustersOf("etcd_monitor_benchmark_last_run_timestamp_seconds"))
 	d.choose("type", "Type", `label_values(etcd_monitor_benchmark_last_run_timestamp_seconds{cluster=~"$cluster"}, type)`)
 	d.marks(annotation{
-		Name: "Runs", IconColor: "green", TagKeys: "cluster,type", TitleFormat: "Benchmark ended", TextFormat: "{{cluster}} {{type}}",
-		Expr: runs.gauge(perRun, "etcd_monitor_benchmark_last_run_timestamp_seconds") + " * 1000", UseValueForTime: true,
+		Name: "Runs", IconColor: "green", TagKeys: "cluster,type,job", TitleFormat: "Benchmark ended", TextFormat: "{{cluster}} {{type}} ({{job}})",
+		Expr: pushed(perRun, "etcd_monitor_benchmark_last_run_timestamp_seconds") + " * 1000", UseValueForTime: true,
 	}, leaderChanged)
 	d.row("Latest results", runCounts()...)
 	d.row("Trends", runTrends()...)
@@ -19,47 +19,56 @@ func benchmark() *dashboard {
 
 const (
 	runs   scope  = `cluster=~"$cluster",type=~"$type"`
-	perRun string = "cluster, type"
+	perRun string = "cluster, type, job"
 )
+
+// withPushedJob selects a metric. Without honor_labels, Prometheus renames the job under which it was pushed.
+func withPushedJob(metric string, matchers ...string) string {
+	return "label_replace(" + runs.of(metric, matchers...) + `, "job", "$1", "exported_job", "(.+)")`
+}
+
+// pushed is the value of a metric, however often the Pushgateway is scraped.
+func pushed(by, metric string, matchers ...string) string {
+	return most("max", by, withPushedJob(metric, matchers...))
+}
 
 // age returns the time since the last run.
 func age() string {
-	return "time()\n-\n" + runs.gauge(perRun, "etcd_monitor_benchmark_last_run_timestamp_seconds")
+	return "time()\n-\n" + pushed(perRun, "etcd_monitor_benchmark_last_run_timestamp_seconds")
 }
 
 // intervals is the age as a multiple of the interval, for the benchmarks that have one.
 func intervals() string {
-	return "(" + age() + ")\n/\n(" + runs.gauge(perRun, "etcd_monitor_benchmark_expected_interval_seconds") + " > 0)"
+	return "(" + age() + ")\n/\n(" + pushed(perRun, "etcd_monitor_benchmark_expected_interval_seconds") + " > 0)"
 }
 
 // unlessOutcome ends a query, and leaves out the benchmarks whose last run had one of the outcomes.
 func unlessOutcome(outcomes string) string {
-	return "\nunless on (" + perRun + ")\n" + runs.gauge(perRun, "etcd_monitor_benchmark_last_run_outcome", `result=~"`+outcomes+`"`)
+	return "\nunless on (" + perRun + ")\n" + pushed(perRun, "etcd_monitor_benchmark_last_run_outcome", `result=~"`+outcomes+`"`)
 }
 
 // lastRun is a figure of the last run. After an incomplete run, the Pushgateway has only older ones.
 func lastRun(by, metric string, matchers ...string) string {
-	return runs.gauge(by, metric, matchers...) + unlessOutcome("failed|interrupted")
+	return pushed(by, metric, matchers...) + unlessOutcome("failed|interrupted")
 }
 
 // objectives is 0 as long as an objective is missed, and 1 only if the last run met all of them.
 func objectives() string {
-	met := most("min", perRun, runs.of("etcd_monitor_benchmark_slo_met"))
-	successful := runs.gauge(perRun, "etcd_monitor_benchmark_last_run_success") + " == 1"
+	met := most("min", perRun, withPushedJob("etcd_monitor_benchmark_slo_met"))
+	successful := pushed(perRun, "etcd_monitor_benchmark_last_run_success") + " == 1"
 	return "(" + met + " == 0\nor\n(" + met + "\nand\n" + successful + unlessOutcome("inconclusive") + "))"
 }
 
 func runCounts() []*panel {
-	r := runs
 	met := objectives()
-	total := "count(" + r.gauge(perRun, "etcd_monitor_benchmark_last_run_timestamp_seconds") + ")"
+	total := "count(" + pushed(perRun, "etcd_monitor_benchmark_last_run_timestamp_seconds") + ")"
 	return []*panel{
-		stat("Benchmarks", "Combinations of cluster and type of load with a result.", now("benchmarks", total)).
+		stat("Benchmarks", "Combinations of cluster, type of load and job with a result.", now("benchmarks", total)).
 			colors("blue").size(6, 4),
 		stat("Objectives missed", "Benchmarks that missed an objective when it was last measured.", now("missed", count(met, "== 0"))).
 			colors("green", 1, "red").runbooks("EtcdBenchmarkSLOViolated").size(6, 4),
 		stat("Failed", "Benchmarks whose last run did not start, ended early or had too many errors.",
-			now("failed", count(r.gauge(perRun, "etcd_monitor_benchmark_last_run_success"), "== 0"))).
+			now("failed", count(pushed(perRun, "etcd_monitor_benchmark_last_run_success"), "== 0"))).
 			colors("green", 1, "red").runbooks("EtcdBenchmarkFailing").size(6, 4),
 		stat("Overdue", "Benchmarks that have not run for more than twice their interval. Their figures are out of date.", now("overdue", count(intervals(), "> 2"))).
 			colors("green", 1, "orange").runbooks("EtcdBenchmarkStale").size(6, 4),
@@ -67,7 +76,7 @@ func runCounts() []*panel {
 		bars("Latency of the last run", "Number of operations in the last run, by latency.", buckets()...).
 			unit("short").colors("blue").size(12, 9).empty(noRuns),
 		bars("Errors of the last run", "Number of errors by gRPC status code.",
-			now("{{cluster}} {{type}}: {{code}}", lastRun("cluster, type, code", "etcd_monitor_benchmark_errors"))).
+			now("{{cluster}} {{type}} ({{job}}): {{code}}", lastRun(perRun+", code", "etcd_monitor_benchmark_errors"))).
 			unit("short").colors("green", 1, "red").size(12, 9).empty("only a run with errors has this metric"),
 	}
 }
@@ -76,7 +85,7 @@ func runCounts() []*panel {
 func buckets() []target {
 	var all []target
 	for _, b := range []string{"<1ms", "1-5ms", "5-10ms", "10-50ms", "50-100ms", "100-500ms", ">500ms"} {
-		all = append(all, now("{{cluster}} {{type}}: "+b, lastRun(perRun, "etcd_monitor_benchmark_latency_operations", `bucket="`+b+`"`)))
+		all = append(all, now("{{cluster}} {{type}} ({{job}}): "+b, lastRun(perRun, "etcd_monitor_benchmark_latency_operations", `bucket="`+b+`"`)))
 	}
 	return all
 }
@@ -85,14 +94,13 @@ func buckets() []target {
 const noRuns = "etcd-monitor benchmark pushes the figures of complete runs to a Pushgateway"
 
 func runTable() *panel {
-	r := runs
 	latency := func(title, metric string) column {
 		return column{title: title, query: lastRun(perRun, metric), unit: "s", width: 100}
 	}
 	failures := most("sum", perRun, lastRun(perRun+", result", "etcd_monitor_benchmark_operations", `result=~"failure|never_sent"`))
-	return table("Last results", "One row per cluster and type of load. Latency is measured from the time an operation was scheduled, so it includes the time that a stalled server keeps it waiting.",
-		[]column{{title: "Cluster", label: "cluster"}, {title: "Type", label: "type", width: 100}},
-		column{title: "Successful", query: r.gauge(perRun, "etcd_monitor_benchmark_last_run_success"), words: upWords, width: 100},
+	return table("Last results", "One row per cluster, type of load and job. Latency is measured from the time an operation was scheduled, so it includes the time that a stalled server keeps it waiting.",
+		[]column{{title: "Cluster", label: "cluster"}, {title: "Type", label: "type", width: 100}, {title: "Job", label: "job"}},
+		column{title: "Successful", query: pushed(perRun, "etcd_monitor_benchmark_last_run_success"), words: upWords, width: 100},
 		column{title: "Objectives", query: objectives(), words: says(1, "met", "green", 0, "MISSED", "red"), width: 100},
 		column{title: "Throughput", query: lastRun(perRun, "etcd_monitor_benchmark_throughput_ops_per_second"), unit: "ops", width: 120},
 		latency("p50", "etcd_monitor_benchmark_latency_p50_seconds"),
@@ -101,34 +109,33 @@ func runTable() *panel {
 		latency("Longest", "etcd_monitor_benchmark_latency_max_seconds"),
 		column{title: "Succeeded", query: lastRun(perRun, "etcd_monitor_benchmark_operations", `result="success"`), unit: "short", width: 110},
 		column{title: "Failed", query: failures, whole: true, steps: steps("green", 1, "red"), width: 80},
-		column{title: "Ended", query: r.gauge(perRun, "etcd_monitor_benchmark_last_run_timestamp_seconds") + " * 1000", unit: "dateTimeFromNow", width: 140},
+		column{title: "Ended", query: pushed(perRun, "etcd_monitor_benchmark_last_run_timestamp_seconds") + " * 1000", unit: "dateTimeFromNow", width: 140},
 	).size(24, 7).sorted("Cluster").empty(noRuns)
 }
 
 func runTrends() []*panel {
-	r := runs
 	limitOf := func(name, query string) target {
-		t := q("{{cluster}} {{type}} "+name, query)
+		t := q("{{cluster}} {{type}} ({{job}}) "+name, query)
 		t.RefID = "Objective"
 		return t
 	}
 	// Each type of load has its own objectives.
 	objective := func(slo string) target {
-		return limitOf("{{slo}}", r.gauge("cluster, type, slo", "etcd_monitor_benchmark_slo_target", `slo=~"`+slo+`"`))
+		return limitOf("{{slo}}", pushed(perRun+", slo", "etcd_monitor_benchmark_slo_target", `slo=~"`+slo+`"`))
 	}
 	line := func(p *panel) *panel { return p.custom("lineInterpolation", "stepAfter").empty(noRuns).size(12, 8) }
 	return []*panel{
 		line(graph("Throughput", "Operations per second of each run. Dashed line: the objective.",
-			q("{{cluster}} {{type}}", lastRun(perRun, "etcd_monitor_benchmark_throughput_ops_per_second")), objective("read_throughput|write_throughput"))).
+			q("{{cluster}} {{type}} ({{job}})", lastRun(perRun, "etcd_monitor_benchmark_throughput_ops_per_second")), objective("read_throughput|write_throughput"))).
 			unit("ops").override("byFrameRefID", "Objective", dashed, unfilled).runbooks("EtcdBenchmarkSLOViolated"),
 		line(graph("Latency, p99", "Measured from the time an operation was scheduled. Dashed line: the objective.",
-			q("{{cluster}} {{type}}", lastRun(perRun, "etcd_monitor_benchmark_latency_p99_seconds")), objective("p99_latency"))).
+			q("{{cluster}} {{type}} ({{job}})", lastRun(perRun, "etcd_monitor_benchmark_latency_p99_seconds")), objective("p99_latency"))).
 			unit("s").logarithmic().override("byFrameRefID", "Objective", dashed, unfilled).runbooks("EtcdBenchmarkSLOViolated"),
 		line(graph("Latency, p50 and p95", "Measured from the time an operation was scheduled.",
-			q("{{cluster}} {{type}} p50", lastRun(perRun, "etcd_monitor_benchmark_latency_p50_seconds")),
-			q("{{cluster}} {{type}} p95", lastRun(perRun, "etcd_monitor_benchmark_latency_p95_seconds")))).unit("s").logarithmic(),
+			q("{{cluster}} {{type}} ({{job}}) p50", lastRun(perRun, "etcd_monitor_benchmark_latency_p50_seconds")),
+			q("{{cluster}} {{type}} ({{job}}) p95", lastRun(perRun, "etcd_monitor_benchmark_latency_p95_seconds")))).unit("s").logarithmic(),
 		line(graph("Age of the results", "Time since the last run ended. Dashed line: twice the interval between runs. Above it, the figures are out of date.",
-			q("{{cluster}} {{type}}", age()), limitOf("limit", "2 * "+r.gauge(perRun, "etcd_monitor_benchmark_expected_interval_seconds")))).unit("dtdurations").override("byFrameRefID", "Objective", dashed, unfilled).custom("lineInterpolation", "linear").
+			q("{{cluster}} {{type}} ({{job}})", age()), limitOf("limit", "2 * "+pushed(perRun, "etcd_monitor_benchmark_expected_interval_seconds")))).unit("dtdurations").override("byFrameRefID", "Objective", dashed, unfilled).custom("lineInterpolation", "linear").
 			runbooks("EtcdBenchmarkStale"),
 	}
 }
