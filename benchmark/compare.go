@@ -129,11 +129,10 @@ func checkLengths(before, after Report) error {
 // slicesOf returns the time slices of a run: seconds, or tenths of a second if the first run is
 // short. The last one is left out because it is shorter than the others.
 func slicesOf(r, first Report) []Point {
-	points := r.Series
+	points := slices.Clone(withoutLast(finestSlices(r, first)))
 	if first.short() {
-		points = r.Tenths
+		points = inTenths(points)
 	}
-	points = slices.Clone(withoutLast(points))
 
 	// A slice without a success has no figures. It must count as the slowest, or a stall would hide it.
 	for i, p := range points {
@@ -143,6 +142,30 @@ func slicesOf(r, first Report) []Point {
 		}
 	}
 	return points
+}
+
+// finestSlices returns the shortest slices that cover the whole of a run. The first run decides, or a
+// second run that takes longer would be examined less closely.
+func finestSlices(r, first Report) []Point {
+	if !first.short() || len(r.Tenths) == 0 {
+		return r.Series
+	}
+
+	last := r.Tenths[len(r.Tenths)-1]
+	covered := func(p Point) bool { return p.At <= last.At }
+	return slices.Concat(r.Tenths, slices.DeleteFunc(slices.Clone(r.Series), covered))
+}
+
+// inTenths divides longer slices, so that all have the same weight.
+func inTenths(points []Point) []Point {
+	var tenths []Point
+	for _, p := range points {
+		parts := max(1, math.Round(p.Seconds/sliceTime.Seconds()))
+		p.Seconds /= parts
+		p.Ops = int64(math.Ceil(float64(p.Ops) / parts))
+		tenths = append(tenths, slices.Repeat([]Point{p}, int(parts))...)
+	}
+	return tenths
 }
 
 // expectsOperations reports whether, after this first run, a slice cannot be empty by chance.

@@ -22,7 +22,7 @@ const (
 // the increase is beyond chance. At full speed, a stall delays only one operation
 // per client, so no percentile shows it.
 func compareStalls(before, after Report, allowed float64) (f FigureChange, beyondChance bool) {
-	slowest := medianOf(values(finestSlices(before), func(p Point) float64 { return p.Max }))
+	slowest := medianOf(values(finestSlices(before, before), func(p Point) float64 { return p.Max }))
 	if slowest == 0 {
 		return newFigureChange("stalled", nil, nil), false
 	}
@@ -47,7 +47,7 @@ func stalledFraction(r, first Report, limit float64) (fraction, deviation float6
 	timedOut := slices.ContainsFunc(r.Errors, func(e ErrorReport) bool { return e.Code == codes.DeadlineExceeded.String() })
 
 	counted := r.Duration // the time from here on is accounted for
-	for _, p := range slices.Backward(finestSlices(r)) {
+	for _, p := range slices.Backward(finestSlices(r, first)) {
 		wait := 0.0
 		switch {
 		case p.Max > limit:
@@ -71,12 +71,4 @@ func stalledFraction(r, first Report, limit float64) (fraction, deviation float6
 		counted = start
 	}
 	return fraction, deviation
-}
-
-// finestSlices returns the shortest slices that cover the whole run.
-func finestSlices(r Report) []Point {
-	if r.short() {
-		return r.Tenths
-	}
-	return r.Series
 }

@@ -148,3 +148,18 @@ func TestLongerStallThatTimesOut(t *testing.T) {
 		}
 	}
 }
+
+// With a fixed number of operations, a slower run outlasts the ten seconds for which a report has tenths.
+func TestSlownessAfterTheTenths(t *testing.T) {
+	rng := suite.Random(t)
+	before := slicedRun{width: 0.1}.withNoise(rng, 98, 0).report()
+	after := slicedRun{width: 0.1}.withNoise(rng, 100, 0).report()
+	for range 10 {
+		after.Series = append(after.Series, Point{At: after.Duration, Seconds: 1, Ops: 10_000, P50: new(0.01), P99: new(0.016), Max: 0.02})
+		after.Duration++
+	}
+
+	if c, text := compared(t, before, after); !c.Regressed() {
+		t.Errorf("a slow second half passes:\n%s", text)
+	}
+}

@@ -72,11 +72,11 @@ func (r *run) populateAtFullSpeed() error {
 // populateGently sends the first request alone, to learn whether etcd accepts such requests.
 func (r *run) populateGently() error {
 	size := r.c.batchSize()
-	_, err := r.writeBatches(size, []int64{0})
+	err := r.writeBatches(size, []int64{0})
 	if err != nil && size > 1 && !r.ended() {
-		r.c.Logger.Warn("a transaction failed, so the keys are written one by one", "err", err)
+		r.c.Logger.Warn("transactions keep failing, so the keys are written one by one", "err", err)
 		size = 1
-		_, err = r.writeBatches(size, []int64{0})
+		err = r.writeBatches(size, []int64{0})
 	}
 	if err != nil {
 		return err
@@ -88,15 +88,19 @@ func (r *run) populateGently() error {
 	}
 	seconds := float64(len(pending)) / r.c.preparationRate()
 	r.c.progress(Progress{Phase: "populate", Total: r.c.keyCount(), P99: math.NaN(), Left: seconds})
+	return r.writeBatches(size, pending)
+}
 
+// writeBatches writes the batches that begin with the given keys.
+func (r *run) writeBatches(size int64, pending []int64) (err error) {
 	for try := 0; try < populateTries && len(pending) > 0; try++ {
-		pending, err = r.writeBatches(size, pending)
+		pending, err = r.tryBatches(size, pending)
 	}
 	return err
 }
 
-// writeBatches writes the batches that begin with the given keys, and returns those that can be tried again.
-func (r *run) writeBatches(size int64, firstKeys []int64) (failed []int64, err error) {
+// tryBatches sends each batch once, and returns those that can be tried again.
+func (r *run) tryBatches(size int64, firstKeys []int64) (failed []int64, err error) {
 	budget := r.observer.budget
 	usualSize := budget.txnKeys.Swap(size)
 	defer budget.txnKeys.Store(usualSize)

@@ -35,7 +35,8 @@ func TestPreparationIsPaced(t *testing.T) {
 		"no rate":         {puts: 200},
 		"large values":    {rate: 50, valueSize: 16_000, txns: 67, seconds: 65.0 / 50},
 		"huge values":     {rate: 50, valueSize: 32_000, puts: 200, seconds: 198.0 / 50},
-		"no transactions": {rate: 50, refuses: func(int64) bool { return true }, txns: 1, puts: 200, seconds: 198.0 / 50},
+		"no transactions": {rate: 50, refuses: func(int64) bool { return true }, txns: 3, puts: 200, seconds: 198.0 / 50},
+		"a failed trial":  {rate: 50, refuses: func(txn int64) bool { return txn == 1 }, txns: 14, seconds: 11.0 / 50},
 		"one failure":     {rate: 50, refuses: func(txn int64) bool { return txn == 5 }, txns: 14, seconds: 11.0 / 50},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -74,7 +75,7 @@ func TestPreparationFailsAtOnceIfNoWriteSucceeds(t *testing.T) {
 		cfg.Type = Read
 
 		_, err := Run(t.Context(), cfg)
-		if puts := c.Calls()["KV/Put"]; err == nil || !strings.Contains(err.Error(), "too large") || puts != 1 {
+		if puts := c.Calls()["KV/Put"]; err == nil || !strings.Contains(err.Error(), "too large") || puts != populateTries {
 			t.Errorf("after %d puts: %v", puts, err)
 		}
 	})

@@ -94,7 +94,7 @@ func (r Report) keptUp() bool {
 		return false
 	}
 
-	slowest := values(finestSlices(r), func(p Point) float64 { return p.Max })
+	slowest := values(finestSlices(r, r), func(p Point) float64 { return p.Max })
 	excused := medianOf(slowest[:(len(slowest)+1)/2]) + briefPause
 	if r.Service != nil {
 		// In a very short run, a backlog could pass for that pause.
