@@ -62,8 +62,7 @@ func (q *Queue) Write(line []byte) (int, error) {
 }
 
 // Lossless returns a writer for lines that must not be dropped. It returns when the line is
-// written, or leaves it in the queue if the reader has stalled. If the queue is at its maximum
-// size, it goes on waiting until ctx ends.
+// written. Only after ctx has ended does it give up on a reader that has stalled.
 func (q *Queue) Lossless(ctx context.Context) io.Writer { return losslessWriter{q: q, ctx: ctx} }
 
 type losslessWriter struct {
@@ -79,8 +78,7 @@ func (w losslessWriter) Write(line []byte) (int, error) {
 
 	q.push(line)
 	for position := q.finished + uint64(len(q.lines)); q.finished < position; {
-		mayLeave := q.backlog < maxBacklog || w.ctx.Err() != nil
-		if mayLeave && q.stalled() {
+		if w.ctx.Err() != nil && q.stalled() {
 			break
 		}
 		q.awaitProgress()

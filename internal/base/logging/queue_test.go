@@ -66,12 +66,16 @@ func TestStalledReaderLosesOnlyOrdinaryLines(t *testing.T) {
 
 		began := time.Now()
 		writeLines(q, 7*lineSize)
-		fmt.Fprintln(q.Lossless(t.Context()), "audit")
 		if took := time.Since(began); took > 0 || q.Lost() != 7 {
 			t.Errorf("logging took %v and lost %d lines, want 7", took, q.Lost())
 		}
 
-		close(r.resumed)
+		time.AfterFunc(time.Hour, func() { close(r.resumed) })
+		fmt.Fprintln(q.Lossless(t.Context()), "audit")
+		if time.Since(began) < time.Hour {
+			t.Error("a lossless write returned before its line was written")
+		}
+
 		err := q.Flush()
 		if rest := strings.TrimPrefix(r.text.String(), kept); rest != "audit\ndropped 7\n" || !errors.Is(err, errStalled) {
 			t.Errorf("the log ends with %.50q: %v", rest, err)
