@@ -204,7 +204,7 @@ spec:
             unless on (cluster, via) label_replace(label_join(
               etcd_server:has_leader unless on (cluster, job, via) (
                 min_over_time(etcd_server:reachable[3m]) == 0
-                and resets(etcd_server:reachable[30m]) >= 4 and avg_over_time(etcd_server:reachable[30m]) < 0.8
+                and resets(etcd_server:reachable[20m]) >= 4 and avg_over_time(etcd_server:reachable[20m]) < 0.8
               )
               or etcd_server:cluster_retired
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
@@ -426,11 +426,12 @@ spec:
 
     - name: etcd-native-reachability
       rules:
-        # Whether any voting member can be scraped, 1 or 0.
+        # Whether any voting member can be scraped, 1 or 0. Behind an exporter that is down, that is unknown.
         - record: etcd_server:reachable
           expr: >-
             group by (cluster, job, via) (etcd_server:has_leader)
             or 0 * group by (cluster, job, via) (last_over_time(etcd_server:has_leader[5m]))
+            unless on (cluster, via) label_replace(last_over_time(etcd_monitor:exporter_missed[2m]), "via", "proxy", "", "")
 
     # What only an exporter can show. Without one, this group records nothing.
     - name: etcd-native-removals
@@ -1427,7 +1428,7 @@ spec:
         - record: etcd_server:db_endangered
           expr: >-
             etcd_server:db_file_ratio > 0.95
-            or etcd_server:db_filling_seconds and min_over_time(etcd_server:db_filling_seconds[6m]) < 15 * 60
+            or etcd_server:db_file_ratio > 0.5 and min_over_time(etcd_server:db_filling_seconds[6m]) < 15 * 60
 
         - alert: EtcdServerDatabaseFillingUp
           expr: |-

@@ -177,15 +177,15 @@ spec:
 
         # An election takes seconds, `for` is a minute. If two exporters disagree, the one that
         # sees a quorum is right, because a read succeeded. The first case is for outages that keep
-        # recurring, each shorter than `for`. The last range is for an exporter
-        # or a last member that keeps crashing, and never answers for a whole minute.
+        # recurring, each shorter than `for`, and so often that keep_firing_for joins them. The last range
+        # is for an exporter or a last member that keeps crashing, and never answers for a whole minute.
         # keep_firing_for is as long as the failures stay in the windows of the burn rates.
         - alert: EtcdQuorumLost
           expr: |-
             # starts
             max by (cluster) (
               min_over_time(etcd_monitor_cluster_has_quorum[2m])
-              and resets(etcd_monitor_cluster_has_quorum[30m]) >= 4 and avg_over_time(etcd_monitor_cluster_has_quorum[30m]) < 0.9
+              and resets(etcd_monitor_cluster_has_quorum[20m]) >= 4 and avg_over_time(etcd_monitor_cluster_has_quorum[20m]) < 0.9
               or etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])
               or on (cluster) max_over_time(etcd_monitor_cluster_has_quorum[5m])
             ) == 0
@@ -209,21 +209,22 @@ spec:
               "max by (cluster) (last_over_time(etcd_monitor_cluster_voters_up{cluster=%q}[3m]))" $labels.cluster | query }}.
               Voting members up: {{ .Value | humanize }} {{- range printf
               "max by (cluster) (last_over_time(etcd_monitor_cluster_quorum_size{cluster=%q}[3m]))" $labels.cluster | query }},
-              needed: {{ .Value | humanize }}{{ end }}{{ end }}. Do not remove members or use --force-new-cluster.
+              needed: {{ .Value | humanize }}{{ end }}{{ end }}. Do not remove members or use --force-new-cluster
+              {{- if printf "etcd_monitor_cluster_has_quorum{cluster=%q} == 1" $labels.cluster | query }}. The quorum comes and goes{{ end }}.
             resolved: 'etcd cluster {{ $labels.cluster }} had lost its quorum.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdQuorumLost.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
-        # The exporter has a cluster_up series for every configured cluster, so a
+        # A working exporter has a cluster_up series for every configured cluster, so a
         # cluster that is entirely gone shows as 0 rather than as missing data.
         - alert: EtcdClusterUnreachable
           expr: |-
             # starts
             max by (cluster) (
               min_over_time(etcd_monitor_cluster_up[3m])
-              and resets(etcd_monitor_cluster_up[30m]) >= 4 and avg_over_time(etcd_monitor_cluster_up[30m]) < 0.9
+              and resets(etcd_monitor_cluster_up[20m]) >= 4 and avg_over_time(etcd_monitor_cluster_up[20m]) < 0.9
               or etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m])
               or on (cluster) max_over_time(etcd_monitor_cluster_up[5m])
             ) == 0
@@ -242,7 +243,8 @@ spec:
             description: >-
               {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='cluster_unreachable'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='cluster_unreachable'}[2m]))"
               $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
-              etcd-monitor cannot reach {{ $labels.cluster }}. Clients may or may not be affected.
+              etcd-monitor cannot reach {{ $labels.cluster }}. Clients may or may not be affected
+              {{- if printf "etcd_monitor_cluster_has_quorum{cluster=%q} == 1" $labels.cluster | query }}. It comes and goes{{ end }}.
             resolved: 'etcd cluster {{ $labels.cluster }} was unreachable.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
@@ -1220,11 +1222,11 @@ spec:
             and on (cluster, member) etcd_monitor:db_file_ratio > etcd_monitor:db_file_ratio offset 3m
 
         # The file is nearly full, or little time was left just now, as between two batches of writes.
-        # Unlike keep_firing_for, this ends when the file shrinks, and repeats no old forecast.
+        # Unlike keep_firing_for, this ends with a repair, and repeats no old forecast.
         - record: etcd_monitor:db_endangered
           expr: >-
             etcd_monitor:db_file_ratio > 0.95
-            or etcd_monitor:db_filling_seconds
+            or etcd_monitor:db_file_ratio > 0.5
             and (last_over_time(etcd_monitor:db_seconds_left[6m]) or min_over_time(etcd_monitor:db_filling_seconds[6m]) < 15 * 60)
 
         - alert: EtcdDatabaseFillingUp
@@ -1512,7 +1514,7 @@ spec:
             quantile by (cluster, op) (0.5,
             sum_over_time(etcd_monitor:probes_bad:rate5m[6h]) / sum_over_time(etcd_monitor:probes:rate5m[6h]))
 
-        # Per member, to tell one slow member from a slow cluster. With sparse probes,
+        # Per member, to tell one slow member from a slow cluster. With a probe in ten seconds,
         # the 99th percentile is a single sample, so at least two must be slow.
         # Interpolation can lift the percentile above a limit that lies inside a bucket, so some probes
         # must be beyond that bucket. They are counted from the bucket that begins at 10 ms.
@@ -1553,10 +1555,12 @@ spec:
             etcd_monitor:probes_bad:ratio1h > 14.4 * 0.001
             and on (cluster, op) etcd_monitor:probes_bad:ratio5m > 14.4 * 0.001
 
-        # Whether probes were slow or failed in the last two minutes, 1 or 0. Each reset ends a spell.
+        # Whether probes were slow or failed in the last two minutes, 1 or 0. Each reset ends a spell,
+        # which one stray probe is not.
         - record: etcd_monitor:probes_bad:ongoing
           expr: >-
-            group by (cluster, op) (
+            0 * (max by (cluster, op) (etcd_monitor:probes_bad:rate5m) < 1.5 / 300)
+            or group by (cluster, op) (
               rate(etcd_monitor_probe_errors_total[2m]) > 0 and on (cluster, member, op) etcd_monitor:probes_bad:rate5m > 0
             )
             or on (cluster, op) (

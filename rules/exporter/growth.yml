@@ -120,11 +120,11 @@ groups:
           and on (cluster, member) etcd_monitor:db_file_ratio > etcd_monitor:db_file_ratio offset 3m
 
       # The file is nearly full, or little time was left just now, as between two batches of writes.
-      # Unlike keep_firing_for, this ends when the file shrinks, and repeats no old forecast.
+      # Unlike keep_firing_for, this ends with a repair, and repeats no old forecast.
       - record: etcd_monitor:db_endangered
         expr: >-
           etcd_monitor:db_file_ratio > 0.95
-          or etcd_monitor:db_filling_seconds
+          or etcd_monitor:db_file_ratio > 0.5
           and (last_over_time(etcd_monitor:db_seconds_left[6m]) or min_over_time(etcd_monitor:db_filling_seconds[6m]) < 15 * 60)
 
       - alert: EtcdDatabaseFillingUp

@@ -128,7 +128,7 @@ groups:
           quantile by (cluster, op) (0.5,
           sum_over_time(etcd_monitor:probes_bad:rate5m[6h]) / sum_over_time(etcd_monitor:probes:rate5m[6h]))
 
-      # Per member, to tell one slow member from a slow cluster. With sparse probes,
+      # Per member, to tell one slow member from a slow cluster. With a probe in ten seconds,
       # the 99th percentile is a single sample, so at least two must be slow.
       # Interpolation can lift the percentile above a limit that lies inside a bucket, so some probes
       # must be beyond that bucket. They are counted from the bucket that begins at 10 ms.
@@ -169,10 +169,12 @@ groups:
           etcd_monitor:probes_bad:ratio1h > 14.4 * 0.001
           and on (cluster, op) etcd_monitor:probes_bad:ratio5m > 14.4 * 0.001
 
-      # Whether probes were slow or failed in the last two minutes, 1 or 0. Each reset ends a spell.
+      # Whether probes were slow or failed in the last two minutes, 1 or 0. Each reset ends a spell,
+      # which one stray probe is not.
       - record: etcd_monitor:probes_bad:ongoing
         expr: >-
-          group by (cluster, op) (
+          0 * (max by (cluster, op) (etcd_monitor:probes_bad:rate5m) < 1.5 / 300)
+          or group by (cluster, op) (
             rate(etcd_monitor_probe_errors_total[2m]) > 0 and on (cluster, member, op) etcd_monitor:probes_bad:rate5m > 0
           )
           or on (cluster, op) (

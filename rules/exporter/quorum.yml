@@ -14,15 +14,15 @@ groups:
 
       # An election takes seconds, `for` is a minute. If two exporters disagree, the one that
       # sees a quorum is right, because a read succeeded. The first case is for outages that keep
-      # recurring, each shorter than `for`. The last range is for an exporter
-      # or a last member that keeps crashing, and never answers for a whole minute.
+      # recurring, each shorter than `for`, and so often that keep_firing_for joins them. The last range
+      # is for an exporter or a last member that keeps crashing, and never answers for a whole minute.
       # keep_firing_for is as long as the failures stay in the windows of the burn rates.
       - alert: EtcdQuorumLost
         expr: |-
           # starts
           max by (cluster) (
             min_over_time(etcd_monitor_cluster_has_quorum[2m])
-            and resets(etcd_monitor_cluster_has_quorum[30m]) >= 4 and avg_over_time(etcd_monitor_cluster_has_quorum[30m]) < 0.9
+            and resets(etcd_monitor_cluster_has_quorum[20m]) >= 4 and avg_over_time(etcd_monitor_cluster_has_quorum[20m]) < 0.9
             or etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])
             or on (cluster) max_over_time(etcd_monitor_cluster_has_quorum[5m])
           ) == 0
@@ -46,21 +46,22 @@ groups:
             "max by (cluster) (last_over_time(etcd_monitor_cluster_voters_up{cluster=%q}[3m]))" $labels.cluster | query }}.
             Voting members up: {{ .Value | humanize }} {{- range printf
             "max by (cluster) (last_over_time(etcd_monitor_cluster_quorum_size{cluster=%q}[3m]))" $labels.cluster | query }},
-            needed: {{ .Value | humanize }}{{ end }}{{ end }}. Do not remove members or use --force-new-cluster.
+            needed: {{ .Value | humanize }}{{ end }}{{ end }}. Do not remove members or use --force-new-cluster
+            {{- if printf "etcd_monitor_cluster_has_quorum{cluster=%q} == 1" $labels.cluster | query }}. The quorum comes and goes{{ end }}.
           resolved: 'etcd cluster {{ $labels.cluster }} had lost its quorum.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdQuorumLost.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
-      # The exporter has a cluster_up series for every configured cluster, so a
+      # A working exporter has a cluster_up series for every configured cluster, so a
       # cluster that is entirely gone shows as 0 rather than as missing data.
       - alert: EtcdClusterUnreachable
         expr: |-
           # starts
           max by (cluster) (
             min_over_time(etcd_monitor_cluster_up[3m])
-            and resets(etcd_monitor_cluster_up[30m]) >= 4 and avg_over_time(etcd_monitor_cluster_up[30m]) < 0.9
+            and resets(etcd_monitor_cluster_up[20m]) >= 4 and avg_over_time(etcd_monitor_cluster_up[20m]) < 0.9
             or etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m])
             or on (cluster) max_over_time(etcd_monitor_cluster_up[5m])
           ) == 0
@@ -79,7 +80,8 @@ groups:
           description: >-
             {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='cluster_unreachable'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='cluster_unreachable'}[2m]))"
             $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
-            etcd-monitor cannot reach {{ $labels.cluster }}. Clients may or may not be affected.
+            etcd-monitor cannot reach {{ $labels.cluster }}. Clients may or may not be affected
+            {{- if printf "etcd_monitor_cluster_has_quorum{cluster=%q} == 1" $labels.cluster | query }}. It comes and goes{{ end }}.
           resolved: 'etcd cluster {{ $labels.cluster }} was unreachable.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root

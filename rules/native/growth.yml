@@ -98,7 +98,7 @@ groups:
       - record: etcd_server:db_endangered
         expr: >-
           etcd_server:db_file_ratio > 0.95
-          or etcd_server:db_filling_seconds and min_over_time(etcd_server:db_filling_seconds[6m]) < 15 * 60
+          or etcd_server:db_file_ratio > 0.5 and min_over_time(etcd_server:db_filling_seconds[6m]) < 15 * 60
 
       - alert: EtcdServerDatabaseFillingUp
         expr: |-

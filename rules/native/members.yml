@@ -138,7 +138,7 @@ groups:
           unless on (cluster, via) label_replace(label_join(
             etcd_server:has_leader unless on (cluster, job, via) (
               min_over_time(etcd_server:reachable[3m]) == 0
-              and resets(etcd_server:reachable[30m]) >= 4 and avg_over_time(etcd_server:reachable[30m]) < 0.8
+              and resets(etcd_server:reachable[20m]) >= 4 and avg_over_time(etcd_server:reachable[20m]) < 0.8
             )
             or etcd_server:cluster_retired
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
@@ -360,8 +360,9 @@ groups:
 
   - name: etcd-native-reachability
     rules:
-      # Whether any voting member can be scraped, 1 or 0.
+      # Whether any voting member can be scraped, 1 or 0. Behind an exporter that is down, that is unknown.
       - record: etcd_server:reachable
         expr: >-
           group by (cluster, job, via) (etcd_server:has_leader)
           or 0 * group by (cluster, job, via) (last_over_time(etcd_server:has_leader[5m]))
+          unless on (cluster, via) label_replace(last_over_time(etcd_monitor:exporter_missed[2m]), "via", "proxy", "", "")

@@ -67,6 +67,24 @@ func TestSlowSpells(t *testing.T) {
 	}
 }
 
+// Each of these would open and close a page in turns, or blame etcd for the exporter.
+func TestRecurringTroubleThatIsNoOutage(t *testing.T) {
+	suite.Rules(t)
+	both := setup{exporters: 1, exporterRules: true, nativeRules: true, proxied: true, shipped: setups.Setup{Voters: 1}}
+	for name, f := range map[string]fault{
+		"rare restarts":       inNorth(1, 30, killed, 0).flapping(75*time.Second, 465*time.Second),
+		"a crashing exporter": inNorth(1, 20, exporterDead, 0).flapping(2*time.Minute, 2*time.Minute),
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			j := night{setup: both, faults: []fault{f}}.replay(t)
+			if j.wakes(0, j.end(), pageFor("north", "cluster_unreachable")) {
+				t.Error("the cluster is reported as unreachable")
+			}
+		})
+	}
+}
+
 func firstMembers(count int) []int { return []int{0, 1, 2, 3, 4}[:count] }
 
 // rollingRestart stops each member of the north for a minute. A pair is left alone, as it would lose its quorum.

@@ -94,7 +94,7 @@ groups:
           # starts
           max by («cluster:»«keep:, LABEL») (
             min_over_time(etcd_monitor_cluster_has_quorum[2m])
-            and resets(etcd_monitor_cluster_has_quorum[30m]) >= 4 and avg_over_time(etcd_monitor_cluster_has_quorum[30m]) < 0.9
+            and resets(etcd_monitor_cluster_has_quorum[20m]) >= 4 and avg_over_time(etcd_monitor_cluster_has_quorum[20m]) < 0.9
             or etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])
             or on («cluster:»«keep:, LABEL») max_over_time(etcd_monitor_cluster_has_quorum[5m])
           ) == 0
@@ -112,7 +112,7 @@ groups:
         annotations:
           summary: 'etcd cluster {{ $labels.«cluster:» }} has lost its quorum.'
           description: >-
-            {{ range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='quorum_lost'} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='quorum_lost'}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.«cluster:»«keep: $labels.LABEL» | query }}{{ .Labels.cause }} {{ end -}} Writes to {{ $labels.«cluster:» }} are failing {{- range printf "max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_voters_up{«cluster:»=%q«keep:,LABEL=%q»}[3m]))" $labels.«cluster:»«keep: $labels.LABEL» | query }}. Voting members up: {{ .Value | humanize }} {{- range printf "max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_quorum_size{«cluster:»=%q«keep:,LABEL=%q»}[3m]))" $labels.«cluster:»«keep: $labels.LABEL» | query }}, needed: {{ .Value | humanize }}{{ end }}{{ end }}. Do not remove members or use --force-new-cluster.
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='quorum_lost'} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='quorum_lost'}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.«cluster:»«keep: $labels.LABEL» | query }}{{ .Labels.cause }} {{ end -}} Writes to {{ $labels.«cluster:» }} are failing {{- range printf "max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_voters_up{«cluster:»=%q«keep:,LABEL=%q»}[3m]))" $labels.«cluster:»«keep: $labels.LABEL» | query }}. Voting members up: {{ .Value | humanize }} {{- range printf "max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_quorum_size{«cluster:»=%q«keep:,LABEL=%q»}[3m]))" $labels.«cluster:»«keep: $labels.LABEL» | query }}, needed: {{ .Value | humanize }}{{ end }}{{ end }}. Do not remove members or use --force-new-cluster {{- if printf "etcd_monitor_cluster_has_quorum{«cluster:»=%q«keep:,LABEL=%q»} == 1" $labels.«cluster:»«keep: $labels.LABEL» | query }}. The quorum comes and goes{{ end }}.
           resolved: 'etcd cluster {{ $labels.«cluster:» }} had lost its quorum.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
           run_on: the exporter's host, as root
@@ -124,7 +124,7 @@ groups:
           # starts
           max by («cluster:»«keep:, LABEL») (
             min_over_time(etcd_monitor_cluster_up[3m])
-            and resets(etcd_monitor_cluster_up[30m]) >= 4 and avg_over_time(etcd_monitor_cluster_up[30m]) < 0.9
+            and resets(etcd_monitor_cluster_up[20m]) >= 4 and avg_over_time(etcd_monitor_cluster_up[20m]) < 0.9
             or etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m])
             or on («cluster:»«keep:, LABEL») max_over_time(etcd_monitor_cluster_up[5m])
           ) == 0
@@ -141,7 +141,7 @@ groups:
         annotations:
           summary: 'No member of etcd cluster {{ $labels.«cluster:» }} is responding.'
           description: >-
-            {{ range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='cluster_unreachable'} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='cluster_unreachable'}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.«cluster:»«keep: $labels.LABEL» | query }}{{ .Labels.cause }} {{ end -}} etcd-monitor cannot reach {{ $labels.«cluster:» }}. Clients may or may not be affected.
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='cluster_unreachable'} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='cluster_unreachable'}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.«cluster:»«keep: $labels.LABEL» | query }}{{ .Labels.cause }} {{ end -}} etcd-monitor cannot reach {{ $labels.«cluster:» }}. Clients may or may not be affected {{- if printf "etcd_monitor_cluster_has_quorum{«cluster:»=%q«keep:,LABEL=%q»} == 1" $labels.«cluster:»«keep: $labels.LABEL» | query }}. It comes and goes{{ end }}.
           resolved: 'etcd cluster {{ $labels.«cluster:» }} was unreachable.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
           run_on: the exporter's host, as root
@@ -857,7 +857,7 @@ groups:
           , 60), 60) and on («cluster:», member«keep:, LABEL») etcd_monitor:db_filling_seconds and on («cluster:», member«keep:, LABEL») etcd_monitor:db_file_ratio > 0.5 and on («cluster:», member«keep:, LABEL») etcd_monitor:db_file_ratio > etcd_monitor:db_file_ratio offset 3m
       - record: etcd_monitor:db_endangered
         expr: |-
-          etcd_monitor:db_file_ratio > 0.95 or etcd_monitor:db_filling_seconds and (last_over_time(etcd_monitor:db_seconds_left[6m]) or min_over_time(etcd_monitor:db_filling_seconds[6m]) < 15 * 60)
+          etcd_monitor:db_file_ratio > 0.95 or etcd_monitor:db_file_ratio > 0.5 and (last_over_time(etcd_monitor:db_seconds_left[6m]) or min_over_time(etcd_monitor:db_filling_seconds[6m]) < 15 * 60)
       - alert: EtcdDatabaseFillingUp
         expr: |-
           # starts
@@ -1115,7 +1115,7 @@ groups:
           etcd_monitor:probes_bad:ratio1h > 14.4 * 0.001 and on («cluster:», op«keep:, LABEL») etcd_monitor:probes_bad:ratio5m > 14.4 * 0.001
       - record: etcd_monitor:probes_bad:ongoing
         expr: |-
-          group by («cluster:», op«keep:, LABEL») (
+          0 * (max by («cluster:», op«keep:, LABEL») (etcd_monitor:probes_bad:rate5m) < 1.5 / 300) or group by («cluster:», op«keep:, LABEL») (
             rate(etcd_monitor_probe_errors_total[2m]) > 0 and on («cluster:», member, op«keep:, LABEL») etcd_monitor:probes_bad:rate5m > 0
           ) or on («cluster:», op«keep:, LABEL») (
             histogram_quantile(0.99, sum by («cluster:», op, le«keep:, LABEL») (rate(etcd_monitor_probe_duration_seconds_bucket[2m]))) >= 0

@@ -96,7 +96,7 @@ groups:
           unless on («cluster:», via«keep:, LABEL») label_replace(label_join(
             etcd_server:has_leader unless on («cluster:», job, via«keep:, LABEL») (
               min_over_time(etcd_server:reachable[3m]) == 0
-              and resets(etcd_server:reachable[30m]) >= 4 and avg_over_time(etcd_server:reachable[30m]) < 0.8
+              and resets(etcd_server:reachable[20m]) >= 4 and avg_over_time(etcd_server:reachable[20m]) < 0.8
             )
             or etcd_server:cluster_retired
           , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
@@ -281,7 +281,7 @@ groups:
     rules:
       - record: etcd_server:reachable
         expr: |-
-          group by («cluster:», job, via«keep:, LABEL») (etcd_server:has_leader) or 0 * group by («cluster:», job, via«keep:, LABEL») (last_over_time(etcd_server:has_leader[5m]))
+          group by («cluster:», job, via«keep:, LABEL») (etcd_server:has_leader) or 0 * group by («cluster:», job, via«keep:, LABEL») (last_over_time(etcd_server:has_leader[5m])) unless on («cluster:», via«keep:, LABEL») label_replace(last_over_time(etcd_monitor:exporter_missed[2m]), "via", "proxy", "", "")
   - name: etcd-native-removals
     rules:
       - record: etcd_server:target_removed
@@ -1058,7 +1058,7 @@ groups:
           clamp_min(round(etcd_server:db_filling_seconds < 15 * 60, 60), 60) and etcd_server:db_file_ratio > 0.5 and etcd_server:db_file_ratio > etcd_server:db_file_ratio offset 3m
       - record: etcd_server:db_endangered
         expr: |-
-          etcd_server:db_file_ratio > 0.95 or etcd_server:db_filling_seconds and min_over_time(etcd_server:db_filling_seconds[6m]) < 15 * 60
+          etcd_server:db_file_ratio > 0.95 or etcd_server:db_file_ratio > 0.5 and min_over_time(etcd_server:db_filling_seconds[6m]) < 15 * 60
       - alert: EtcdServerDatabaseFillingUp
         expr: |-
           # starts
