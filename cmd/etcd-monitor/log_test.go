@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"io"
 	"os"
 	"path/filepath"
@@ -39,7 +40,10 @@ func TestLogFile(t *testing.T) {
 func TestStalledLog(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		stderr := stalledWriter{t.Context().Done()}
-		log, err := openLog(t.Context(), config.Logging{}, io.Discard, stderr)
+		// An audit line waits for the reader until the signal to stop.
+		ctx, stop := context.WithTimeout(t.Context(), time.Second)
+		defer stop()
+		log, err := openLog(ctx, config.Logging{}, io.Discard, stderr)
 		if err != nil {
 			t.Fatal(err)
 		}
