@@ -141,9 +141,20 @@ func busyMember(bytesPerSecond float64) fake.Script {
 	}
 }
 
-func TestWitnessOfEverySetup(t *testing.T) {
+// The chart on a single node is furthest from the defaults, so make test covers it.
+func TestWitnessOfTheChart(t *testing.T) {
 	t.Parallel()
-	for _, setup := range setups.All(t) {
+	witnessSetups(t, setups.All(t)[:1])
+}
+
+func TestWitnessOfEverySetup(t *testing.T) {
+	suite.Rules(t)
+	t.Parallel()
+	witnessSetups(t, setups.All(t))
+}
+
+func witnessSetups(t *testing.T, table []setups.Setup) {
+	for _, setup := range table {
 		t.Run(setup.Name, func(t *testing.T) {
 			t.Parallel()
 			random := suite.Random(t)
