@@ -609,10 +609,10 @@ spec:
         # Whether syncs took over a quarter of a second in the last two minutes, 1 or 0.
         - record: etcd_server:wal_fsync_slow:ongoing
           expr: >-
-            max by (cluster, job, via, instance, pod, member) (
+            max by (cluster, job, via, instance, pod, member) (label_replace(label_join(
               histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket[2m])) >= 0
               or histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds[2m])) >= 0
-            ) > bool 0.256
+            , "was", "", "job"), "job", "", "cluster", ".+")) > bool 0.256
 
         # This does not begin for a defragmentation, or for a single spell that is over when `for` ends.
         - alert: EtcdServerWALFsyncSlow

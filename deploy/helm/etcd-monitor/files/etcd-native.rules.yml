@@ -415,10 +415,10 @@ groups:
           min_over_time(etcd_server:has_leader[3m]) == 1 and etcd_server:has_leader and etcd_server:has_leader offset 3m unless etcd_server:wal_fsync_stuck
       - record: etcd_server:wal_fsync_slow:ongoing
         expr: |-
-          max by («cluster:», job, via, instance, pod, member«keep:, LABEL») (
+          max by («cluster:», job, via, instance, pod, member«keep:, LABEL») (label_replace(label_join(
             histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket«selector:{SELECTOR}»[2m])) >= 0
             or histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds«selector:{SELECTOR}»[2m])) >= 0
-          ) > bool 0.256
+          , "was", "", "job"), "job", "", "«cluster:»", ".+")) > bool 0.256
       - alert: EtcdServerWALFsyncSlow
         expr: |-
           # starts
