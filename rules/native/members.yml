@@ -125,7 +125,8 @@ groups:
       # the targets exist but are down. If discovery drops them, it ends when an exporter shows that
       # the cluster was removed, or after a day. It does not begin for members behind an exporter
       # that is down: that says nothing about them, and EtcdMonitorDown pages once for all its
-      # clusters. In a crash loop, the moments between two crashes do not clear it.
+      # clusters. In a crash loop, the moments between two crashes do not clear it. Its restarts tell
+      # it from lost scrapes.
       - alert: EtcdServerClusterUnreachable
         expr: |-
           group by (cluster, via) (label_replace(label_join(
@@ -139,6 +140,10 @@ groups:
             etcd_server:has_leader unless on (cluster, job, via) (
               min_over_time(etcd_server:reachable[3m]) == 0
               and resets(etcd_server:reachable[20m]) >= 4 and avg_over_time(etcd_server:reachable[20m]) < 0.8
+              and on (cluster, job, via) label_replace(label_join(
+                (resets(process_cpu_seconds_total[20m]) >= 3 or changes(process_start_time_seconds[20m]) >= 3)
+                and on (cluster, job, instance) etcd_server_id
+              , "was", "", "job"), "job", "", "cluster", ".+")
             )
             or etcd_server:cluster_retired
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
@@ -360,9 +365,8 @@ groups:
 
   - name: etcd-native-reachability
     rules:
-      # Whether any voting member can be scraped, 1 or 0. Behind an exporter that is down, that is unknown.
+      # Whether any voting member can be scraped, 1 or 0.
       - record: etcd_server:reachable
         expr: >-
           group by (cluster, job, via) (etcd_server:has_leader)
           or 0 * group by (cluster, job, via) (last_over_time(etcd_server:has_leader[5m]))
-          unless on (cluster, via) label_replace(last_over_time(etcd_monitor:exporter_missed[2m]), "via", "proxy", "", "")

@@ -162,7 +162,7 @@ tests:
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m4",op="write",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+100x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m4",op="write",le="0.2",instance="a:8080",job="etcd-monitor"}', values: '0+200x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m4",op="write",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+200x10'}
-      - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="prod",member="m4",op="write",instance="a:8080",job="etcd-monitor"}', values: '1000+5.7x10'}
+      - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="prod",member="m4",op="write",instance="a:8080",job="etcd-monitor"}', values: '1000+0.57x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="dev",member="m4",op="write",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+100x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="dev",member="m4",op="write",le="0.2",instance="a:8080",job="etcd-monitor"}', values: '0+200x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="dev",member="m4",op="write",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+200x10'}

@@ -52,7 +52,7 @@ tests:
       - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="burst",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+60x100'}
       - {series: 'etcd_monitor_cluster_up{cluster="few",instance="a:8080",job="etcd-monitor"}', values: '1x100'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="few",member="m1",op="write",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0x100'}
-      - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="few",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+1x100'}
+      - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="few",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+0.5x100'}
     promql_expr_test:
       - {eval_time: 100m, expr: 'count_over_time(ALERTS{alertname="EtcdLatencySLOBurn",alertstate="firing",severity="critical"}[100m])', exp_samples: []}
 

@@ -19,8 +19,8 @@ tests:
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m2",op="write",le="0.25",instance="a:8080",job="etcd-monitor"}', values: '0+1000x40'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m2",op="write",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+1000x40'}
       - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="prod",member="m2",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+1000x40'}
-      # Of six probes a minute, one is slow every four minutes. That one would be the percentile.
-      - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m3",op="write",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+6x3 23+6x3 46+6x3 69+6x3 92+6x3 115+6x3 138+6x3 161+6x3 184+6x3 207+6x3 230+6x3'}
+      # Of six probes a minute, a single one is slow. It is the percentile for five minutes.
+      - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m3",op="write",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+6x7 47+6x32'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m3",op="write",le="0.25",instance="a:8080",job="etcd-monitor"}', values: '0+6x40'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m3",op="write",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+6x40'}
       - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="prod",member="m3",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+6x40'}

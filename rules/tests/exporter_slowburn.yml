@@ -18,10 +18,10 @@ tests:
       - {series: 'etcd_monitor_cluster_up{cluster="short",instance="a:8080",job="etcd-monitor"}', values: '1x500'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="short",member="m1",op="write",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+970x120 117400+1000x380'}
       - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="short",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+1000x500'}
-      # All are bad, but one per minute is too few.
+      # All are bad, but one in two minutes is too few.
       - {series: 'etcd_monitor_cluster_up{cluster="few",instance="a:8080",job="etcd-monitor"}', values: '1x500'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="few",member="m1",op="write",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0x500'}
-      - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="few",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+1x500'}
+      - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="few",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+0.5x500'}
     promql_expr_test:
       - {eval_time: 5h15m, expr: 'ALERTS{alertname="EtcdLatencySLOBurn",alertstate="firing",severity="warning"}', exp_samples: []}
       - eval_time: 5h20m

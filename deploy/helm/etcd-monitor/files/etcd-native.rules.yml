@@ -97,6 +97,10 @@ groups:
             etcd_server:has_leader unless on («cluster:», job, via«keep:, LABEL») (
               min_over_time(etcd_server:reachable[3m]) == 0
               and resets(etcd_server:reachable[20m]) >= 4 and avg_over_time(etcd_server:reachable[20m]) < 0.8
+              and on («cluster:», job, via«keep:, LABEL») label_replace(label_join(
+                (resets(process_cpu_seconds_total«selector:{SELECTOR}»[20m]) >= 3 or changes(process_start_time_seconds«selector:{SELECTOR}»[20m]) >= 3)
+                and on («cluster:», job, instance«keep:, LABEL») etcd_server_id«selector:{SELECTOR}»
+              , "was", "", "job"), "job", "", "«cluster:»", ".+")
             )
             or etcd_server:cluster_retired
           , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
@@ -281,7 +285,7 @@ groups:
     rules:
       - record: etcd_server:reachable
         expr: |-
-          group by («cluster:», job, via«keep:, LABEL») (etcd_server:has_leader) or 0 * group by («cluster:», job, via«keep:, LABEL») (last_over_time(etcd_server:has_leader[5m])) unless on («cluster:», via«keep:, LABEL») label_replace(last_over_time(etcd_monitor:exporter_missed[2m]), "via", "proxy", "", "")
+          group by («cluster:», job, via«keep:, LABEL») (etcd_server:has_leader) or 0 * group by («cluster:», job, via«keep:, LABEL») (last_over_time(etcd_server:has_leader[5m]))
   - name: etcd-native-removals
     rules:
       - record: etcd_server:target_removed
