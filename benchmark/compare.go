@@ -158,9 +158,12 @@ func finestSlices(r, first Report) []Point {
 
 // inTenths divides longer slices, so that all have the same weight.
 func inTenths(points []Point) []Point {
+	// Only a run of many hours, or a damaged report, has slices that are longer than this.
+	const maxParts = 100
+
 	var tenths []Point
 	for _, p := range points {
-		parts := max(1, math.Round(p.Seconds/sliceTime.Seconds()))
+		parts := min(max(1, math.Round(p.Seconds/sliceTime.Seconds())), maxParts)
 		p.Seconds /= parts
 		p.Ops = int64(math.Ceil(float64(p.Ops) / parts))
 		tenths = append(tenths, slices.Repeat([]Point{p}, int(parts))...)

@@ -225,3 +225,10 @@ func TestReadReportRefusesTwo(t *testing.T) {
 		t.Errorf("two reports: %v", err)
 	}
 }
+
+// A damaged report must not decide how much memory a comparison takes.
+func TestCompareWithAnAbsurdSlice(t *testing.T) {
+	if n := len(inTenths([]Point{{Seconds: 1e15, Ops: 1}})); n > 100 {
+		t.Errorf("one slice became %d", n)
+	}
+}
