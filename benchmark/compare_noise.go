@@ -15,6 +15,9 @@ type judgedFigure struct {
 	drift float64
 	// resolution is how far the range may exceed the allowed loss before the figure is too noisy.
 	resolution float64
+	// spiky means that the figure jumps in healthy runs, for a slice or for many. The first run's
+	// spikes then excuse a loss, although they are capped in its level.
+	spiky bool
 }
 
 // In a slice with too few operations for a percentile, the maximum takes its place.
@@ -28,7 +31,7 @@ var (
 		of: func(p Point) float64 { return *cmp.Or(p.P50, &p.Max) },
 	}
 	tailFigure = judgedFigure{
-		name: "p99", drift: 0.15, resolution: 1,
+		name: "p99", drift: 0.15, resolution: 1, spiky: true,
 		of: func(p Point) float64 { return *cmp.Or(p.P99, &p.Max) },
 	}
 )
@@ -90,6 +93,8 @@ func (p runPair) judge(figure judgedFigure, before, after *float64) FigureChange
 // addedCost returns the range of the cost that the second run adds. It takes the costs of the slices
 // of both runs, and what the figure of the whole run has added, which may be NaN.
 func (p runPair) addedCost(figure judgedFigure, a, b []float64, whole float64) (least, most float64) {
+	uncapped := a
+
 	// One brief pause spans two slices, and a long run has several.
 	count := min(len(a), len(b))
 	paused := min(2+count/10, (count-1)/2)
@@ -111,8 +116,12 @@ func (p runPair) addedCost(figure judgedFigure, a, b []float64, whole float64) (
 		added = max(added, whole)
 	}
 
-	// Assumed variation must not override the user's limit, except that a few seconds understate the noise.
 	excused := noise(a)
+	if figure.spiky {
+		excused = max(noise(uncapped), spread(uncapped))
+	}
+
+	// Assumed variation must not override the user's limit, except that a few seconds understate the noise.
 	if p.short {
 		excused = math.Hypot(excused, figure.drift)
 	}
@@ -188,6 +197,15 @@ func noise(costs []float64) float64 {
 		variance += deviation * deviation / (minSlices - 1)
 	}
 	return student * math.Sqrt(2*variance/minSlices)
+}
+
+// spread returns two standard deviations of the single slices.
+func spread(costs []float64) float64 {
+	centre, squares := mean(costs), 0.0
+	for _, cost := range costs {
+		squares += (cost - centre) * (cost - centre)
+	}
+	return 2 * math.Sqrt(squares/float64(len(costs)-1))
 }
 
 func mean(x []float64) float64 {

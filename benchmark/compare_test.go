@@ -232,3 +232,21 @@ func TestCompareWithAnAbsurdSlice(t *testing.T) {
 		t.Errorf("one slice became %d", n)
 	}
 }
+
+// These are the p99s, in milliseconds, of two equal runs on one real member.
+func TestSpikesOfTheFirstRunAreNoise(t *testing.T) {
+	run := func(whole float64, seconds ...float64) Report {
+		r := steadyReport()
+		r.Duration, r.Series, r.Latency.P99 = float64(len(seconds)), r.Series[:len(seconds)], new(whole/1000)
+		for i, p99 := range seconds {
+			r.Series[i].P99 = new(p99 / 1000)
+		}
+		return r
+	}
+	before := run(1.82, 1.5, 3.4, 1.5, 1.7, 3.1, 1.7, 1.5, 1.8, 1.8, 1.8, 1.4, 1.6, 1.5, 1.7, 2, 1.9, 1.5, 6.2, 2.7, 1.5)
+	after := run(4.64, 2.6, 1.7, 2.6, 1.6, 1.8, 1.8, 3.8, 1.4, 2.1, 13.2, 2, 10.1, 6.4, 3.8, 6.4, 4.2, 2.2, 1.4, 2.5, 5.2)
+
+	if c, text := compared(t, before, after); !c.Inconclusive() {
+		t.Errorf("want too noisy to tell:\n%s", text)
+	}
+}
