@@ -69,6 +69,7 @@ func TestCauseOutlastsTheIncident(t *testing.T) {
 // A member that has a leader again is not called cut off, although the cause is kept.
 func TestIsolationEndsWithTheNextRound(t *testing.T) {
 	var c causes
+	c.of(3).measured.Load = cluster.Known(cause.Load{FsyncBusy: cluster.Known(0.0)})
 	now := time.Now()
 	for _, isolated := range []bool{true, true, false} {
 		now = now.Add(time.Second)

@@ -159,6 +159,19 @@ func TestJudge(t *testing.T) {
 			s.lb.Fsyncs, s.lb.Commits = syncs(39, ms, 1, 400*ms), syncs(35, 2*ms, 1, 400*ms)
 		}},
 		{name: "a member is cut off", want: "network:c", says: "cut off", change: func(s *scene) { s.c.Isolated = true }},
+		{name: "no leader, and no metrics of that member", want: "unknown:", says: "metrics of c", change: func(s *scene) {
+			s.c.Isolated, s.c.Load = true, cluster.Opt[Load]{}
+		}},
+		{name: "no leader, and a process that hardly runs", want: "unknown:", says: "paused", change: func(s *scene) {
+			s.c.Isolated, s.c.Serializable = true, probes(2, ms, 2, 1.5)
+		}},
+		{name: "syncs that hang on a majority are in no histogram", want: "unknown:", says: "stalled disks", change: func(s *scene) {
+			s.a.Leader, s.a.Isolated, s.b.Isolated, s.c.Isolated = false, true, true, true
+			s.lb.Fsyncs, s.lb.Commits, s.lc.Fsyncs, s.lc.Commits = syncs(), syncs(), syncs(), syncs()
+		}},
+		{name: "a slow follower without metrics", want: "unknown:", says: "metrics of c", change: func(s *scene) {
+			s.c.Linearizable, s.c.Load = probes(20, 300*ms), cluster.Opt[Load]{}
+		}},
 
 		{name: "large responses", want: "large_reads:b", change: func(s *scene) { throttled(s.b, s.lb); s.lb.SentBytes = cluster.Known(2e8) }},
 		{name: "reads that only count", want: "large_reads:b", change: func(s *scene) {

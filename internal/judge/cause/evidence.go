@@ -203,6 +203,11 @@ func (m Member) load() Load { return m.Load.Or(Load{}) }
 // stopped reports whether the member is down, or was in the period.
 func (m Member) stopped() bool { return m.Down || m.Restarted }
 
+// paused reports whether a read that needs no peer had to wait for a long time.
+func (m Member) paused() bool {
+	return m.Serializable.TimedOut > 0 || m.Serializable.Max >= cluster.MinStallWait.Seconds()/2
+}
+
 // figure returns a measurement with the member's label in front.
 func (m Member) figure(format string, args ...any) string {
 	return m.Label + ": " + fmt.Sprintf(format, args...)

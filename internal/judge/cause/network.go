@@ -16,7 +16,7 @@ const slowRoundTrip = 0.030
 var cutOff = sign{
 	kind:    Network,
 	seen:    func(s suspect) bool { return s.Isolated },
-	unless:  []condition{impaired, tooFewToElect},
+	unless:  []condition{mayBeImpaired, noLeaderAnywhere},
 	ofRound: true,
 	describe: func(s suspect) Finding {
 		labels := s.cluster.isolated()
@@ -25,15 +25,10 @@ var cutOff = sign{
 			f.Figures = append(f.Figures, label+": responding, but has no leader")
 		}
 
-		switch {
-		case len(labels) == 1:
+		if len(labels) == 1 {
 			return s.finding(f.Figures, "Member %s is cut off from its peers: it is responding but has no leader.", s.Label)
-		case s.cluster.hasLeader():
-			f.Text = fmt.Sprintf("Members %s are cut off from their peers: they are responding but have no leader.", display.List(labels))
-		default:
-			f.Text = fmt.Sprintf("Members %s are responding but cannot elect a leader: "+
-				"they are cut off from each other, unless all their disks are stalled.", display.List(labels))
 		}
+		f.Text = fmt.Sprintf("Members %s are cut off from their peers: they are responding but have no leader.", display.List(labels))
 		return f
 	},
 }
@@ -56,7 +51,7 @@ var distantQuorum = sign{
 var distantFollower = sign{
 	kind:   Network,
 	seen:   func(s suspect) bool { return !s.Leader && waitsForPeers(s) },
-	unless: []condition{impaired, raftMayBeBusy, waitsUnevenly, leaderWaitsToo},
+	unless: []condition{impaired, diskUnmeasured, raftMayBeBusy, waitsUnevenly, leaderWaitsToo},
 	describe: func(s suspect) Finding {
 		return s.finding(readFigures(s.Member), "The network between member %s and the leader is slow: a round trip takes at least %s.",
 			s.Label, display.Seconds(s.peerDelay()))
@@ -83,6 +78,11 @@ var distantFromMonitor = sign{
 
 // impaired reports whether a member has a trouble of its own that delays it as a network would.
 var impaired = anyOf(suspect.stopped, maintained, diskHoldsUp, servesLargeReads, starvedProcess.holds, saturatedCPU.seen, queuesForCPU)
+
+// mayBeImpaired also holds if the measurements cannot clear the member's disk and process.
+var mayBeImpaired = anyOf(impaired, diskUnmeasured, suspect.starved, suspect.paused)
+
+func diskUnmeasured(s suspect) bool { return !s.load.FsyncBusy.OK }
 
 // waitsForPeers compares the fastest reads of both kinds. A linearizable read is a serializable one plus a
 // round trip between the leader and a quorum. A queue delays some reads, and distance delays all of them.
@@ -116,16 +116,14 @@ func writesQueue(s suspect) bool {
 	return s.cluster.writeSource().load().WrittenBytes.Or(0) >= manyWrittenBytes/5 || s.cluster.queueOutlasts(4)
 }
 
-// tooFewToElect reports whether there is no leader anywhere, and the other members may be unable to
-// vote for another reason.
-func tooFewToElect(s suspect) bool {
-	return !s.cluster.hasLeader() && len(s.cluster.isolated()) < cluster.QuorumSize(s.cluster.voters())
-}
+// noLeaderAnywhere matters because a vote has to be synced, so stalled disks prevent an election just
+// as a partition does. No metric clears them: a sync is only counted once it has ended.
+func noLeaderAnywhere(s suspect) bool { return !s.cluster.hasLeader() }
 
 // isolated returns the members that have lost the leader although their disk and their process work.
 func (e Evidence) isolated() (labels []string) {
 	for _, m := range e.Members {
-		if m.Isolated && !impaired(e.suspect(m)) {
+		if m.Isolated && !mayBeImpaired(e.suspect(m)) {
 			labels = append(labels, m.Label)
 		}
 	}

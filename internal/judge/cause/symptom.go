@@ -102,9 +102,8 @@ func unknownCause(e Evidence) Finding {
 	stopped, unstarted := labels(Member.stopped), labels(func(m Member) bool { return m.Unstarted })
 	unmeasured := labels(func(m Member) bool { return !m.Load.OK })
 	unprobed := labels(func(m Member) bool { return !m.Learner && m.Serializable.Count+m.Serializable.TimedOut < fewProbes })
-	paused := labels(func(m Member) bool {
-		return m.Serializable.TimedOut > 0 || m.Serializable.Max >= cluster.MinStallWait.Seconds()/2
-	})
+	paused := labels(Member.paused)
+	leaderless := labels(func(m Member) bool { return m.Isolated })
 	fewSlowSyncs := labels(func(m Member) bool { return m.load().Fsyncs.Count < fewProbes && mean(m.load().Fsyncs) > 4*slowSync })
 
 	var why string
@@ -113,6 +112,8 @@ func unknownCause(e Evidence) Finding {
 		why = display.List(unstarted) + " never started, and only the log shows why"
 	case len(stopped) > 0:
 		why = display.List(stopped) + " stopped responding, and only the log shows why"
+	case len(leaderless) > 0 && !e.hasLeader():
+		why = "a broken network, stalled disks and a lack of CPU time can each prevent an election; the log would show which"
 	case len(unmeasured) > 0:
 		why = "the metrics of " + display.List(unmeasured) + " were not read; they would show disk latency, load and maintenance"
 	case len(paused) > 0:
