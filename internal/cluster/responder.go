@@ -6,6 +6,7 @@ import "slices"
 type Responder struct {
 	Endpoint string // remote input
 	Identity Identity
+	Leader   ID // confirmed by a read; 0 if it is unknown
 	// InPlaceOf is the member of the main cluster that was expected there, if one of another cluster has answered.
 	InPlaceOf ID
 }
@@ -21,6 +22,10 @@ func (v *Verdict) recordResponders(answers []Answer) {
 
 	for _, a := range answers {
 		r := Responder{Endpoint: a.Endpoint, Identity: a.Identity()}
+		if claim, confirmed := a.Claim(); confirmed {
+			r.Leader = claim.Leader
+		}
+
 		expected := slices.IndexFunc(v.List, func(m ListedMember) bool { return m.Advertises(a.Endpoint) })
 		if expected >= 0 && r.Identity.Cluster != v.MainCluster {
 			r.InPlaceOf = v.List[expected].ID

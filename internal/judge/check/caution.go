@@ -16,7 +16,7 @@ func CautionFor(h Health, e *Evidence) string {
 	if h.State != cluster.Healthy {
 		return h.Caution()
 	}
-	return cmp.Or(h.Caution(), firstWarning(h.Findings, e.Now), recentTrouble(h.Findings, e.Now), e.doubtAboutSpeed())
+	return cmp.Or(h.Caution(), firstWarning(h.Findings, e.Now), recentTrouble(h.Findings, e.Now), e.recentRestarts(), e.doubtAboutSpeed())
 }
 
 // firstWarning leaves out the lesser known defects, which nearly every release of etcd has.
@@ -39,6 +39,29 @@ func recentTrouble(findings []Finding, now time.Time) string {
 		}
 	}
 	return ""
+}
+
+// crashLoopTerm is the lowest raft term after the four outages that page as a crash loop: a new
+// cluster begins at term 2, and each outage ends with an election.
+const crashLoopTerm = 6
+
+// recentRestarts reports if so many members have just started that the quorum may have been lost.
+// Between two crashes, nothing else shows a crash loop to a new process.
+func (e *Evidence) recentRestarts() string {
+	v := &e.Verdict
+	var restarted []string
+	for _, m := range v.Members {
+		start, known := e.Digests[m.ID].Value(cluster.DigestStartTime).Get()
+		if known && !m.Learner && e.Now.Sub(time.Unix(int64(start), 0)).Abs() < logLasts {
+			restarted = append(restarted, m.Label)
+		}
+	}
+
+	if len(restarted) <= v.FailureTolerance.Or(0) || v.Term.Or(0) < crashLoopTerm {
+		return ""
+	}
+	return "etcd was started on " + display.List(restarted) + " within the last ten minutes. " +
+		"If nobody restarted it on purpose, it may be in a crash loop: run diagnose on its host."
 }
 
 // doubtAboutSpeed returns why the members are not known to be fast, although no finding calls them slow.
@@ -73,9 +96,16 @@ func (e *Evidence) signOfSlowness(m *cluster.Member) string {
 	}
 
 	// A member that writes little has too few syncs for a percentile, even since its start.
-	digest := e.Digests[m.ID]
-	syncs := digest.HistogramIncrease(cluster.Digest{}, cluster.DigestWALFsync)
-	if long := syncs.Above(1); long >= fewSamples && !digest.SinceStart(0.99, cluster.DigestWALFsync).OK {
+	if e.Digests[m.ID].SinceStart(0.99, cluster.DigestWALFsync).OK {
+		return ""
+	}
+	return e.longSyncsSinceStart(m)
+}
+
+// longSyncsSinceStart returns a sentence if several of a member's WAL fsyncs took over a second.
+func (e *Evidence) longSyncsSinceStart(m *cluster.Member) string {
+	syncs := e.Digests[m.ID].HistogramIncrease(cluster.Digest{}, cluster.DigestWALFsync)
+	if long := syncs.Above(1); long >= fewSamples {
 		return fmt.Sprintf("Since member %s started, %d of its %d disk syncs took longer than 1 s.", m.Label, long, syncs.Count)
 	}
 	return ""

@@ -22,6 +22,14 @@ func TestHealthyStandsAloneOnlyIfFast(t *testing.T) {
 		buckets := []cluster.DigestBucket{{Upper: 1.024, Count: 20 - n}, {Upper: 4.096, Count: 20}}
 		return fast().Metrics(1, nil, cluster.DigestHistogram{Name: cluster.DigestWALFsync, Count: 20, Buckets: buckets})
 	}
+	started := func(term uint64, secondsAgo ...int64) Cluster {
+		c := fast()
+		c.Verdict.Term = cluster.Known(term)
+		for i, ago := range secondsAgo {
+			c = c.Metrics(cluster.ID(i+1), map[string]float64{cluster.DigestStartTime: float64(Now.Unix() - ago)})
+		}
+		return c
+	}
 
 	for name, c := range map[string]struct {
 		cluster Cluster
@@ -35,6 +43,9 @@ func TestHealthyStandsAloneOnlyIfFast(t *testing.T) {
 		"a cause has ended": {cluster: fast().SlowFor(2*time.Minute, cause.Disk, "m1", "It stalled."), caution: true},
 		"three long syncs":  {cluster: longSyncs(3), caution: true},
 		"two long syncs":    {cluster: longSyncs(2)},
+		"between crashes":   {cluster: started(6, 20, 590), caution: true},
+		"one restart":       {cluster: started(6, 20, 610)},
+		"a new cluster":     {cluster: started(5, 20, 20, 20)},
 	} {
 		view := c.cluster.Judged()
 		got := check.CautionFor(view.Health, view.Evidence(Now))

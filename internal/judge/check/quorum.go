@@ -118,12 +118,30 @@ func findSplit(s *search) {
 	if cluster.IsTrue(v.SplitBrain.Leaders) {
 		f := s.add(SplitBrain, cluster.Critical, "",
 			"Two leaders are serving at the same time: the cluster has split in two, and the halves are diverging.")
+		f.Figures = describeHalves(v)
 		f.briefs = []string{SplitBrain.Check().Meaning}
 	}
 	if cluster.IsTrue(v.SplitBrain.ClusterID) {
 		f := s.add(ClusterIDMismatch, cluster.Critical, "", "The endpoints belong to %d different clusters.", len(v.ClusterIDs))
 		f.Figures = whoAnswered(v)
 	}
+}
+
+// describeHalves includes the revisions, because the operator has to choose which half to keep.
+func describeHalves(v *cluster.Verdict) (figures []string) {
+	for _, half := range cluster.Halves(v) {
+		var labels []string
+		for _, m := range half.Members {
+			labels = append(labels, m.Label)
+		}
+
+		text := half.Leader + " leads the half with " + display.List(labels)
+		if revision, known := half.Members[0].Status.Revision.Get(); known {
+			text += fmt.Sprintf(", at revision %d", revision)
+		}
+		figures = append(figures, text+".")
+	}
+	return figures
 }
 
 func findQuorum(s *search) {
@@ -146,7 +164,20 @@ func findQuorum(s *search) {
 		f.briefs = []string{"Members respond, but our linearizable reads fail."}
 		voters, known := v.Voters.Get()
 		f.byOutage = known && 2*len(votersDown(v)) >= voters
+		if !f.byOutage {
+			f.Figures = s.longSyncFigures()
+		}
 	}
+}
+
+// longSyncFigures covers the members' whole uptime, because a stalled disk may finish no sync while we observe it.
+func (e *Evidence) longSyncFigures() (figures []string) {
+	for i := range e.Verdict.Members {
+		if text := e.longSyncsSinceStart(&e.Verdict.Members[i]); text != "" {
+			figures = append(figures, text)
+		}
+	}
+	return figures
 }
 
 // whyUnreachable names the reason if it is the same certificate error everywhere.
@@ -316,6 +347,9 @@ func regainQuorum(s *Situation, _ Finding) []display.Step {
 	switch {
 	case s.tooManyWithoutData():
 		return []display.Step{look} // The findings about their data say how to go on.
+	case len(down) == 0 && s.stallMayPreventElection():
+		stalled := display.Do("Stalled disks or a lack of CPU time also prevent an election. Check both on each member's host:", showDisk, showCPU)
+		return []display.Step{stalled, look, repair}
 	case len(down) == 0:
 		return []display.Step{look, repair}
 	}
@@ -332,6 +366,12 @@ func regainQuorum(s *Situation, _ Finding) []display.Step {
 	start := s.where().Do(what+" A leader is elected as soon as enough of them are back. Do not remove members, and do not use --force-new-cluster.",
 		platform.Site.Resume)
 	return []display.Step{start, look, repair}
+}
+
+// stallMayPreventElection reports whether all voters may be running, and nothing shows why they have no leader.
+func (s *Situation) stallMayPreventElection() bool {
+	stopped := slices.ContainsFunc(s.findings, func(f Finding) bool { return f.Claim == NothingListens || f.ID == MemberUnstarted })
+	return !stopped && !s.has(SlowDisk) && !s.has(SlowNetwork)
 }
 
 // votersDown returns the voting members that have run, and do not answer.

@@ -50,8 +50,23 @@ func whoAnswered(v *cluster.Verdict) (figures []string) {
 			}
 		}
 		if len(endpoints) > 0 {
-			figures = append(figures, fmt.Sprintf("Cluster %v is responding at %s.", id, display.List(endpoints)))
+			figures = append(figures, fmt.Sprintf("Cluster %v is responding at %s.", id, display.List(endpoints))+leaderOfCluster(v, id))
 		}
 	}
 	return figures
+}
+
+// leaderOfCluster returns a sentence that names the leader, or "" if none is confirmed. Only the
+// main cluster's members have labels, so it uses an endpoint or the ID.
+func leaderOfCluster(v *cluster.Verdict, id cluster.ID) (sentence string) {
+	for _, r := range cluster.Responders(v) {
+		switch {
+		case r.Identity.Cluster != id, r.Leader == 0:
+		case r.Identity.Member == r.Leader:
+			return " Its leader is at " + cluster.SafeEndpoint(r.Endpoint) + "."
+		default:
+			sentence = " Its leader has the ID " + r.Leader.String() + "."
+		}
+	}
+	return sentence
 }

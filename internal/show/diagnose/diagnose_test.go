@@ -138,3 +138,49 @@ func TestFiguresOfAMemberThatIsDownAreUnknown(t *testing.T) {
 		t.Errorf("%q", table)
 	}
 }
+
+func TestSplitBrainShowsEachHalfWithItsLeader(t *testing.T) {
+	follows := func(leader cluster.ID) checktest.Member {
+		return checktest.Reports(func(s *cluster.Status) { s.Leader = leader })
+	}
+
+	for name, c := range map[string]struct {
+		members []checktest.Member
+		halves  []string
+		roles   []string
+	}{
+		"both leaders answer": {
+			members: []checktest.Member{follows(1), follows(3), follows(3)},
+			halves:  []string{"m1 leads the half with m1, at revision 50.", "m3 leads the half with m3 and m2, at revision 50."},
+			roles:   []string{"leader", "follower", "leader"},
+		},
+		"one leader has no endpoint": {
+			members: []checktest.Member{follows(1), follows(3), checktest.Unasked},
+			halves:  []string{"m1 leads the half with m1, at revision 50.", "m3 leads the half with m2, at revision 50."},
+			roles:   []string{"leader", "follower", "leader"},
+		},
+	} {
+		r := reportOf(checktest.Of(c.members...))
+		var roles []string
+		for _, m := range r.Members {
+			roles = append(roles, m.Role)
+		}
+		if !slices.Equal(r.Findings[0].Figures, c.halves) || !slices.Equal(roles, c.roles) {
+			t.Errorf("%s: want %q and %q in\n%s", name, c.halves, c.roles, textOf(t, r))
+		}
+	}
+}
+
+func TestLeaderlessMembersLeadToTheirDisks(t *testing.T) {
+	buckets := []cluster.DigestBucket{{Upper: 1.024, Count: 990}, {Upper: 8.192, Count: 1000}}
+	syncs := cluster.DigestHistogram{Name: cluster.DigestWALFsync, Count: 1000, Buckets: buckets}
+
+	for stalled, peer := range map[bool]checktest.Member{true: checktest.Leaderless, false: checktest.Killed} {
+		text := textOf(t, reportOf(checktest.Of(checktest.Leaderless, peer, peer).Metrics(1, nil, syncs)))
+		for _, part := range []string{"10 of its 1000 disk syncs", "Stalled disks or a lack of CPU time"} {
+			if strings.Contains(text, part) != stalled {
+				t.Errorf("want %q only if the peers are running:\n%s", part, text)
+			}
+		}
+	}
+}

@@ -199,6 +199,14 @@ func quorumFact(view *fleet.View) fact {
 
 func leaderFact(view *fleet.View, events []store.Event, now time.Time) fact {
 	v := &view.Verdict
+	var leaders []string
+	for _, half := range cluster.Halves(v) {
+		leaders = append(leaders, half.Leader)
+	}
+	if len(leaders) > 1 {
+		return fact{Name: "Leaders", Value: display.List(leaders), Note: "split brain", State: cluster.Unhealthy}
+	}
+
 	f := fact{Name: "Leader", Value: unknown}
 	if m := v.Member(v.Leader.Leader); m != nil && m.ID != 0 {
 		f.Value = m.Label
@@ -320,7 +328,7 @@ func certificateFact(view *fleet.View, now time.Time) fact {
 
 func memberRowOf(m *cluster.Member, view *fleet.View, current cluster.Digest) memberRow {
 	r := memberRow{
-		Name: m.Label, Path: url.PathEscape(m.Label), State: view.Health.Members[m.Label], Role: roleOf(m, view.Verdict.Leader, len(view.Verdict.List) > 0),
+		Name: m.Label, Path: url.PathEscape(m.Label), State: view.Health.Members[m.Label], Role: roleOf(m, &view.Verdict),
 		Says: servingStatusOf(m, &view.Verdict), Version: unknown, Size: unknown, Answer: unknown, Lag: formatNumber(m.Lag),
 		Fsync: formatSeconds(view.Disks[m.ID].WALFsync), Memory: unknown,
 	}
@@ -346,17 +354,17 @@ func memberRowOf(m *cluster.Member, view *fleet.View, current cluster.Digest) me
 	return r
 }
 
-// roleOf returns the role of a member. Without a member list (listed), nothing shows
+// roleOf returns the role of a member. Without a member list, nothing shows
 // whether it still is one.
-func roleOf(m *cluster.Member, leader cluster.Claim, listed bool) string {
+func roleOf(m *cluster.Member, v *cluster.Verdict) string {
 	switch {
 	case !m.Started:
 		return "never started"
 	case m.Learner:
 		return "learner"
-	case m.ID == leader.Leader:
+	case cluster.Leads(v, m):
 		return "leader"
-	case !m.Listed && listed:
+	case !m.Listed && len(v.List) > 0:
 		return "no longer a member"
 	case m.Status == nil:
 		return "voter"

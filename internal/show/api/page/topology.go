@@ -50,24 +50,22 @@ func topologyOf(view *fleet.View) topology {
 	slices.SortFunc(members, func(a, b cluster.Member) int { return strings.Compare(a.Label, b.Label) })
 
 	t := topology{Width: topologyWidth, Height: topologyHeight}
-	leader := -1
 	for i := range members {
 		m := &members[i]
 		x, y := position(i, len(members))
 		n := node{
 			X: x, Y: y, Name: m.Label, Short: shorten(m.Label), State: view.Health.Members[m.Label],
-			Leader: m.ID == v.Leader.Leader, Down: cluster.IsFalse(m.Up) || !m.Started,
+			Leader: cluster.Leads(v, m), Down: cluster.IsFalse(m.Up) || !m.Started,
 		}
 		n.Note = noteOf(m, n.Leader)
 		n.NameY = nameY(y, n.Note != "")
-		if n.Leader {
-			leader = i
-		}
 		t.Nodes = append(t.Nodes, n)
 	}
 
 	trips := roundTrips(view)
 	for i := range members {
+		name := cluster.LeaderOf(v, members[i].Label)
+		leader := slices.IndexFunc(members, func(m cluster.Member) bool { return m.Label == name })
 		if leader < 0 {
 			for j := range i { // without a leader, show which members cannot reach each other
 				if cluster.IsTrue(members[i].Partition) && cluster.IsTrue(members[j].Partition) {

@@ -208,15 +208,17 @@ func (m Model) ofFleet() (head, list []Line) {
 		if r.Health == cluster.Healthy {
 			well++
 		}
-		healthy, leader := 0, "-"
+		healthy := 0
+		var leaders []string
 		for _, member := range r.Members {
 			if member.Health == cluster.Healthy {
 				healthy++
 			}
 			if member.Role == "leader" {
-				leader = member.Name
+				leaders = append(leaders, member.Name)
 			}
 		}
+		leader := cmp.Or(strings.Join(leaders, ", "), "-")
 		table = append(table, []string{r.Cluster, string(r.Health), fmt.Sprintf("%d of %d", healthy, len(r.Members)), leader, r.Summary})
 	}
 	head = []Line{{Text: fmt.Sprintf("%d of %d clusters are healthy.", well, len(m.Reports))}, {}}
