@@ -849,6 +849,7 @@ groups:
           group by (cluster) (etcd_monitor:revision_mark < last_over_time(etcd_monitor:revision_mark[12h] offset 3m))
           unless on (cluster) max_over_time(etcd_monitor_member_data_differs[5m]) == 1
 
+      # The command asks the exporter, because a new process does not know the earlier revision.
       - alert: EtcdRevisionWentBack
         expr: |-
           # starts
@@ -865,11 +866,13 @@ groups:
           description: >-
             {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='revision_went_back'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='revision_went_back'}[2m]))"
             $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
-            Within the last hour, {{ $labels.cluster }} lost data or was restored. Restart clients that use watches,
-            or they will miss changes.
+            Within the last hour, {{ $labels.cluster }} lost data or was restored.
+            {{ range printf "max(max_over_time(etcd_monitor:revision_mark{cluster=%q}[13h]))"
+            $labels.cluster | query }}It had reached revision {{ .Value | printf "%.0f" }}. {{ end -}}
+            If this was unplanned, stop all writers. Otherwise, restart clients that use watches.
           resolved: 'The revision of etcd cluster {{ $labels.cluster }} went backwards. The alert has expired, but clients may still need a restart.'
-          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
-          run_on: the exporter's host, as root
+          command: curl -fsSG http://localhost:8080/api/v1/events -d 'type=revision_went_back,cluster_connected&format=csv&cluster={{ $labels.cluster | urlquery }}'
+          run_on: the exporter's host
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdRevisionWentBack.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 

@@ -82,6 +82,25 @@ func TestCommandsOfAlertsKeepNamesAsText(t *testing.T) {
 	}
 }
 
+func TestCommandForEventsFollowsTheExportersAddress(t *testing.T) {
+	for api, want := range map[string]string{
+		"{}":                        "http://localhost:8080/api/v1/events",
+		"{host: '::1', port: 9000}": "'http://[::1]:9000/api/v1/events'",
+		"{external_url: 'https://example.com/etcd/'}": "https://example.com/etcd/api/v1/events",
+	} {
+		file := filepath.Join(t.TempDir(), "monitor.yml")
+		etcdtest.OK(t, os.WriteFile(file, []byte("api: "+api), 0o600))
+		_, rendered, _ := command(t, "render", "rules", "--config.file="+file)
+
+		asksForEvents := func(line string) bool {
+			return strings.Contains(line, " "+want+" ") && strings.HasSuffix(line, "&cluster=it%27s'")
+		}
+		if !slices.ContainsFunc(alertCommands(t, rendered, "it's"), asksForEvents) {
+			t.Errorf("with %s, no command asks %s", api, want)
+		}
+	}
+}
+
 // Each command works with the exporter's configuration, and refuses without it, although an etcd answers.
 func TestCommandsOfAlertsReachOnlyTheirCluster(t *testing.T) {
 	suite.Integration(t)

@@ -54,7 +54,7 @@ func commandsOfAlerts(t *testing.T, manifest []byte) (commands [][]string) {
 
 func TestChartRunsCommandsOfAlertsInItsPods(t *testing.T) {
 	suite.Kubernetes(t)
-	ofAServer := regexp.MustCompile(`/etc/|/var/|journalctl|exporter's host`)
+	ofAServer := regexp.MustCompile(`/etc/|/var/|journalctl|-- curl|exporter's host`)
 	for kind, values := range map[string]string{"DaemonSet": "preset=kubeadm", "Deployment": "endpoints={127.0.0.1:1}"} {
 		manifest := template(t, "", values, "prometheusOperator.enabled=true")
 		workload := in[object](t, objects(t, manifest)[kind], "metadata")

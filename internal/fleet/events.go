@@ -172,9 +172,22 @@ func (t transition) first() []event {
 	if version != "" {
 		message += ", version " + version
 	}
+
+	// If the exporter restarted together with etcd, only this figure shows how far the revision fell.
+	revision := leaderRevision(&v)
+	if n, known := revision.Get(); known {
+		message += fmt.Sprintf(", revision %d", n)
+	}
 	return []event{newEvent(store.ClusterConnected, "", message,
 		slog.Int("members", len(v.Members)), optAttr("voters", v.Voters), optAttr("quorum", v.HasQuorum),
-		slog.String("leader", leader), slog.String("version", version))}
+		slog.String("leader", leader), slog.String("version", version), optAttr("revision", revision))}
+}
+
+func leaderRevision(v *cluster.Verdict) cluster.Opt[int64] {
+	if leader := v.Member(v.Leader.Leader); leader != nil && leader.Status != nil {
+		return leader.Status.Revision
+	}
+	return cluster.Opt[int64]{}
 }
 
 func (t transition) unreachable() event {

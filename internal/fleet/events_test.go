@@ -18,7 +18,7 @@ func round(seconds int, change ...func(*cluster.Verdict)) cluster.Verdict {
 	v := cluster.Verdict{
 		Cluster: "prod", Start: began.Add(time.Duration(seconds) * time.Second), Up: true, HasQuorum: cluster.Known(true),
 		Voters: cluster.Known(3), VotersUp: cluster.Known(3), Leader: cluster.Claim{Leader: 1, Term: 2},
-		Members: []cluster.Member{{ID: 1, Label: "m1", Status: &cluster.Status{Version: "3.6.16"}}, {ID: 2, Label: "m2"}},
+		Members: []cluster.Member{{ID: 1, Label: "m1", Status: &cluster.Status{Version: "3.6.16", Revision: cluster.Known[int64](7)}}, {ID: 2, Label: "m2"}},
 	}
 	for _, f := range change {
 		f(&v)
@@ -98,7 +98,7 @@ func TestEvents(t *testing.T) {
 		want string
 	}{
 		{"the first round", transition{after: round(0, failing("http://b", cluster.ReasonRefused), isDown), endpoints: 2}, `
-			info connected members=2 voters=3 quorum=true leader=m1 version=3.6.16: Connected: 2 members, m1 leads, version 3.6.16
+			info connected members=2 voters=3 quorum=true leader=m1 version=3.6.16 revision=7: Connected: 2 members, m1 leads, version 3.6.16, revision 7
 			warning endpoint did not return its status member=m2 endpoint=http://b reason=refused err=it says so: http://b did not return its status: refused
 			warning member is down member=m2 reason=refused: m2 is down: refused`},
 		{"etcd rejects the first round", transition{after: round(0, quorumUnknown, func(v *cluster.Verdict) { v.Members = nil }, failing("http://b", cluster.ReasonAuth)), endpoints: 1}, `
@@ -106,7 +106,7 @@ func TestEvents(t *testing.T) {
 		{"no member answers the first round", transition{after: round(0, silent), endpoints: 2}, `
 			critical cluster does not answer endpoints=2: No endpoint answers`},
 		{"the first round finds no quorum", transition{after: round(0, noQuorum)}, `
-			info connected members=2 voters=3 quorum=false leader=m1 version=3.6.16: Connected: 2 members, m1 leads, version 3.6.16
+			info connected members=2 voters=3 quorum=false leader=m1 version=3.6.16 revision=7: Connected: 2 members, m1 leads, version 3.6.16, revision 7
 			critical quorum lost voters=3 voters_up=1: The quorum is lost: 1 of 3 voters up`},
 		{"nothing changed", transition{
 			before: round(0, failing("http://b", cluster.ReasonRefused)), quorum: round(0), lastState: seenBefore(round(0, isDown, isFull, isCutOff, splitByLeaders)),

@@ -101,10 +101,12 @@ groups:
         annotations:
           summary: 'The revision of etcd cluster {{ $labels.cluster }} has gone backwards.'
           description: >-
-            Within the last hour, {{ $labels.cluster }} lost data or was restored. Restart clients that use watches,
-            or they will miss changes.
+            Within the last hour, {{ $labels.cluster }} lost data or was restored.
+            {{ range printf "max(max_over_time(etcd_server:revision{cluster=%q}[13h]) or max_over_time(etcd_server:revision{job=%q}[13h]) and on (cluster, job, via) last_over_time(etcd_server:revision_fell[1h]))"
+            $labels.cluster $labels.cluster | query }}It had reached revision {{ .Value | printf "%.0f" }}. {{ end -}}
+            If this was unplanned, stop all writers. Otherwise, restart clients that use watches.
           resolved: 'The revision of etcd cluster {{ $labels.cluster }} went backwards. The alert has expired, but clients may still need a restart.'
-          command: etcd-monitor diagnose
+          command: etcd-monitor ctl --local get '' --prefix --count-only -w fields
           run_on: any etcd host in {{ $labels.cluster }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdRevisionWentBack.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}

@@ -148,12 +148,7 @@ func postsOfExamples(t *testing.T, series map[string][]run) []byte {
 // sameCauseAsDiagnose compares the first finding of diagnose with the text that the exporter's first alerts began with.
 func (r *rig) sameCauseAsDiagnose() {
 	r.Helper()
-	args := []string{"diagnose", "--format=json"}
-	for _, arg := range r.exporters[0].cmd.Args {
-		if name, _, _ := strings.Cut(arg, "="); slices.Contains([]string{"--endpoints", "--cacert", "--cert", "--key"}, name) {
-			args = append(args, arg)
-		}
-	}
+	args := append([]string{"diagnose", "--format=json"}, r.connectionFlags()...)
 	out, _ := suite.Command(r.T, exporterBinary, args...).Output() // Its exit code is the health.
 	var report struct {
 		Clusters []struct{ Findings []check.Finding }

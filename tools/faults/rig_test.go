@@ -39,7 +39,7 @@ func withExporter(m *testing.M) int {
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
 	if os.Getenv("ETCD_MONITOR_FAULTS") == "" { // the quick ones run all at once
-		_ = flag.Lookup("test.parallel").Value.Set("6")
+		_ = flag.Lookup("test.parallel").Value.Set("7")
 	}
 	exporterBinary = filepath.Join(dir, "etcd-monitor")
 	return m.Run()
@@ -169,6 +169,8 @@ type watch struct {
 	first []string          // the descriptions of the exporter's alerts that fired first
 	began time.Time         // when the earliest of them did
 
+	sent map[string]alert // by name, as each began to fire
+
 	firstNames []string      // of those alerts
 	unsent     time.Duration // see scenario
 }
@@ -177,7 +179,7 @@ type watch struct {
 type moments struct{ pending, firing time.Duration }
 
 func (p *prometheus) watch() *watch {
-	w := &watch{since: time.Now(), when: map[string]moments{}}
+	w := &watch{since: time.Now(), when: map[string]moments{}, sent: map[string]alert{}}
 	ctx, cancel := context.WithCancel(context.Background())
 	var wg sync.WaitGroup
 	wg.Go(func() {
@@ -211,6 +213,7 @@ func (w *watch) note(list []alert) {
 		}
 		if a.State == "firing" && m.firing == 0 {
 			m.firing = after
+			w.sent[name] = a
 			w.noteFirst(a)
 		} else if a.State == "firing" && after <= w.unsent && slices.Contains(w.firstNames, name) {
 			w.first = slices.Compact(append(w.first, a.Annotations["description"]))
@@ -249,6 +252,18 @@ func (w *watch) fired() map[string]moments {
 	out := maps.Clone(w.when)
 	maps.DeleteFunc(out, func(_ string, m moments) bool { return m.firing == 0 })
 	return out
+}
+
+// pages returns the critical ones among these alerts, which must have fired.
+func (w *watch) pages(names []string) (pages []alert) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, name := range names {
+		if strings.HasSuffix(name, "/critical") {
+			pages = append(pages, w.sent[name])
+		}
+	}
+	return pages
 }
 
 // active returns the names of all pending and firing alerts, except those in

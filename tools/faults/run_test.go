@@ -36,6 +36,10 @@ type scenario struct {
 	// that are also true, or follow from the fault. Any other alert is a false
 	// alarm.
 	must, may []string
+	// anyAlert is for a fault whose consequences differ too much between runs to list them.
+	anyAlert bool
+	// says is part of each page in must. shows replaces the pattern in shownByCommand.
+	says, shows string
 	// remedies lists the remediation policies that must propose something. Any other proposal
 	// would be wrong.
 	remedies []string
@@ -73,7 +77,7 @@ func TestFaults(t *testing.T) {
 	var mu sync.Mutex
 	results := map[string]result{}
 	t.Run("faults", func(t *testing.T) {
-		for _, s := range scenarios() {
+		for _, s := range slices.Concat(scenarios(), hardToShow()) {
 			if !all && (some && !slices.Contains(wanted, s.name) || !some && !s.quick) {
 				continue
 			}
@@ -114,7 +118,9 @@ func (s *scenario) run(t *testing.T) result {
 		etcdtest.Eventually(t, cmp.Or(s.patience, detect), s.fault+": all of "+strings.Join(s.must, ", "), func() bool {
 			return len(missing(s.must, r.seen.fired())) == 0
 		})
-		r.wait(linger)
+		paged := time.Now()
+		r.firstCommandsAgree(s)
+		r.wait(linger - time.Since(paged))
 	}
 	if os.Getenv("ETCD_MONITOR_FAULTS") != "" { // make test-integration has no time for it
 		r.sameCauseAsDiagnose()
@@ -181,6 +187,10 @@ func (r *rig) wait(d time.Duration) {
 
 func (r *rig) noFalseAlarm(s *scenario) {
 	r.Helper()
+	if s.anyAlert {
+		return
+	}
+
 	for name, m := range r.seen.fired() {
 		if !slices.Contains(always, name) && !slices.Contains(s.must, name) && !slices.Contains(s.may, name) &&
 			(name != proposes || len(s.remedies) == 0) {

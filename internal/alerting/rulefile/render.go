@@ -31,6 +31,8 @@ type Options struct {
 	StatusPage string
 	// ConfigFile is the path of the exporter's configuration on its host, for the commands of alerts.
 	ConfigFile string
+	// ExporterURL is where those commands reach the exporter, "" for its default address.
+	ExporterURL string
 	// NoHelpers leaves out the alerts of severity none, for an Alertmanager that has no route to discard them.
 	NoHelpers bool
 	// Watchdog keeps the dead man's switch in spite of NoHelpers, because it has a receiver.
@@ -52,6 +54,9 @@ func Render(files fs.FS, name string, o Options) ([]byte, error) {
 
 	if o.ConfigFile != "" {
 		text = withConfigFile(text, o.ConfigFile)
+	}
+	if o.ExporterURL != "" {
+		text = withExporterURL(text, o.ExporterURL)
 	}
 	text, err = o.Links.replace(text)
 	if err != nil || len(o.Quotas) == 0 {

@@ -20,6 +20,9 @@
 
 {{- if hasPrefix "journalctl " $command }}
 {{- $command = replace "journalctl -u etcd-monitor" (print $logs " --tail=-1") $command | replace "=-1 | tail -" "=" }}
+{{- else if contains "/api/v1/events" $command }}
+{{- /* The image has no curl, and the log has the same events. */}}
+{{- $command = print $logs " --tail=-1 | grep revision" }}
 {{- else if hasPrefix "df " $command }}
 {{- /* The image has no other program than ours. */}}
 {{- $command = print $kubectl " get persistentvolumeclaims" }}
