@@ -11,6 +11,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 func eachLine(change func(line string) string) func([]string) string {
@@ -95,6 +97,8 @@ func TestAnExportIsReadOrCalledUnread(t *testing.T) {
 
 // Each of these lines takes minutes if the work grows with the square of its length.
 func TestLongLinesTakeLinearTime(t *testing.T) {
+	suite.Rules(t)
+
 	const size = 1<<20 - 100
 	fill := func(piece string) string { return strings.Repeat(piece, size/2/len(piece)) }
 	logs := []string{`{"` + fill("a.") + `":{` + fill(`"a":"b",`) + `"a":"b"}}`}
