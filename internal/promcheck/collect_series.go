@@ -82,6 +82,7 @@ func (p *prometheus) inputs(ctx context.Context, set *setFacts) error {
 	switch set.name {
 	case rules.Exporter:
 		all[&set.starts] = memberStart
+		all[&set.failures] = "{" + oneOf(nameLabel, []string{statusFailed, metricsFailed, quorumUnknown}) + "}"
 	case rules.Native:
 		scope = append(scope, p.site.Selector)
 		all[&set.starts] = selector(serverStart, scope...)

@@ -62,6 +62,8 @@ type setFacts struct {
 	recorded []sample
 	// witnesses, starts and leaders have all labels of their targets.
 	witnesses, starts, leaders []sample
+	// failures are the series in which the exporter gives a reason for what it could not read.
+	failures []sample
 	// present has, for each input, a sample for each target and cluster that has it.
 	present map[string][]sample
 }

@@ -1,6 +1,7 @@
 package promcheck
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -113,12 +114,13 @@ func (s *ruleSet) disarmed(absent map[string]bool, broken map[*rule]bool) map[st
 }
 
 func (j *judgement) findDisarmed(c *scraped, v Cluster) {
+	obstacle := c.obstacle()
 	reached := filter(c.witnesses, func(s sample) bool { return s.Labels[nameLabel] == clusterUp })
 	if len(reached) > 0 && !slices.ContainsFunc(reached, func(s sample) bool { return s.Value != 0 }) {
 		j.find(Finding{
 			Code: codeClusterUnreachable, Severity: cluster.Critical,
-			Text:   "etcd-monitor does not reach these clusters, so most of their alerts lack their series.",
-			Advice: "Run `etcd-monitor diagnose` with the exporter's configuration.",
+			Text:   strings.TrimSpace("etcd-monitor does not reach these clusters, so most of their alerts lack their series. " + obstacle.text),
+			Advice: cmp.Or(obstacle.advice, diagnoseAdvice),
 		}, c.String())
 		return
 	}
@@ -145,6 +147,9 @@ func (j *judgement) findDisarmed(c *scraped, v Cluster) {
 	switch {
 	case len(v.Missing) == 0:
 		f.Advice = "Load or repair the rules that record these series."
+	case obstacle.text != "":
+		f.Text = obstacle.text + " " + f.Text
+		f.Advice = obstacle.advice + " Then repeat this check."
 	case c.set.name == rules.Exporter:
 		f.Advice += " If the exporter's /metrics lacks them too, the exporter may be an older version or have a collector disabled." +
 			" Otherwise, `etcd-monitor diagnose` shows the reason."

@@ -14,6 +14,7 @@ type scraped struct {
 	// identity has the labels by which its alerts name it.
 	identity  labels
 	witnesses []sample
+	failures  []sample
 	members   []member
 	versions  []string
 	// targets has the inputs that each of its targets has.
@@ -84,6 +85,12 @@ func (f *facts) clustersOf(set *setFacts) []*scraped {
 			c.versions = append(c.versions, w.Labels["version"])
 		case serverID:
 			c.members = append(c.members, member{id: w.Labels["server_id"], started: starts[key], leads: leaders[key] == 1})
+		}
+	}
+
+	for _, s := range set.failures {
+		if c := all[f.identity(set.name, s.Labels).String()]; c != nil {
+			c.failures = append(c.failures, s)
 		}
 	}
 

@@ -1,0 +1,102 @@
+package promcheck
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+)
+
+// The series in which the exporter says why it lacks others.
+const (
+	statusFailed  = "etcd_monitor_member_unreachable"
+	metricsFailed = "etcd_monitor_member_digest_error"
+	quorumUnknown = "etcd_monitor_cluster_quorum_unknown"
+)
+
+const diagnoseAdvice = "Run `etcd-monitor diagnose` with the exporter's configuration."
+
+// obstacle is what keeps the exporter from producing series. The zero value means that none is known.
+type obstacle struct {
+	text   string
+	advice string
+}
+
+// obstacle returns why no exporter has all series of the cluster. If one of them has, they are lost on the way.
+func (c *scraped) obstacle() (found obstacle) {
+	var exporters []string
+	for _, w := range c.witnesses {
+		exporters = append(exporters, w.Labels.address())
+	}
+
+	for _, address := range unique(exporters) {
+		if found = c.obstacleAt(address); found.text == "" {
+			break
+		}
+	}
+	return found
+}
+
+func (c *scraped) obstacleAt(exporter string) obstacle {
+	reported := func(name string) []sample {
+		return filter(c.failures, func(s sample) bool { return s.Labels[nameLabel] == name && s.Labels.address() == exporter })
+	}
+	status, metrics, quorum := reported(statusFailed), reported(metricsFailed), reported(quorumUnknown)
+
+	// One member that responds is enough for each series, so the failures of others explain nothing.
+	switch {
+	case c.concernsAllMembers(status):
+		reasons := valuesOf("reason", status)
+		return obstacle{text: "The exporter's requests to etcd are failing: " + inWords(reasons) + ".", advice: accessAdvice(reasons)}
+	case len(quorum) > 0:
+		reason := quorum[0].Labels["reason"]
+		text := "The exporter cannot check the quorum. " + cluster.Unknown(reason).Help()
+		return obstacle{text: strings.TrimSpace(text), advice: accessAdvice([]string{reason})}
+	case c.concernsAllMembers(metrics) && !c.has(memberStart):
+		return obstacle{
+			text:   "The exporter cannot read the members' own metrics: " + inWords(valuesOf("reason", metrics)) + ".",
+			advice: "Check the exporter's --metrics-urls. " + diagnoseAdvice,
+		}
+	}
+	return obstacle{}
+}
+
+// concernsAllMembers reports whether there are failures, and no member is known to be spared.
+func (c *scraped) concernsAllMembers(failures []sample) bool {
+	if len(failures) == 0 {
+		return false
+	}
+
+	// A URL for metrics that has never responded cannot be matched to its member.
+	failing := valuesOf("member", failures)
+	if failures[0].Labels[nameLabel] == metricsFailed && slices.Contains(failing, "") {
+		return true
+	}
+
+	return !slices.ContainsFunc(c.witnesses, func(w sample) bool {
+		return w.Labels["member"] != "" && w.Value != 0 && !slices.Contains(failing, w.Labels["member"])
+	})
+}
+
+func inWords(reasons []string) string {
+	var words []string
+	for _, reason := range reasons {
+		words = append(words, foreign(cluster.Reason(reason).Short()))
+	}
+	return strings.Join(words, "; ")
+}
+
+// accessAdvice names the settings of the exporter that these reasons call into question.
+func accessAdvice(reasons []string) string {
+	for _, text := range reasons {
+		switch reason := cluster.Reason(text); {
+		case reason == cluster.ReasonTLSClientCertRejected:
+			return "Give the exporter a client certificate from a CA that etcd trusts (--cert and --key). " + diagnoseAdvice
+		case reason.TLS():
+			return "Check the exporter's --endpoints, --cacert, --cert and --key. " + diagnoseAdvice
+		case reason == cluster.ReasonAuth, reason == cluster.ReasonDenied:
+			return "Check the exporter's login (--username and --password-file) and that user's permissions. " + diagnoseAdvice
+		}
+	}
+	return diagnoseAdvice
+}
