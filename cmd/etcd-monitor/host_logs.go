@@ -32,9 +32,7 @@ func (h *onHost) searchFurther(ctx context.Context, view *fleet.View, watched ti
 
 		live := memberLabelled(v, m.Name())
 		serves := live != nil && (cluster.IsTrue(live.Confirmed) || (live.Learner && cluster.IsTrue(live.Up)))
-		if !serves {
-			m = local.Again(ctx, h.Host, m) // It may have been in one of its short lives between two crashes.
-		}
+		m = local.Again(ctx, h.Host, m) // It may have crashed, or been restarted with other settings, while we watched.
 		h.Members[i], h.read = m, append(h.read, m)
 		if len(v.List) == 0 {
 			local.ReadMemberList(ctx, m)

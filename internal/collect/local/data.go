@@ -112,9 +112,18 @@ func inspect(ctx context.Context, d *host.Data, depth datadir.Depth) error {
 		err = errors.New("etcd wrote to it in the meantime")
 	}
 	if err == nil {
-		d.Stored = cluster.Known(stored)
+		d.Stored = cluster.Known(withoutEarlyList(stored))
 	}
 	return err
+}
+
+// withoutEarlyList drops a member list from before the member was added. A member that joins replays the history of
+// its cluster, so it would seem to belong to a smaller one.
+func withoutEarlyList(stored host.Stored) host.Stored {
+	if stored.ID != 0 && !stored.Removed && cluster.Listed(stored.Members, stored.ID).ID == 0 {
+		stored.Members = nil
+	}
+	return stored
 }
 
 // Scan reads all of the data of a member that does not run. That takes seconds for gigabytes, so it is for when

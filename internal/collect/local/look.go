@@ -75,10 +75,19 @@ func Look(ctx context.Context) *host.Host {
 		return &host.Host{Notes: []string{"This host was not inspected: host inspection works only on Linux."}}
 	}
 
+	here, changed := lookOnce(ctx)
+	if changed {
+		here, _ = lookOnce(ctx) // A member in a crash loop may never hold still, so this one has to do.
+	}
+	return here
+}
+
+// lookOnce also reports whether a process of etcd has started or exited meanwhile.
+func lookOnce(ctx context.Context) (_ *host.Host, changed bool) {
 	manager := managerEnvironment(ctx)
 	m, err := within(ctx, lookLimit, func() (*machine, error) { return survey(manager), nil })
 	if err != nil {
-		return &host.Host{Notes: []string{fmt.Sprintf("This host was not inspected: %v.", err)}}
+		return &host.Host{Notes: []string{fmt.Sprintf("This host was not inspected: %v.", err)}}, false
 	}
 
 	var all sync.WaitGroup
@@ -88,7 +97,10 @@ func Look(ctx context.Context) *host.Host {
 		all.Go(func() { m.Members[i], failures[i] = m.inspect(ctx, *c) })
 	}
 	all.Wait()
+
 	m.nameHolders()
+	changed = m.recheck(ctx)
+	m.listSockets()
 
 	for i, err := range failures {
 		if errors.Is(err, fs.ErrPermission) && os.Geteuid() != 0 {
@@ -97,7 +109,7 @@ func Look(ctx context.Context) *host.Host {
 			m.note("The files of %s were not inspected: %v.", m.Members[i].Describe(), err)
 		}
 	}
-	return &m.Host
+	return &m.Host, changed
 }
 
 // survey finds the members, and reads their definitions.
@@ -205,25 +217,4 @@ func within[T any](ctx context.Context, limit time.Duration, read func() (T, err
 func exists(path string) bool {
 	_, err := os.Stat(path)
 	return err == nil
-}
-
-// Runs reports whether the process of a member is still there.
-func Runs(m *host.Member) bool {
-	return m.Process != nil && (&process{pid: m.Process.PID}).text("cmdline") != ""
-}
-
-// Again returns a member as it is now, if its process has ended since the look. The host gets its sockets anew.
-func Again(ctx context.Context, here *host.Host, m *host.Member) *host.Member {
-	if m.Process == nil || m.Definition == "" || Runs(m) {
-		return m
-	}
-
-	now := Look(ctx)
-	for _, same := range now.Members {
-		if same.Definition == m.Definition && same.Site.Unit == m.Site.Unit {
-			here.Listeners = now.Listeners
-			return same
-		}
-	}
-	return m
 }

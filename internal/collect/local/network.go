@@ -102,8 +102,11 @@ func (m *machine) nameHolders() {
 			}
 		}
 	}
+}
 
-	for _, l := range open {
+// listSockets fills in the listeners of the host.
+func (m *machine) listSockets() {
+	for _, l := range m.sockets {
 		m.Listeners = append(m.Listeners, *l)
 	}
 	slices.SortFunc(m.Listeners, func(a, b host.Listener) int { return a.Address.Compare(b.Address) })

@@ -1,0 +1,103 @@
+package local
+
+import (
+	"context"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
+	"github.com/etcd-monitor/etcd-monitor/internal/host"
+)
+
+// Processes, sockets and locks are read one after the other. A member that starts or exits in between would
+// seem to be stopped while some other program holds its ports and its database.
+
+// exitTime is how long a process that is no longer listed may take to release its sockets and locks.
+const exitTime = 200 * time.Millisecond
+
+// recheck reads the host once more, and forgets the sockets and locks that do not fit the processes of the first
+// reading. It reports whether a process of etcd has started or exited since.
+func (m *machine) recheck(ctx context.Context) (changed bool) {
+	contested := slices.ContainsFunc(m.Members, m.isContested)
+	if contested {
+		background.Sleep(ctx, exitTime)
+	}
+
+	now := readProcesses(m.accounts)
+	started := slices.DeleteFunc(slices.Clone(now), func(p *process) bool { return hasPID(m.processes, p.pid) })
+	if contested {
+		m.forgetPassingHolders(started)
+	}
+	return len(started) > 0 || len(now) != len(m.processes)
+}
+
+// isContested reports whether another process seems to hold the database or a port of a member.
+func (m *machine) isContested(member *host.Member) bool {
+	for _, l := range m.sockets {
+		mayBeItsOwn := member.Process != nil && (l.PID == 0 || l.PID == member.Process.PID)
+		if !mayBeItsOwn && member.Wants(l.Address) {
+			return true
+		}
+	}
+	return member.Data.LockedBy != 0
+}
+
+// forgetPassingHolders drops the sockets and locks that have been released, or whose process has just started or is exiting.
+func (m *machine) forgetPassingHolders(started []*process) {
+	passing := func(pid int) bool {
+		if pid == 0 { // An unknown holder may be any of them.
+			return len(started) > 0
+		}
+		holder := &process{pid: pid}
+		exiting := holder.text("cmdline") == "" && holder.text("comm") != ""
+		return exiting || hasPID(started, pid)
+	}
+
+	open := listening("/proc/self")
+	for name, l := range m.sockets {
+		if open[name] == nil || passing(l.PID) {
+			delete(m.sockets, name)
+		}
+	}
+
+	for _, member := range m.Members {
+		d := &member.Data
+		if d.LockedBy != 0 && (passing(d.LockedBy) || lockedBy(filepath.Join(d.OnHost, "member/snap/db")) != d.LockedBy) {
+			d.LockedBy = 0
+		}
+	}
+}
+
+func hasPID(processes []*process, pid int) bool {
+	return slices.ContainsFunc(processes, func(p *process) bool { return p.pid == pid })
+}
+
+// Runs reports whether the process of a member is still there.
+func Runs(m *host.Member) bool {
+	return m.Process != nil && (&process{pid: m.Process.PID}).text("cmdline") != ""
+}
+
+// Again returns a member as it is now, if its process has ended since the look. The host gets the sockets of that
+// member anew. Those of other members stay, because they belong with the processes of the first look.
+func Again(ctx context.Context, here *host.Host, m *host.Member) *host.Member {
+	if m.Process == nil || m.Definition == "" || Runs(m) {
+		return m
+	}
+
+	now := Look(ctx)
+	i := slices.IndexFunc(now.Members, func(same *host.Member) bool { return same.Definition == m.Definition && same.Site.Unit == m.Site.Unit })
+	if i < 0 {
+		return m
+	}
+	same := now.Members[i]
+
+	outdated := func(l host.Listener) bool { return l.PID == m.Process.PID || same.Wants(l.Address) }
+	here.Listeners = slices.DeleteFunc(slices.Clone(here.Listeners), outdated)
+	for _, l := range now.Listeners {
+		if same.Wants(l.Address) {
+			here.Listeners = append(here.Listeners, l)
+		}
+	}
+	return same
+}
