@@ -87,7 +87,7 @@ func (r *reader) bareLine(line []byte) origin {
 	case r.translate(line):
 	case ofEtcd && bytes.Contains(line, slowRequest):
 		return notUnderstood
-	case hasAnyPrefix(line, "panic: ", "fatal error: ", "unexpected fault address",
+	case hasAnyPrefix(line, "panic: ", "fatal error: ", "unexpected fault address", "SIGQUIT: quit", "SIGABRT: abort",
 		"flag provided but not defined", "flag needs an argument", "bad flag syntax", "invalid value ", "invalid boolean "):
 		if len(program) > 0 && !ofEtcd && r.counts.Etcd == 0 {
 			return fromOther
@@ -107,7 +107,7 @@ func (r *reader) bareLine(line []byte) origin {
 var (
 	endOfEtcd   = regexp.MustCompile(`Killed process \d+ \(etcd\)|^etcd(\d*|-member|-server|@\S+)(\.service)?: ([Mm]ain process exited, code=\w+, status=(1|2|6|9|11|2\d\d)/|Failed with result 'oom-kill')`)
 	grpcLine    = regexp.MustCompile(`^([A-Z]+: )?\d{4}/\d\d/\d\d \S+ ([A-Z]+: )?(grpc|\[core\])`)
-	partOfTrace = regexp.MustCompile(`^(goroutine \d|created by |\[signal |panic\(|(main|runtime)\.|\S+/\S+\.\S+|\S+\.(go|s):\d|Usage:|etcd |(Start|Show|Run|Path to) )`)
+	partOfTrace = regexp.MustCompile(`^(goroutine \d|created by |PC=0x|\w{2,6} +0x[\da-f]+$|\[signal |panic\(|(main|runtime)\.|\S+/\S+\.\S+|\S+\.(go|s):\d|Usage:|etcd |(Start|Show|Run|Path to) )`)
 )
 
 // slowRequest is the part of such a line of etcd 3.4 that has no quotes.

@@ -20,12 +20,7 @@ const (
 var disturbances = subject{name: Disturbances, checks: []Check{
 	{
 		ID: PeerDown, Meaning: "A peer is refusing a member's connections.", Needs: inLog, Runbook: "EtcdMemberDown",
-		Steps: func(s *Situation, f Finding) []display.Step {
-			if f.ExplainedBy != "" {
-				return nil
-			}
-			return s.readLog("Read the log on that member's host:")
-		},
+		Steps: findOutWhoRefuses,
 	},
 	{
 		ID: PeerSchemeDiffers, Meaning: "A member and its peer cannot connect because only one of them uses TLS.", Needs: inLog,

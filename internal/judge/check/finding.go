@@ -40,6 +40,9 @@ type Finding struct {
 
 	// Detail is what the steps of the entry need to know, such as the type of an alarm.
 	Detail string `json:"-"`
+	// Peers has the peers to which connections still fail at the end of a log, by their IDs. A value is the address
+	// or the host name in the error; "" if that has neither.
+	Peers map[string]string `json:"-"`
 
 	// briefs are short statements for alerts, the most specific first. They have no measurements, and
 	// do not name the member, so that one of them can stand for several members.
@@ -51,6 +54,10 @@ type Finding struct {
 	silent     bool // no connection to its host comes about, and so no handshake
 	learner    bool // its member has no vote
 	byOutage   bool // the members that are down account for it
+
+	// These add links for failed connections in a log, if the live evidence agrees.
+	cutsOff     bool     // they keep running members apart
+	silentPeers []string // the labels of the peers that we cannot reach either
 
 	harms bool // its member works, and may not after the next restart or connection
 

@@ -158,6 +158,8 @@ func startAgain(s *Situation, f Finding) []display.Step {
 		return nil // Their steps end with a start.
 	case f.ExplainedBy != "":
 		return []display.Step{site.Do("Then start "+f.Member+":", func(site platform.Site) []string { return slices.Concat(site.Reload(), site.Resume()) })}
+	case f.Detail == bySignal:
+		return findTheSender(s, site, f.Since)
 	}
 
 	return []display.Step{site.Do("Unless the member was stopped on purpose, fix any error at the end of its log, "+
@@ -169,7 +171,9 @@ func startThePeers(s *Situation, f Finding) []display.Step {
 	if s.has(ClusterIDMismatch) { // Its peers run, and this directory may be the wrong one to go on from.
 		return do("Its peers report the ID of another cluster, so it may have started without its data. " + checkPaths)
 	}
-	if f.ExplainedBy != "" { // Peers that fail in a handshake run.
+
+	peersMayBeDown := f.ExplainedBy == "" || f.ExplainedBy == PeerDown || f.ExplainedBy.Check().Subject == Causes
+	if !peersMayBeDown { // Peers that fail in a handshake run.
 		return nil
 	}
 
@@ -178,15 +182,21 @@ func startThePeers(s *Situation, f Finding) []display.Step {
 		dir = display.ShellQuote(m.Data.OnHost)
 	}
 
-	return []display.Step{
-		display.Do("Check whether the process is busy or suspended. Frequent password logins, for example, can use up its CPU time:",
-			"top -b -n 1 | head -n 15"),
-		s.lookAtMember("If it is idle, check whether the other members are running. " +
-			"Start any that are not, including any that were added but never started, because no member can be removed without a quorum. " +
-			"If they are running, test the network to their peer URLs, including with large packets. On their hosts:"),
-		display.Do("If they are lost for good, this prints how to continue without them. It changes nothing:",
-			s.ctl("repair quorum --data-dir="+dir)),
+	busy := display.Do("Check whether the process is busy or suspended. Frequent password logins, for example, can use up its CPU time:",
+		"top -b -n 1 | head -n 15")
+	others := s.lookAtMember("Check whether the other members are running. " +
+		"Start any that are not, including any that were added but never started, because no member can be removed without a quorum. " +
+		"If they are running, test the network to their peer URLs, including with large packets. On their hosts:")
+	repair := display.Do("If the other members are lost for good, this prints how to continue without them. It changes nothing:",
+		s.ctl("repair quorum --data-dir="+dir))
+
+	switch {
+	case f.ExplainedBy != "":
+		return []display.Step{others, repair}
+	case s.Logs.MissesPeers:
+		return []display.Step{others, busy, repair}
 	}
+	return []display.Step{busy, others, repair}
 }
 
 // onThisHost returns the member of this host with that label; nil if there is none.

@@ -101,6 +101,7 @@ func (h Health) OnHost(here *host.Host, e *Evidence, logged []Finding, voters cl
 		inspected = append(inspected, in)
 		size := in.clusterSize(voters)
 		certain, rest := in.findings(e, size)
+		rest, logged = in.withSignal(rest, logged)
 		certain, rest, logged = in.besideLog(certain, rest, logged)
 		if len(certain) == 0 {
 			rest = append(rest, in.waitsForPeers(e, size)...)

@@ -7,7 +7,6 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
@@ -21,6 +20,9 @@ type Logs struct {
 	Paths    []string         // of the logs, and of the data that they name, which may show the platform
 	Repeated []string         // the errors with which they end, and that belong to no finding
 	Fatal    []string         // the last fatal line of each program that runs etcd, such as k3s
+
+	// MissesPeers says that a running member of this host keeps logging that it lacks a peer or a quorum.
+	MissesPeers bool
 }
 
 // LoggedMember is the writer of a log.
@@ -28,6 +30,10 @@ type LoggedMember struct {
 	Label                        string
 	ID, Name, ClusterID, Version string // empty unless the log has them
 	onThisHost                   bool   // so its label is its name
+
+	LastLine    time.Time // zero if it has no time
+	Signal      string    // such as SIGTERM, if the log ends with a shutdown on a signal
+	SignalledAt time.Time // zero if it is unknown
 }
 
 // mayBe reports whether two logs can be of one member. Names come first, because a member that is replaced gets another ID.
@@ -61,7 +67,7 @@ func (l Logs) WithOwn(own Logs, name string) Logs {
 	return Logs{
 		Findings: slices.Concat(l.Findings, findings), LastSeen: slices.Concat(l.LastSeen, own.LastSeen), Members: append(slices.Clip(l.Members), writer),
 		Voters: cmp.Or(l.Voters, own.Voters), Notes: slices.Concat(l.Notes, own.Notes), Paths: l.Paths, Repeated: repeated,
-		Fatal: slices.Concat(l.Fatal, own.Fatal),
+		Fatal: slices.Concat(l.Fatal, own.Fatal), MissesPeers: l.MissesPeers || own.MissesPeers,
 	}
 }
 
@@ -88,19 +94,6 @@ const (
 	NotConnected   = "not connected"   // connections to a peer time out, or have no route
 	NameUnresolved = "name unresolved" // the host name of a peer does not resolve
 )
-
-// reachThePeer is for a peer to which no connection comes about. A firewall that blocks its port often lets a ping pass.
-func reachThePeer(f Finding) []display.Step {
-	switch {
-	case f.ExplainedBy != "":
-		return nil
-	case f.Detail == NameUnresolved:
-		return do("Check whether that member is running and whether its name resolves from the other members. "+
-			"On Kubernetes, the headless service needs publishNotReadyAddresses:", "getent hosts HOST")
-	}
-	return do("Check whether that host is up and still has that address. Then test its peer port from another member's host:",
-		"nc -vz -w 3 HOST PORT")
-}
 
 // FollowsProbes reports whether our own requests can make etcd log what the entry is about.
 func (id ID) FollowsProbes() bool {
@@ -164,9 +157,12 @@ func (l Logs) Beside(e *Evidence) (findings []Finding, notes []string) {
 		} else if !l.writer(f.Member).onThisHost {
 			f.Member = ""
 		}
+		if !f.over() {
+			f = e.withLivePeers(f)
+		}
 		findings = append(findings, f)
 	}
-	return append(findings, l.otherReleases(e)...), slices.Concat(l.notesOnWriters(v), l.Notes)
+	return slices.Concat(findings, l.signals(e), l.otherReleases(e)), slices.Concat(l.notesOnWriters(v), l.Notes)
 }
 
 // stillListed reports whether a quorum has the ID of the writer of a log in its member list.
@@ -188,7 +184,11 @@ func (e *Evidence) showsOver(f Finding, m *cluster.Member, last time.Time) bool 
 		return len(v.List) > 1 && runs(m) && !cluster.IsTrue(v.SplitBrain.Leaders)
 	case f.ID == DataInconsistent:
 		return cluster.IsFalse(e.Diverged) // Time does not mend it.
-	case m != nil && (f.ID.Has(Stops) || f.ID == PeerDown) && runs(m):
+	case f.aboutPeerConnections() && (len(f.Peers) == 0 || e.allTakePart()):
+		return true
+	case f.ID == PeerDown && runs(m):
+		return old || !e.refusesPeers(m)
+	case f.ID.Has(Stops) && runs(m):
 		return true
 	case m == nil && f.dataIsLost() && allRun:
 		return true
@@ -277,7 +277,7 @@ func parseID(hex string) cluster.ID {
 // otherReleases returns what is known about the logged releases that no member has reported now,
 // such as that of a member that has crashed.
 func (l Logs) otherReleases(e *Evidence) []Finding {
-	var logged []Running
+	var logged []LoggedMember
 	for _, w := range l.Members {
 		m := l.live(&e.Verdict, w.Label)
 		reported := slices.ContainsFunc(e.running(), func(r Running) bool { return r.Version == w.Version })
@@ -288,9 +288,28 @@ func (l Logs) otherReleases(e *Evidence) []Finding {
 		if m != nil {
 			w.Label = m.Label
 		}
-		logged = append(logged, Running{Member: w.Label, Version: w.Version})
+		logged = append(logged, w)
 	}
-	return OfReleases(logged, Log)
+	return OfLoggedReleases(logged)
+}
+
+// OfLoggedReleases is [OfReleases] for the writers of logs. Versions conflict only if they ran at the same time,
+// because a member whose log ends earlier may have been upgraded since.
+func OfLoggedReleases(writers []LoggedMember) []Finding {
+	var all, latest []Running
+	for _, w := range writers {
+		r := Running{Member: w.Label, Version: w.Version}
+		all = append(all, r)
+
+		endsLater := func(other LoggedMember) bool { return other.LastLine.Sub(w.LastLine) > logLasts }
+		if w.LastLine.IsZero() || !slices.ContainsFunc(writers, endsLater) {
+			latest = append(latest, r)
+		}
+	}
+
+	skew := slices.DeleteFunc(OfReleases(latest, Log), func(f Finding) bool { return f.ID != VersionSkew })
+	rest := slices.DeleteFunc(OfReleases(all, Log), func(f Finding) bool { return f.ID == VersionSkew })
+	return append(skew, rest...)
 }
 
 // notesOnWriters says whose logs are not plainly those of a member.

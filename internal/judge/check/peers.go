@@ -29,7 +29,7 @@ var peers = subject{name: Peers, detectors: []func(*search){eachMember(findClose
 		ID: PeerPortClosed, Meaning: "A member is not down, but connections to its peer URL are failing.", Needs: []Source{PeerPorts},
 		Limits: "Firewalls often block clients from all peer ports, " +
 			"so a member is reported only if it has a problem or another member's peer port is open.",
-		Explains: []ID{MemberUnstarted, PartitionSuspected, MemberUnconfirmed, SlowNetwork}, Runbook: newAddress, Steps: openPeerPort,
+		Explains: []ID{MemberUnstarted, PartitionSuspected, MemberUnconfirmed, SlowNetwork, PeerDown}, Runbook: newAddress, Steps: openPeerPort,
 		Traits: Steady, Alert: CatchAll,
 	},
 	{

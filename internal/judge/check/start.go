@@ -185,8 +185,11 @@ var start = subject{name: Start, checks: stopping(0, "EtcdMemberDown", []Check{
 		Steps: fixed("Start the member again and check that all members have the same data:", askMembers+" --hash"),
 	},
 	{
-		ID: Killed, Meaning: "A member's process was killed, and the log does not show what sent the signal.", Runbook: "EtcdMemberRestarting",
-		Steps: func(s *Situation, _ Finding) []display.Step {
+		ID: Killed, Meaning: "A member's process was killed or told to stop, and the log does not show what sent the signal.", Runbook: "EtcdMemberRestarting",
+		Steps: func(s *Situation, f Finding) []display.Step {
+			if f.Detail == bySignal {
+				return findTheSender(s, s.where(), f.Since)
+			}
 			return []display.Step{s.where().Do("On the member's host, check whether it was killed by the kernel for lack of memory, "+
 				"or by its supervisor after a timeout:",
 				func(site platform.Site) []string {

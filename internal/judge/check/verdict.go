@@ -42,6 +42,10 @@ func Split(concluded []Finding) (faults, remarks []Finding) {
 // explains reports whether a finding can be the cause of another.
 func explains(cause, effect *Finding) bool {
 	switch {
+	case cause.cutsOffFrom(effect):
+		return true
+	case effect.ID == MemberWaitsForPeers && cause.holdsUp(effect.Member):
+		return true
 	case !slices.Contains(cause.ID.Check().Explains, effect.ID), effect.over():
 		return false
 	case cause.Source == Host && cause.ID == PeerURLChanged && (effect.ID == PeerSchemeDiffers || effect.ID == PeerPortClosed):
@@ -74,6 +78,16 @@ func explains(cause, effect *Finding) bool {
 		return effect.Member == "" // The log does not say which member it is about.
 	}
 	return cause.canReach(effect.Member)
+}
+
+// holdsUp reports whether the log of that member shows something that is keeping it from responding.
+func (f Finding) holdsUp(member string) bool {
+	return f.Source == Log && !f.over() && f.Member == member && slices.Contains([]ID{SlowDisk, ShortOfCPU, Maintenance}, f.ID)
+}
+
+// observed reports whether the finding is a fault in itself, and not only something that may lead to one.
+func (f Finding) observed() bool {
+	return f.ID.Has(DecidesHealth|Cause|Stops) || f.cutsOff || f.showsWhyItStopped()
 }
 
 // withoutNeedlessUnknown drops the finding that a cause is unknown if another one bears on it.
@@ -114,7 +128,7 @@ func link(findings []Finding) []*node {
 	}
 
 	for _, cause := range nodes {
-		if len(cause.ID.Check().Explains) == 0 {
+		if len(cause.ID.Check().Explains) == 0 && !cause.cutsOff {
 			continue // That is nearly every remark, of which a healthy cluster may have dozens.
 		}
 		for _, effect := range nodes {
@@ -192,7 +206,8 @@ func readingOrder(a, b *node) int {
 		a.depth-b.depth,
 		last(a.over())-last(b.over()),
 		b.height-a.height,
-		last(!a.ID.Has(DecidesHealth|Cause|Stops))-last(!b.ID.Has(DecidesHealth|Cause|Stops)),
+		last(!a.observed())-last(!b.observed()),
 		a.Severity.Compare(b.Severity),
+		last(!a.cutsOff)-last(!b.cutsOff),
 	)
 }

@@ -42,12 +42,12 @@ type Analysis struct {
 
 	fatalLine string // the last one of another program
 
-	from, to   time.Time
-	sequence   int64 // the number of entries so far
-	sampled    bool  // etcd has probably left out lines
-	newTrace   bool  // a trace has the form of etcd 3.7
-	toldToStop bool  // the log ends with a shutdown, whose errors are those of any other
-	inPast     bool  // the last entry is older than the Process, or than the recent past
+	from, to time.Time
+	sequence int64 // the number of entries so far
+	sampled  bool  // etcd has probably left out lines
+	newTrace bool  // a trace has the form of etcd 3.7
+	stopping bool  // the log ends with a shutdown, whose errors are those of any other
+	inPast   bool  // the last entry is older than the Process, or than the recent past
 }
 
 // New returns an empty analysis. now supplies the year that syslog leaves out.
@@ -94,11 +94,13 @@ func (a *Analysis) add(e *etcdlog.Entry) {
 
 	m := a.members.of(e)
 	a.followProcess(m, e)
+	a.followShutdown(m, e)
 	m.followForcedStart(e)
 	if !a.addRequestLine(m, e) {
 		a.addEvent(m, e)
 		a.addProblem(m, e)
 	}
+	a.stopping = m.shutdown != nil
 }
 
 // earliest returns the earlier time; a zero time does not count.

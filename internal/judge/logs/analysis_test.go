@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
 
 var start = time.Date(2026, 3, 4, 11, 12, 0, 0, time.UTC)
@@ -236,5 +238,19 @@ func TestMemoryIsBounded(t *testing.T) {
 	}
 	if victims != rounds || len(r.Expensive) != 1 || r.Expensive[0].Group != "/late/" {
 		t.Errorf("%d victims, expensive %+v", victims, r.Expensive)
+	}
+}
+
+// The first member may have been upgraded after its log was saved.
+func TestLogsOfDifferentTimesShowNoMixedVersions(t *testing.T) {
+	for later, want := range map[time.Duration]bool{time.Minute: true, 24 * time.Hour: false} {
+		r := explain(t,
+			line(0, "info", "starting an etcd server", `,"name":"a","etcd-version":"3.5.21"`),
+			line(later.Seconds(), "info", "starting an etcd server", `,"name":"b","etcd-version":"3.6.4"`))
+
+		mixed := slices.ContainsFunc(r.Versions, func(f check.Finding) bool { return f.ID == check.VersionSkew })
+		if mixed != want {
+			t.Errorf("%s apart: got %v", later, r.Versions)
+		}
 	}
 }

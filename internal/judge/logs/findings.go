@@ -51,11 +51,13 @@ func explainedByStops(f Finding, urgent []Finding) bool {
 
 // evidence returns what other evidence can be combined with.
 func (a *Analysis) evidence(found []Finding) check.Logs {
-	l := check.Logs{Voters: a.members.voters(), Repeated: a.repeatedErrors(), Fatal: a.FatalLines()}
+	l := check.Logs{Voters: a.members.voters(), Repeated: a.repeatedErrors(), Fatal: a.FatalLines(), MissesPeers: a.missesPeers()}
 	for _, m := range a.members.distinct() {
+		signal, signalledAt := a.lastSignal(m)
 		l.Paths = append(l.Paths, m.file, m.paths[0], m.paths[1])
 		l.Members = append(l.Members, check.LoggedMember{
 			Label: m.label, ID: printable(m.id), Name: printable(m.name), ClusterID: printable(m.clusterID), Version: printable(m.version),
+			LastLine: m.lastAt, Signal: signal, SignalledAt: signalledAt,
 		})
 	}
 	for _, f := range found {
@@ -67,12 +69,7 @@ func (a *Analysis) evidence(found []Finding) check.Logs {
 // conclude returns the findings in the order of the verdict and with their steps, the remarks on the
 // releases, and the plan.
 func conclude(found []Finding, l check.Logs, site platform.Site) (concluded []Finding, versions []check.Finding, plan []display.Step) {
-	var running []check.Running
-	for _, m := range l.Members {
-		running = append(running, check.Running{Member: m.Label, Version: m.Version})
-	}
-
-	all := slices.Concat(check.Conclude(l.Findings[:len(found)]), check.Conclude(check.OfReleases(running, check.Log)))
+	all := slices.Concat(check.Conclude(l.Findings[:len(found)]), check.Conclude(check.OfLoggedReleases(l.Members)))
 	all = check.Advise(all, check.Situation{Logs: l, LogAlone: true, Config: config.Cluster{Site: site}})
 	faults, _ := check.Split(all)
 	plan = check.Plan(faults)

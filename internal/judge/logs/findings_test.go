@@ -123,7 +123,7 @@ func TestLookalikes(t *testing.T) {
 		{log: fatal("cannot allocate memory"), id: check.OutOfMemory, text: "address space"},
 		{log: journal + "kernel: Out of memory: Killed process 7 (etcd)", id: check.OutOfMemory, step: "the whole host"},
 		{log: fatal("listen tcp :443: bind: permission denied"), id: check.FileAccessDenied, text: "its port", step: "below 1024"},
-		{log: journal + "etcd[1]: health check for peer ab could not connect: dial tcp 192.0.2.2:2380: connect: permission denied"},
+		{log: journal + "etcd[1]: health check for peer ab could not connect: dial tcp 192.0.2.2:2380: connect: permission denied", id: check.SlowNetwork},
 		{log: fatal("listen tcp 127.0.0.1:2379: bind: address already in use"), id: check.AddressInUse, text: "its own URLs", step: "twice"},
 		{log: fatal("cannot fetch cluster info from peer urls"), id: check.JoinPeersUnreachable, step: "only if no member has ever run"},
 		{log: fatal("fileutil: file already locked"), id: check.DataDirLocked, text: "start: another process"},

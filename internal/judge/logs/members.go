@@ -43,10 +43,12 @@ type member struct {
 	fatalAt   moment
 	lastWords lastWords
 	forced    *forcedStart // nil if it has logged none
+	shutdown  *shutdown    // nil unless its last process has begun one
 	recent    recentRequests
 	defrag    moment // when a defragmentation began that has not ended
 
-	plainCalls [2]time.Time // the last connections without TLS at its peer port
+	plainCalls   [2]time.Time           // the last connections without TLS at its peer port
+	dialFailures map[string]dialFailure // by the ID of the peer
 }
 
 // resolved returns the member under which the lines of m are reported.
@@ -123,7 +125,7 @@ func (ms *members) create(source string) *member {
 		ms.overflow = true
 		return ms.all[maxMembers-1].resolved()
 	}
-	m := &member{source: source, file: ms.file}
+	m := &member{source: source, file: ms.file, dialFailures: map[string]dialFailure{}}
 	ms.all = append(ms.all, m)
 	return m
 }
@@ -141,6 +143,9 @@ func (ms *members) identify(current *member, id string) *member {
 			known.name, known.version = cmp.Or(known.name, current.name), cmp.Or(current.version, known.version)
 			known.voters = cmp.Or(known.voters, current.voters)
 			known.lines += current.lines
+			if current.startedAt.sequence > 0 || current.shutdown != nil {
+				known.shutdown = current.shutdown
+			}
 		}
 		return known
 	}

@@ -187,7 +187,7 @@ func (a *Analysis) repeatedErrors() (figures []string) {
 		if a.Process != nil {
 			current = a.lasts(r.rhythm)
 		}
-		current = current && !a.toldToStop
+		current = current && !a.stopping
 
 		harmless := r.meaning != nil && r.meaning.harmless
 		if current && !harmless && r.count >= often && r.quote != others && len(figures) < shown {

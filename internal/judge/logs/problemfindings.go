@@ -81,7 +81,7 @@ func (p *problem) text() string {
 		_, attempt, _ := strings.Cut(p.before[n-1], "cluster response")
 		return p.typ.text + ". Its last attempt" + printable(attempt)
 	}
-	if p.typ.id != check.Crashed {
+	if p.typ.text != "" {
 		return p.typ.text
 	}
 

@@ -140,8 +140,11 @@ func (a *Analysis) addProblem(m *member, e *etcdlog.Entry) {
 		return
 	}
 
-	switch t := typeOf(text, level, e.Lacks("error")); {
-	case t == nil, t.ofPeersOnly && !betweenPeers(m, e, text), t.ofPeersOnly && t.vague && m.tooRareForAPeer(e.Time):
+	t := typeOf(text, level, e.Lacks("error"))
+	followsFromShutdown := a.noteInShutdown(t, m, e)
+
+	switch {
+	case t == nil, followsFromShutdown, t.ofPeersOnly && !betweenPeers(m, e, text), t.ofPeersOnly && t.vague && m.tooRareForAPeer(e.Time):
 		a.addWarning(e, text)
 	case a.isOurHandshake(t, m, e, text):
 	case t.id == check.JoinPeersUnreachable:
@@ -175,7 +178,6 @@ func (a *Analysis) followProcess(m *member, e *etcdlog.Entry) {
 		m.serving, m.fatalAt = false, moment{e.Time, a.sequence}
 	case beginsProcess(e), hasPrefix(e.Message, "received signal"):
 		m.serving, m.lastWords = false, lastWords{}
-		a.toldToStop = !beginsProcess(e)
 	case !m.serving && hasPrefix(e.Message, "ready to serve client requests", "request stats", "finished scheduled compaction"):
 		m.serving = true
 		for key, p := range a.problems {

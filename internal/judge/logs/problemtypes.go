@@ -431,6 +431,14 @@ var lastResorts = []problemType{
 			"cannot create bucket", "failed to delete a ", "failed to write to a bucket", "key into bucket", "key from bucket",
 		},
 	},
+	{ // etcd closes its listeners itself when it shuts down.
+		id: check.Crashed, level: etcdlog.Fatal, vague: true, verb: hasStopped,
+		text: "it was already shutting down, and the log does not show why",
+		phrases: []string{
+			"server is stopping", "http: Server closed", "mux: server closed", "mux: listener closed", "the server has been stopped",
+			"use of closed network connection",
+		},
+	},
 	{
 		id: check.ListenerFailed, level: etcdlog.Fatal, verb: hasStopped, text: "it could no longer accept connections",
 		phrases: []string{"listener failed"},
@@ -445,5 +453,7 @@ var lastResorts = []problemType{
 		pattern: regexp.MustCompile(`code=exited, status=2[0-4]\d/[A-Z]`), // These are systemd's own; see systemd.exec(5).
 	},
 	{id: check.Killed, kind: "crashed", level: etcdlog.Fatal, vague: true, text: "was killed", phrases: []string{"code=killed, status=9/"}},
+	{id: check.Killed, kind: "crashed", level: etcdlog.Fatal, text: "was killed by SIGQUIT", phrases: []string{"SIGQUIT: quit"}},
+	{id: check.Killed, kind: "crashed", level: etcdlog.Fatal, text: "was killed by SIGABRT", phrases: []string{"SIGABRT: abort"}},
 	{id: check.Crashed, level: etcdlog.Fatal, vague: true, broad: true, phrases: []string{""}},
 }

@@ -143,6 +143,7 @@ func (a *Analysis) summarize(r *Report) {
 	if n := r.restarts(); n > 0 {
 		r.Summary += " The timeline shows " + display.Count(n, "restart") + " of a member, during which its clients got errors."
 	}
+	r.Summary += a.describeSignals()
 	if skipped := lines.NotUnderstood + lines.TooLong; skipped > 0 {
 		r.Summary += " Nothing is known about " + display.Count(skipped, "other line") + "."
 	}

@@ -1,10 +1,10 @@
 package logs
 
 import (
-	"bytes"
 	"cmp"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -74,15 +74,23 @@ type revisionAt struct {
 
 type peerErrors struct {
 	n    int64
-	peer string // the ID in the last one
-	text string
 	last time.Time
+
+	// These are of the one error that is quoted.
+	peer   string // an ID
+	text   string
+	quoted time.Time
 }
 
 func (p *peerErrors) merge(other peerErrors) {
-	if other.n > 0 {
-		*p = peerErrors{n: p.n + other.n, peer: other.peer, text: other.text, last: latest(p.last, other.last)}
+	// A host limits the rate at which it rejects connections, so timeouts come between the errors that say more.
+	saysLess := strings.Contains(p.text, "no route") && strings.Contains(other.text, "timeout") && other.last.Sub(p.quoted) < time.Minute
+	if other.n > 0 && !saysLess {
+		p.peer, p.text, p.quoted = other.peer, other.text, other.quoted
 	}
+
+	p.n += other.n
+	p.last = latest(p.last, other.last)
 }
 
 // slowStep is the time from which a step of a small request cannot be its own work.
@@ -132,18 +140,15 @@ func (s *signs) addRevision(r revisionAt) {
 	}
 }
 
-// addPeerError tells a peer that does not answer from one whose host rejects the connection.
 func (s *signs) addPeerError(peer, text []byte) {
-	has := func(phrase string) bool { return bytes.Contains(text, []byte(phrase)) }
-	one := peerErrors{n: 1, peer: string(peer[:min(len(peer), maxID)]), text: clip(text), last: s.to}
+	one := peerErrors{n: 1, peer: string(peer[:min(len(peer), maxID)]), text: clip(text), last: s.to, quoted: s.to}
 
-	switch {
-	case has("lookup ") && !has("canceled"): // Whatever follows is about the DNS server, not about the peer.
+	switch reasonOfDialError(text) {
+	case byTimeouts:
 		s.timeouts.merge(one)
-	case has("connection refused"):
+	case byRefusals:
 		s.refusals.merge(one)
-	case has("no route to host"), has("network is unreachable"), has("no such host"), has("dial tcp") && (has("timeout") || has("timed out")):
-		s.timeouts.merge(one)
+	default:
 	}
 }
 

@@ -55,7 +55,10 @@ func (a *Analysis) addEvent(m *member, e *etcdlog.Entry) {
 
 	case "starting an etcd server":
 		m.defrag, m.startedAt = moment{}, moment{e.Time, a.sequence}
-		note(started, nil, 0).restarts++
+		s := note(started, nil, 0)
+		if a.Process == nil || a.Process.Serves { // A start does not excuse the peers for which the member is still waiting.
+			s.restarts++
+		}
 	case "received signal":
 		note(stopped, nil, 0).restarts++
 	case "ready to serve client requests":
@@ -86,6 +89,7 @@ func (a *Analysis) addEvent(m *member, e *etcdlog.Entry) {
 	case "peer became inactive", "peer became inactive (message send to peer failed)", "prober detected unhealthy status":
 		peer := slices.Concat(e.Text("peer-id"), e.Text("remote-peer-id")) // A line has one of them.
 		note(peerLost, peer, 0).addPeerError(peer, e.Text("error"))
+		m.addDialFailure(peer, e)
 	case "dropped internal Raft message since sending buffer is full", "dropped internal Raft message since sending buffer is full (overloaded network)":
 		note(peerFull, e.Text("remote-peer-id"), 0).dropped++
 

@@ -163,11 +163,16 @@ func (a *Analysis) describeOnCluster(e *evidence, total *signs) Finding {
 
 		f := causeFinding(cause.Network, fmt.Sprintf(text, calledPeer(a.members.peer(total.timeouts.peer)), printable(total.timeouts.text)), total)
 		f.To, f.Detail = total.timeouts.last, detail
+		f.Peers = a.failingPeers(byTimeouts)
+		if len(f.Peers) > 1 {
+			f.Text += fmt.Sprintf(" In all, %d peers are affected.", len(f.Peers))
+		}
 		return f
 
 	case byRefusals:
 		f := newFinding(check.PeerDown, string(check.PeerDown), cluster.Warning, total.from, total.refusals.last)
 		f.Member = a.members.peer(total.refusals.peer)
+		f.Peers = a.failingPeers(byRefusals)
 		f.Text = capitalised(calledPeer(f.Member)) + " was not running, is not listening on its peer URL, or is behind a firewall: " +
 			printable(total.refusals.text) + "."
 		return f

@@ -1,0 +1,102 @@
+package check
+
+import (
+	"maps"
+	"net"
+	"slices"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+)
+
+// A log may show that connections to peers are failing. This file holds that against what the members answer now.
+
+// whenCutOff is what follows if members are running, but cannot connect to each other.
+var whenCutOff = []ID{MemberWaitsForPeers, PartitionSuspected, MemberUnconfirmed, QuorumLost}
+
+// aboutPeerConnections reports whether a log has shown failed connections to a peer.
+func (f Finding) aboutPeerConnections() bool {
+	return f.ID == PeerDown || f.Detail == NotConnected || f.Detail == NameUnresolved
+}
+
+// withLivePeers marks failed connections as the cause of an outage, unless we have seen something else at those peers.
+func (e *Evidence) withLivePeers(f Finding) Finding {
+	// If no member is known, the log is all the evidence that there is.
+	f.cutsOff = len(f.Peers) > 0 && len(e.Verdict.Members) == 0
+
+	for id := range f.Peers {
+		switch peer := e.Verdict.Member(parseID(id)); {
+		case peer == nil:
+		case f.ID == PeerDown: // A peer that is down is the cause of its refusals, not their result.
+			f.cutsOff = f.cutsOff || runs(peer) && peer.Label == f.Member
+		case e.hostIsSilent(peer):
+			f.cutsOff = true
+			f.silentPeers = append(f.silentPeers, peer.Label)
+		case runs(peer):
+			f.cutsOff = true
+		}
+	}
+	return f
+}
+
+// cutsOffFrom reports whether the failed connections of a log account for a finding.
+func (f Finding) cutsOffFrom(effect *Finding) bool {
+	if slices.Contains([]ID{MemberDown, MemberUnknown, MemberUnstarted}, effect.ID) {
+		return slices.Contains(f.silentPeers, effect.Member)
+	}
+	return f.cutsOff && slices.Contains(whenCutOff, effect.ID) && !effect.byOutage
+}
+
+// allTakePart reports whether every member is known to be in touch with the quorum.
+func (e *Evidence) allTakePart() bool {
+	apart := func(m cluster.Member) bool { return !cluster.IsTrue(m.Confirmed) }
+	return len(e.Verdict.Members) > 0 && !slices.ContainsFunc(e.Verdict.Members, apart)
+}
+
+// refusesPeers reports whether the peer port of a member refuses our connections too.
+func (e *Evidence) refusesPeers(m *cluster.Member) bool {
+	port, closed := e.closedPeerPort(m)
+	return closed && port.Failure.Reason == cluster.ReasonRefused
+}
+
+// reachThePeer is for a peer to which no connection comes about. A firewall that blocks its port often lets a ping pass.
+func reachThePeer(f Finding) []display.Step {
+	switch {
+	case f.ExplainedBy != "":
+		return nil
+	case f.Detail == NameUnresolved:
+		return do("Check whether that member is running and whether its name resolves from the other members. "+
+			"On Kubernetes, the headless service needs publishNotReadyAddresses:", testPeers(f, "getent hosts HOST")...)
+	}
+	return do("Check that no firewall is blocking the peer port, and that the peer's host is up and still has that address. "+
+		"Test the port from the host that logged the error:", testPeers(f, testPort+"HOST PORT")...)
+}
+
+func findOutWhoRefuses(s *Situation, f Finding) []display.Step {
+	switch {
+	case f.ExplainedBy != "":
+		return nil
+	case f.cutsOff:
+		return do("Check that each peer is running and listening on its peer URL, and that no firewall is rejecting connections to it. "+
+			"Test the port from the host that logged the error:", testPeers(f, testPort+"HOST PORT")...)
+	}
+	return s.readLog("Read the log on that member's host:")
+}
+
+const testPort = "nc -vz -w 3 "
+
+// testPeers returns a command for each address that is failing, or the general one if the log has none.
+func testPeers(f Finding, general string) (commands []string) {
+	for _, address := range slices.Sorted(maps.Values(f.Peers)) {
+		if name, port, err := net.SplitHostPort(address); err == nil {
+			commands = append(commands, testPort+display.ShellQuote(name)+" "+display.ShellQuote(port))
+		} else if address != "" {
+			commands = append(commands, "getent hosts "+display.ShellQuote(address))
+		}
+	}
+
+	if len(commands) == 0 {
+		return []string{general}
+	}
+	return slices.Compact(commands)
+}
