@@ -80,18 +80,23 @@ func (s *settings) lookAtHost(ctx context.Context, file *config.File) (*config.F
 // vantage trusts a member list only as far as the member that returns it.
 func (h *onHost) vantage() cluster.Vantage {
 	switch {
-	case len(h.Members) == 0, h.nothingRuns(), h.Members[0].Foreign, h.Members[0].InContainer:
+	case len(h.Members) == 0, h.nothingRuns(), h.Members[0].OwnNetwork && h.unverified():
 		return cluster.Anywhere
+	case h.unverified():
+		return cluster.SameNetwork
 	case h.found:
 		return cluster.BesideMember
 	}
 	return cluster.DefaultEndpoint
 }
 
+// unverified reports whether the member is known only from a process in a container, or from one of another user.
+func (h *onHost) unverified() bool { return h.Members[0].Foreign || h.Members[0].InContainer }
+
 // ctlFor returns how a command of ctl reaches the cluster; "" if by its flags.
 func (h *onHost) ctlFor(v *cluster.Verdict) string {
 	// Without a quorum, the steps need the unit and the files of the member, which only --local passes on.
-	if h.recovers && h.vantage() != cluster.Anywhere && !cluster.IsTrue(v.HasQuorum) && len(v.List) > 1 {
+	if h.recovers && h.vantage() == cluster.DefaultEndpoint && !cluster.IsTrue(v.HasQuorum) && len(v.List) > 1 {
 		return localCtl
 	}
 	return h.ctl

@@ -10,10 +10,13 @@ const (
 	// Anywhere means that such an address may be of another network, and proves nothing.
 	Anywhere Vantage = iota
 	// DefaultEndpoint is the host of a member that serves at the default endpoint. Scripts rely on exit code 5 for a
-	// silent peer there, so silence counts only if there is no other way to see a lost quorum.
+	// peer without a route there, so that counts only if there is no other way to see a lost quorum.
 	DefaultEndpoint
 	// BesideMember is the host of any other member. Its peers are on its network.
 	BesideMember
+	// SameNetwork is the host of a member that is known only from its process. Only a peer that refuses connections
+	// counts, and only while there is a quorum.
+	SameNetwork
 )
 
 // fromVantage returns the answers with those advertised addresses marked as reached whose silence is evidence.
@@ -23,10 +26,15 @@ func fromVantage(o Observation) []Answer {
 	if o.Vantage == Anywhere {
 		return o.Answers
 	}
-	withoutQuorum := !slices.ContainsFunc(o.Answers, func(a Answer) bool { return a.Read.Confirmed() }) &&
-		slices.ContainsFunc(o.Answers, func(a Answer) bool { return a.Status != nil && a.Read.lost() })
+	hasQuorum := slices.ContainsFunc(o.Answers, func(a Answer) bool { return a.Read.Confirmed() })
+	withoutQuorum := !hasQuorum && slices.ContainsFunc(o.Answers, func(a Answer) bool { return a.Status != nil && a.Read.lost() })
 
-	answers := slices.Clone(o.Answers)
+	refuses := func(a Answer) bool { return hasQuorum && !a.Configured && refusesEverywhere(o.Answers, a.Wanted) }
+
+	// A peer may also advertise localhost, where the member of this host responds. That leaves no doubt about its refusal.
+	answers := slices.DeleteFunc(slices.Clone(o.Answers), func(a Answer) bool {
+		return refuses(a) && a.StatusFailure.Reason == ReasonWrongMember
+	})
 	for i, a := range answers {
 		if a.Configured || a.StatusFailure == nil {
 			continue
@@ -34,9 +42,29 @@ func fromVantage(o Observation) []Answer {
 
 		reason := a.StatusFailure.Reason
 		nothingThere := reason == ReasonRefused || reason == ReasonUnreachable
-		if (withoutQuorum && reason.lost()) || (o.Vantage == BesideMember && nothingThere) {
+		switch {
+		case refuses(a),
+			withoutQuorum && reason.lost() && o.Vantage != SameNetwork,
+			nothingThere && o.Vantage == BesideMember:
 			answers[i].Reached = true
 		}
 	}
 	return answers
+}
+
+// refusesEverywhere reports whether a member refuses connections at all its addresses, apart from those that lead to
+// another member. One refusal is not enough, because a loopback address leads to our own host.
+func refusesEverywhere(answers []Answer, member ID) (refuses bool) {
+	for _, a := range answers {
+		switch {
+		case a.Wanted != member:
+		case a.StatusFailure == nil:
+			return false
+		case a.StatusFailure.Reason == ReasonRefused:
+			refuses = true
+		case a.StatusFailure.Reason != ReasonWrongMember:
+			return false
+		}
+	}
+	return refuses
 }

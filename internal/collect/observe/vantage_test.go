@@ -22,7 +22,9 @@ func TestPeersFromTheHostOfAMember(t *testing.T) {
 		quorum  bool
 	}{
 		"one killed":                      {vantage: cluster.BesideMember, fault: kill, peers: 1, up: cluster.Known(false), quorum: true},
-		"one killed, by default":          {vantage: cluster.DefaultEndpoint, fault: kill, peers: 1, quorum: true},
+		"one killed, by default":          {vantage: cluster.DefaultEndpoint, fault: kill, peers: 1, up: cluster.Known(false), quorum: true},
+		"one killed, beside a container":  {vantage: cluster.SameNetwork, fault: kill, peers: 1, up: cluster.Known(false), quorum: true},
+		"one dropped, by default":         {vantage: cluster.DefaultEndpoint, fault: drop, peers: 1, quorum: true},
 		"one killed, from anywhere":       {vantage: cluster.Anywhere, fault: kill, peers: 1, quorum: true},
 		"both behind a firewall":          {vantage: cluster.BesideMember, fault: drop, peers: 2, quorum: true},
 		"both killed":                     {vantage: cluster.BesideMember, fault: kill, peers: 2, up: cluster.Known(false)},

@@ -152,7 +152,7 @@ func TestStoppedMembersOfTheDefaultCluster(t *testing.T) {
 	if d := m.diagnose(); d.first().ID != check.FlagUnknown {
 		t.Error(d)
 	}
-	m.expect(diagnose, 5, "systemctl start", "!that starts etcd is unknown")
+	m.expect(diagnose, 3, "systemctl start", "!that starts etcd is unknown")
 
 	m.Run("pkill -KILL -f 'etcd --name=[b]'")
 	m.expect(diagnose, 4, "quorum_lost", "ctl --local repair quorum")

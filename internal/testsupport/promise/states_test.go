@@ -42,6 +42,11 @@ var states = []state{
 		},
 	},
 	{
+		name:  "stopped peer",
+		setup: "member 1; member 2; member 3; ready; ready 2479; ready 2579; halt m3; ready; put /a; ready 2479",
+		lines: []line{{name: "diagnose without flags", run: "diagnose", want: map[string]string{"exit code": "3"}}},
+	},
+	{
 		name:  "one member",
 		setup: "single; put /a /b /c",
 		lines: []line{
