@@ -21,8 +21,8 @@ func (f Finding) aboutPeerConnections() bool {
 
 // withLivePeers marks failed connections as the cause of an outage, unless we have seen something else at those peers.
 func (e *Evidence) withLivePeers(f Finding) Finding {
-	// If no member is known, the log is all the evidence that there is.
-	f.cutsOff = len(f.Peers) > 0 && len(e.Verdict.Members) == 0
+	// A member that is waiting for its peers lets our requests time out, so its log is all that we know of them.
+	f.cutsOff = len(f.Peers) > 0 && len(e.Verdict.Members) == 0 && allFailWith(e.Verdict.Failed, cluster.ReasonTimeout)
 
 	for id := range f.Peers {
 		switch peer := e.Verdict.Member(parseID(id)); {
