@@ -93,7 +93,7 @@ func TestCommandForEventsFollowsTheExportersAddress(t *testing.T) {
 		_, rendered, _ := command(t, "render", "rules", "--config.file="+file)
 
 		asksForEvents := func(line string) bool {
-			return strings.Contains(line, " "+want+" ") && strings.HasSuffix(line, "&cluster=it%27s'")
+			return strings.Contains(line, " "+want+" ") && strings.HasSuffix(line, "'cluster=it%27s'")
 		}
 		if !slices.ContainsFunc(alertCommands(t, rendered, "it's"), asksForEvents) {
 			t.Errorf("with %s, no command asks %s", api, want)

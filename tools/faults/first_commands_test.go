@@ -123,6 +123,17 @@ func hardToShow() []*scenario {
 			},
 			must: wentBack, may: gone, says: "revision 21.", shows: `, revision 1"|"Revision" : 1\n`,
 		},
+		{
+			name: "writes lost on a follower", fault: "a follower has lost its last revisions", cluster: three(),
+			exporters: twentyWrites,
+			inject:    func(r *rig) { etcdtest.OK(r, r.Member(r.follower()).DropRevisions(r.ctx, 5)) },
+			must:      []string{"EtcdMemberDataDiffers/critical"}, anyAlert: true, shows: `\[member_data_differs\]`,
+		},
+		{
+			name: "latency budget burnt", fault: "200 ms of latency between members, in each direction", cluster: proxied(3),
+			inject: func(r *rig) { etcdtest.OK(r, r.Delay(200*time.Millisecond)) }, unsent: 2 * time.Minute,
+			must: []string{"EtcdLatencySLOBurn/critical"}, anyAlert: true, shows: `\[(reads_slow|slow_network)\]`,
+		},
 	}
 	if runtime.GOOS != "linux" {
 		return all

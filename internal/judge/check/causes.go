@@ -130,6 +130,9 @@ func pingPeers(s *Situation, f Finding) []display.Step {
 	if f.Detail == NotConnected || f.Detail == NameUnresolved {
 		return reachThePeer(f)
 	}
+	if f.ExplainedBy != "" { // A ping also succeeds if the peer port is closed.
+		return nil
+	}
 
 	v := &s.Verdict
 	target := v.Leader.Leader
