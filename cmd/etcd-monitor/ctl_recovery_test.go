@@ -317,7 +317,7 @@ func TestRecoverFromBackup(t *testing.T) {
 			machines := []int{0, 1, 2}
 			if name := regexp.MustCompile(`machine of m(\d)`).FindStringSubmatch(step.text); name != nil {
 				machines = []int{int(name[1][0] - '1')}
-			} else if strings.HasPrefix(step.text, "Unpack") {
+			} else if strings.HasPrefix(step.text, "Unpack") || strings.HasPrefix(step.text, "Count") {
 				machines = machines[:1]
 			}
 			for _, i := range machines {
@@ -325,7 +325,7 @@ func TestRecoverFromBackup(t *testing.T) {
 					if strings.Contains(command, "etcdutl") && i > 0 {
 						s.run(0, "cp a* '"+s.machine(i)+"'")
 					}
-					s.run(i, command)
+					s.run(i, "export ETCDCTL_ENDPOINTS="+s.urls[0]+"\n"+command)
 				}
 			}
 		}

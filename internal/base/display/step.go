@@ -12,6 +12,9 @@ type Step struct {
 	Commands []string `json:"commands"`
 	// Released has the commands that our releases printed, if they may be wrong here. Scripts still expect them.
 	Released []string `json:"-"`
+	// Outline names the machine and what changes there, for the outline of a plan. It must not repeat
+	// the wording of Text, by which scripts find a step.
+	Outline string `json:"-"`
 }
 
 // Do returns a step with that text and these commands.

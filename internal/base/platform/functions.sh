@@ -7,6 +7,9 @@
 # process sees the same directory, because a container may have another one at that path. find refuses -execdir
 # if PATH has a relative entry.
 #
+# A path may contain any character. Functions print a directory with a slash at its end, because $(...) drops a final
+# newline, and take sizes from du's total, which does not repeat the path.
+#
 # A running etcd holds an empty file of 64 MB, 0.tmp or 1.tmp, as the next one of its write-ahead log, and removes it
 # when it stops (file_pipeline.go in etcd).
 
@@ -16,10 +19,11 @@ holds_member() {
 }
 
 is_unused() { # The database is not locked, and no process has a file of the data open.
-  dir=$(realpath -m "$1") || return 1
+  dir=$(realpath -mz "$1" | tr '\0' /) && [ -n "$dir" ] || return 1
+  pattern=$(printf %s "$dir" | sed 's/[][*?\\]/\\&/g')
   [ ! -e "$dir/member/snap/db" ] || flock -n "$dir/member/snap/db" true || return 1
-  [ -z "$(PATH=/usr/bin:/bin find /proc/[0-9]*/fd -lname "$dir/member/*" \
-    -execdir test "../root$dir" -ef "$dir" \; -print 2>/dev/null)" ]
+  [ -z "$(DIR=$dir PATH=/usr/bin:/bin find /proc/[0-9]*/fd -lname "${pattern}member/*" \
+    -execdir sh -c 'test "../root$DIR" -ef "$DIR"' \; -print 2>/dev/null)" ]
 }
 
 require_unused() { is_unused "$1" || fail 'The data is in use. Stop etcd first.'; }
@@ -88,20 +92,22 @@ is_idle_on_talos() {
   timeout 5 talosctl -n "$1" etcd status | grep -q "$2 .*etcdserver: no leader"
 }
 
-# Prints the path, or the nearest directory above it that exists.
+parent_of() { dirname -z "$1" | tr '\0' /; }
+
+# Prints the directory, or the nearest one above it that exists.
 existing_path() {
   if [ -e "$1" ]; then
-    printf '%s\n' "$1"
+    printf '%s/\n' "${1%/}"
   else
-    existing_path "$(dirname "$1")"
+    existing_path "$(parent_of "$1")"
   fi
 }
 
 free_bytes() { df -B1 --output=avail "$1" | tail -n 1 | tr -d ' '; }
 
-used_bytes() { if [ -e "$1" ]; then du -sB1 "$@" | cut -f 1; else echo 0; fi; }
+used_bytes() { if [ -e "$1" ]; then du -csB1 "$@" | tail -n 1 | cut -f 1; else echo 0; fi; }
 
-size_of() { du -sLB1 "$1" | cut -f 1; }
+size_of() { du -csLB1 "$1" | tail -n 1 | cut -f 1; }
 
 same_disk() { [ "$(stat -Lc %d "$1")" = "$(stat -Lc %d "$2")" ]; }
 
@@ -114,7 +120,7 @@ spare_bytes() { # etcd releases a spare log file when it stops.
 }
 
 size_to_move() { # The data takes room only if it leaves its mount.
-  if [ -e "$1/member" ] && [ "$(df --output=target "$1")" != "$(df --output=target "$(dirname "$1")")" ]; then
+  if [ -e "$1/member" ] && [ "$(df --output=target "$1")" != "$(df --output=target "$(parent_of "$1")")" ]; then
     echo $(($(used_bytes "$1/member") - $(spare_bytes "$1")))
   else
     echo 0
@@ -123,11 +129,11 @@ size_to_move() { # The data takes room only if it leaves its mount.
 
 require_room() { [ "$(free_bytes "$1")" -ge "$2" ] || fail "No room in $1: $2 bytes are needed, $(free_bytes "$1") are free."; }
 
-require_room_to_move() { [ ! -e "$1/member" ] || require_room "$(dirname "$1")" "$(size_to_move "$1")"; }
+require_room_to_move() { [ ! -e "$1/member" ] || require_room "$(parent_of "$1")" "$(size_to_move "$1")"; }
 
 require_room_around() { # Needs $2 bytes in the data directory $1, and $3 bytes beside it.
   own=$(existing_path "$1")
-  above=$(existing_path "$(dirname "$1")")
+  above=$(existing_path "$(parent_of "$1")")
   if same_disk "$own" "$above"; then
     require_room "$own" $(($2 + $3))
   else
@@ -137,7 +143,7 @@ require_room_around() { # Needs $2 bytes in the data directory $1, and $3 bytes 
 }
 
 require_room_to_replace() { # The old data moves out of $1, and $2 bytes take its place.
-  above=$(dirname "$1")
+  above=$(parent_of "$1")
   old=$(used_bytes "$1/member" --exclude='[01].tmp')
   [ "$(df --output=target "$1")" = "$(df --output=target "$above")" ] || require_room "$above" "$old"
   [ "$(stat -Lc %d "$1")" = "$(stat -Lc %d "$above")" ] || old=0 # It leaves this disk.
@@ -147,3 +153,20 @@ require_room_to_replace() { # The old data moves out of $1, and $2 bytes take it
 is_intact() { [ "$(head -c -32 "$1" | sha256sum)" = "$(tail -c 32 "$1" | od -vAn -tx1 | tr -d ' \n')  -" ]; }
 
 remove_on_failure() { copy=${1:?}; trap 'rm -rf "$copy"; exit 1' EXIT HUP INT TERM; }
+
+# Waits up to $1 seconds for the cluster, and counts its keys with the client that follows.
+read_back() {
+  deadline=$(($(date +%s) + $1))
+  shift
+  while command -v "$1" >/dev/null && [ "$(date +%s)" -lt "$deadline" ]; do
+    error=$("$@" get any-key 2>&1 >/dev/null </dev/null) && break
+    case $error in *'--user needs a password'* | *'etcdserver: user name is empty'*) break ;; esac
+    sleep 1
+  done
+  if ! "$@" get '' --prefix --count-only -w fields; then
+    echo 'The data could not be read back from here. Check it with your own client, or run: etcd-monitor diagnose' >&2
+    exit 0
+  fi
+  "$@" endpoint status --cluster >/dev/null ||
+    echo 'Warning: not all members respond at the client URLs in the member list. Run: etcd-monitor diagnose' >&2
+}

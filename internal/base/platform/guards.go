@@ -33,7 +33,7 @@ func RequireLogInPlace(s Site) []string {
 		return nil
 	}
 	return []string{display.Require("! ls "+quoted(s.WALDir)+"/*.wal >/dev/null 2>&1",
-		"First stop etcd, move its --wal-dir to member/wal in its data directory, and remove that flag.")}
+		"First stop etcd, move its --wal-dir to member/wal in its data directory, and remove "+Settings(s, "wal-dir")+".")}
 }
 
 // StopsInWords reports whether no command stops the member.
@@ -56,7 +56,8 @@ func (m Mark) Absent() string {
 
 // Unless returns the lines that run commands, except on a machine with the mark.
 func (m Mark) Unless(commands ...string) []string {
-	return append([]string{"[ ! -e " + quoted(string(m)) + " ] || exit 0"}, commands...)
+	skip := display.If("[ -e "+quoted(string(m))+" ]", "echo 'The step has succeeded: it has nothing to do on this machine.' >&2", "exit 0")
+	return append(skip, commands...)
 }
 
 // Present returns a command that fails unless the machine has the mark.

@@ -33,7 +33,8 @@ type ownInput struct {
 // own begins a new block wherever a step names other machines.
 func (s Site) own(step display.Step, in ownInput) (display.Step, bool) {
 	if len(step.Commands) == 1 && len(in.guard) == 0 {
-		return display.Do(step.Text, s.ownLines(step.Commands[0], in)...), true
+		step.Commands = s.ownLines(step.Commands[0], in)
+		return step, true
 	}
 
 	var commands, lines []string
@@ -58,7 +59,9 @@ func (s Site) own(step display.Step, in ownInput) (display.Step, bool) {
 		}
 	}
 	endBlock()
-	return display.Do(step.Text, commands...), step.Text != ""
+
+	step.Commands = commands
+	return step, step.Text != ""
 }
 
 // ownLines returns what a command of the table stands for.

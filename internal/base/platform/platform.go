@@ -60,6 +60,8 @@ type Platform struct {
 	Renew []string
 	// Configure says where flags belong.
 	Configure string
+	// form is that of the settings, if the platform determines it.
+	form Form
 
 	// These have a text only if the platform does that itself, and the steps for etcd would do harm.
 	Restore, Recover, Replace display.Step

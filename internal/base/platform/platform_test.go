@@ -169,3 +169,17 @@ func TestAnUnknownPlatformHasWordsInTextAndSystemdInJSON(t *testing.T) {
 		t.Errorf("%s, and as released %s", step, step.AsReleased())
 	}
 }
+
+func TestSettingsHaveTheFormOfTheHost(t *testing.T) {
+	for site, want := range map[Site]string{
+		{Name: Kubeadm}:                      "--wal-dir=a-b",
+		{Name: Debian}:                       "ETCD_WAL_DIR=a-b",
+		WithForm(Site{Name: Debian}, Flags):  "--wal-dir=a-b",
+		{Name: Debian, ConfigFile: "/e.yml"}: "wal-dir: a-b in /e.yml",
+		{Name: Systemd}:                      "--wal-dir=a-b (or instead ETCD_WAL_DIR=a-b if etcd uses variables, or keys if it has a --config-file)",
+	} {
+		if got := Settings(site, "wal-dir=a-b"); got != want {
+			t.Errorf("%+v: %s", site, got)
+		}
+	}
+}

@@ -42,9 +42,24 @@ func Script(commands ...string) []string {
 	}
 
 	if len(definitions) > 0 {
-		definitions = append(definitions, "# ---- The step begins here. ----")
+		definitions = []string{escapeNewlines(strings.Join(definitions, "\n")), "# ---- The step begins here. ----"}
 	}
-	return []string{display.Block(slices.Concat(definitions, lines)...)}
+	lines = append(lines, reportSuccess(commands))
+
+	body := strings.Join(slices.Concat(definitions, confine(lines)), "\n")
+	if strings.Contains(body, newline) {
+		body = defineNewline + "\n" + body
+	}
+	return []string{display.Block(enterBlock, body)}
+}
+
+// reportSuccess returns the last line of a step. It leaves the standard output to the commands, for scripts that parse it.
+func reportSuccess(commands []string) string {
+	message := "The step has succeeded."
+	if words, isLeft := strings.CutPrefix(commands[len(commands)-1], "# "); isLeft {
+		message = "The commands have succeeded. Finish the step by hand: " + words
+	}
+	return Call("echo", message) + " >&2"
 }
 
 // Call returns the command that calls a program, or a function of functions.sh, with literal arguments.

@@ -22,6 +22,8 @@ type Site struct {
 	WALDir string
 	// PlanID is that of the plan that is being printed, if any; see [Mark].
 	PlanID string
+
+	seenForm Form
 }
 
 // Hint belongs to steps that are printed for an unknown platform.
@@ -143,12 +145,12 @@ func (s Site) ForceNewCluster(answers string) []string {
 		// Type=simple counts as started before etcd has read the file.
 		file := quoted(s.ConfigFile)
 		remove := "sed -i --follow-symlinks /^force-new-cluster:/d " + file
-		force := "sed -i --follow-symlinks '$a force-new-cluster: true' " + file
+		force := `sed -i --follow-symlinks "\$a force-new-cluster: true" ` + file
 		return []string{remove, finally(remove, force, s.StartAndWait()[0], Await(answers))}
 	case p.Unit != "":
 		return []string{finally("systemctl unset-environment "+variable, "systemctl set-environment "+variable+"=true", s.StartAndWait()[0])}
 	}
-	return []string{"# Start etcd with --force-new-cluster, and see to it that the next start does not have this flag."}
+	return []string{"# Start etcd with --force-new-cluster, for one start only: set " + Settings(s, "force-new-cluster=true") + ", and remove it afterwards."}
 }
 
 // finally returns a command that runs undo after the others, also if they fail or are interrupted.
@@ -160,9 +162,11 @@ func finally(undo string, commands ...string) string {
 	return "(\n" + strings.Join(display.Indented(lines...), "\n") + "\n)"
 }
 
-// Await returns a command that repeats another until it succeeds, for at least a minute.
+// Await returns a command that repeats another until it succeeds, for at least a minute. It prints only the last
+// error, if it gives up. The command gets no input, because its questions would be hidden too.
 func Await(command string) string {
-	return "(for _ in $(seq 60); do " + command + " >/dev/null && exit; sleep 1; done; false)"
+	return "(for _ in $(seq 60); do error=$(" + command + ` 2>&1 >/dev/null </dev/null) && exit; sleep 1; done; ` +
+		`printf 'The wait has timed out. %s\n' "$error" >&2; false)`
 }
 
 // Restore returns how the platform restores a backup; ok is false if etcd's own commands do that.

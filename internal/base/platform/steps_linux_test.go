@@ -1,10 +1,13 @@
 package platform
 
 import (
+	"encoding/json"
 	"os"
 	"os/exec"
 	"strings"
 	"testing"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 )
 
 // A second reset would drop what was written since the first, and the step for the others would move the only data.
@@ -54,6 +57,74 @@ func TestAnOwnRestoreChecksRoomFirst(t *testing.T) {
 			if changed != fits || refused == fits {
 				t.Errorf("%s with %d bytes: %v\n%s", name, size, err, out)
 			}
+		}
+	}
+}
+
+// asJSON returns commands as a script gets them.
+func asJSON(t *testing.T, commands ...string) []string {
+	t.Helper()
+	text, err := json.Marshal(display.Do("", commands...))
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	var step display.Step
+	if err := json.Unmarshal(text, &step); err != nil {
+		t.Fatal(err)
+	}
+	return step.Commands
+}
+
+func TestCommandsInJSONChainWithOddPaths(t *testing.T) {
+	for _, name := range []string{"it's \"$a\" # b", "a\n7\tb\n", `[a]*\{}`, "\x1b'\n"} {
+		for _, shell := range []string{"sh", "bash"} {
+			dir := t.TempDir() + "/" + name + "/" + name
+			if err := os.MkdirAll(dir+"/member", 0o700); err != nil {
+				t.Fatal(err)
+			}
+
+			room := []string{
+				Call("require_room_to_replace", dir, "1"),
+				Call("require_room_around", dir, "1") + ` "$(` + Call("size_of", dir) + `)"`,
+			}
+			chain := strings.Join(asJSON(t, Script(MoveAside(dir, room...)...)[0], Script("cat")[0],
+				Call("test ! -e", dir+"/member"), "false || echo chained"), " && ")
+			if strings.Contains(chain, "\n") {
+				t.Fatalf("this is not one line: %s", chain)
+			}
+
+			for _, c := range []struct{ before, want string }{
+				{before: `exec 5>"$0/member/open"; `, want: "The data is in use. Stop etcd first.\n"},
+				{want: "The step has succeeded.\nanswer\nThe step has succeeded.\nchained\n"},
+			} {
+				cmd := exec.CommandContext(t.Context(), shell, "-c", c.before+chain, dir)
+				cmd.Stdin = strings.NewReader("answer\n")
+				if out, err := cmd.CombinedOutput(); string(out) != c.want || (err == nil) != (c.before == "") {
+					t.Errorf("%q in %s: %v\n%s", name, shell, err, out)
+				}
+			}
+		}
+	}
+}
+
+func TestAWaitPrintsOnlyItsLastError(t *testing.T) {
+	for attempts, want := range map[string]string{"3": "", "99": "The wait has timed out. error 60\n"} {
+		const standIns = `n=1; sleep() { n=$((n + 1)); }; try() { echo "error $n" >&2; [ $n = $1 ]; }; `
+		out, err := exec.CommandContext(t.Context(), "sh", "-ec", standIns+Await("try "+attempts)).CombinedOutput()
+		if string(out) != want || (err == nil) != (want == "") {
+			t.Errorf("%s attempts: %v\n%s", attempts, err, out)
+		}
+	}
+}
+
+func TestReadingBackNeverFails(t *testing.T) {
+	for client, reads := range map[string]bool{"true": true, "false": false, "./absent": false} {
+		out, err := exec.CommandContext(t.Context(), "sh", "-c", ReadBack(client).At(Site{}).Commands[0]).CombinedOutput()
+
+		succeeded, gaveUp := strings.Contains(string(out), "succeeded"), strings.Contains(string(out), "could not be read")
+		if err != nil || succeeded != reads || gaveUp == reads {
+			t.Errorf("%s: %v\n%s", client, err, out)
 		}
 	}
 }

@@ -50,7 +50,7 @@ var table = []Platform{
 	underSystemd(Platform{
 		Name: Debian, Title: "Debian's package", WasRun: true, DataDir: "/var/lib/etcd/default",
 		Recognised: "the package's unit, which reads /etc/default/etcd", sign: regexp.MustCompile(`^/var/lib/etcd/default(/|$)`),
-		Configure: "Flags are variables in /etc/default/etcd.",
+		Configure: "Flags are variables in /etc/default/etcd.", form: Variables,
 	}),
 	underKubelet(Platform{
 		Name: Kubeadm, Title: "kubeadm", WasRun: true, Manifest: usualManifest, DataDir: UsualDataDir,
@@ -60,6 +60,7 @@ var table = []Platform{
 		Log:        []string{"etcd-monitor explain /var/log/pods/kube-system_etcd-*/etcd/*.log"},
 		Renew:      []string{"kubeadm certs renew all"},
 		Configure:  "Flags are in the manifest. Also add them to etcd's extraArgs in the kubeadm-config ConfigMap so that an upgrade keeps them.",
+		form:       Flags,
 	}),
 	underKubelet(Platform{
 		Name: StaticPod, Title: "a static pod", WasRun: true, Manifest: usualManifest, DataDir: UsualDataDir,
@@ -72,12 +73,14 @@ var table = []Platform{
 		Recognised: "a unit that reads /etc/etcd.env, with certificates in /etc/ssl/etcd/ssl",
 		sign:       regexp.MustCompile(`^/etc/ssl/etcd/ssl/(admin|member)-`),
 		Configure:  "Ansible overwrites the unit's environment file, so also set flags in the inventory, for example in etcd_extra_vars.",
+		form:       Variables,
 	}),
 	{
 		Name: KOps, Title: "kOps", sign: regexp.MustCompile(`/etcd-manager-(main|events)/|^/var/log/etcd-events\.log`),
 		Status: []string{"crictl ps -a --name etcd-manager"}, Log: []string{"etcd-monitor explain /var/log/etcd.log"},
 		Stop: []string{"# Stop etcd-manager, which runs etcd."}, Start: []string{"# Start etcd-manager, which runs etcd."},
 		Configure: "Flags are variables under manager.env in the etcdClusters entry. Update the cluster and roll the control plane.",
+		form:      Variables,
 		Restore:   kopsRestore, Recover: kopsRestore,
 		Replace: display.Do("etcd-manager adds and removes members: replace the machine, and do not change the member list yourself."),
 	},
@@ -118,11 +121,13 @@ var table = []Platform{
 		Status: []string{"talosctl -n NODE service etcd"}, Log: []string{"talosctl -n NODE logs etcd | etcd-monitor explain"},
 		Stop: []string{"# Talos has no shell, and stops etcd only with its node."}, Start: []string{"talosctl -n NODE reboot"},
 		Configure: "Flags are etcd's extraArgs in the machine configuration. Reboot the nodes one at a time.",
-		Restore: display.Do("Reset every control-plane node, which erases all of its /var, including local volumes. "+
-			"When the etcd service is Preparing on all nodes, restore on one of them:",
+		Restore: outlined("all control-plane nodes: erases /var; one of them then restores the backup",
+			"Reset every control-plane node, which erases all of its /var, including local volumes. "+
+				"When the etcd service is Preparing on all nodes, restore on one of them:",
 			"etcd-monitor ctl snapshot status {file}", talosReset, "talosctl -n NODE service etcd", "talosctl -n ONE_NODE bootstrap --recover-from={file}"),
-		Recover: display.Do("Copy the database of a surviving member. Reset every control-plane node, which erases all of its /var, "+
-			"including local volumes. When the etcd service is Preparing on all nodes, restore on one of them:",
+		Recover: outlined("all control-plane nodes: erases /var; one of them then restores a copy of the surviving database",
+			"Copy the database of a surviving member. Reset every control-plane node, which erases all of its /var, "+
+				"including local volumes. When the etcd service is Preparing on all nodes, restore on one of them:",
 			roomHere, "talosctl -n NODE cp /var/lib/etcd/member/snap/db .", talosReset,
 			"talosctl -n ONE_NODE bootstrap --recover-from=db --recover-skip-hash-check"),
 		Replace: display.Do("Remove the member and reset its node, which erases all of the node's /var. The member then joins as a learner:",
@@ -134,9 +139,11 @@ var table = []Platform{
 		sign:       regexp.MustCompile(`^/etc/kubernetes/static-pod-(certs|resources)/|openshift-etcd`),
 		Log:        []string{"etcd-monitor explain /var/log/pods/openshift-etcd_etcd-*/etcd/*.log"},
 		Configure:  "The etcd operator writes the manifest. You can change only the settings that oc edit etcd cluster offers.",
-		Restore: display.Do(`Follow "Restoring to a previous cluster state" in OpenShift's manual. You need both files from cluster-backup.sh, `+
-			"for the same cluster and patch release, in one directory:", roomInstead, "sudo -E /usr/local/bin/cluster-restore.sh DIR"),
-		Recover: display.Do("Before 4.18, restore a backup. On 4.18 and later, run this on the node with the latest data:",
+		Restore: outlined("one control-plane node: replaces the cluster's data with the backup",
+			`Follow "Restoring to a previous cluster state" in OpenShift's manual. You need both files from cluster-backup.sh, `+
+				"for the same cluster and patch release, in one directory:", roomInstead, "sudo -E /usr/local/bin/cluster-restore.sh DIR"),
+		Recover: outlined("the surviving node: starts a new cluster from its data",
+			"Before 4.18, restore a backup. On 4.18 and later, run this on the node with the latest data:",
 			"sudo -E /usr/local/bin/quorum-restore.sh"),
 		Replace: display.Do(`Follow "Replacing an unhealthy etcd member" in OpenShift's manual.`),
 	}),
@@ -160,14 +167,22 @@ var byKubelet = []string{"# If the kubelet runs, it starts etcd by itself: at on
 const talosReset = "talosctl -n NODE reset --graceful=false --reboot --system-labels-to-wipe=EPHEMERAL"
 
 var (
-	kopsRestore = display.Do("etcd-manager restores only its own backups. Do this for main and for events, restart its containers on all "+
-		"control-plane nodes, and delete the keys of former API servers under /registry/masterleases/:",
+	kopsRestore = outlined("all control-plane nodes: etcd-manager replaces the data with one of its backups",
+		"etcd-manager restores only its own backups. Do this for main and for events, restart its containers on all "+
+			"control-plane nodes, and delete the keys of former API servers under /registry/masterleases/:",
 		"etcd-manager-ctl --backup-store=s3://BUCKET/CLUSTER/backups/etcd/main list-backups",
 		"etcd-manager-ctl --backup-store=s3://BUCKET/CLUSTER/backups/etcd/main restore-backup NAME")
-	rke1Restore = display.Do("Restore a backup from /opt/rke/etcd-snapshots:", "rke etcd snapshot-restore --name NAME")
-	k0sRestore  = display.Do("k0s restores only archives created by k0s backup. Run this on a controller without data, start it, "+
-		"and join the others as new controllers:", roomBeside, "k0s restore ARCHIVE")
+	rke1Restore = outlined("all etcd nodes: rke replaces the data with one of its backups",
+		"Restore a backup from /opt/rke/etcd-snapshots:", "rke etcd snapshot-restore --name NAME")
+	k0sRestore = outlined("one controller: gets the data of a k0s archive; the others join it anew",
+		"k0s restores only archives created by k0s backup. Run this on a controller without data, start it, "+
+			"and join the others as new controllers:", roomBeside, "k0s restore ARCHIVE")
 )
+
+// outlined returns a step that appears in the outline of a plan.
+func outlined(outline, text string, commands ...string) display.Step {
+	return display.Step{Outline: outline, Text: text, Commands: commands}
+}
 
 // underSystemd completes a platform whose etcd starts and stops with a unit.
 func underSystemd(p Platform) Platform {
@@ -203,7 +218,8 @@ func rancher(own Platform) Platform {
 
 	reset := func(text, flags string, checks ...string) display.Step {
 		command := strings.TrimSpace(name + " server{root} --cluster-reset " + flags)
-		return display.Do(text, slices.Concat(
+		const outline = "all servers: stops them, resets the cluster on one, moves the others' data aside, starts them"
+		return outlined(outline, text, slices.Concat(
 			[]string{"# On every server:"}, checks, p.Stop,
 			[]string{"# On one, whose configuration must not have the key server:"}, checks, []string{command, done, "systemctl start {unit}"},
 			[]string{"# On the others:", once, moveDB, done, "systemctl start {unit}"},

@@ -66,6 +66,7 @@ func (q *repairQuorum) run(ctx context.Context, site platform.Site, stdout, stde
 			return err
 		}
 		restore.Guard = r.Restore.Guard
+		restore.Ctl = r.Restore.Ctl
 
 		steps, err := restore.Steps()
 		if err != nil {
@@ -79,9 +80,9 @@ func (q *repairQuorum) run(ctx context.Context, site platform.Site, stdout, stde
 	}
 
 	if q.target.output == "json" {
-		err = printJSON(stdout, r)
+		err = printJSON(stdout, forScripts(r))
 	} else {
-		_, err = io.WriteString(stdout, formatSteps(formatRecovery(&r), site, r.SiteSteps))
+		_, err = io.WriteString(stdout, formatSteps(r.LostOutline, formatRecovery(&r), site, r.SiteSteps))
 	}
 	if len(r.Refusals) > 0 {
 		return errors.Join(err, errors.New(strings.Join(r.Refusals, "; ")))
@@ -157,6 +158,17 @@ func (q *repairQuorum) command(ctl string) string {
 		add("--initial-cluster", q.initial)
 	}
 	return strings.Join(words, " ")
+}
+
+// forScripts returns the recovery with each command on one line. A [display.Step] sees to that itself.
+func forScripts(r recovery.Recovery) recovery.Recovery {
+	r.Choices = display.OneLineEach(r.Choices)
+	r.Steps = slices.Clone(r.Steps)
+	for i, step := range r.Steps {
+		r.Steps[i].Commands = display.OneLineEach(step.Commands)
+		r.Steps[i].Kubeadm = display.OneLineEach(step.Kubeadm)
+	}
+	return r
 }
 
 func formatRecovery(r *recovery.Recovery) string {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/alecthomas/kingpin/v2"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops/snapshot"
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
@@ -71,10 +72,11 @@ func (s *snapshotRestore) run(ctx context.Context, site platform.Site, stdout, s
 		}
 		byMember := map[string]string{}
 		for i, m := range r.Members {
-			byMember[m.Name] = commands[i]
+			command := commands[i]
 			if r.Unpack != "" {
-				byMember[m.Name] = r.Unpack + " && " + commands[i]
+				command = r.Unpack + " && " + command
 			}
+			byMember[m.Name] = display.OneLine(command)
 		}
 		return json.NewEncoder(stdout).Encode(byMember)
 	}
@@ -85,7 +87,7 @@ func (s *snapshotRestore) run(ctx context.Context, site platform.Site, stdout, s
 	}
 	const summary = "# Nothing was restored yet: these are the commands for it. Everything that was written after the backup will be lost. " +
 		"To replace one member of a working cluster, use ctl member replace instead.\n"
-	_, err = io.WriteString(stdout, formatSteps(summary, site, steps))
+	_, err = io.WriteString(stdout, formatSteps("all writes later than the backup "+s.file, summary, site, steps))
 	return err
 }
 

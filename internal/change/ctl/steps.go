@@ -15,10 +15,10 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
-	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops/snapshot"
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/local"
+	"github.com/etcd-monitor/etcd-monitor/internal/host"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 )
 
@@ -74,7 +74,7 @@ func parseInitialCluster(list string) (members []backup.Member, err error) {
 }
 
 // stepsAt returns the steps with the commands for a site.
-func stepsAt(site platform.Site, steps []ops.ManualStep) (placed []display.Step) {
+func stepsAt(site platform.Site, steps []platform.ManualStep) (placed []display.Step) {
 	for _, s := range steps {
 		placed = append(placed, s.At(site))
 	}
@@ -99,22 +99,14 @@ func restoreAt(site platform.Site, r snapshot.Restore) ([]display.Step, error) {
 // allowComments comes before the first comment, which an interactive zsh would otherwise run.
 const allowComments = `[ -z "${ZSH_VERSION-}" ] || setopt interactive_comments`
 
-// formatSteps returns the steps below a summary, so that a shell ignores whatever is not a command.
-func formatSteps(summary string, site platform.Site, steps []display.Step) string {
+// formatSteps returns the steps below their outline and a summary, so that a shell ignores whatever is not a command.
+func formatSteps(lost, summary string, site platform.Site, steps []display.Step) string {
 	if len(steps) == 0 {
 		return summary
 	}
 
 	var b strings.Builder
-	b.WriteString(allowComments + "\n" + summary + "\n")
-	if site.Known() {
-		b.WriteString(comment("These steps are for " + site.Title() + "."))
-	}
-	if caveat := site.Caveat(); caveat != "" {
-		b.WriteString(comment(caveat))
-	}
-	b.WriteString(comment("If etcd runs with --wal-dir, first stop it, move that log to member/wal in its data directory, and remove the flag.\n" +
-		"Run each step as root, on the machines that it names. After a command has failed, the rest does nothing."))
+	b.WriteString(allowComments + "\n" + formatOutline(lost, steps) + "\n" + summary + "\n" + formatPreparation(site))
 
 	follows := false
 	for i, s := range steps {
@@ -134,6 +126,38 @@ func formatSteps(summary string, site platform.Site, steps []display.Step) strin
 		}
 	}
 	return b.String()
+}
+
+// formatOutline returns what is lost, and one line for each step. No line looks like the heading of a step,
+// at which scripts split a plan.
+func formatOutline(lost string, steps []display.Step) string {
+	lines := []string{"Outline", "  Lost: " + lost}
+	for i, s := range steps {
+		lines = append(lines, fmt.Sprintf("  Step %d, %s", i+1, s.Outline))
+	}
+
+	var b strings.Builder
+	for _, line := range lines {
+		b.WriteString(comment(strings.ReplaceAll(line, "\n", `\n`)))
+	}
+	return b.String()
+}
+
+// formatPreparation returns what an operator must know before the first step.
+func formatPreparation(site platform.Site) string {
+	var lines []string
+	if site.Known() {
+		lines = append(lines, "These steps are for "+site.Title()+".")
+	}
+
+	addresses := platform.Settings(site, "listen-peer-urls", "listen-client-urls", "initial-advertise-peer-urls", "advertise-client-urls")
+	lines = append(lines,
+		site.Caveat(),
+		"If etcd runs with "+platform.Settings(site, "wal-dir")+", first stop it, move that log to member/wal in its data directory, and remove the setting.",
+		"If a member has a new address, first update its certificates and "+addresses+".",
+		"Run each step as root, on the machines that it names. After a command has failed, the rest does nothing.",
+		"Use sudo -i to become root: sudo before a step does not work. If you gave relative paths, then change back to this directory.")
+	return comment(strings.Join(lines, "\n"))
 }
 
 // newPlanID returns what tells the steps that are printed now from earlier ones.
@@ -172,10 +196,29 @@ func siteOfDirectory(ctx context.Context, dataDir string) (site platform.Site, f
 			continue
 		}
 		if !found || m.Wanted {
-			site, found = m.Site, true
+			site, found = platform.WithForm(m.Site, formOf(m.Settings)), true
 		}
 	}
 	return site, found
+}
+
+// formOf returns the form that all settings of a member have. It is unknown if they are mixed.
+func formOf(settings host.Settings) platform.Form {
+	if _, fromFile := settings.ConfigFile(); fromFile {
+		return platform.Keys
+	}
+
+	uses := func(wanted host.Form) bool {
+		return slices.ContainsFunc(settings.All, func(s host.Setting) bool { return s.Form == wanted })
+	}
+	switch flags, variables := uses(host.Flag), uses(host.Variable); {
+	case settings.Partial, flags == variables:
+		return platform.UnknownForm
+	case flags:
+		return platform.Flags
+	default:
+		return platform.Variables
+	}
 }
 
 // resolved returns the absolute path of a directory, and follows its links if it exists.

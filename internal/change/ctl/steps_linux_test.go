@@ -17,7 +17,7 @@ import (
 func TestStepsCanBePasted(t *testing.T) {
 	const name, unprintable = "it's $HOME!!\nSTEP\n`b`", "\x1b'; echo c"
 	record := func(text string) string { return platform.Call("printf", "%s,", text) + " >> log" }
-	text := formatSteps(comment("A member's (data); exit"), platform.Site{}, []display.Step{
+	text := formatSteps("a\nexit", comment("A member's (data); exit"), platform.Site{}, []display.Step{
 		display.Do("It's first.", record(name)),
 		display.Do("Only in words.", "# Stop etcd."),
 		display.Do("Another name.", record(unprintable)),

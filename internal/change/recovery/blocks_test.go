@@ -1,7 +1,10 @@
 package recovery
 
 import (
+	"cmp"
+	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
@@ -14,7 +17,8 @@ import (
 
 // stepsOn returns the steps of each kind of recovery.
 func stepsOn(t *testing.T, site platform.Site) []display.Step {
-	on := func(r *Request) { r.Site = site }
+	dataDir := cmp.Or(site.DataDir, "/var/lib/it's etcd")
+	on := func(r *Request) { r.Site, r.DataDir = site, dataDir }
 	replays := func(r *Request) {
 		r.Files[0].replay = &host.Replay{LastLog: "0.wal", SHA256: "ab", DropsDatabase: true, Backup: "b.db", Record: []byte{1}}
 	}
@@ -26,7 +30,7 @@ func stepsOn(t *testing.T, site platform.Site) []display.Step {
 
 	wanted := Plan(given(on, saved(50))).Restore
 	restore := snapshot.Restore{
-		File: "b.db", Unpack: "gzip -dc b.gz > b.db", CopyTo: "/srv", DataDir: "/var/lib/it's etcd",
+		File: "b.db", Unpack: "gzip -dc b.gz > b.db", CopyTo: "copies", DataDir: dataDir,
 		Members: wanted.Members, Guard: wanted.Guard, Token: "t", PlanID: "1", Bump: true,
 	}
 	if own := restore.OwnSteps(site, "/b.db"); own != nil {
@@ -52,4 +56,20 @@ func TestBlocksPassShellcheck(t *testing.T) {
 	}
 
 	shelltest.Check(t, steps)
+}
+
+func TestEveryStepIsOutlined(t *testing.T) {
+	for _, name := range append(platform.Names(), "") {
+		steps := stepsOn(t, platform.Site{Name: platform.Name(name)})
+		for _, step := range steps {
+			if _, change, _ := strings.Cut(step.Outline, ": "); strings.Contains(step.Text, change) {
+				t.Errorf("%s: %q does not outline %q in other words", name, step.Outline, step.Text)
+			}
+		}
+
+		// stepsOn returns four plans.
+		if reads := strings.Count(fmt.Sprint(steps), "Count the keys"); reads != 4 {
+			t.Errorf("%s: %d plans read the data back", name, reads)
+		}
+	}
 }

@@ -60,7 +60,7 @@ func TestARemoteRecoveryNeedsProof(t *testing.T) {
 		}
 
 		steps := Plan(request).SiteSteps
-		cmd := exec.CommandContext(t.Context(), "sh", "-c", steps[len(steps)-1].Commands[0])
+		cmd := exec.CommandContext(t.Context(), "sh", "-c", steps[len(steps)-2].Commands[0])
 		cmd.Env = append(strings.Fields(c.states), "PATH="+bin+":"+os.Getenv("PATH"))
 		out, err := cmd.CombinedOutput()
 		if !strings.Contains(string(out), c.want) || (err == nil) != (c.want == goesOn) {

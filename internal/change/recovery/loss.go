@@ -42,6 +42,19 @@ func (p *planner) describeLoss() {
 	}
 
 	p.Lost = strings.Join(slices.DeleteFunc(lines, func(line string) bool { return line == "" }), "\n")
+	p.LostOutline = p.outlineLoss()
+}
+
+func (p *planner) outlineLoss() string {
+	if p.losesNothing() {
+		return "no acknowledged write, if the given directories are current"
+	}
+
+	text := fmt.Sprintf("all writes later than %s of %v", p.chosen.end(), p.chosen)
+	if len(p.LostKeys) > 0 {
+		text += ", to at least " + display.Count(len(p.LostKeys), "key")
+	}
+	return text
 }
 
 func (p *planner) bound() string {

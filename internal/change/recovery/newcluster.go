@@ -1,26 +1,28 @@
 package recovery
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
-	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops/snapshot"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 )
 
 // startAsUsual adds the steps for a member that is a cluster of its own already.
-func (p *planner) startAsUsual(check ops.ManualStep) {
+func (p *planner) startAsUsual(check platform.ManualStep) {
 	note, place := p.prepare()
 	text := "On " + p.chosen.Member + ", keep a copy of the data, and start etcd as usual: it is the only voting member. " +
 		"Do not use --force-new-cluster, which can drop the last writes in its log." + note
-	p.Steps = append(p.Steps, p.onSurvivor(text, place, platform.Site.StartAndWait), check)
+	p.Steps = append(p.Steps, p.onSurvivor("copies the data, starts etcd normally", text, place, platform.Site.StartAndWait), check)
 }
 
 // forceNewCluster adds the steps that start the chosen member from its log.
-func (p *planner) forceNewCluster(check ops.ManualStep) {
+func (p *planner) forceNewCluster(check platform.ManualStep) {
 	note, place := p.prepare()
 	text := "On " + p.chosen.Member + ", keep a copy of the data. " +
 		"Then start etcd once with --force-new-cluster, so that the member forms a cluster of its own." + note +
@@ -31,11 +33,11 @@ func (p *planner) forceNewCluster(check ops.ManualStep) {
 	// The second test is for a machine without etcd-monitor.
 	answers := "{ " + check.Commands[0] + ` || [ "$(own_state)" = has-leader ]; }`
 	start := func(site platform.Site) []string { return site.ForceNewCluster(answers) }
-	p.Steps = append(p.Steps, p.onSurvivor(text, place, start), check)
+	p.Steps = append(p.Steps, p.onSurvivor("copies the data, forces a new cluster of one member", text, place, start), check)
 }
 
 // restoreNewCluster adds the steps that start the chosen member from its database.
-func (p *planner) restoreNewCluster(self backup.Member, check ops.ManualStep) {
+func (p *planner) restoreNewCluster(self backup.Member, check platform.ManualStep) {
 	s := p.chosen
 	why := "the database is ahead of the log, so etcd before 3.5.22 and 3.6.1 would skip new writes, " +
 		"and give other data to the members that join"
@@ -51,33 +53,60 @@ func (p *planner) restoreNewCluster(self backup.Member, check ops.ManualStep) {
 	text := "On " + s.Member + ", restore the member's own database. It then forms a cluster of its own with new IDs, " +
 		"and the old data stays beside the data directory. Do not use --force-new-cluster: " + why + ". " + snapshot.WhereEtcdutlIs + note
 
-	p.Steps = append(p.Steps, p.onSurvivor(text, append(place, restore.Replacing(self)...), platform.Site.StartAndWait), check)
+	const does = "moves the data aside, starts a new cluster from its database"
+	p.Steps = append(p.Steps, p.onSurvivor(does, text, append(place, restore.Replacing(self)...), platform.Site.StartAndWait), check)
 }
 
 // onOthers returns the step that keeps all members but the chosen one from running with their old data.
-func (p *planner) onOthers() ops.ManualStep {
+func (p *planner) onOthers() platform.ManualStep {
 	name := p.chosen.Member
+	outline := p.otherMachines() + ": stops etcd, moves the data aside"
 	text := "On every other machine of the cluster than that of " + name + ", and NOT on that one, stop etcd and move any data away. " +
 		"Lost machines must never start etcd again with their old data."
 	isOther := display.Require("! "+p.hasChosenData(), "This is the machine of "+name+". Run this step only on the others.")
 	hasRoom := platform.Call("require_room_to_move", p.DataDir)
 
-	return ops.OnPlatform(text, func(site platform.Site) []string {
+	return platform.Manual(outline, text, func(site platform.Site) []string {
 		return slices.Concat(platform.RequireLogInPlace(site), []string{p.mark().Absent(), isOther, hasRoom}, p.memberGuard(site), site.Stop(),
 			platform.MoveAside(p.DataDir), []string{p.mark().Set()})
 	})
 }
 
+// otherMachines names the machines of [planner.onOthers]. The member list may be old, so it serves only as an example.
+func (p *planner) otherMachines() string {
+	var names []string
+	for _, m := range p.members() {
+		if m.ID != p.chosen.id {
+			names = append(names, cmp.Or(cluster.SafeLabel(m.Name), m.ID.String()))
+		}
+	}
+	slices.Sort(names)
+
+	text := "all except " + p.chosen.Member
+	if len(names) > 0 {
+		text += " (" + strings.Join(names, ", ") + ")"
+	}
+	return text
+}
+
 // onSurvivor returns a step that stops the chosen member, changes its data, and starts it. It runs only once, and only
-// where that data is: anywhere else, it would start a second cluster, with older data or none.
-func (p *planner) onSurvivor(text string, change []string, start func(platform.Site) []string) ops.ManualStep {
+// where that data is: anywhere else, it would start a second cluster, with older data or none. does is its part of the outline.
+func (p *planner) onSurvivor(does, text string, change []string, start func(platform.Site) []string) platform.ManualStep {
+	if p.chosen.replay != nil {
+		does += " (after a repair of the data)"
+	}
+	if p.comparedElsewhere() {
+		does = "puts " + p.chosen.Name + " in place, " + does
+	}
+	outline := p.chosen.Member + ": stops etcd, " + does
+
 	isHere := p.hasChosenData()
 	if p.comparedElsewhere() {
 		isHere = "[ -e " + display.ShellQuote(p.chosen.dir.Path) + " ] || " + isHere
 	}
 	isHere = display.Require(isHere, "The data of "+p.chosen.Member+" is not here. Check the machine, and --member-data-dir.")
 
-	return ops.OnPlatform(text, func(site platform.Site) []string {
+	return platform.Manual(outline, text, func(site platform.Site) []string {
 		return slices.Concat(platform.RequireLogInPlace(site), []string{p.mark().Absent(), isHere}, p.survivorRoom(), p.survivorGuard(site), site.Stop(),
 			[]string{platform.Call("require_unused", p.DataDir)}, change, []string{p.mark().Set()}, start(site))
 	})

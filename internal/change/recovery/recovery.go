@@ -44,9 +44,11 @@ type Recovery struct {
 	Sources   []*Source  `json:"sources"`   // most advanced first
 	Survivors []Survivor `json:"survivors"` // most advanced first
 	Lost      string     `json:"lost"`      // what is lost with the chosen source, in lines
+	// LostOutline is the gist of Lost, in one line.
+	LostOutline string `json:"-"`
 	// LostKeys are the keys of the writes that are lost although a log has them.
-	LostKeys []string         `json:"lost_keys"`
-	Steps    []ops.ManualStep `json:"steps"`
+	LostKeys []string              `json:"lost_keys"`
+	Steps    []platform.ManualStep `json:"steps"`
 	// SiteSteps are the steps for the platform of the request.
 	SiteSteps []display.Step `json:"platform_steps,omitempty"`
 
@@ -60,6 +62,8 @@ type Restore struct {
 	Members []backup.Member
 	// Guard returns the commands that must succeed before a step stops a member.
 	Guard func(platform.Site) []string
+	// Ctl is the start of a command line for the restored cluster; "" if its address is unknown.
+	Ctl string
 }
 
 // Survivor is a member that still has intact data, whether it is running or not.
@@ -88,7 +92,7 @@ type planner struct {
 func Plan(r Request) Recovery {
 	p := planner{Request: r, Recovery: Recovery{
 		Cluster: r.Facts.Cluster, Sources: append([]*Source{}, slices.Concat(running(&r.Facts), r.Files)...),
-		Refusals: []string{}, Choices: []string{}, LostKeys: []string{}, Steps: []ops.ManualStep{},
+		Refusals: []string{}, Choices: []string{}, LostKeys: []string{}, Steps: []platform.ManualStep{},
 	}}
 	p.assumeRepairs()
 	rank(p.Sources)
@@ -98,7 +102,7 @@ func Plan(r Request) Recovery {
 	for _, stage := range []func(){p.checkCluster, p.choose, p.compare, p.preferUsualStart, p.addSteps} {
 		stage()
 		if len(p.Refusals) > 0 {
-			p.Steps, p.SiteSteps = []ops.ManualStep{}, nil
+			p.Steps, p.SiteSteps = []platform.ManualStep{}, nil
 			return p.Recovery
 		}
 	}
@@ -106,6 +110,9 @@ func Plan(r Request) Recovery {
 	p.chosen.Chosen = true
 	if p.Lost == "" {
 		p.describeLoss()
+	}
+	if len(p.doubts) > 0 {
+		p.LostOutline += "; read the warnings below"
 	}
 	return p.Recovery
 }

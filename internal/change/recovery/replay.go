@@ -8,7 +8,6 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
-	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
@@ -99,6 +98,7 @@ func (p *planner) toReplay() (sources []*Source) {
 
 // replayInPlace is the plan that keeps the cluster with all its members.
 func (p *planner) replayInPlace() {
+	p.LostOutline = "no acknowledged write, and no member"
 	p.Lost = "Nothing that was acknowledged, and no member: etcd can replay its write-ahead log."
 	for _, s := range p.toReplay() {
 		p.Lost += fmt.Sprintf("\nUntil it is repaired, etcd cannot start from %v: %s.", s, s.Damage)
@@ -109,15 +109,19 @@ func (p *planner) replayInPlace() {
 	}
 
 	if _, others := p.voters(func(s *Source) bool { return slices.Contains(p.toReplay(), s) }); len(others) > 0 {
-		p.Steps = append(p.Steps, ops.OnPlatform("On "+english.WordSeries(others, "and")+", start etcd as usual, unless it runs. "+
+		names := english.WordSeries(others, "and")
+		p.Steps = append(p.Steps, platform.Manual(names+": starts etcd", "On "+names+", start etcd as usual, unless it runs. "+
 			"Replace a member that has lost its data only when the cluster has a quorum.", platform.Site.Resume))
 	}
 
+	p.step("you: print another plan if the addresses have changed",
+		"Only if the members cannot run at their old peer addresses, create a new cluster: "+
+			"run this command again with --use="+display.ShellQuote(p.choice(p.chosen)))
+
 	endpoints, note := p.endpointsOf(cluster.Listed(p.members(), p.chosen.id))
-	count := p.Facts.Ctl(endpoints) + ` get "" --prefix --count-only -w fields`
-	p.step("Count the keys. Keep the copy beside the data directory until you know that all are there."+note, platform.Await(count), count)
-	p.step("Only if the members cannot run at their old peer addresses, create a new cluster: " +
-		"run this command again with --use=" + display.ShellQuote(p.choice(p.chosen)))
+	count := platform.ReadBack(p.Facts.Ctl(endpoints))
+	count.Text += note
+	p.Steps = append(p.Steps, count)
 
 	for _, step := range p.Steps {
 		p.SiteSteps = append(p.SiteSteps, step.At(p.Site))
@@ -125,13 +129,14 @@ func (p *planner) replayInPlace() {
 }
 
 // replayOn returns the step that repairs a member on its machine, and starts it as usual.
-func (p *planner) replayOn(s *Source) ops.ManualStep {
+func (p *planner) replayOn(s *Source) platform.ManualStep {
+	outline := s.Member + ": stops etcd, copies and repairs the data, starts etcd"
 	text := fmt.Sprintf("On %s, repair the data and start etcd as usual. %v", s.Member, s.replay)
 	if s.dir.Path != p.DataDir+"/member" {
 		text += fmt.Sprintf(" They need the original of %v, or that copy, in %s.", s, p.DataDir)
 	}
 
-	return ops.OnPlatform(text, func(site platform.Site) []string {
+	return platform.Manual(outline, text, func(site platform.Site) []string {
 		site.DataDir, site.WALDir = p.DataDir, p.Site.WALDir
 		return host.ReplayLines(s.replay, site, p.memberGuard(site))
 	})
@@ -140,15 +145,16 @@ func (p *planner) replayOn(s *Source) ops.ManualStep {
 // adviseReplay names the replays that the steps for a new cluster make, or that could take their place.
 func (p *planner) adviseReplay() {
 	for _, s := range p.kin {
+		outline := "you: consider replaying the log of " + s.Member + " instead, which keeps more"
 		switch {
 		case s.packed != nil:
-			p.step(fmt.Sprintf("First unpack %v, and run this command again with that file: "+
+			p.step(outline, fmt.Sprintf("First unpack %v, and run this command again with that file: "+
 				"etcd can replay the log in %v onto it, which keeps the later writes.", s.packed, s))
 		case s.repaired != nil && s.Role == Learner && s.dir.Log.Commit > *p.chosen.Index:
-			p.step(fmt.Sprintf("The log in %v has later writes, which etcd can replay. First repair that member "+
+			p.step(outline, fmt.Sprintf("The log in %v has later writes, which etcd can replay. First repair that member "+
 				"as sudo etcd-monitor diagnose prints on its host, and run this command again.", s))
 		case s.replay != nil && s.intactVoter() && !s.votesAlone():
-			p.step(fmt.Sprintf("%s can come back with all its writes, because etcd can replay its log. For steps that keep every member, "+
+			p.step(outline, fmt.Sprintf("%s can come back with all its writes, because etcd can replay its log. For steps that keep every member, "+
 				"give the directories of a majority (--data-dir), or run sudo etcd-monitor diagnose on each host.", s.Member))
 		}
 	}

@@ -22,7 +22,7 @@ func (p *planner) survivorRoom() []string {
 		restored := fmt.Sprintf(`inside=$((inside + %d + $(stat -Lc %%s "$data/snap/db")))`, platform.RestoreOverhead)
 		lines = append(lines, restored, moved)
 	} else {
-		lines = append(lines, `beside=$((beside - $(spare_bytes "$(dirname "$data")") + $(size_of "$data")))`)
+		lines = append(lines, `beside=$((beside - $(spare_bytes "$(parent_of "$data")") + $(size_of "$data")))`)
 	}
 	if r := p.chosen.replay; r != nil && r.Backup != "" {
 		lines = append(lines, add("inside", platform.Call("size_of", r.Backup)))

@@ -10,15 +10,14 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
-	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops/snapshot"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 )
 
 // step adds a step whose commands are the same on every platform.
-func (p *planner) step(text string, commands ...string) {
-	p.Steps = append(p.Steps, ops.ManualStep{Text: text, Commands: append([]string{}, commands...)})
+func (p *planner) step(outline, text string, commands ...string) {
+	p.Steps = append(p.Steps, platform.ManualStep{Outline: outline, Text: text, Commands: append([]string{}, commands...)})
 }
 
 func (p *planner) addSteps() {
@@ -28,7 +27,7 @@ func (p *planner) addSteps() {
 	}
 
 	if !p.Facts.HasQuorum.OK {
-		p.step(fmt.Sprintf("Make sure that the quorum is lost: that is not certain from here (%s). "+
+		p.step("you: confirm the loss of the quorum", fmt.Sprintf("Make sure that the quorum is lost: that is not certain from here (%s). "+
 			"If the cluster works, the following steps destroy data.", p.Facts.QuorumUnknown))
 	}
 	p.adviseReplay()
@@ -36,14 +35,15 @@ func (p *planner) addSteps() {
 
 	for _, alarm := range []string{cluster.NoSpace, cluster.Corrupt} {
 		if p.chosen.hasAlarm(alarm) {
-			p.step(fmt.Sprintf("The alarm %s is active in %v, and the new cluster keeps it. As soon as that runs, use ctl repair %s.",
-				alarm, p.chosen, strings.ToLower(alarm)))
+			p.step("you: plan to clear the "+alarm+" alarm afterwards",
+				fmt.Sprintf("The alarm %s is active in %v, and the new cluster keeps it. As soon as that runs, use ctl repair %s.",
+					alarm, p.chosen, strings.ToLower(alarm)))
 		}
 	}
 
 	warnings := len(p.Steps)
 	if p.chosen.method == restoreEveryone {
-		p.Restore = &Restore{File: p.chosen.file, Members: p.newMembers(), Guard: p.guard}
+		p.Restore = &Restore{File: p.chosen.file, Members: p.newMembers(), Guard: p.guard, Ctl: p.ctlAfterRestore()}
 	} else {
 		p.fromSurvivor()
 	}
@@ -58,26 +58,35 @@ func (p *planner) addSteps() {
 		if p.chosen.replay != nil {
 			p.SiteSteps = append(p.SiteSteps, p.replayOn(p.chosen).At(p.Site))
 		}
-		p.SiteSteps = append(p.SiteSteps, own)
+		p.SiteSteps = append(p.SiteSteps, own, platform.ReadBack(p.ctlAfterRestore()).At(p.Site))
 	}
+}
+
+// ctlAfterRestore returns the start of a command line for a cluster whose members all come back; "" if no endpoint was named.
+func (p *planner) ctlAfterRestore() string {
+	if len(p.Endpoints) == 0 {
+		return ""
+	}
+	return p.Facts.Ctl(nil)
 }
 
 const findSetting = " If etcd does not start, sudo etcd-monitor diagnose on its host looks for a setting, mount or permission to put back."
 
 // adviseRestart names the way that needs no recovery, if there may be one.
 func (p *planner) adviseRestart() {
+	const outline = "you: try restarting the missing members instead, which loses nothing"
 	intact, others := p.voters((*Source).intactVoter)
 	voters := len(intact) + len(others)
 
 	switch quorum := cluster.QuorumSize(voters); {
 	case p.chosen.method == startAlone: // The steps are that way.
-		p.step("The data needs no new cluster." + findSetting)
+		p.step("you: note that a normal start is enough", "The data needs no new cluster."+findSetting)
 	case len(intact) >= quorum && p.votersAreCurrent():
-		p.step(fmt.Sprintf("The data of %s is intact, which is enough for a quorum. First try to start etcd there as usual, "+
+		p.step(outline, fmt.Sprintf("The data of %s is intact, which is enough for a quorum. First try to start etcd there as usual, "+
 			"at the old peer addresses: that also keeps what is only in the logs. Continue only if that is impossible."+findSetting,
 			english.WordSeries(intact, "and")))
 	case len(intact) < quorum && voters > 1:
-		p.step(fmt.Sprintf("First try to bring back members: as soon as %d of %d voting members run with the data that they last had, "+
+		p.step(outline, fmt.Sprintf("First try to bring back members: as soon as %d of %d voting members run with the data that they last had, "+
 			"the cluster works again with every acknowledged write. Continue only if that is impossible."+findSetting, quorum, voters))
 	}
 }
@@ -144,6 +153,7 @@ func (p *planner) fromSurvivor() {
 
 	p.updatePeerURLs(ctl, member, self)
 	p.addOthers(ctl, members)
+	p.Steps = append(p.Steps, platform.ReadBack(ctl))
 }
 
 // endpointsOf returns where the commands reach the survivor, or none for the endpoints that were given,
@@ -174,7 +184,7 @@ func (p *planner) endpointsOf(survivor cluster.ListedMember) (endpoints []string
 }
 
 // check returns the step that shows the data of the new cluster.
-func (p *planner) check(ctl, note string) ops.ManualStep {
+func (p *planner) check(ctl, note string) platform.ManualStep {
 	text := "Check that the data is there"
 	if revision := p.chosen.Revision; revision != nil {
 		text += fmt.Sprintf(": the revision must be at least %d", *revision)
@@ -183,7 +193,8 @@ func (p *planner) check(ctl, note string) ops.ManualStep {
 		text += ". Then restart programs that watch keys, such as those of Kubernetes, because they may have seen later revisions"
 	}
 
-	return ops.ManualStep{
+	return platform.ManualStep{
+		Outline:  "this machine: shows the keys and the revision; changes nothing",
 		Text:     text + "." + note,
 		Commands: []string{ctl + ` get "" --prefix --keys-only --limit=20`, ctl + ` get "" --prefix --count-only -w fields`},
 	}
@@ -194,7 +205,8 @@ func (p *planner) check(ctl, note string) ops.ManualStep {
 func (p *planner) removeLearners(ctl string) {
 	for _, m := range p.members() {
 		if m.IsLearner && m.ID != p.chosen.id {
-			p.step("Remove the learner "+cmp.Or(cluster.SafeLabel(m.Name), m.ID.String())+" if the list still has it.",
+			name := cmp.Or(cluster.SafeLabel(m.Name), m.ID.String())
+			p.step("this machine: takes "+name+" off the member list", "Remove the learner "+name+" if the list still has it.",
 				fmt.Sprintf("if %[1]s member list | grep %[2]s; then %[1]s member remove %[2]s; fi", ctl, m.ID))
 		}
 	}
@@ -202,26 +214,30 @@ func (p *planner) removeLearners(ctl string) {
 
 func (p *planner) updatePeerURLs(ctl, member string, self backup.Member) {
 	update := fmt.Sprintf("%s member update %s --peer-urls=%s", ctl, member, peerURLs(self))
+	outline := "this machine: sets the peer URL of " + p.chosen.Member + " in the member list"
+
 	switch {
 	case len(self.PeerURLs) == 0:
 	case len(p.Members) == 0:
-		p.step("If members have new peer addresses, replace the old ones in this command and the next, "+
+		p.step(outline+", if it has changed", "If members have new peer addresses, replace the old ones in this command and the next, "+
 			"or print the steps again with --initial-cluster. Otherwise, skip this step.", update)
 	case p.chosen.method != restoreOwn: // A restore has set them.
-		p.step("Give "+p.chosen.Member+" its peer address.", update)
+		p.step(outline, "Give "+p.chosen.Member+" its peer address.", update)
 	}
 }
 
 // addOthers adds the other voting members one after the other, with empty data directories.
 func (p *planner) addOthers(ctl string, members []backup.Member) {
 	if len(p.members())+len(p.Members) == 0 {
-		p.step("Add the other members again, one at a time, with their names and peer URLs. No source has the member list.",
+		p.step("this machine: adds the other members, which you start without data",
+			"Add the other members again, one at a time, with their names and peer URLs. No source has the member list.",
 			ctl+" member add NAME --peer-urls=URL --promote")
 	}
 
 	for _, m := range members {
-		p.step("Add "+cluster.SafeLabel(m.Name)+" again. When the command says that it waits for you, start the member on its old machine or a new one, "+
-			"with the flags that the command prints.",
+		name := cluster.SafeLabel(m.Name)
+		p.step("this machine: adds "+name+" to the cluster; you start etcd on "+name+", without data",
+			"Add "+name+" again. When the command says that it waits for you, "+platform.HowToRejoin(p.Site),
 			fmt.Sprintf("%s member add %s --peer-urls=%s --promote", ctl, display.ShellQuote(m.Name), peerURLs(m)))
 	}
 }

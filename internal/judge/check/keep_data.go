@@ -2,6 +2,7 @@ package check
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
@@ -77,12 +78,12 @@ func (s *Situation) keepData(m *host.Member, f Finding) []display.Step {
 	}
 
 	s.usedSite = true
-	count := s.ctl(`get "" --prefix --count-only -w fields`)
+	count := platform.ReadBack(strings.TrimSpace(s.ctl(""))).At(m.Site)
 	return []display.Step{
 		display.Do("Repair the data of "+f.Member+" without losing any writes. "+replay.String(), replay.Commands(m.Site)...),
 		display.Do("When a majority of the members is running, count the keys. "+
 			"Keep the copy next to the data directory until you are sure that no keys are missing:",
-			platform.Await(count), count),
+			count.Commands...),
 	}
 }
 

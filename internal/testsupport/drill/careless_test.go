@@ -1,6 +1,7 @@
 package drill
 
 import (
+	"encoding/json"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -109,6 +110,31 @@ var carelessDrills = []Drill{{
 				s.T.Errorf("this has succeeded while etcd ran:\n%s", block)
 			}
 		}
+		s.Recovered(1)
+	},
+}, {
+	Name:    "a script chains the commands of a recovery on a healthy member",
+	Options: etcdtest.Options{Members: 1},
+	Quick:   true,
+	Run: func(s *Site) {
+		m1 := s.Machine(1)
+		m1.Run("etcdctl snapshot save b.db", "systemctl stop etcd")
+		var plan struct{ Steps []Step }
+		printed := m1.Run("etcd-monitor ctl repair quorum --data-dir=/var/lib/etcd -w json 2>/dev/null")
+		etcdtest.OK(s.T, json.Unmarshal([]byte(printed), &plan))
+
+		var commands []string
+		for _, step := range plan.Steps {
+			commands = append(commands, step.Commands...)
+		}
+		chain := strings.Join(commands, " && ")
+
+		m1.Run("systemctl start etcd")
+		s.Shows(m1.Refused(chain), "has a quorum")
+		s.Shows(m1.Refused("etcd-monitor ctl --platform=pod snapshot restore b.db --data-dir=/var/lib/etcd | sh"), "in use")
+		s.Recovered(1)
+
+		s.Shows(m1.Run("systemctl stop etcd", chain), "The step has succeeded", `"Count" : 101`)
 		s.Recovered(1)
 	},
 }, {

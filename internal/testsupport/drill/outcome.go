@@ -47,7 +47,7 @@ func (s *Site) fill() {
 
 // Recovered checks with a plain client that the problem has ended. The cluster must have that
 // many voting members, of which m1 is one. Each must accept a write and have the site's keys, and
-// no alarm may be active.
+// no alarm may be active. A client that follows the member list must be able to write.
 func (s *Site) Recovered(voters int) {
 	s.T.Helper()
 	s.Eventually("the cluster has recovered", func(ctx context.Context) error {
@@ -71,7 +71,13 @@ func (s *Site) Recovered(voters int) {
 				return fmt.Errorf("%s: %w", member.Name, err)
 			}
 		}
-		return nil
+
+		// A client that follows the member list drops the endpoints that it was given.
+		if err := client.Sync(ctx); err != nil {
+			return err
+		}
+		_, err = client.Put(ctx, "/drill/m1", "a write")
+		return err
 	})
 }
 

@@ -274,6 +274,12 @@ func carryOut(s *Site, printed string) {
 	origin := originOf(s, printed)
 	restored := func(m *Machine) bool { return strings.Contains(printed, "On the machine of "+m.Name()+" ") }
 
+	s.Shows(printed, "sudo -i")
+	outline := s.Find(printed, `(?m)^(# Outline\n#   Lost: .+\n(#   Step \d+, .+: .+\n)+)\n`)
+	if lines := strings.Count(outline, "\n"); lines > 25 || lines != len(Steps(printed))+2 {
+		s.T.Errorf("the outline is too long, or omits steps:\n%s", outline)
+	}
+
 	for _, step := range Steps(byHand.Replace(printed)) {
 		machines := []*Machine{origin}
 		switch named := namedMachine.FindStringSubmatch(step.Text); {
@@ -294,6 +300,9 @@ func carryOut(s *Site, printed string) {
 					numbered(added).Join(command, "systemctl start etcd")
 				case strings.HasPrefix(step.Text, "Check"): // A container may still be starting.
 					m.Repeat(command)
+				case strings.HasPrefix(step.Text, "Count"):
+					s.Eventually(m.Name()+" serves", m.Read) // The step does not wait for a start by hand.
+					s.Shows(m.Run(command), `"Count" : `, "The step has succeeded")
 				default:
 					m.Run(command)
 				}

@@ -46,7 +46,7 @@ func TestAPastedRestore(t *testing.T) {
 	untouched()
 
 	m.Run("mv /run/store.service /etc/systemd/system")
-	m.expect(plan, 0, "systemctl stop store")
+	m.expect(plan, 0, "systemctl stop store", "ETCD_ADVERTISE_CLIENT_URLS", "!--advertise-client-urls")
 	m.expect("mv /run/b.db /run/gone.db; setsid -w "+paste, 1)
 	untouched()
 

@@ -50,7 +50,7 @@ func TestAMemberOfThreeComesBack(t *testing.T) {
 	}
 
 	// The test has no terminal, and starts etcd itself.
-	m.Write("/run/step", strings.Replace(d.first().Steps[0].Commands[0], "\nSTEP", " --yes\nSTEP", 1))
+	m.Write("/run/step", strings.ReplaceAll(d.first().Steps[0].Commands[0], " member replace ", " member replace --yes "))
 	m.Run("mkdir /run/stand-in; ln -s /bin/true /run/stand-in/systemctl; PATH=/run/stand-in:$PATH sh /run/step >/run/replace 2>&1 &")
 	m.joins()
 	etcdtest.Eventually(t, time.Minute, "all three work", func() bool { return m.diagnose().Health == "healthy" })

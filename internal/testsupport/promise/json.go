@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 )
 
 // AddJSON adds the fields of a value as encoding/json writes them, with their types.
@@ -58,6 +60,8 @@ func jsonType(t reflect.Type) string {
 	switch {
 	case t == reflect.TypeFor[time.Time]():
 		return "time"
+	case t == reflect.TypeFor[display.Step](): // Its MarshalJSON keeps the fields.
+		return "object"
 	case t == reflect.TypeFor[json.RawMessage](), t.Kind() == reflect.Interface, pointer.Implements(reflect.TypeFor[json.Marshaler]()):
 		return "any"
 	case pointer.Implements(reflect.TypeFor[encoding.TextMarshaler]()), t.Kind() == reflect.String, t == reflect.TypeFor[[]byte]():

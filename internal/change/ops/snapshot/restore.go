@@ -11,7 +11,6 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
-	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 )
 
@@ -44,18 +43,20 @@ type Restore struct {
 	PlanID string
 	// Guard returns the commands that must succeed before a member is stopped; nil if a working cluster may be stopped.
 	Guard func(platform.Site) []string
+	// Ctl is the start of a command line for the restored cluster; "" if its address is unknown.
+	Ctl string
 }
 
 // WhereEtcdutlIs is a sentence for the first step that needs etcdutl.
 const WhereEtcdutlIs = "etcdutl is in the release archives of etcd, version 3.5.10 or later."
 
 // Steps returns what a person does on the machines of the members.
-func (r Restore) Steps() ([]ops.ManualStep, error) {
+func (r Restore) Steps() ([]platform.ManualStep, error) {
 	if err := r.checkMembers(); err != nil {
 		return nil, err
 	}
 
-	var steps []ops.ManualStep
+	var steps []platform.ManualStep
 	if r.Unpack != "" {
 		steps = append(steps, r.unpacking())
 	}
@@ -66,7 +67,7 @@ func (r Restore) Steps() ([]ops.ManualStep, error) {
 		// A second run must not remove the copy of a file that has moved since.
 		isThere := display.Require(platform.Call("test -e", r.File), "The database to copy is not on this machine.")
 		commands := append([]string{isThere}, r.writing(outside, platform.Call("cp", r.File, outside))...)
-		steps = append(steps, ops.ManualStep{Text: text, Commands: platform.Script(commands...)})
+		steps = append(steps, platform.ManualStep{Outline: "this machine: copies the database to " + r.CopyTo, Text: text, Commands: platform.Script(commands...)})
 		r.File = outside
 	}
 
@@ -78,14 +79,18 @@ func (r Restore) Steps() ([]ops.ManualStep, error) {
 
 // OwnSteps returns the steps of a platform that restores by itself, or none. The path of file is absolute.
 func (r Restore) OwnSteps(site platform.Site, file string) []display.Step {
-	switch own, ok := platform.OwnRestore(site, file, r.Size, r.guard(site)); {
-	case !ok:
+	own, ok := platform.OwnRestore(site, file, r.Size, r.guard(site))
+	if !ok {
 		return nil
-	case r.Unpack != "":
-		return []display.Step{display.Do("Unpack the backup.", r.unpacking().Commands...), own}
-	default:
-		return []display.Step{own}
 	}
+
+	var steps []display.Step
+	if r.Unpack != "" {
+		unpack := r.unpacking().At(site)
+		unpack.Text = "Unpack the backup."
+		steps = append(steps, unpack)
+	}
+	return append(steps, own, platform.ReadBack(r.Ctl).At(site))
 }
 
 func (r Restore) guard(site platform.Site) []string {
@@ -95,21 +100,26 @@ func (r Restore) guard(site platform.Site) []string {
 	return r.Guard(site)
 }
 
-func (r Restore) unpacking() ops.ManualStep {
-	return ops.ManualStep{Text: "Unpack the backup, which etcdutl cannot do.", Commands: platform.Script(r.writing(r.File, r.Unpack)...)}
+func (r Restore) unpacking() platform.ManualStep {
+	return platform.ManualStep{
+		Outline:  "this machine: writes an unpacked copy of the backup",
+		Text:     "Unpack the backup, which etcdutl cannot do.",
+		Commands: platform.Script(r.writing(r.File, r.Unpack)...),
+	}
 }
 
 // prepare returns the step that restores a member beside its old data, which still serves if that fails.
 // Without room for both, it only verifies the backup, and leaves the restore to [Restore.switchOver].
-func (r Restore) prepare(i int) ops.ManualStep {
+func (r Restore) prepare(i int) platform.ManualStep {
 	m := r.Members[i]
+	outline := m.Name + ": restores the backup next to the old data"
 	text := fmt.Sprintf("On the machine of %s (%s), restore %s, which you have copied to the same path there. The old data stays in place.",
 		m.Name, strings.Join(m.PeerURLs, " "), r.File)
 	if i == 0 {
 		text += " " + WhereEtcdutlIs
 	}
 
-	return ops.OnPlatform(text, func(site platform.Site) []string {
+	return platform.Manual(outline, text, func(site platform.Site) []string {
 		commands := append(platform.RequireLogInPlace(site), r.mark().Absent())
 		if site.StopsInWords() { // The volume of a pod can only be reached afterwards.
 			commands = slices.Concat(r.guard(site), site.Stop(), commands, []string{platform.Call("require_unused", r.DataDir)})
@@ -134,11 +144,13 @@ func (r Restore) prepare(i int) ops.ManualStep {
 }
 
 // switchOver returns the steps that start all members from what [Restore.prepare] has left.
-func (r Restore) switchOver() []ops.ManualStep {
+func (r Restore) switchOver() []platform.ManualStep {
 	stop := "On the machine of every member above, stop etcd, move any old data away, and put the restored data in its place."
 	start := "On every machine with restored data, start etcd once all have done the steps before. "
+	programs := "etcd"
 	var pods []string
 	if r.Bump {
+		programs = "etcd and the API server"
 		pods = append(pods, "kube-apiserver")
 		stop = "A new installation of Kubernetes needs the certificates and keys of the old one (kubeadm: /etc/kubernetes/pki), " +
 			"and its encryption configuration if it had one: the backup has none of them. Stop all API servers of Kubernetes. " + stop
@@ -148,10 +160,13 @@ func (r Restore) switchOver() []ops.ManualStep {
 			"If you cannot, take the steps of ctl snapshot restore with --kubernetes=yes instead, which add a billion to the revision."
 	}
 
-	return []ops.ManualStep{
-		ops.OnPlatform(stop, func(site platform.Site) []string { return r.swap(site, pods) }),
+	return []platform.ManualStep{
+		platform.Manual("all members: stops "+programs+", moves the data aside, puts the restored data in place", stop,
+			func(site platform.Site) []string { return r.swap(site, pods) }),
 		r.retire(),
-		ops.OnPlatform(start, func(site platform.Site) []string { return append([]string{r.mark().Present()}, site.Start(pods...)...) }),
+		platform.Manual("all members: starts "+programs, start,
+			func(site platform.Site) []string { return append([]string{r.mark().Present()}, site.Start(pods...)...) }),
+		platform.ReadBack(r.Ctl),
 	}
 }
 
@@ -179,9 +194,10 @@ func (r Restore) swap(site platform.Site, pods []string) []string {
 }
 
 // retire returns the step for members that are not restored. If they are a majority, they would go on accepting writes.
-func (r Restore) retire() ops.ManualStep {
+func (r Restore) retire() platform.ManualStep {
+	const outline = "former members and learners, if any: stops etcd for good"
 	const text = "On any other machine of the old cluster, such as that of a learner, stop etcd. It must never start again with its old data."
-	return ops.OnPlatform(text, func(site platform.Site) []string {
+	return platform.Manual(outline, text, func(site platform.Site) []string {
 		if site.StopsInWords() && r.Guard == nil {
 			return site.Stop()
 		}

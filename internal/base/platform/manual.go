@@ -1,0 +1,63 @@
+package platform
+
+import (
+	"fmt"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+)
+
+// ManualStep is a step that an operator carries out on a machine.
+type ManualStep struct {
+	Text     string   `json:"text"`
+	Commands []string `json:"commands"` // for systemd
+	// Kubeadm replaces the commands if etcd is a static pod of kubeadm.
+	Kubeadm []string `json:"kubeadm,omitempty"`
+	Outline string   `json:"-"` // see [display.Step]
+
+	commandsAt func(Site) []string // nil if they are the same everywhere
+}
+
+// Manual returns a step whose commands depend on what starts etcd. They become one [Script].
+func Manual(outline, text string, commandsAt func(Site) []string) ManualStep {
+	script := func(site Site) []string { return Script(commandsAt(site)...) }
+	return ManualStep{
+		Outline: outline, Text: text, commandsAt: script,
+		Commands: script(Site{Name: Systemd}), Kubeadm: script(Site{Name: Kubeadm}),
+	}
+}
+
+// At returns the step with the commands for a site.
+func (s ManualStep) At(site Site) display.Step {
+	step := display.Step{Outline: s.Outline, Text: s.Text, Commands: s.Commands}
+	if s.commandsAt != nil {
+		step.Commands = s.commandsAt(site)
+	}
+	return step
+}
+
+// readBackSeconds covers the 20 seconds in which the kubelet notices a manifest, and an election.
+const readBackSeconds = 30
+
+// ReadBack returns the last step of a plan, which counts the keys and never fails. ctl is the start of a command line
+// for the cluster, or "" if its address is unknown.
+func ReadBack(ctl string) ManualStep {
+	outline := "this machine: reads the data back; changes nothing"
+	text := "Count the keys. Keep the old data until you know that all are there."
+	if ctl == "" {
+		outline = "one member: reads the data back; changes nothing"
+		text += " Run this on a member's host, or set ETCDCTL_ENDPOINTS."
+	}
+
+	return Manual(outline, text, func(site Site) []string {
+		seconds := readBackSeconds
+		if display.InWords(site.Start()[0]) { // No command has started etcd, so there is nothing to wait for.
+			seconds = 0
+		}
+		with := func(client string) []string { return []string{fmt.Sprintf("read_back %d %s", seconds, client)} }
+
+		if ctl != "" {
+			return with(ctl)
+		}
+		return display.IfElse(`[ -n "${ETCDCTL_ENDPOINTS-}" ]`, with("etcd-monitor ctl"), with("etcd-monitor ctl --local"))
+	})
+}
