@@ -160,7 +160,7 @@ read_back() {
   shift
   while command -v "$1" >/dev/null && [ "$(date +%s)" -lt "$deadline" ]; do
     error=$("$@" get any-key 2>&1 >/dev/null </dev/null) && break
-    case $error in *'--user needs a password'* | *'etcdserver: user name is empty'*) break ;; esac
+    case $error in *'etcdserver: permission denied'* | *'etcdserver: user name is empty'*) break ;; esac # The read below can ask for a password.
     sleep 1
   done
   if ! "$@" get '' --prefix --count-only -w fields; then

@@ -18,7 +18,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops/snapshot"
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/local"
-	"github.com/etcd-monitor/etcd-monitor/internal/host"
+	etcdhost "github.com/etcd-monitor/etcd-monitor/internal/host"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 )
 
@@ -92,6 +92,7 @@ func restoreAt(site platform.Site, r snapshot.Restore) ([]display.Step, error) {
 		return own, nil
 	}
 
+	r.StoppedByHand = site.StopsInWords()
 	steps, err := r.Steps()
 	return stepsAt(site, steps), err
 }
@@ -203,15 +204,15 @@ func siteOfDirectory(ctx context.Context, dataDir string) (site platform.Site, f
 }
 
 // formOf returns the form that all settings of a member have. It is unknown if they are mixed.
-func formOf(settings host.Settings) platform.Form {
+func formOf(settings etcdhost.Settings) platform.Form {
 	if _, fromFile := settings.ConfigFile(); fromFile {
 		return platform.Keys
 	}
 
-	uses := func(wanted host.Form) bool {
-		return slices.ContainsFunc(settings.All, func(s host.Setting) bool { return s.Form == wanted })
+	uses := func(wanted etcdhost.Form) bool {
+		return slices.ContainsFunc(settings.All, func(s etcdhost.Setting) bool { return s.Form == wanted })
 	}
-	switch flags, variables := uses(host.Flag), uses(host.Variable); {
+	switch flags, variables := uses(etcdhost.Flag), uses(etcdhost.Variable); {
 	case settings.Partial, flags == variables:
 		return platform.UnknownForm
 	case flags:

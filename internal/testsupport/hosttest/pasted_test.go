@@ -41,7 +41,7 @@ func TestAPastedRestore(t *testing.T) {
 		m.expect(m.client(time.Minute)+"put a b; ls /var/lib "+dataDir+"/*", 0, "!restor", "!etcd.old")
 	}
 
-	m.expect(plan, 0, "# Stop etcd")
+	m.expect(plan, 0, "# Stop etcd", "after you have stopped etcd")
 	m.expect("setsid -w "+paste, 1)
 	untouched()
 

@@ -45,6 +45,8 @@ type Restore struct {
 	Guard func(platform.Site) []string
 	// Ctl is the start of a command line for the restored cluster; "" if its address is unknown.
 	Ctl string
+	// StoppedByHand tells the outline that the operator stops each member before its restore; see [platform.Site.StopsInWords].
+	StoppedByHand bool
 }
 
 // WhereEtcdutlIs is a sentence for the first step that needs etcdutl.
@@ -113,6 +115,10 @@ func (r Restore) unpacking() platform.ManualStep {
 func (r Restore) prepare(i int) platform.ManualStep {
 	m := r.Members[i]
 	outline := m.Name + ": restores the backup next to the old data"
+	if r.StoppedByHand {
+		outline += ", after you have stopped etcd"
+	}
+
 	text := fmt.Sprintf("On the machine of %s (%s), restore %s, which you have copied to the same path there. The old data stays in place.",
 		m.Name, strings.Join(m.PeerURLs, " "), r.File)
 	if i == 0 {
