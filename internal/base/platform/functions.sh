@@ -167,6 +167,6 @@ read_back() {
     echo 'The data could not be read back from here. Check it with your own client, or run: etcd-monitor diagnose' >&2
     exit 0
   fi
-  "$@" endpoint status --cluster >/dev/null ||
+  "$@" endpoint status --cluster >&2 ||
     echo 'Warning: not all members respond at the client URLs in the member list. Run: etcd-monitor diagnose' >&2
 }

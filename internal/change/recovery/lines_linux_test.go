@@ -49,7 +49,7 @@ func TestNoLineActsAlone(t *testing.T) {
 	for _, name := range append(platform.Names(), "") {
 		sites = append(sites, platform.Site{Name: platform.Name(name), DataDir: plainDir, Manifest: dir + "/pod.yaml"})
 	}
-	write("lines", strings.Join(linesOn(t, sites), ""))
+	write("lines", strings.ReplaceAll(strings.Join(linesOn(t, sites), ""), " "+platform.Parked, " "+t.TempDir()))
 
 	for _, shell := range []string{"sh", "bash"} {
 		cmd := exec.CommandContext(t.Context(), "sh", "-c", `while IFS= read -r line; do "$0" -c "$line" </dev/null || :; done <lines`, shell)
