@@ -227,7 +227,8 @@ func (s Settings) Get(name string) Setting {
 		return given
 	}
 
-	fallback := Setting{Name: name, Written: "--" + name, Origin: Origin{File: Default}}
+	form, _ := s.usualForm() // Without any settings, a flag is as good as a variable.
+	fallback := Setting{Name: name, Written: form.Write(name, ""), Origin: Origin{File: Default}}
 	switch {
 	case s.Partial:
 	case name != "data-dir":

@@ -1,0 +1,191 @@
+package host
+
+import (
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"go.yaml.in/yaml/v4"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
+)
+
+// Style is the form in which a host gives etcd its settings. Advice must follow it, because etcd exits if a setting is
+// both a flag and a variable, and ignores both if it has a configuration file. The zero Style is unknown.
+type Style struct {
+	known bool
+	usual Form     // for a setting that is not given yet
+	given Settings // empty unless they were read
+	site  platform.Site
+}
+
+// platformForms has the platforms that prescribe a form.
+var platformForms = map[platform.Name]Form{
+	platform.Debian: Variable, platform.Kubespray: Variable, platform.KOps: Variable,
+	platform.Kubeadm: Flag, platform.K3s: Flag, platform.RKE2: Flag, platform.RKE1: Flag,
+	platform.K0s: Flag, platform.MicroK8s: Flag, platform.Talos: Flag,
+}
+
+// StyleOf returns the style of a member, or that of the platform if the member is nil or does not show one.
+func StyleOf(m *Member, site platform.Site) Style {
+	// Generated settings are overwritten at each start, so they are not the ones to edit.
+	if m.SettingsKnown() && !m.Generated {
+		if usual, known := m.Settings.usualForm(); known {
+			return Style{known: true, usual: usual, given: m.Settings, site: m.Site}
+		}
+	}
+	if site.ConfigFile != "" {
+		return Style{known: true, usual: Key, site: site}
+	}
+
+	usual, known := platformForms[site.Name]
+	return Style{known: known, usual: usual, site: site}
+}
+
+// SettingsKnown reports whether advice may rely on the member's settings and quote them. The member may be nil.
+func (m *Member) SettingsKnown() bool {
+	return m != nil && !m.Foreign && m.Quotable() && !m.Settings.Presumed
+}
+
+// usualForm returns the form of most settings.
+func (s Settings) usualForm() (_ Form, known bool) {
+	if _, fromFile := s.ConfigFile(); fromFile {
+		return Key, true
+	}
+
+	counts := map[Form]int{}
+	for _, given := range s.All {
+		if KindOf(given.Name) != "" {
+			counts[given.Form]++
+		}
+	}
+	if counts[Variable] > counts[Flag] {
+		return Variable, true
+	}
+	return Flag, counts[Flag] > 0
+}
+
+// Known reports whether the host or its platform has shown the style.
+func (s Style) Known() bool { return s.known }
+
+// FormOf returns the form for a setting. A host may mix flags and variables, so one that is given keeps its form.
+func (s Style) FormOf(flag string) Form {
+	given, found := s.given.last(flag, func(Setting) bool { return true })
+	if found && s.usual != Key {
+		return given.Form
+	}
+	return s.usual
+}
+
+// Where returns a sentence on where the settings belong; "" if there is nothing to add to their form.
+func (s Style) Where() string {
+	if !s.known {
+		return "If etcd is started with --config-file, it ignores flags and variables: use keys in that file."
+	}
+	if file, fromFile := s.given.ConfigFile(); fromFile {
+		return "This host has its settings in " + file.Value.String() + "."
+	}
+
+	for _, given := range slices.Backward(s.given.All) {
+		if s.site.Name == platform.Systemd && given.Form == s.usual && given.Origin.Line > 0 {
+			return "This host has its settings in " + given.Origin.File + "."
+		}
+	}
+	return s.site.Configure()
+}
+
+// Mention returns a setting for a sentence, with its value unless that is "". An unknown style gives both usual forms.
+func (s Style) Mention(flag, value string) string {
+	switch form := s.FormOf(flag); {
+	case !s.known:
+		return Flag.Write(flag, value) + " (or " + Variable.Write(flag, value) + ")"
+	case form == Key && value != "":
+		return "`" + form.Write(flag, value) + "`"
+	default:
+		return form.Write(flag, value)
+	}
+}
+
+// flagInText matches a command in backticks, or else a flag with the character before it and its value.
+var flagInText = regexp.MustCompile("`[^`]*`" + `|(^|[ (])--([a-z][a-z0-9-]*)(?:=([\w-]+))?`)
+
+// alwaysFlags are not settings to change when advice mentions them. --snapshot is also a flag of ctl.
+var alwaysFlags = []string{"config-file", ForceNewCluster, "snapshot", "config", "force", "version"}
+
+// Rewrite puts the etcd flags in a piece of advice into this style. Commands in backticks stay as they are.
+// Values must be single words; use [Style.Mention] for others.
+func (s Style) Rewrite(advice string) string {
+	mentioned := map[string]bool{}
+	return flagInText.ReplaceAllStringFunc(advice, func(match string) string {
+		parts := flagInText.FindStringSubmatch(match)
+		before, flag, value := parts[1], parts[2], parts[3]
+
+		repeated := mentioned[flag]
+		mentioned[flag] = true
+
+		switch {
+		case KindOf(flag) == "", slices.Contains(alwaysFlags, flag), !s.known && repeated:
+			return match
+		case !s.known && before == "(":
+			return match + " or " + Variable.Write(flag, value)
+		}
+		return before + s.Mention(flag, value)
+	})
+}
+
+// Write returns a setting in this form, or only its name if the value is "".
+func (f Form) Write(flag, value string) string {
+	if f == Key {
+		return writeKey(flag, value)
+	}
+
+	name := "--" + flag
+	if f == Variable {
+		name = "ETCD_" + strings.ToUpper(strings.ReplaceAll(flag, "-", "_"))
+	}
+	if value == "" {
+		return name
+	}
+	return name + "=" + display.ShellQuote(value)
+}
+
+// renamedTLSKeys are the keys in the TLS sections that are not named after their flags.
+var renamedTLSKeys = map[string]string{
+	"peer-cert-allowed-cn":         "allowed-cn",
+	"peer-cert-allowed-hostname":   "allowed-hostname",
+	"client-cert-allowed-hostname": "allowed-hostname",
+}
+
+// writeKey names the section of a TLS key, because etcd ignores such a key at the top level.
+func writeKey(flag, value string) string {
+	key, forPeers := strings.CutPrefix(flag, "peer-")
+	section := " under client-transport-security"
+	if forPeers {
+		section = " under peer-transport-security"
+	}
+
+	if renamed, ok := renamedTLSKeys[flag]; ok {
+		key = renamed
+	} else if !slices.Contains(tlsKeys, key) {
+		key, section = flag, ""
+	}
+
+	switch kind := KindOf(flag); {
+	case value == "":
+		return key + section
+	case kind == Other, kind == URLs:
+		value = yamlString(value)
+	}
+	return key + ": " + value + section
+}
+
+// yamlString quotes a text if YAML would take it for anything else, such as a number.
+func yamlString(text string) string {
+	encoded, err := yaml.Marshal(text)
+	if err == nil && string(encoded) == text+"\n" {
+		return text
+	}
+	return strconv.Quote(text)
+}
