@@ -22,34 +22,42 @@ const LocalHelp = "Use the etcd on this host. Its endpoint, certificates and pla
 // Local returns the configuration with the clusters that have a member on this host, for --local, and a line that
 // says what was found.
 func Local(ctx context.Context, file *config.File) (_ *config.File, found string, _ error) {
+	file, _, found, err := LocalMembers(ctx, file)
+	return file, found, err
+}
+
+// LocalMembers is Local, and also returns a member of each cluster by the cluster's name.
+func LocalMembers(ctx context.Context, file *config.File) (_ *config.File, _ map[string]*host.Member, found string, _ error) {
 	if file.NamesEndpoints() {
-		return nil, "", UsageError(errors.New("--local cannot be combined with endpoints from a flag, a variable or the configuration"))
+		return nil, nil, "", UsageError(errors.New("--local cannot be combined with endpoints from a flag, a variable or the configuration"))
 	}
 
 	here := local.Look(ctx)
 	hosts := Clusters(ctx, here)
 	if len(hosts) == 0 {
-		return nil, "", fmt.Errorf("--local: %w", NoMember(here))
+		return nil, nil, "", fmt.Errorf("--local: %w", NoMember(here))
 	}
 
 	clusters := host.Reach(hosts, file.Clusters()[0])
+	members := map[string]*host.Member{}
 	for i, h := range hosts {
 		m := h.Members[0]
+		members[clusters[i].Name] = m
 		if strings.HasPrefix(m.Connection.Endpoint, "http:") && m.InContainer { // Its files are open only in this process, and it needs none.
 			clusters[i].TLS = file.Clusters()[0].TLS
 		}
 
 		switch {
 		case m.Connection.Denied != "" && clusters[i].TLS.CertFile == "", m.Connection.Endpoint == "" && len(h.Denied) > 0:
-			return nil, "", fmt.Errorf("--local: this user may not read the files of %s: use sudo", m.Describe())
+			return nil, nil, "", fmt.Errorf("--local: this user may not read the files of %s: use sudo", m.Describe())
 		case m.Connection.Endpoint == "" && m.Voters().Or(0) < 2:
-			return nil, "", fmt.Errorf("--local: the settings of %s have no address that can be reached: see etcd-monitor diagnose", m.Describe())
+			return nil, nil, "", fmt.Errorf("--local: the settings of %s have no address that can be reached: see etcd-monitor diagnose", m.Describe())
 		case m.Foreign, strings.HasPrefix(clusters[i].TLS.CAFile, host.Pinned):
-			return nil, "", fmt.Errorf("--local: no unit or manifest describes %s: name it with --endpoints=%s", m.Describe(), m.Connection.Endpoint)
+			return nil, nil, "", fmt.Errorf("--local: no unit or manifest describes %s: name it with --endpoints=%s", m.Describe(), m.Connection.Endpoint)
 		}
 		found = strings.TrimSpace(found + " " + h.Summary(clusters[i]) + Doubts(h))
 	}
-	return file.WithClusters(clusters), found, nil
+	return file.WithClusters(clusters), members, found, nil
 }
 
 // Clusters returns the clusters of this host, each of which knows whether an etcd is at the default endpoint.

@@ -33,7 +33,7 @@ type entry struct {
 }
 
 // A host is a tool among whose backups we are a guest.
-type host struct {
+type hostCluster struct {
 	name string
 	// backup returns the name that it gives to a backup.
 	backup func(taken time.Time) string

@@ -13,7 +13,7 @@ func addName(cmd *kingpin.CmdClause, to *string) {
 	cmd.Arg("member", "Name, ID or peer URL of the member.").Required().StringVar(to)
 }
 
-const memberAddHelp = "Add a member as a learner, which has no vote and cannot endanger the quorum. Prints the flags to start it with."
+const memberAddHelp = "Add a member as a learner, which has no vote and cannot endanger the quorum. Prints the settings to start it with."
 
 func addMember(cmd *kingpin.CmdClause, a *ops.AddToCluster) {
 	cmd.Arg("name", "The --name that the member will be started with.").Required().StringVar(&a.Member)

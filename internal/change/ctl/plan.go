@@ -199,6 +199,10 @@ func printPlan(w io.Writer, p *ops.Plan) error {
 	for _, why := range p.Refusals {
 		fmt.Fprintf(&b, "  Refused: %s.\n", why)
 	}
+	if len(p.Settings) > 0 {
+		// The lines are not indented, so that they can be copied into a file or picked out with grep.
+		fmt.Fprintf(&b, "  Settings for the new member, which replace any of the same name:\n%s\n", strings.Join(p.Settings, "\n"))
+	}
 	for _, what := range p.Advice {
 		fmt.Fprintf(&b, "  %s\n", what)
 	}

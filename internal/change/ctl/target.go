@@ -20,6 +20,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
 // target is the cluster of a ctl command, and the flags that override how to
@@ -55,6 +56,8 @@ type target struct {
 	stdin        io.Reader       // nil if the command must not read it
 	batchCluster *config.Cluster // the cluster of a batch, which replaces the settings above
 	loaded       *config.File    // nil until it is needed
+
+	localMembers map[string]*host.Member // by cluster, if --local has found them
 }
 
 // targetFlags are the flags of etcd-monitor, which come before the command.
@@ -115,7 +118,7 @@ func (t *target) config(ctx context.Context) (_ *config.File, err error) {
 		return nil, cli.UsageError(errors.New("--local cannot be combined with --endpoints or --discovery-srv"))
 	default:
 		var found string
-		if t.loaded, found, err = cli.Local(ctx, t.loaded); err == nil && t.stderr != nil {
+		if t.loaded, t.localMembers, found, err = cli.LocalMembers(ctx, t.loaded); err == nil && t.stderr != nil {
 			fmt.Fprint(t.stderr, comment("etcd-monitor: "+found))
 		}
 	}
@@ -357,7 +360,7 @@ func (t *target) open(ctx context.Context) (*ops.Cluster, ops.Facts, error) {
 	if u, err := user.Current(); err == nil {
 		by = u.Username
 	}
-	c, err := ops.Open(ops.Options{Cluster: settings, By: by, Ctl: t.commandAt(settings), Trust: t.trust})
+	c, err := ops.Open(ops.Options{Cluster: settings, By: by, Ctl: t.commandAt(settings), Trust: t.trust, Local: t.localMembers[settings.Name]})
 	if err != nil {
 		return nil, ops.Facts{}, err
 	}

@@ -21,6 +21,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/membermetrics"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/observe"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
 const (
@@ -42,9 +43,10 @@ type Options struct {
 	By       string         // user who started the operation, for the lock
 	Logger   *slog.Logger
 	Timeouts Timeouts // default DefaultTimeouts
-	// Ctl and Trust are passed on to the [Facts].
+	// Ctl, Trust and Local are passed on to the [Facts].
 	Ctl   func(endpoints []string) string
 	Trust string
+	Local *host.Member
 }
 
 // Cluster is a cluster that operations can change. It is safe for concurrent use.
@@ -127,6 +129,7 @@ func (c *Cluster) observe(ctx context.Context) (Facts, error) {
 		Verdict: round.Verdict, Now: time.Now(), Digests: c.metrics.Digests(),
 		Quotas: c.metrics.Quotas(round.Verdict.Members, c.opts.Cluster.QuotaBytes),
 	}
+	f.Local = c.opts.Local
 	f.Findings = c.observer.Mark().At(f.Now).Findings
 	f.Connection, f.Ctl, f.Trust, f.Endpoints = c.opts.Cluster, c.opts.Ctl, c.opts.Trust, map[cluster.ID]string{}
 	for _, e := range c.observer.Members() {

@@ -326,6 +326,8 @@ func (r RepairCorrupt) Plan(f Facts) Plan {
 		if len(p.Refusals) == 0 {
 			f.planCorruptAlarm(&p, 0)
 		}
+		p.advise("To prevent a repeat, check the disk and memory of any member that differed, never start a member from a copied " +
+			"data directory, and run the latest patch release of etcd.")
 		return p
 	}
 

@@ -78,7 +78,8 @@ func createKeys(ctx context.Context, c clusterClient, f *Facts, s *Step) error {
 	}
 
 	if len(w.waiting) == 0 && counts.TooLarge > 0 {
-		return fmt.Errorf("etcd rejected %s as too large, such as %s: raise its --max-request-bytes", display.Count(counts.TooLarge, "key"), ShowKey(w.tooLarge))
+		return fmt.Errorf("etcd rejected %s as too large, such as %s: raise its %s",
+			display.Count(counts.TooLarge, "key"), ShowKey(w.tooLarge), f.style().Mention("max-request-bytes", ""))
 	}
 	return nil
 }

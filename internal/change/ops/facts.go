@@ -11,6 +11,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/host"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
 
@@ -42,6 +43,8 @@ type Facts struct {
 	Endpoints map[cluster.ID]string
 	// Connection is how we connect, for the steps of findings.
 	Connection config.Cluster
+	// Local is the member on this host, whose settings the advice follows; nil if none was looked for.
+	Local *host.Member
 	// Ctl returns how a command of ctl for this cluster begins, with the connection flags that the
 	// user gave. Endpoints, if any, replace the user's. nil means that the environment has them.
 	Ctl func(endpoints []string) string

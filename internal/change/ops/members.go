@@ -247,9 +247,7 @@ func (a AddToCluster) add(p *Plan, f *Facts, gone cluster.ID) {
 
 	s := p.step(AddLearner, nil, "add "+a.Member+" as a learner, which has no vote yet")
 	s.Member, s.PeerURLs = a.Member, a.PeerURLs
-	p.advise(fmt.Sprintf("Once it has been added, not earlier, start %s with an empty data directory. If etcd reads a --config-file, "+
-		"these must be keys in that file. Otherwise, give it, beside its usual flags: --name=%s --initial-advertise-peer-urls=%s --initial-cluster-state=existing --initial-cluster=%s",
-		a.Member, display.ShellQuote(a.Member), display.ShellQuote(strings.Join(a.PeerURLs, ",")), display.ShellQuote(strings.Join(initial, ","))))
+	f.adviseStart(p, a, initial)
 
 	if a.Promote {
 		p.step(AwaitMember, nil, "wait until you have started "+a.Member+" and it has caught up").Member = a.Member

@@ -78,6 +78,7 @@ func (r RepairNoSpace) plan(f *Facts) Plan {
 	for _, m := range survey.Down {
 		p.advise(space.Returning(m) + " Then repeat this command.")
 	}
+	p.advise(f.preventNoSpace())
 
 	p.step(Disarm, nil, "disarm the alarm NOSPACE, if every database is well below its quota by then").repair = r
 	return p
@@ -137,8 +138,8 @@ func (f *Facts) forecast() (advice []string) {
 			advice = append(advice, "For afterwards: "+space.ShrinkLearner(d, f.Connection.SiteOf()).String())
 		}
 		if d.Quota > 0 && !d.Ample() && d.Quota < largest.Quota {
-			advice = append(advice, fmt.Sprintf("%s has a smaller quota than %s. Give all members the same --quota-backend-bytes: the smallest limits the whole cluster.",
-				d.Label, largest.Label))
+			advice = append(advice, fmt.Sprintf("%s has a smaller quota than %s. Give all members the same %s: the smallest limits the whole cluster.",
+				d.Label, largest.Label, f.style().Mention("quota-backend-bytes", "")))
 		}
 	}
 	return advice
@@ -226,7 +227,7 @@ func (f *Facts) adviceToFree(survey space.Survey, d space.Database, r RepairNoSp
 	cause := survey.Cause(d)
 	switch {
 	case cause == space.SmallQuota:
-		return survey.RaiseQuota(d, f.Connection.SiteOf()).String()
+		return f.style().Rewrite(survey.RaiseQuota(d, f.Connection.SiteOf(), f.style()).String())
 	case cause == space.FreePages && d.Learner:
 		return space.ShrinkLearner(d, f.Connection.SiteOf()).String() + "Or remove it instead: " + f.quoted("member remove", display.ShellQuote(reference(d.Member))) + "."
 	case cause == space.FreePages && f.divergence() != "":
@@ -240,7 +241,7 @@ func (f *Facts) adviceToFree(survey space.Survey, d space.Database, r RepairNoSp
 		return fmt.Sprintf("%s, with the last %d revisions, which may be what fills it. Give those up, too.", d.Usage(), r.Keep)
 	}
 	return d.Usage() + " without history and free pages, so the current keys fill it. " +
-		"Restart the members one at a time with a larger --quota-backend-bytes. " + space.QuotaInFile +
+		"Restart the members one at a time with a larger " + f.style().Mention("quota-backend-bytes", "") + ". " + f.style().Where() +
 		" Or delete keys that are no longer needed, which etcd still accepts: " +
 		f.quoted("del --prefix PREFIX") + ", with a prefix from the plan."
 }

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
@@ -146,8 +147,15 @@ func (f *Facts) checkLoopbackPeers(urls []string, gone cluster.ID) error {
 		}
 		_, port, _ := net.SplitHostPort(cluster.HostPort(l.PeerURLs[0]))
 		scheme, _, _ := strings.Cut(l.PeerURLs[0], "://")
-		return fmt.Errorf("%s has the peer URL %s, which leads nowhere from other machines, so no member can join from there. Let it listen at an address that they can reach (--listen-peer-urls), then run %s",
-			f.LabelOf(l.ID), cluster.SafeEndpoint(l.PeerURLs[0]), f.command("update", f.LabelOf(l.ID), "--peer-urls="+scheme+"://ADDRESS:"+port))
+
+		flags := []string{"--listen-peer-urls", "--initial-advertise-peer-urls"}
+		if allLoopback(l.ClientURLs) {
+			flags = append(flags, "--listen-client-urls", "--advertise-client-urls")
+		}
+		return fmt.Errorf("%s has the peer URL %s, which leads nowhere from other machines, so no member can join from there. "+
+			"Restart it with an address that they can reach in %s, then run %s",
+			f.LabelOf(l.ID), cluster.SafeEndpoint(l.PeerURLs[0]), f.style().Rewrite(display.List(flags)),
+			f.command("update", f.LabelOf(l.ID), "--peer-urls="+scheme+"://ADDRESS:"+port))
 	}
 	return nil
 }

@@ -37,6 +37,9 @@ type Plan struct {
 	// Advice lists safe alternatives, and what the operator should know
 	// beforehand.
 	Advice []string `json:"advice"`
+	// Settings has a line for each setting of a new member, in the form that this host uses, or as variables if that
+	// is unknown. It is empty if the host uses flags, which are in the advice.
+	Settings []string `json:"settings,omitempty"`
 	// Prefixes has the largest key prefixes of the database, largest first. It is
 	// empty for operations that do not need it.
 	Prefixes []Prefix `json:"prefixes,omitempty"`

@@ -139,7 +139,7 @@ func (t *text) notes(c *Census) {
 	}
 
 	if c.OldBytes*2 > c.Database.Total {
-		remedy := "etcd removes them regularly with --auto-compaction-retention=1h."
+		remedy := "etcd removes them regularly with --auto-compaction-retention=1h (or ETCD_AUTO_COMPACTION_RETENTION=1h)."
 		if c.Kubernetes != nil {
 			remedy = "API servers remove them every five minutes, unless that has stopped: etcd-monitor render runbook EtcdCompactionStalled"
 		}

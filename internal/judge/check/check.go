@@ -46,6 +46,7 @@ type Check struct {
 	// Explains lists the findings that this one can cause. It must not lead in a circle.
 	Explains []ID
 	// Steps returns what to do first. It is nil only if that is to follow the runbook.
+	// Its texts name etcd's settings as flags, which the catalogue rewrites for the host.
 	Steps func(*Situation, Finding) []display.Step
 
 	Subject Subject // set by the catalogue
@@ -121,6 +122,9 @@ func init() {
 		for _, c := range s.checks {
 			if c.Alert != CatchAll || c.ID == CatchAllKind { // That runbook only leads back to the entry.
 				c.Runbook = cmp.Or(c.Runbook, c.Alert)
+			}
+			if c.Steps != nil {
+				c.Steps = forThisHost(c.Steps)
 			}
 			c.Subject, position[c.ID] = s.name, len(catalogue)
 			catalogue = append(catalogue, c)

@@ -98,7 +98,7 @@ var clientErrors = subject{name: ClientErrors, checks: logged([]Check{
 	{
 		ID:      RequestTooLarge,
 		Meaning: "A write is larger than --max-request-bytes (1.5 MiB by default).",
-		Steps:   fixed("Store less data per request, or raise that flag on all members."),
+		Steps:   fixed("Store less data per request, or raise --max-request-bytes on all members."),
 	},
 	{
 		ID:      MessageTooLarge,
@@ -109,7 +109,7 @@ var clientErrors = subject{name: ClientErrors, checks: logged([]Check{
 	{
 		ID:      TooManyOperations,
 		Meaning: "A transaction has more operations than --max-txn-ops (128 by default).",
-		Steps:   fixed("Split the transaction, or raise that flag on all members."),
+		Steps:   fixed("Split the transaction, or raise --max-txn-ops on all members."),
 	},
 	{
 		ID: LeaseNotFound, Steps: askFromClient,

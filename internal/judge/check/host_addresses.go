@@ -16,6 +16,7 @@ import (
 func (in *inspection) checkAddresses() {
 	if !in.OwnNetwork {
 		in.checkSockets()
+		in.checkAbsentAddresses()
 		in.checkAdvertised()
 	}
 
@@ -77,8 +78,6 @@ func (in *inspection) checkSockets() {
 		by     host.Setting
 	}
 	var earlier []opened
-	var missing []string
-	var absent netip.Addr
 
 	for _, flag := range host.ListenFlags {
 		setting := in.Settings.Get(flag)
@@ -93,10 +92,7 @@ func (in *inspection) checkSockets() {
 				return host.Overlap(o.socket, socket) && (o.by.Name != flag || o.socket != socket || flag != "listen-client-urls")
 			})
 			switch holder, held := in.here.Holder(socket); {
-			case len(in.here.Addresses) > 0 && !in.here.AnyAddress && !in.here.Has(socket.Addr()):
-				if absent = cmp.Or(absent, socket.Addr()); absent == socket.Addr() {
-					missing = append(missing, setting.String())
-				}
+			case in.lacksAddress(socket.Addr()):
 			case twice >= 0 && in.Settings.Get("socket-reuse-port").Off() && in.Process == nil:
 				in.add(AddressInUse, stopsStart, in.edit(setting,
 					"Give each URL its own port, and do not combine 0.0.0.0 with another address,"),
@@ -107,18 +103,47 @@ func (in *inspection) checkSockets() {
 			earlier = append(earlier, opened{socket, setting})
 		}
 	}
+}
 
+// lacksAddress reports whether the member certainly cannot listen on an address.
+func (in *inspection) lacksAddress(address netip.Addr) bool {
+	return !in.OwnNetwork && len(in.here.Addresses) > 0 && !in.here.AnyAddress && !in.here.Has(address)
+}
+
+// absentAddresses returns the addresses in these settings that the host does not have.
+func (in *inspection) absentAddresses(flags ...string) (absent []netip.Addr) {
+	for _, flag := range flags {
+		if !in.reads(in.Settings.Get(flag)) {
+			continue
+		}
+
+		for _, u := range in.Settings.URLs(flag) {
+			if socket, ok := u.Socket(); ok && in.lacksAddress(socket.Addr()) && !slices.Contains(absent, socket.Addr()) {
+				absent = append(absent, socket.Addr())
+			}
+		}
+	}
+	return absent
+}
+
+func (in *inspection) checkAbsentAddresses() {
 	does := stopsStart
 	if in.Prepared && in.Site.Unit != "" && !in.Generated { // A command of its unit may add the address.
 		does = mayStop
 	}
-	if len(missing) > 0 {
-		in.add(AddressNotOfHost, does, nil, "this host does not have the address %s used in %s; it has %s",
-			absent, display.List(missing), in.addressesLike(absent))
+
+	const maxAddresses = 4 // A longer list was not meant for this host at all.
+	all := in.absentAddresses(host.ListenFlags...)
+	for _, absent := range all[:min(len(all), maxAddresses)] {
+		mend := do("If "+absent.String()+" is assigned late during boot, start etcd after the network is up. "+
+			"This shows the host's addresses:", "ip -brief address")
+		wrong, _ := in.corrections(replaceHost(absent, anyAddress), addressFlags...)
+
+		in.add(AddressNotOfHost, does, append(mend, in.leaveAddress(absent)...), "this host does not have the address %s used in %s; it has %s",
+			absent, listOfSettings(wrong), cmp.Or(display.List(in.addressesLike(absent)), "none in that address family"))
 	}
 }
 
-// checkAdvertised leaves out addresses of other hosts, and ports that a proxy holds, which may lead here.
 func (in *inspection) checkAdvertised() {
 	for _, s := range sides {
 		advertised, listen := in.Settings.Get(s.advertised), in.Settings.Get(s.listen[0])
@@ -126,39 +151,103 @@ func (in *inspection) checkAdvertised() {
 			continue
 		}
 
-		for _, u := range in.Settings.URLs(s.advertised) {
-			socket, ok := u.Socket()
-			serves := func(l host.URL) bool { its, _ := l.Socket(); return l.Scheme == u.Scheme && host.Overlap(its, socket) }
-			_, held := in.here.Holder(socket)
-			if ok && in.here.Has(socket.Addr()) && (!held || in.Wants(socket)) && !slices.ContainsFunc(in.Settings.URLs(listen.Name), serves) {
-				does := map[effect]effect{stopsPeers: stopsPeers, stopsClient: stopsNothing}[s.effect]
-				if in.hasMoved() { // Peers use the URL in the member list.
-					does = stopsNothing
-				}
-				mend := in.edit(listen, "Add that URL to "+listen.Written+", or correct "+advertised.Written+",")
-				if !u.TLS() {
-					mend = in.edit(advertised, "Add that URL to "+listen.String()+" only if others may connect without TLS. "+
-						"Otherwise, correct "+advertised.Written)
-				}
-				in.add(AdvertisedNotServed, does, mend, "%v contains %s, but %v is %s", advertised, u, listen, listen.Quoted())
-				break
-			}
+		unserved := slices.DeleteFunc(in.Settings.URLs(s.advertised), func(u host.URL) bool { return in.mayServe(listen.Name, u) })
+		if len(unserved) == 0 {
+			continue
 		}
+
+		does := stopsNothing
+		if s.effect == stopsPeers && !in.hasMoved() { // Peers use the URL in the member list.
+			does = stopsPeers
+		}
+		in.add(AdvertisedNotServed, does, in.serveOrCorrect(s, unserved),
+			"%v contains %s, but %v is %s", advertised, display.List(host.Texts(unserved)), listen, listen.Quoted())
 	}
 }
 
-func (in *inspection) addressesLike(absent netip.Addr) string {
-	var like []string
+// mayServe is also true for addresses of other hosts, and for ports that a proxy holds, which may lead here.
+func (in *inspection) mayServe(listenFlag string, u host.URL) bool {
+	socket, numeric := u.Socket()
+	if !numeric {
+		return !in.requiresTLS(listenFlag, u)
+	}
+
+	_, held := in.here.Holder(socket)
+	if !in.here.Has(socket.Addr()) || held && !in.Wants(socket) {
+		return true
+	}
+
+	return slices.ContainsFunc(in.Settings.URLs(listenFlag), func(l host.URL) bool {
+		its, _ := l.Socket()
+		return l.Scheme == u.Scheme && host.Overlap(its, socket)
+	})
+}
+
+// requiresTLS reports whether a URL has http, but the member serves that port only with https.
+func (in *inspection) requiresTLS(listenFlag string, u host.URL) bool {
+	schemes := map[string]bool{}
+	for _, l := range in.Settings.URLs(listenFlag) {
+		if l.Port == u.Port {
+			schemes[l.Scheme] = true
+		}
+	}
+	return u.Scheme == "http" && schemes["https"] && !schemes["http"]
+}
+
+// serveOrCorrect returns the steps for advertised URLs at which the member is not listening. Either setting may be wrong.
+func (in *inspection) serveOrCorrect(s side, unserved []host.URL) []display.Step {
+	listen := in.Settings.Get(s.listen[0])
+	serve := "Make the member listen on that URL with " + listen.String()
+	if !unserved[0].TLS() {
+		serve += " only if others may connect without TLS"
+	} else if cert := in.Settings.Get(s.prefix + "cert-file"); cert.Value.Absent() {
+		serve += ", " + cert.Written + " and " + in.Settings.Get(s.prefix+"key-file").Written
+	}
+
+	flags := []string{s.advertised}
+	if s.effect == stopsPeers {
+		flags = append(flags, initialCluster)
+	}
+
+	served, listens := in.servedURL(listen.Name)
+	change := func(u host.URL) host.URL {
+		encrypted := host.URL{Scheme: "https", Host: u.Host, Port: u.Port}
+		switch {
+		case !slices.Contains(unserved, u):
+		case in.mayServe(listen.Name, encrypted) && (!listens || !isLocal(u.String())):
+			return encrypted
+		case listens:
+			return served
+		}
+		return u
+	}
+
+	// The advice must not give up TLS, or advertise an address that is wrong too.
+	isSafe := (served.TLS() || !unserved[0].TLS()) && len(in.absentAddresses(listen.Name)) == 0
+	if steps := in.readdress(serve+". Otherwise, set", change, flags...); steps != nil && isSafe {
+		return steps
+	}
+
+	others := in.Settings.Get(s.advertised).String()
+	if s.effect == stopsPeers {
+		others += ", " + in.Settings.Get(initialCluster).Written + " and the member list"
+	}
+	return in.putIntoEffect(strings.TrimSpace(serve+". Otherwise, correct "+others+". "+in.style().Where()), nil)
+}
+
+// addressesLike returns a few addresses of the same family at which other hosts may reach this one.
+func (in *inspection) addressesLike(other netip.Addr) (like []string) {
 	for _, a := range in.here.Addresses {
-		if a.Is4() == absent.Is4() && !a.IsLoopback() && !a.IsLinkLocalUnicast() && len(like) < 4 {
+		if a.Is4() == other.Is4() && !a.IsLoopback() && !a.IsLinkLocalUnicast() && len(like) < 4 {
 			like = append(like, a.String())
 		}
 	}
-	return cmp.Or(display.List(like), "none in that address family")
+	return like
 }
 
 func (in *inspection) portIsHeld(setting host.Setting, socket netip.AddrPort, holder host.Listener) {
-	if slices.ContainsFunc(in.flaws, func(f flaw) bool { return f.id == AddressInUse }) {
+	if i := slices.IndexFunc(in.flaws, func(f flaw) bool { return f.id == AddressInUse }); i >= 0 {
+		in.flaws[i].clause += fmt.Sprintf("; %s in %v is taken too", socket, setting)
 		return
 	}
 
@@ -167,7 +256,7 @@ func (in *inspection) portIsHeld(setting host.Setting, socket netip.AddrPort, ho
 		who, look = fmt.Sprintf("%s (process %d)", holder.Program, holder.PID), fmt.Sprintf("ps -o pid,user,unit,args -p %d", holder.PID)
 	}
 	mend := do("Identify that program: it may be another etcd that is serving the clients. If it is not needed, stop and disable it. "+
-		"Otherwise, move one of the two to a different port:", look)
+		"Otherwise, move one of the two to a different port. The member's advertised URLs and the member list must follow its ports:", look)
 	in.add(AddressInUse, stopsStart, mend, "%s is listening on %s, which the member needs for %v", who, holder.Address, setting)
 }
 

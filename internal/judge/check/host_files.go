@@ -29,22 +29,19 @@ var sides = []side{
 
 func (in *inspection) checkFiles() {
 	for _, s := range sides {
-		// etcd loads the files for peers in any case, because it also connects with them.
 		encrypted := in.Settings.ServesTLS(s.listen...)
-		if encrypted && !in.checkTLSFlags(s) || !encrypted && s.prefix == "" {
+		complete := !encrypted || in.checkTLSFlags(s)
+		whole := in.checkTLSFiles(s)
+		if !encrypted || !complete {
 			continue
 		}
 
-		whole := true
-		for _, name := range []string{"cert-file", "key-file", "client-cert-file", "client-key-file", "trusted-ca-file"} {
-			whole = in.checkTLSFile(s, name) && whole
-		}
 		asks, authority := in.Settings.Get(s.prefix+"client-cert-auth"), in.Settings.Get(s.prefix+"trusted-ca-file")
-		if encrypted && in.Settings.On(asks.Name) && authority.Value.Absent() && in.Settings.Get(s.prefix+"auto-tls").Off() {
-			in.add(CertificateUnusable, s.effect, in.edit(asks, "Set "+authority.Name+" next to it"),
+		if in.Settings.On(asks.Name) && authority.Value.Absent() && in.Settings.Get(s.prefix+"auto-tls").Off() {
+			in.add(CertificateUnusable, s.effect, in.edit(asks, "Set "+asks.Form.Write(authority.Name, "")+" next to it"),
 				"it has %v but no %s, so it accepts only certificates from public CAs and other CAs that its host trusts", asks, authority.Name)
 		}
-		if chain := in.Files[s.prefix+"cert-file"].Certificates; whole && encrypted && len(chain) > 0 {
+		if chain := in.Files[s.prefix+"cert-file"].Certificates; whole && len(chain) > 0 {
 			in.checkCertificate(s, chain)
 		}
 	}
@@ -79,12 +76,25 @@ func (in *inspection) checkWALDir() {
 	}
 }
 
-// keyInFile returns how a flag for TLS is written in a configuration file, which ignores it under its own name.
-func keyInFile(flag string) string {
-	if key, ofPeers := strings.CutPrefix(flag, "peer-"); ofPeers {
-		return key + " under peer-transport-security"
+// checkNamedFiles reports the faults of files that hold whatever the other settings are.
+func (in *inspection) checkNamedFiles() {
+	for _, s := range sides {
+		in.checkTLSFiles(s)
 	}
-	return flag + " under client-transport-security"
+}
+
+// checkTLSFiles returns false if etcd cannot use one of the files of a side.
+func (in *inspection) checkTLSFiles(s side) (usable bool) {
+	// etcd loads the files for peers in any case, because it also connects with them.
+	if s.prefix == "" && !in.Settings.ServesTLS(s.listen...) {
+		return true
+	}
+
+	usable = true
+	for _, name := range []string{"cert-file", "key-file", "client-cert-file", "client-key-file", "trusted-ca-file"} {
+		usable = in.checkTLSFile(s, name) && usable
+	}
+	return usable
 }
 
 // checkTLSFlags returns false if a URL with TLS lacks its certificate or key.
@@ -93,28 +103,29 @@ func (in *inspection) checkTLSFlags(s side) bool {
 		return true
 	}
 
-	for _, name := range []string{s.prefix + "cert-file", s.prefix + "key-file"} {
-		if missing := in.Settings.Get(name); missing.Value.Absent() {
-			url := in.Settings.Get(s.listen[slices.IndexFunc(s.listen, func(flag string) bool { return in.Settings.ServesTLS(flag) })])
-			in.addMissingTLSFlag(url, name)
-			return false
-		}
+	missing := slices.DeleteFunc([]string{s.prefix + "cert-file", s.prefix + "key-file"}, func(flag string) bool {
+		return !in.Settings.Get(flag).Value.Absent()
+	})
+	url := in.Settings.Get(s.listen[slices.IndexFunc(s.listen, func(flag string) bool { return in.Settings.ServesTLS(flag) })])
+	if len(missing) > 0 {
+		in.addMissingTLSFlags(url, missing)
 	}
-	return true
+	return len(missing) == 0
 }
 
-func (in *inspection) addMissingTLSFlag(url host.Setting, flag string) {
-	name := flag
-	if url.Form == host.Key {
-		name = keyInFile(flag)
-	}
-
+func (in *inspection) addMissingTLSFlags(url host.Setting, missing []string) {
+	flag := missing[0]
+	name := url.Form.Write(flag, "")
 	mend, ignored := in.edit(url, "Set "+name+" for the URL"), ""
 	if i := slices.IndexFunc(in.Settings.All, func(s host.Setting) bool { return s.Name == flag && s.Shape == host.Misplaced }); i >= 0 {
 		written := in.Settings.All[i]
 		mend, ignored = in.edit(written, "Write "+written.Written+" as "+name+", and do the same for the other TLS keys,"),
 			": etcd ignores "+written.String()
 	}
+	for _, other := range missing[1:] {
+		mend[0].Text += " Set " + url.Form.Write(other, "") + " too."
+	}
+
 	in.add(CertificateFiles, stopsStart, mend, "%v uses https, but %s is not set%s", url, name, ignored)
 }
 
@@ -231,13 +242,15 @@ func (in *inspection) checkCertificate(s side, chain []*x509.Certificate) {
 			"%s is not signed by %s, the CA for its clients and peers. Clients that trust only that CA will reject the certificate",
 			file.OnHost, authority.OnHost)
 	default:
-		advertised := in.Settings.Get(s.advertised)
+		var uncovered []string
 		for _, u := range in.Settings.URLs(s.advertised) {
 			if u.TLS() && !u.Unix() && leaf.VerifyHostname(u.Host) != nil && !net.ParseIP(u.Host).IsUnspecified() {
-				mend[0].Text += " If the address itself is wrong, correct the address instead."
-				unusable("does not cover the address %s in %v", u.Host, advertised)
-				return
+				uncovered = append(uncovered, u.Host)
 			}
+		}
+		if len(uncovered) > 0 {
+			mend[0].Text += " If the address itself is wrong, correct the address instead."
+			unusable("does not cover the address %s in %v", strings.Join(slices.Compact(uncovered), " or "), in.Settings.Get(s.advertised))
 		}
 	}
 }

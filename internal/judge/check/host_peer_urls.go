@@ -49,9 +49,9 @@ func (in *inspection) checkStoredPeerURLs() {
 
 	urls, advertised := cluster.SafeEndpoint(strings.Join(listed.PeerURLs, ",")), "URL"
 	if moved {
-		advertised = display.ShellQuote(strings.Join(host.Texts(in.Settings.URLs(own.Name)), ","))
+		advertised = strings.Join(host.Texts(in.Settings.URLs(own.Name)), ",")
 	}
-	update := "etcd-monitor ctl --local member update " + listed.ID.String() + " --peer-urls=" + advertised
+	update := in.updateCommand(advertised)
 	reached := func(s host.Settings) bool {
 		return slices.ContainsFunc(listed.PeerURLs, func(url string) bool { return in.mayListenAt(s, url, moved) })
 	}
@@ -76,7 +76,25 @@ func (in *inspection) checkStoredPeerURLs() {
 			"run this command on one of their hosts. Otherwise, make each member listen on its listed peer URL again, and restart it. "+
 			"If the old addresses are gone, see "+RunbookURL("tasks#all-members-have-new-addresses")+". Then move one member at a time:", update)
 	}
-	in.add(PeerURLChanged, does, mend, "the member list has %s, which its peers connect to, but %v is %s", urls, listen, listen.Quoted())
+	in.add(PeerURLChanged, does, append(mend, in.finishMove()...),
+		"the member list has %s, which its peers connect to, but %v is %s", urls, listen, listen.Quoted())
+}
+
+// finishMove returns the steps for settings that still have a listed address which the host has lost.
+func (in *inspection) finishMove() (steps []display.Step) {
+	advertised := in.Settings.URLs(advertisedToPeers)
+	if len(advertised) == 0 || len(in.absentAddresses(host.ListenFlags...)) > 0 { // AddressNotOfHost names them.
+		return nil
+	}
+
+	for _, text := range in.asListed().PeerURLs {
+		u, _ := host.ParseURL(text) // An invalid URL has no socket.
+		if old, ok := u.Socket(); ok && in.lacksAddress(old.Addr()) {
+			change := replaceHost(old.Addr(), advertised[0].Host)
+			steps = append(steps, in.readdress("If the member has moved, also set", change, advertisedToClients, initialCluster)...)
+		}
+	}
+	return steps
 }
 
 // mayListenAt reports whether connections to a URL can reach a member with these settings. The port of another

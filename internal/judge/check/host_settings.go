@@ -59,10 +59,13 @@ func (in *inspection) reject(id ID, s host.Setting, mend, format string, args ..
 }
 
 // checkSettings returns false if the settings are unknown, so that the other checks would judge defaults.
+// etcd stops at the first wrong setting, but the operator should learn of all of them at once.
 func (in *inspection) checkSettings() (known bool) {
-	if in.Settings.Presumed || !in.checkCommandLine() {
+	if in.Settings.Presumed {
 		return false
 	}
+
+	rejected := in.checkCommandLine()
 
 	if setting, ok := in.Settings.ConfigFile(); ok {
 		if file := in.Files["config-file"]; !in.checkFile(ConfigFileUnreadable, stopsStart, setting, file) {
@@ -74,19 +77,47 @@ func (in *inspection) checkSettings() (known bool) {
 	}
 
 	in.checkIgnored()
-	before := len(in.flaws)
-	for _, s := range in.Settings.Used() {
-		if text, _ := s.Value.Text(); in.reads(s) && !s.Value.Unknown() {
-			in.checkValue(s, text)
-		}
-	}
-	if slices.ContainsFunc(in.flaws[before:], func(f flaw) bool { return f.effect == stopsStart }) {
+	rejected = append(rejected, in.checkValues(rejected)...)
+
+	// A running member must not be told to restart with settings that etcd rejects.
+	if slices.ContainsFunc(rejected, in.misleads) || len(rejected) > 0 && in.Process != nil {
+		in.checkNamedFiles()
+		in.checkAbsentAddresses()
 		return false
 	}
 
 	in.checkCombinations()
 	in.checkTiming()
 	return true
+}
+
+// checkValues returns the settings whose values etcd rejects, apart from those that are already reported.
+func (in *inspection) checkValues(reported []host.Setting) (rejected []host.Setting) {
+	for _, s := range in.Settings.Used() {
+		if !in.reads(s) || s.Value.Unknown() || slices.Contains(reported, s) {
+			continue
+		}
+
+		before := len(in.flaws)
+		text, _ := s.Value.Text()
+		in.checkValue(s, text)
+		if slices.ContainsFunc(in.flaws[before:], func(f flaw) bool { return f.effect == stopsStart }) {
+			rejected = append(rejected, s)
+		}
+	}
+	return rejected
+}
+
+// interdependent matches the flags that other checks compare with each other, or follow to files and data.
+var interdependent = regexp.MustCompile(`^name$|-(urls|dir|file|auth)$|tls|^initial-cluster$|^(discovery|heartbeat|election|auto-compaction-mode)`)
+
+// misleads reports whether the other checks would draw wrong conclusions from a rejected setting.
+func (in *inspection) misleads(s host.Setting) bool {
+	meant := s.Name
+	if host.KindOf(meant) == "" {
+		meant = config.Nearest(strings.ToLower(s.Name), host.FlagsOf(in.minor()))
+	}
+	return s.Form == host.Operand || meant == "" || interdependent.MatchString(meant)
 }
 
 // minor returns the version for the table of flags; "" if it is not known which flags the member has.
@@ -138,22 +169,14 @@ func (in *inspection) reads(s host.Setting) bool {
 
 // hint says what an unknown name may have been meant to be, in the spelling of that setting.
 func (in *inspection) hint(s host.Setting) string {
-	spell := func(flag string) string {
-		switch s.Form {
-		case host.Variable:
-			return "ETCD_" + strings.ToUpper(strings.ReplaceAll(flag, "-", "_"))
-		case host.Key:
-			return flag
-		}
-		return "--" + flag
-	}
+	spell := func(flag string) string { return s.Form.Write(flag, "") }
 
 	stable, minors := strings.TrimPrefix(s.Name, "experimental-"), host.MinorsWith(s.Name)
 	switch near := config.Nearest(strings.ToLower(s.Name), host.FlagsOf(in.minor())); {
 	case stable != s.Name && in.knows(stable):
 		return "; it is now called " + spell(stable)
 	case len(minors) > 0 && stable != s.Name && in.newerThan(minors[0]):
-		return "; only " + display.List(minors) + " had it, and --feature-gates has replaced most such switches"
+		return "; only " + display.List(minors) + " had it, and " + spell("feature-gates") + " has replaced most such switches"
 	case len(minors) > 0:
 		return "; it exists in " + display.List(minors)
 	case near != "":
@@ -167,21 +190,22 @@ func (in *inspection) etcd() string { return strings.TrimSpace("etcd " + in.mino
 // directive matches the beginning of a line of a unit.
 var directive = regexp.MustCompile(`^[A-Z][a-z]\w+=|^\[[A-Z]\w+\]$`)
 
-// checkCommandLine returns false after an argument at which etcd would stop, because the rest may be misread.
-func (in *inspection) checkCommandLine() bool {
+// checkCommandLine returns the arguments at which etcd would stop. A stray word after one of them may be its result.
+func (in *inspection) checkCommandLine() (rejected []host.Setting) {
 	_, fromFile := in.Settings.ConfigFile()
-	before, previous := len(in.flaws), host.Setting{}
+	var previous host.Setting
 	for _, s := range in.Settings.All {
+		before := len(in.flaws)
 		text, _ := s.Value.Text()
 		v, variableToo := in.variable(s.Name)
 		switch {
-		case s.Form == host.Operand && len(in.flaws) == before && directive.MatchString(text):
+		case s.Form == host.Operand && len(rejected) == 0 && directive.MatchString(text):
 			in.reject(FlagUnknown, s, "Remove the backslash from the end of the preceding line",
 				"the line before %v ends with a backslash, so %s has become an argument to etcd", s.Origin, directive.FindString(text))
-		case s.Form == host.Operand && len(in.flaws) == before && host.KindOf(previous.Name) == host.Switch && wrongType(s, text, host.Switch) == "":
+		case s.Form == host.Operand && host.KindOf(previous.Name) == host.Switch && wrongType(s, text, host.Switch) == "":
 			in.reject(FlagUnknown, s, "Join them with =",
 				"the value of %v follows a space, but a boolean flag accepts a value only after =", previous)
-		case s.Form == host.Operand && len(in.flaws) == before:
+		case s.Form == host.Operand && len(rejected) == 0:
 			in.reject(FlagUnknown, s, "Remove that argument, or write it as --name=value", "an argument in %v is not a flag%s", s.Origin, shown(s, previous))
 		case s.Form != host.Flag:
 		case in.lacks(s.Name):
@@ -196,9 +220,13 @@ func (in *inspection) checkCommandLine() bool {
 		case variableToo && !fromFile && !v.Value.Unknown() && in.reads(v):
 			in.reject(VariableConflicts, s, "Remove either "+v.String()+" or "+s.Written, "it has both %v and %v, which etcd rejects", s, v)
 		}
+
+		if len(in.flaws) > before {
+			rejected = append(rejected, s)
+		}
 		previous = s
 	}
-	return len(in.flaws) == before
+	return rejected
 }
 
 // shown returns a stray argument for a message, unless it may be the value of a secret.

@@ -42,7 +42,6 @@ func (in *inspection) checkValue(s host.Setting, value string) {
 		for text := range strings.SplitSeq(value, ",") {
 			if why := wrongURL(s.Name, text); why != "" && value != "" {
 				in.reject(URLInvalid, s, "Correct "+s.Written, "%s in %v %s", config.Quote(text), s, why)
-				return
 			}
 		}
 	case choice.values != nil && !slices.Contains(choice.values, value) && (s.Name != "log-level" || !slices.Contains(choice.values, strings.ToLower(value))):
@@ -166,7 +165,9 @@ func (in *inspection) checkCombinations() {
 	settings := in.Settings
 	listen, _ := settings.Lookup("listen-client-urls")
 	if _, advertises := settings.Lookup("advertise-client-urls"); listen.Value.Present() && !advertises && listen.Form != host.Key && !settings.Partial {
-		in.reject(URLInvalid, listen, "Add --advertise-client-urls next to it", "%v needs --advertise-client-urls, which is not set", listen)
+		missing := listen.Form.Write(advertisedToClients, "")
+		in.reject(URLInvalid, listen, "Add "+missing+" next to it, with an address that clients can reach,",
+			"%v needs %s, which is not set", listen, missing)
 	}
 
 	initial := settings.Get("initial-cluster")

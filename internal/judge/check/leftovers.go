@@ -53,7 +53,8 @@ var leftovers = subject{name: Leftovers, checks: []Check{
 func afterForcedStart(s *Situation, f Finding) (steps []display.Step) {
 	past := f.Severity == cluster.Info || f.over()
 	if past || s.onThisHost(f.Member) == nil {
-		const remove = "Remove --force-new-cluster from that member's settings, or its next start will remove the other members again."
+		remove := "Remove " + s.style(f.Member).Mention(host.ForceNewCluster, "") +
+			" from that member's settings, or its next start will remove the other members again."
 		steps = append(steps, s.diagnoseThere(remove+" On its host, this shows whether the flag is still set:", remove))
 	}
 	if past {

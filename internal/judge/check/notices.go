@@ -64,7 +64,7 @@ var notices = subject{name: Notices, checks: logged([]Check{
 		ID:      DefaultDataDir,
 		Meaning: "The member is using the default data directory, under its working directory.",
 		Steps: fixed("If the data must persist, stop the member, move that directory, and set --data-dir to it. " +
-			"If you only set the flag, the member starts empty."),
+			"If you only change the setting, the member starts empty."),
 	},
 	{
 		ID:      ConfigFileOverrides,

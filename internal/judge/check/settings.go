@@ -26,6 +26,7 @@ var settings = subject{name: Settings, checks: stopping(0, "EtcdMemberDown", []C
 	{
 		ID: FlagUnknown, Meaning: "A member was started with a flag that its version does not support.",
 		Steps: fixed("Remove or rename the flag; newer releases drop flags that begin with --experimental. "+
+			"etcd reports only the first such flag, so check the others too. "+
 			"Put the value of a boolean flag after =, not after a space. This lists the valid flags:", showFlags),
 	},
 	{
@@ -59,8 +60,10 @@ var settings = subject{name: Settings, checks: stopping(0, "EtcdMemberDown", []C
 	},
 	{
 		ID: AddressNotOfHost, Meaning: "A member is configured to listen on an address that its host does not have.", Runbook: newAddress,
-		Steps: fixed("Compare the member's --listen- flags with its host's addresses. "+
-			"If the address is assigned late during boot, start etcd after the network is up:",
+		Steps: fixed("If the address is assigned late during boot, start etcd after the network is up. "+
+			"If it has changed, replace it in --listen-peer-urls, --listen-client-urls, --listen-metrics-urls, --advertise-client-urls, "+
+			"--initial-advertise-peer-urls and --initial-cluster, in the certificates, and in the member list with `ctl member update`. "+
+			"This shows the host's addresses:",
 			"ip -brief address"),
 	},
 	{
@@ -80,7 +83,7 @@ var settings = subject{name: Settings, checks: stopping(0, "EtcdMemberDown", []C
 	},
 	{
 		ID: CertificateFiles, Meaning: "A member cannot load or create its certificate or key.", Runbook: "EtcdCertificateExpiring",
-		Steps: fixed("Check that --cert-file, --key-file and their --peer- equivalents are set, and that the files exist and match. " +
+		Steps: fixed("Check that --cert-file, --key-file, --peer-cert-file and --peer-key-file are set, and that the files exist and match. " +
 			"In a configuration file, the keys are cert-file and key-file, under both client-transport-security and peer-transport-security."),
 	},
 	{

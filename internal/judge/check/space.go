@@ -82,8 +82,7 @@ var spaces = subject{name: Space, detectors: []func(*search){findAlarms, eachMem
 	{
 		ID: NeverCompacted, Meaning: "A cluster that Kubernetes does not use has never been compacted.", Needs: []Source{MemberMetrics},
 		Limits: "Reported once there are " + display.Count(longHistory, "revision") + ".", Runbook: "EtcdCompactionStalled",
-		Steps: fixed("Unless an application needs the whole history or does its own compaction, " +
-			"start every member with --auto-compaction-retention=1h. The first compaction runs an hour later."),
+		Steps: startCompacting,
 	},
 	byRule("database_fragmented", "EtcdDatabaseFragmented", "More than half of a database is free space."),
 	byRule("database_resource_large", "EtcdDatabaseResourceLarge", "A census shows that one prefix or resource is filling the database."),

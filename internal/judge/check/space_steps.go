@@ -3,6 +3,7 @@ package check
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
@@ -46,7 +47,7 @@ func freeSpace(s *Situation, f Finding) []display.Step {
 				"If it refuses or cannot finish, it prints what to run next:",
 			Commands: []string{s.ctl("repair nospace" + space.QuotaFlag(s.Quotas))},
 		}
-		return append([]display.Step{repair}, asRoot(s)...)
+		return slices.Concat([]display.Step{repair}, asRoot(s), preventRefill(s))
 	case !cluster.IsTrue(v.HasQuorum) || len(voters) == 0:
 		return do("Space can only be freed with a quorum, so restore the quorum first.")
 	}
@@ -70,7 +71,7 @@ func shrinkBeforeAlarm(s *Situation, survey space.Survey, voters []cluster.ID) [
 		case d.Ample() && !bySize:
 			toDefragment = slices.DeleteFunc(toDefragment, func(id cluster.ID) bool { return id == d.ID })
 		case d.Quota > 0 && d.Quota < survey.Largest().Quota && !d.Ample():
-			own = append(own, survey.RaiseQuota(d, s.where()))
+			own = append(own, survey.RaiseQuota(d, s.where(), s.style("")))
 		case d.Learner:
 			own = append(own, space.ShrinkLearner(d, s.where()))
 		}
@@ -87,7 +88,28 @@ func shrinkBeforeAlarm(s *Situation, survey space.Survey, voters []cluster.ID) [
 	if known && !bySize && data <= survey.Largest().Quota/2 {
 		return steps // Only a member with a smaller quota is short of space.
 	}
-	return append(steps, whatFills(s))
+	return slices.Concat(steps, []display.Step{whatFills(s)}, preventRefill(s))
+}
+
+func (s *Situation) compactors() space.Compactors {
+	return space.Compactors{Now: s.Now, Kubernetes: s.Kubernetes, Digests: s.Digests, Local: s.localMember("")}
+}
+
+// configure returns a step that changes settings, and says where they are.
+func (s *Situation) configure(text string) []display.Step {
+	return do(strings.TrimSpace(text + " " + s.style("").Where()))
+}
+
+func preventRefill(s *Situation) []display.Step { return s.configure(s.compactors().Prevention()) }
+
+// startCompacting does not advise a setting that the member already has.
+func startCompacting(s *Situation, _ Finding) []display.Step {
+	compactors := s.compactors()
+	if retention, configured := compactors.Retention(); cluster.IsTrue(configured) {
+		return do(fmt.Sprintf("%v is already %s. Check that the other members have it too, because only the leader compacts, "+
+			"and that the quota can hold that much history.", retention, retention.Quoted()))
+	}
+	return s.configure("To limit the history, " + compactors.TurnOn() + " The first compaction runs an hour later.")
 }
 
 // servingVoters returns the voting members that have answered and serve reads, the leader last.
@@ -197,8 +219,8 @@ func whatFills(s *Situation) display.Step {
 	}
 
 	return display.Step{
-		Text: "If a database is still large afterwards, " + remedy + " and run this diagnosis again, or raise --quota-backend-bytes. " + space.QuotaInFile +
-			" This read-only command shows the largest prefixes:",
+		Text: "If a database is still large afterwards, " + remedy + " and run this diagnosis again, or raise --quota-backend-bytes. " +
+			"This read-only command shows the largest prefixes:",
 		Commands: []string{s.ctl("repair nospace --dry-run")},
 	}
 }

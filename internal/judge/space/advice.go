@@ -4,14 +4,13 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
-
-// QuotaInFile belongs to all advice that names etcd's flag for the quota.
-const QuotaInFile = "If etcd is started with --config-file, it ignores all other flags: set quota-backend-bytes in that file."
 
 // QuotaFlag returns the flag of ctl repair nospace, after a space, that passes on the quota which
 // the user gave. It is "" if no member needs it.
@@ -54,17 +53,17 @@ func ShrinkLearner(d Database, site platform.Site) display.Step {
 	})
 }
 
-// RaiseQuota says how to give a member the quota of the others.
-func (s Survey) RaiseQuota(d Database, site platform.Site) display.Step {
+// RaiseQuota says how to give a member the quota of the others. It names the flag, for [host.Style.Rewrite].
+func (s Survey) RaiseQuota(d Database, site platform.Site, style host.Style) display.Step {
 	other := s.Largest()
 	flag, has := fmt.Sprintf("%.0f", other.Quota), display.Bytes(other.Quota)
 	if math.IsInf(other.Quota, 1) {
 		flag, has = "-1", "no limit"
 	}
 	text := fmt.Sprintf("%s, while %s has %s. The smallest quota limits the whole cluster. "+
-		"On the host of %s, set etcd's --quota-backend-bytes=%s, which requires a restart. %s Restart the member while the others are healthy:",
-		d.Usage(), other.Label, has, d.Label, flag, QuotaInFile)
-	return site.Do(text, platform.Site.Restart)
+		"On the host of %s, set etcd's --quota-backend-bytes=%s, which requires a restart. %s",
+		d.Usage(), other.Label, has, d.Label, flag, style.Where())
+	return site.Do(strings.TrimSpace(text)+" Restart the member while the others are healthy:", platform.Site.Restart)
 }
 
 // Returning says what to expect of a member that is down while the alarm is disarmed.

@@ -2423,6 +2423,10 @@ components:
         advice:
           type: array
           items: {type: string}
+        settings:
+          type: array
+          description: 'Environment variables for a member that is added. The advice has the same settings as flags.'
+          items: {type: string}
         prefixes:
           type: array
           description: 'Prefixes that use the most space, largest first; only to repair NOSPACE, and only for users who may change the cluster.'

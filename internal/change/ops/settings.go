@@ -1,0 +1,87 @@
+package ops
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/host"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/space"
+)
+
+// This file has the advice on etcd's own settings, which no operation can change.
+
+func (f *Facts) style() host.Style { return host.StyleOf(f.Local, f.Connection.SiteOf()) }
+
+// adviseStart says how to start a member that is being added.
+func (f *Facts) adviseStart(p *Plan, a AddToCluster, initialCluster []string) {
+	style := f.style()
+
+	var flags, lines []string
+	for _, s := range []struct{ flag, value string }{
+		{flag: "name", value: a.Member},
+		{flag: "initial-advertise-peer-urls", value: strings.Join(a.PeerURLs, ",")},
+		{flag: "initial-cluster-state", value: "existing"},
+		{flag: "initial-cluster", value: strings.Join(initialCluster, ",")},
+	} {
+		form := host.Variable
+		if style.Known() {
+			form = style.FormOf(s.flag)
+		}
+		flags = append(flags, host.Flag.Write(s.flag, s.value))
+		lines = append(lines, form.Write(s.flag, s.value))
+	}
+	if !slices.Equal(lines, flags) {
+		p.Settings = lines
+	}
+
+	// Scripts take the flags from the end of this line, so it has them on every host, and no others.
+	p.advise("Once it has been added, not earlier, start " + a.Member + " with an empty data directory, " +
+		"and with its own address in listen-peer-urls, listen-client-urls and advertise-client-urls. " +
+		"If etcd reads variables or a --config-file, change the settings there: it exits if a flag repeats a variable, " +
+		"and ignores flags if it has a file. Otherwise, give it, beside its usual flags: " + strings.Join(flags, " "))
+}
+
+// settingsAfterUpdate names the settings that must match a member's new peer URLs.
+func (f *Facts) settingsAfterUpdate(m *cluster.Member, peerURLs []string) string {
+	style, listed := f.style(), cluster.Listed(f.List, m.ID)
+	needs := []string{
+		style.Mention("initial-advertise-peer-urls", strings.Join(peerURLs, ",")),
+		style.Rewrite("matching entries in --listen-peer-urls and --initial-cluster"),
+	}
+
+	to, _ := host.ParseURL(peerURLs[0]) // The plan has checked it.
+	if to.TLS() {
+		needs = append(needs, "a certificate for "+to.Host+style.Rewrite(" in --peer-cert-file"))
+	}
+	text := m.Label + " must listen there. Unless that is done, restart it with " + display.List(needs) + "."
+
+	for _, client := range hostsOf(listed.ClientURLs) {
+		if slices.Contains(hostsOf(listed.PeerURLs), client) && !slices.Contains(hostsOf(peerURLs), client) {
+			return text + " It still advertises " + cluster.SafeEndpoint(client) + style.Rewrite(" to clients. If they cannot reach it there, "+
+				"also correct --advertise-client-urls, --listen-client-urls and any --listen-metrics-urls.")
+		}
+	}
+	return text
+}
+
+func hostsOf(urls []string) (hosts []string) {
+	for _, text := range urls {
+		if u, err := host.ParseURL(text); err == nil {
+			hosts = append(hosts, u.Host)
+		}
+	}
+	return hosts
+}
+
+// preventNoSpace says what keeps the database from filling up again.
+func (f *Facts) preventNoSpace() string {
+	compactors := space.Compactors{Now: f.Now, Digests: f.Digests, Local: f.Local}
+	if !f.KubernetesUnknown {
+		compactors.Kubernetes = cluster.Known(f.Kubernetes)
+	}
+
+	style := f.style()
+	return strings.TrimSpace(style.Rewrite(compactors.Prevention()) + " " + style.Where())
+}

@@ -1,0 +1,253 @@
+package check
+
+import (
+	"net/netip"
+	"slices"
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
+	"github.com/etcd-monitor/etcd-monitor/internal/host"
+)
+
+// A member's address is in up to seven settings, in its certificates and in the member list. etcd starts once the
+// listen URLs are right, but clients and peers follow the others, so the steps in this file correct all of them.
+
+const (
+	advertisedToClients = "advertise-client-urls"
+	listenForClients    = "listen-client-urls"
+	initialCluster      = "initial-cluster"
+
+	// anyAddress stands for an address that the operator has to choose.
+	anyAddress = "ADDRESS"
+)
+
+var addressFlags = slices.Concat(host.ListenFlags, []string{advertisedToClients, advertisedToPeers, initialCluster})
+
+// urlChange returns the correct URL for one of the member's own, which may be the same.
+type urlChange func(host.URL) host.URL
+
+// replaceHost returns the change from one address to another.
+func replaceHost(old netip.Addr, with string) urlChange {
+	return func(u host.URL) host.URL {
+		if socket, ok := u.Socket(); ok && socket.Addr() == old {
+			u.Host = with
+		}
+		return u
+	}
+}
+
+// apply changes the entries of a comma-separated list that consist of the prefix and a URL.
+func (change urlChange) apply(list, prefix string) (_ string, changed bool) {
+	var entries []string
+	for entry := range strings.SplitSeq(list, ",") {
+		text, own := strings.CutPrefix(entry, prefix)
+		if u, err := host.ParseURL(text); own && err == nil && change(u) != u {
+			entry, changed = prefix+change(u).String(), true
+		}
+		if !slices.Contains(entries, entry) {
+			entries = append(entries, entry)
+		}
+	}
+	return strings.Join(entries, ","), changed
+}
+
+// corrections returns the settings that a change affects, and a phrase with the new value of each.
+func (in *inspection) corrections(change urlChange, flags ...string) (wrong []host.Setting, phrases []string) {
+	for _, flag := range flags {
+		prefix := ""
+		if flag == initialCluster {
+			prefix = in.Settings.Value("name") + "="
+		}
+
+		setting := in.Settings.Get(flag)
+		value, changed := change.apply(in.Settings.Value(flag), prefix)
+		if !changed || !in.reads(setting) {
+			continue
+		}
+
+		phrase := in.style().Mention(flag, value)
+		if setting.Origin.Line > 0 && !in.Generated {
+			phrase += " in " + setting.Origin.String()
+		}
+		wrong, phrases = append(wrong, setting), append(phrases, phrase)
+	}
+	return wrong, phrases
+}
+
+// readdress returns the step that applies a change to these flags and puts it into effect; nil if it affects none.
+// Its text begins with lead, such as "If the host has moved, set".
+func (in *inspection) readdress(lead string, change urlChange, flags ...string) []display.Step {
+	wrong, phrases := in.corrections(change, flags...)
+	if len(wrong) == 0 {
+		return nil
+	}
+
+	sentences := []string{lead + " " + display.List(phrases) + "."}
+	hasNoLine := slices.ContainsFunc(wrong, func(s host.Setting) bool { return s.Origin.Line == 0 })
+	if where := in.style().Where(); where != "" && (hasNoLine || in.Site.Name != platform.Systemd) {
+		sentences = append(sentences, where)
+	}
+	sentences = append(sentences, in.certificatesToReissue(change, flags)...)
+
+	var update []string
+	if slices.Contains(flags, advertisedToPeers) {
+		update = in.updateMemberList(change)
+	}
+
+	return in.putIntoEffect(strings.Join(sentences, " "), update)
+}
+
+// putIntoEffect returns a step in which an edit is followed by a restart and by the update of the member list, if any.
+// A stopped member is started by the step of MemberStopped, unless the update needs its vote.
+func (in *inspection) putIntoEffect(edit string, update []string) []display.Step {
+	verb, start := "start", slices.Concat(in.Site.Reload(), in.Site.Resume())
+	if in.runs() {
+		verb, start = "restart", slices.Concat(in.Site.Reload(), in.Site.Restart())
+	}
+
+	switch {
+	case update == nil && !in.runs():
+		return do(edit)
+	case update == nil:
+		return do(edit+" Then restart the member while any others are healthy:", start...)
+	case !in.runs() && in.Voters().Or(0) > 2:
+		// A member that needs a snapshot does not serve until the leader can connect to it.
+		return do(edit+" Then update the member list, for which the other members need a quorum:", update...)
+	}
+	return do(edit+" Then "+verb+" the member and, once it is responding, update the member list:", append(start, update...)...)
+}
+
+// updateMemberList returns the command that applies a change to the member list; nil if that needs none.
+func (in *inspection) updateMemberList(change urlChange) []string {
+	listed := in.asListed()
+	urls, changed := change.apply(strings.Join(listed.PeerURLs, ","), "")
+
+	// The clone of a disk must not take the place of the original. PeerURLChanged has its own command.
+	runsElsewhere := in.Process == nil && runs(in.live)
+	if !changed || runsElsewhere || in.hasMoved() {
+		return nil
+	}
+
+	if strings.Contains(urls, anyAddress) {
+		urls = "URL" // etcd would accept the placeholder as a host name.
+	}
+	return []string{in.updateCommand(urls)}
+}
+
+func (in *inspection) updateCommand(urls string) string {
+	return "etcd-monitor ctl --local member update " + in.asListed().ID.String() + " --peer-urls=" + display.ShellQuote(urls)
+}
+
+// certificatesToReissue returns a sentence for each certificate that does not cover a new advertised address.
+func (in *inspection) certificatesToReissue(change urlChange, flags []string) (sentences []string) {
+	for _, s := range sides {
+		file := in.Files[s.prefix+"cert-file"]
+		if len(file.Certificates) == 0 || !slices.Contains(flags, s.advertised) {
+			continue
+		}
+
+		for _, old := range in.Settings.URLs(s.advertised) {
+			u := change(old)
+			if u != old && u.TLS() && file.Certificates[0].VerifyHostname(u.Host) != nil {
+				sentences = append(sentences, "Install a certificate that covers "+u.Host+" at "+file.OnHost+", with its key.")
+			}
+		}
+	}
+	return slices.Compact(sentences)
+}
+
+// leaveAddress returns the steps for an address that the member's settings have and its host does not.
+func (in *inspection) leaveAddress(absent netip.Addr) []display.Step {
+	if in.Generated {
+		return do("If the address has changed, correct it in the configuration of " + in.Site.Title() + ", which generates these settings.")
+	}
+
+	current := onlyAddress(in.addressesLike(absent))
+	change := replaceHost(absent, current)
+
+	steps := in.readdress("If the member is to use "+current+" instead of "+absent.String()+", set", change, addressFlags...)
+	if in.Site.Manifest != "" {
+		steps = append(steps, display.Do("Also replace the old address in any probes and annotations of the pod."))
+	}
+
+	if _, members := in.memberList(); len(members) > 1 && in.live == nil && in.updateMemberList(change) != nil {
+		steps = append(steps, display.Do("If the other members have moved too, see "+RunbookURL("tasks#all-members-have-new-addresses")))
+	}
+	return steps
+}
+
+// onlyAddress returns a placeholder if there is a choice.
+func onlyAddress(addresses []string) string {
+	if len(addresses) != 1 {
+		return anyAddress
+	}
+	return addresses[0]
+}
+
+// networkAddress returns the address at which other hosts are likely to reach the member.
+func (in *inspection) networkAddress() string {
+	for _, flag := range []string{advertisedToClients, advertisedToPeers, listenForClients} {
+		for _, u := range in.Settings.URLs(flag) {
+			if !isLocal(u.String()) {
+				return u.Host
+			}
+		}
+	}
+	return onlyAddress(in.addressesLike(netip.IPv4Unspecified()))
+}
+
+// servedURL returns a URL at which the member is listening for other hosts.
+func (in *inspection) servedURL(listenFlag string) (_ host.URL, found bool) {
+	for _, u := range in.Settings.URLs(listenFlag) {
+		socket, ok := u.Socket()
+		if !ok || socket.Addr().IsLoopback() {
+			continue
+		}
+
+		if socket.Addr().IsUnspecified() {
+			u.Host = in.networkAddress()
+		}
+		return u, true
+	}
+	return host.URL{}, false
+}
+
+// leaveLoopback returns the step that makes one side of the member reachable from other hosts.
+func (in *inspection) leaveLoopback(lead, listenFlag string, flags ...string) []display.Step {
+	served, listens := in.servedURL(listenFlag)
+	if !listens {
+		flags = append([]string{listenFlag}, flags...)
+	}
+
+	return in.readdress(lead, func(u host.URL) host.URL {
+		switch {
+		case u.Unix(), !isLocal(u.String()):
+			return u
+		case listens:
+			return served
+		}
+		return host.URL{Scheme: u.Scheme, Host: in.networkAddress(), Port: u.Port}
+	}, flags...)
+}
+
+// correctURLs returns steps with the exact values for a finding about the URLs of a member on this host; otherwise nil.
+func (s *Situation) correctURLs(f Finding) []display.Step {
+	m := s.onThisHost(f.Member)
+	if !m.SettingsKnown() || m.OwnNetwork || m.Generated {
+		return nil
+	}
+	in := &inspection{Member: m, here: s.Host, live: s.member(f.Member), list: s.Verdict.List}
+
+	switch {
+	case f.ID == ClientURLLocal:
+		return in.leaveLoopback("Set", listenForClients, advertisedToClients)
+	case f.ID == PeerURLLocal:
+		return in.leaveLoopback("Before you add a member on another host, set", listenForPeers, advertisedToPeers, initialCluster)
+	case f.ID == PeerPortClosed && !in.hasMoved():
+		if absent := in.absentAddresses(advertisedToPeers); len(absent) > 0 {
+			return append(openPeerPort(s, f), in.leaveAddress(absent[0])...)
+		}
+	}
+	return nil
+}

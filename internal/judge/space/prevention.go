@@ -1,0 +1,80 @@
+package space
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/host"
+)
+
+// Compactors is the evidence on what compacts a cluster regularly. Its advice names flags, for [host.Style.Rewrite].
+type Compactors struct {
+	Now        time.Time
+	Kubernetes cluster.Opt[bool]
+	Digests    map[cluster.ID]cluster.Digest
+	Local      *host.Member // nil unless a member was found on this host
+}
+
+// Prevention says what keeps the database from filling up again.
+func (c Compactors) Prevention() string {
+	const (
+		goal  = "To keep the database from filling up again, "
+		raise = "raise --quota-backend-bytes on every member"
+	)
+	past, measured := cluster.CompactionOf(slices.Collect(maps.Values(c.Digests))).Get()
+	withoutRequests := measured && !past.Last.IsZero() && past.Requests == 0
+	retention, configured := c.Retention()
+
+	switch kubernetes := cluster.IsTrue(c.Kubernetes); {
+	case kubernetes && measured && past.Stopped(c.Now):
+		return goal + "make the API servers compact it again: their --etcd-compaction-interval must be unset or non-zero."
+	case kubernetes:
+		return goal + "limit the client that writes the most objects, or " + raise + ". Kubernetes compacts the history itself."
+	case cluster.IsTrue(configured):
+		return fmt.Sprintf("%skeep less history, store less or %s. %v is already %s.", goal, raise, retention, retention.Quoted())
+	case withoutRequests && !configured.OK:
+		return goal + "keep less history (--auto-compaction-retention), store less or " + raise + ". etcd appears to compact itself already."
+	}
+	return goal + c.TurnOn() + " The quota must hold the keys and up to twice that much history."
+}
+
+// TurnOn returns the end of a sentence that says how to make etcd compact itself. It includes the mode, because a
+// configuration file has no default for that in etcd 3.5.
+func (c Compactors) TurnOn() string {
+	unless := "a client compacts or needs the whole history"
+	if !c.Kubernetes.OK {
+		unless = "Kubernetes or another client compacts or needs the whole history"
+	}
+	if _, configured := c.Retention(); !configured.OK {
+		unless = "it is already on, or " + unless
+	}
+
+	return "turn on automatic compaction, unless " + unless + ": " +
+		"set --auto-compaction-mode=periodic and --auto-compaction-retention=1h on every member, and restart one member at a time."
+}
+
+// Retention returns the retention with which the local member is running, and whether that makes it compact.
+func (c Compactors) Retention() (_ host.Setting, compacts cluster.Opt[bool]) {
+	if !c.Local.SettingsKnown() {
+		return host.Setting{}, compacts
+	}
+
+	retention := c.Local.InUse().Get("auto-compaction-retention")
+	if retention.Value.Unknown() {
+		return retention, compacts
+	}
+	if written := c.Local.Settings.Get(retention.Name); written.Value == retention.Value {
+		retention = written // It has the line to edit.
+	}
+
+	// The value is either a number or a duration, and the other result is 0.
+	number, _ := strconv.Atoi(retention.Value.String())
+	period, _ := time.ParseDuration(retention.Value.String())
+	lacksMode := c.Local.Minor() == "3.5" && retention.Form == host.Key && c.Local.InUse().Get("auto-compaction-mode").Value.Absent()
+
+	return retention, cluster.Known((number > 0 || period > 0) && !lacksMode)
+}
