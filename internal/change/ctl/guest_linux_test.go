@@ -32,8 +32,8 @@ type entry struct {
 	modified, changed time.Time
 }
 
-// A host is a tool among whose backups we are a guest.
-type hostCluster struct {
+// A backupTool is a tool among whose backups we are a guest.
+type backupTool struct {
 	name string
 	// backup returns the name that it gives to a backup.
 	backup func(taken time.Time) string
@@ -85,7 +85,7 @@ func datedName(layout string) func(time.Time) string {
 }
 
 // hosts has the rules of other tools, from their sources. RKE2 runs the code of k3s.
-var hosts = []host{
+var hosts = []backupTool{
 	// pkg/etcd/snapshot.go: it lists every file at any depth, and prunes those with its prefix.
 	{name: "k3s", misled: true, backup: unixName("etcd-snapshot-birch-%d"), dates: each(func(e entry) (time.Time, bool) { return k3sDate(e), !e.directory })},
 	{name: "RKE2 with another name", misled: true, backup: unixName("nightly-cp-20240312-0930-%d"), dates: each(func(e entry) (time.Time, bool) { return k3sDate(e), !e.directory })},
@@ -125,9 +125,9 @@ var hosts = []host{
 	})},
 }
 
-// foreignDirectory is a directory with three backups of a host.
+// foreignDirectory is a directory with three backups of another tool.
 type foreignDirectory struct {
-	host
+	backupTool
 	t       *testing.T
 	dir     string   // on disk, also for a store
 	address string   // the same for etcd-monitor
@@ -135,9 +135,9 @@ type foreignDirectory struct {
 	taken   []time.Time
 }
 
-func newForeignDirectory(t *testing.T, h host, dir, address string, snapshot []byte) foreignDirectory {
+func newForeignDirectory(t *testing.T, h backupTool, dir, address string, snapshot []byte) foreignDirectory {
 	t.Helper()
-	s := foreignDirectory{host: h, t: t, dir: dir, address: address}
+	s := foreignDirectory{backupTool: h, t: t, dir: dir, address: address}
 	for days := 3; days > 0; days-- {
 		taken := time.Now().Add(time.Duration(-days) * 24 * time.Hour).Truncate(time.Second)
 		file := filepath.Join(dir, h.backup(taken))
@@ -149,7 +149,7 @@ func newForeignDirectory(t *testing.T, h host, dir, address string, snapshot []b
 	return s
 }
 
-// hostView returns what the host takes for its backups, and their times.
+// hostView returns what the tool takes for its backups, and their times.
 func (s foreignDirectory) hostView() string {
 	s.t.Helper()
 	var all []entry
@@ -191,7 +191,7 @@ func TestGuest(t *testing.T) {
 	server := s3test.Start(t, "etcd")
 
 	directories := 0
-	create := func(t *testing.T, h host) foreignDirectory {
+	create := func(t *testing.T, h backupTool) foreignDirectory {
 		directories++
 		if h.inStore {
 			return newForeignDirectory(t, h, filepath.Join(server.Dir, "etcd", strconv.Itoa(directories)), fmt.Sprint("s3://etcd/", directories), snapshot)

@@ -4,7 +4,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/space"
@@ -53,9 +52,9 @@ func (f *Facts) settingsAfterUpdate(m *cluster.Member, peerURLs []string) string
 
 	to, _ := host.ParseURL(peerURLs[0]) // The plan has checked it.
 	if to.TLS() {
-		needs = append(needs, "a certificate for "+to.Host+style.Rewrite(" in --peer-cert-file"))
+		needs = append(needs, "a certificate for "+to.Host+style.Rewrite(" in --peer-cert-file, with its key in --peer-key-file"))
 	}
-	text := m.Label + " must listen there. Unless that is done, restart it with " + display.List(needs) + "."
+	text := m.Label + " must listen there. Unless that is done, restart it with: " + strings.Join(needs, "; ") + "."
 
 	for _, client := range hostsOf(listed.ClientURLs) {
 		if slices.Contains(hostsOf(listed.PeerURLs), client) && !slices.Contains(hostsOf(peerURLs), client) {

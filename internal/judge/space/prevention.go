@@ -39,7 +39,7 @@ func (c Compactors) Prevention() string {
 	case withoutRequests && !configured.OK:
 		return goal + "keep less history (--auto-compaction-retention), store less or " + raise + ". etcd appears to compact itself already."
 	}
-	return goal + c.TurnOn() + " The quota must hold the keys and up to twice that much history."
+	return goal + c.TurnOn() + " The quota must hold the keys and up to two hours of history."
 }
 
 // TurnOn returns the end of a sentence that says how to make etcd compact itself. It includes the mode, because a
