@@ -179,7 +179,7 @@ var noSpaceAsPrinted = []Drill{{
 		refusal := m1.Refused(diagnosedRepair(m1))
 		lacks(s, refusal, "current keys", "del --prefix")
 
-		m3.Configure(s.Find(refusal, `host of m3, set etcd's (\S+),`))
+		m3.Configure(s.Find(refusal, `host of m3, set etcd's ([^\s,]+)`))
 		m3.Run(quoted(s, refusal, "^(systemctl|etcd-monitor)")...)
 		relieved(s, 3)
 	},
