@@ -217,7 +217,7 @@ func TestFlawsOfDefinitions(t *testing.T) {
 		},
 		variables: {
 			"rm /etc/etcd.env": "its environment file /etc/etcd.env is missing",
-			"sed -i 's/^ETCD_KEY_FILE/export &/' /etc/etcd.env":                                                                                 "uses https, but key-file is not set",
+			"sed -i 's/^ETCD_KEY_FILE/export &/' /etc/etcd.env":                                                                                 "uses https, but ETCD_KEY_FILE is not set",
 			"echo 'ETCD_MAX_WALS=3 # three' >>/etc/etcd.env":                                                                                    `is "3 # three"`,
 			"echo /dev/none " + dataDir + " ext4 defaults 0 0 >/etc/fstab":                                                                      "mount " + dataDir,
 			drop(`ExecStart=\nExecStart=/usr/local/sbin/etcd --pre-vote \\\nRestart=always`):                                                    "ends with a backslash, so Restart= has become",
