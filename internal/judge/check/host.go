@@ -99,7 +99,7 @@ var thisHost = subject{name: ThisHost, checks: slices.Concat([]Check{
 			"If that cluster is already running, add the member there first. In any other case, correct the flag."),
 	},
 	{
-		ID: AdvertisedNotServed, Meaning: "A member advertises one of its host's addresses but is not listening on it.", Needs: onHostOnly,
+		ID: AdvertisedNotServed, Meaning: "A member advertises a URL at which it is not listening.", Needs: onHostOnly,
 		Explains: slices.Concat(whenNotRunning, []ID{QuorumUnknown, PartitionSuspected}), Steps: fixed("Make the member listen on that " +
 			"address, or advertise the address it listens on."),
 	},

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
@@ -162,6 +163,28 @@ func (in *inspection) checkAdvertised() {
 		}
 		in.add(AdvertisedNotServed, does, in.serveOrCorrect(s, unserved),
 			"%v contains %s, but %v is %s", advertised, display.List(host.Texts(unserved)), listen, listen.Quoted())
+	}
+}
+
+// checkAdvertisedElsewhere finds a working member that still advertises a former address of its host. NAT may lead
+// here from such an address, so our own connection to it must have failed too.
+func (in *inspection) checkAdvertisedElsewhere(failed []cluster.EndpointFailure) {
+	works := in.live != nil && cluster.IsTrue(in.live.Confirmed)
+	reported := in.hasMoved() || len(in.absentAddresses(host.ListenFlags...)) > 0
+	if !works || reported {
+		return
+	}
+
+	noAnswer := []cluster.Reason{cluster.ReasonTimeout, cluster.ReasonUnreachable, cluster.ReasonRefused}
+	for _, u := range in.Settings.URLs(advertisedToClients) {
+		fails := slices.ContainsFunc(failed, func(f cluster.EndpointFailure) bool {
+			return cluster.SameEndpoint(f.Endpoint, u.String()) && slices.Contains(noAnswer, f.Failure.Reason)
+		})
+		if socket, numeric := u.Socket(); fails && numeric && in.lacksAddress(socket.Addr()) {
+			in.add(AdvertisedNotServed, stopsNothing, in.leaveAddress(socket.Addr()),
+				"%v contains %s, but this host does not have that address and gets no response there. "+
+					"Unless NAT leads them here, clients that follow the member list fail", in.Settings.Get(advertisedToClients), u)
+		}
 	}
 }
 

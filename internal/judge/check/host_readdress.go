@@ -244,7 +244,7 @@ func (s *Situation) correctURLs(f Finding) []display.Step {
 		return in.leaveLoopback("Set", listenForClients, advertisedToClients)
 	case f.ID == PeerURLLocal:
 		return in.leaveLoopback("Before you add a member on another host, set", listenForPeers, advertisedToPeers, initialCluster)
-	case f.ID == PeerPortClosed && !in.hasMoved():
+	case f.ID == PeerPortClosed && !in.hasMoved() && !s.has(AdvertisedNotServed):
 		if absent := in.absentAddresses(advertisedToPeers); len(absent) > 0 {
 			return append(openPeerPort(s, f), in.leaveAddress(absent[0])...)
 		}

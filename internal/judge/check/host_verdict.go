@@ -64,6 +64,7 @@ func inspect(here *host.Host, m *host.Member, e *Evidence) *inspection {
 		in.checkFiles()
 		in.checkWALDir()
 		in.checkAddresses()
+		in.checkAdvertisedElsewhere(e.Verdict.Failed)
 		in.checkData(&e.Verdict)
 		in.checkChanges()
 	}

@@ -43,7 +43,8 @@ var peers = subject{name: Peers, detectors: []func(*search){eachMember(findClose
 	},
 	{
 		ID: ClientURLLocal, Meaning: "A member that serves clients on the network advertises only addresses that point to each client's own host.",
-		Needs: []Source{ClientAPI}, Steps: fixed("Set --advertise-client-urls to an address that clients can reach."),
+		Needs: []Source{ClientAPI}, Steps: fixed("Set --advertise-client-urls to an address that clients can reach, " +
+			"make sure that --listen-client-urls covers it, and restart the member."),
 	},
 	byRule("peer_round_trip_slow", "EtcdPeerRoundTripSlow", "Round trips between two members are slow."),
 	byRule("heartbeat_send_failures", "EtcdServerHeartbeatSendFailures", "The leader is sending heartbeats late."),
@@ -212,7 +213,8 @@ func openPeerPort(s *Situation, f Finding) []display.Step {
 // updatePeerURL begins with a condition, because the peer URL may work as it is, and a wrong one cuts the member off.
 func updatePeerURL(when string) func(*Situation, Finding) []display.Step {
 	return func(s *Situation, f Finding) []display.Step {
-		return do(when+", make this member listen on an address that the others can reach (--listen-peer-urls). "+
+		return do(when+", make this member listen on an address that the others can reach: "+
+			"set it in --listen-peer-urls, --initial-advertise-peer-urls and --initial-cluster, and restart the member. "+
 			"With TLS, its certificate must cover that address. Then update the member list:",
 			s.ctl("member update "+display.ShellQuote(f.Member)+" --peer-urls=URL"))
 	}

@@ -54,6 +54,13 @@ func TestAFixIsComplete(t *testing.T) {
 	nearlyFull := all(running, answers(Holds(0.99*GiB)))
 	kubernetes := func(s *scene) { s.cluster = s.cluster.With(func(v *View) { v.Kubernetes = cluster.Known(true) }) }
 
+	const former = "https://192.0.2.9:2379"
+	formerFails := func(s *scene) {
+		s.cluster = s.cluster.With(func(v *View) {
+			v.Verdict.Failed = []cluster.EndpointFailure{{Endpoint: former, Failure: cluster.Failure{Reason: cluster.ReasonTimeout}}}
+		})
+	}
+
 	for name, c := range map[string]struct {
 		given hostChange
 		want  []string
@@ -76,6 +83,11 @@ func TestAFixIsComplete(t *testing.T) {
 			given: all(newAddress, movedTo("https://192.0.2.7:2380"), flags("--listen-client-urls=https://0.0.0.0:2379")),
 			want:  []string{"--advertise-client-urls=https://192.0.2.7:2379", "member update 1"},
 		},
+		"only the advertised address is old": {
+			given: all(flags("--advertise-client-urls="+former), running, formerFails),
+			want:  []string{"--advertise-client-urls=" + clientURL},
+		},
+		"NAT leads here": {given: all(flags("--advertise-client-urls="+former), running), never: "no response"},
 		"localhost for clients": {
 			given: all(flags("--advertise-client-urls="+loopback), asVariables, running, answers(Listed(loopback, peerURL))),
 			want:  []string{"ETCD_ADVERTISE_CLIENT_URLS=" + clientURL, "systemctl restart"},
