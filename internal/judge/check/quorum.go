@@ -118,7 +118,7 @@ func findSplit(s *search) {
 	if cluster.IsTrue(v.SplitBrain.Leaders) {
 		f := s.add(SplitBrain, cluster.Critical, "",
 			"Two leaders are serving at the same time: the cluster has split in two, and the halves are diverging.")
-		f.Figures = describeHalves(v)
+		f.Figures = s.describeHalves()
 		f.briefs = []string{SplitBrain.Check().Meaning}
 	}
 	if cluster.IsTrue(v.SplitBrain.ClusterID) {
@@ -128,11 +128,15 @@ func findSplit(s *search) {
 }
 
 // describeHalves includes the revisions, because the operator has to choose which half to keep.
-func describeHalves(v *cluster.Verdict) (figures []string) {
-	for _, half := range cluster.Halves(v) {
+func (e *Evidence) describeHalves() (figures []string) {
+	for _, half := range cluster.Halves(&e.Verdict) {
 		var labels []string
 		for _, m := range half.Members {
-			labels = append(labels, m.Label)
+			label := m.Label
+			if !m.Listed && e.Endpoints[m.ID] != "" { // The member list is that of one half, so the label may be just an ID.
+				label += " (" + cluster.SafeEndpoint(e.Endpoints[m.ID]) + ")"
+			}
+			labels = append(labels, label)
 		}
 
 		text := half.Leader + " leads the half with " + display.List(labels)

@@ -154,6 +154,11 @@ func TestSplitBrainShowsEachHalfWithItsLeader(t *testing.T) {
 			halves:  []string{"m1 leads the half with m1, at revision 50.", "m3 leads the half with m3 and m2, at revision 50."},
 			roles:   []string{"leader", "follower", "leader"},
 		},
+		"one half has removed the other": {
+			members: []checktest.Member{follows(1), func(a *cluster.Answer, l *cluster.ListedMember) { a.Status.Leader, l.ID = 2, 0 }},
+			halves:  []string{"m1 leads the half with m1, at revision 50.", "2 leads the half with 2 (http://m2:2379), at revision 50."},
+			roles:   []string{"leader", "leader"},
+		},
 		"one leader has no endpoint": {
 			members: []checktest.Member{follows(1), follows(3), checktest.Unasked},
 			halves:  []string{"m1 leads the half with m1, at revision 50.", "m3 leads the half with m2, at revision 50."},
