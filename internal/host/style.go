@@ -21,12 +21,8 @@ type Style struct {
 	site  platform.Site
 }
 
-// platformForms has the platforms that prescribe a form.
-var platformForms = map[platform.Name]Form{
-	platform.Debian: Variable, platform.Kubespray: Variable, platform.KOps: Variable,
-	platform.Kubeadm: Flag, platform.K3s: Flag, platform.RKE2: Flag, platform.RKE1: Flag,
-	platform.K0s: Flag, platform.MicroK8s: Flag, platform.Talos: Flag,
-}
+// platformForms translates the form of all settings at a site to that of a single one.
+var platformForms = map[platform.Form]Form{platform.Flags: Flag, platform.Variables: Variable, platform.Keys: Key}
 
 // StyleOf returns the style of a member, or that of the platform if the member is nil or does not show one.
 func StyleOf(m *Member, site platform.Site) Style {
@@ -36,11 +32,8 @@ func StyleOf(m *Member, site platform.Site) Style {
 			return Style{known: true, usual: usual, given: m.Settings, site: m.Site}
 		}
 	}
-	if site.ConfigFile != "" {
-		return Style{known: true, usual: Key, site: site}
-	}
 
-	usual, known := platformForms[site.Name]
+	usual, known := platformForms[platform.FormOf(site)]
 	return Style{known: known, usual: usual, site: site}
 }
 
@@ -65,6 +58,25 @@ func (s Settings) usualForm() (_ Form, known bool) {
 		return Variable, true
 	}
 	return Flag, counts[Flag] > 0
+}
+
+// CommonForm returns the form that all the settings have, for plans that run on several hosts. It is unknown if they are mixed.
+func (s Settings) CommonForm() platform.Form {
+	if _, fromFile := s.ConfigFile(); fromFile {
+		return platform.Keys
+	}
+
+	uses := func(wanted Form) bool {
+		return slices.ContainsFunc(s.All, func(given Setting) bool { return given.Form == wanted })
+	}
+	switch flags, variables := uses(Flag), uses(Variable); {
+	case s.Partial, flags == variables:
+		return platform.UnknownForm
+	case flags:
+		return platform.Flags
+	default:
+		return platform.Variables
+	}
 }
 
 // Known reports whether the host or its platform has shown the style.
@@ -143,7 +155,7 @@ func (f Form) Write(flag, value string) string {
 
 	name := "--" + flag
 	if f == Variable {
-		name = "ETCD_" + strings.ToUpper(strings.ReplaceAll(flag, "-", "_"))
+		name = platform.VariableFor(flag)
 	}
 	if value == "" {
 		return name

@@ -76,8 +76,9 @@ var causes = []cause{
 	},
 	{
 		reason: "refused", pattern: "connection refused", url: `:2381(/|$)`,
-		text:   "nothing listens on port 2381 of that address; kubeadm, k3s and RKE2 open it only on 127.0.0.1",
-		advice: "If etcd runs, add the node's address to its --listen-metrics-urls; on k3s and RKE2, set `etcd-expose-metrics: true`.",
+		text: "nothing listens on port 2381 of that address; kubeadm, k3s and RKE2 open it only on 127.0.0.1",
+		advice: "If etcd runs, add the node's address to its --listen-metrics-urls (or ETCD_LISTEN_METRICS_URLS); " +
+			"on k3s and RKE2, set `etcd-expose-metrics: true`.",
 	},
 	{
 		reason: "refused", pattern: "connection refused",

@@ -24,11 +24,17 @@ func WithForm(s Site, form Form) Site {
 	return s
 }
 
-func (s Site) form() Form {
+// FormOf returns the form that a member was seen to use, or else the one that its platform prescribes.
+func FormOf(s Site) Form {
 	if s.ConfigFile != "" {
 		return Keys
 	}
 	return cmp.Or(s.seenForm, s.Name.row().form)
+}
+
+// VariableFor returns the environment variable that stands for one of etcd's flags.
+func VariableFor(flag string) string {
+	return "ETCD_" + strings.ToUpper(strings.ReplaceAll(flag, "-", "_"))
 }
 
 // Settings writes settings, each given as "name" or "name=value", in the form that a member uses.
@@ -37,14 +43,12 @@ func Settings(s Site, settings ...string) string {
 	var flags, variables, keys []string
 	for _, setting := range settings {
 		name, _, _ := strings.Cut(setting, "=")
-		variable := "ETCD_" + strings.ToUpper(strings.ReplaceAll(name, "-", "_"))
-
 		flags = append(flags, "--"+setting)
-		variables = append(variables, variable+strings.TrimPrefix(setting, name))
+		variables = append(variables, VariableFor(name)+strings.TrimPrefix(setting, name))
 		keys = append(keys, strings.Replace(setting, "=", ": ", 1))
 	}
 
-	switch s.form() {
+	switch FormOf(s) {
 	case Flags:
 		return strings.Join(flags, ", ")
 	case Variables:

@@ -18,7 +18,6 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops/snapshot"
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/local"
-	etcdhost "github.com/etcd-monitor/etcd-monitor/internal/host"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 )
 
@@ -197,29 +196,10 @@ func siteOfDirectory(ctx context.Context, dataDir string) (site platform.Site, f
 			continue
 		}
 		if !found || m.Wanted {
-			site, found = platform.WithForm(m.Site, formOf(m.Settings)), true
+			site, found = platform.WithForm(m.Site, m.Settings.CommonForm()), true
 		}
 	}
 	return site, found
-}
-
-// formOf returns the form that all settings of a member have. It is unknown if they are mixed.
-func formOf(settings etcdhost.Settings) platform.Form {
-	if _, fromFile := settings.ConfigFile(); fromFile {
-		return platform.Keys
-	}
-
-	uses := func(wanted etcdhost.Form) bool {
-		return slices.ContainsFunc(settings.All, func(s etcdhost.Setting) bool { return s.Form == wanted })
-	}
-	switch flags, variables := uses(etcdhost.Flag), uses(etcdhost.Variable); {
-	case settings.Partial, flags == variables:
-		return platform.UnknownForm
-	case flags:
-		return platform.Flags
-	default:
-		return platform.Variables
-	}
 }
 
 // resolved returns the absolute path of a directory, and follows its links if it exists.

@@ -206,7 +206,7 @@ func (s *Situation) setAside(label, add string) []string {
 		[]string{add},
 	)...)
 
-	const meanwhile = `# When that says "waiting for you", give etcd the flags that it has printed, and in another terminal:`
+	const meanwhile = `# When that says "waiting for you", give etcd the settings that it has printed, and in another terminal:`
 	return append(commands, meanwhile, display.Following(platform.Script(m.Site.Start()...)[0]))
 }
 
