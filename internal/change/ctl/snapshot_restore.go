@@ -81,6 +81,7 @@ func (s *snapshotRestore) run(ctx context.Context, site platform.Site, stdout, s
 		return json.NewEncoder(stdout).Encode(byMember)
 	}
 
+	r.Ctl = s.configuredCtl(ctx)
 	steps, err := restoreAt(site, r)
 	if err != nil {
 		return err
@@ -89,6 +90,21 @@ func (s *snapshotRestore) run(ctx context.Context, site platform.Site, stdout, s
 		"To replace one member of a working cluster, use ctl member replace instead.\n"
 	_, err = io.WriteString(stdout, formatSteps("all writes later than the backup "+s.file, summary, site, steps))
 	return err
+}
+
+// configuredCtl returns the start of a command line for the cluster in the configuration file, or "" if there is
+// none. This host may also run another etcd, whose keys must not be counted instead.
+func (s *snapshotRestore) configuredCtl(ctx context.Context) string {
+	t := s.target
+	if t.file == "" || t.local {
+		return ""
+	}
+
+	c, err := t.configured(ctx)
+	if err != nil || t.loaded == nil || !t.loaded.NamesEndpoints() { // A restore must not fail for a configuration that it hardly needs.
+		return ""
+	}
+	return CommandLine(t.file, c)
 }
 
 // plan returns how to restore the backup. Its members are those of --initial-cluster, of

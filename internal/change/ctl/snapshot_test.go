@@ -93,6 +93,19 @@ func TestRestoreOnlyPrints(t *testing.T) {
 	}
 }
 
+func TestRestoreReadsBackTheConfiguredCluster(t *testing.T) {
+	suite.Integration(t)
+	t.Parallel()
+	dir := savedBackup(t)
+	file := filepath.Join(dir, "monitor.yml")
+	etcdtest.OK(t, os.WriteFile(file, []byte("etcd: {name: east, endpoints: ['127.0.0.1:1']}"), 0o600))
+
+	_, out, errs := runArgs(t, "--config.file="+file, "snapshot", "restore", filepath.Join(dir, "a.db"))
+	if !strings.Contains(out, "--cluster=east") || strings.Contains(out, "--local") {
+		t.Errorf("the plan may count the keys of another cluster: %s%s", out, errs)
+	}
+}
+
 // If another tool replaces a backup, the record beside it has the members of the old one.
 func TestRestoreIgnoresStaleRecord(t *testing.T) {
 	suite.Integration(t)
