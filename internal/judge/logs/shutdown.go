@@ -17,6 +17,7 @@ type shutdown struct {
 	began  moment
 	noZone bool   // the time is that of an unknown zone
 	signal string // empty for a removal
+	closed bool   // the server has closed, so the process is about to exit
 	failed bool   // etcd has logged a fatal line on its way out
 }
 
@@ -37,6 +38,8 @@ func (a *Analysis) followShutdown(m *member, e *etcdlog.Entry) {
 	case m.shutdown == nil:
 	case beginsProcess(e), !e.Time.IsZero() && e.Time.Sub(m.shutdown.began.at).Abs() > longestShutdown:
 		m.shutdown = nil
+	case hasPrefix(e.Message, "closed etcd server"):
+		m.shutdown.closed = true
 	}
 }
 
@@ -52,7 +55,8 @@ func (a *Analysis) noteInShutdown(t *problemType, m *member, e *etcdlog.Entry) b
 
 	// A clean shutdown has no exit status for systemd to log, so that line is about the next start.
 	ofNextStart := containsAny(e.Message, "code=exited") && !m.shutdown.failed
-	if ofNextStart || !slices.Contains(resultsOfShutdown, t.id) {
+	panicsAfterwards := m.shutdown.closed && hasPrefix(e.Message, "panic: ", "fatal error: ")
+	if ofNextStart || panicsAfterwards || !slices.Contains(resultsOfShutdown, t.id) {
 		m.shutdown = nil
 		return false
 	}

@@ -35,6 +35,7 @@ func TestWhatFollowsFromAShutdownIsNotItsCause(t *testing.T) {
 		"the next process":       {log: sigterm + starts + broken, ids: "listener_failed"},
 		"it logs no start":       {log: sigterm + "flag provided but not defined: -x\n", ids: "flag_unknown"},
 		"it logs nothing at all": {log: journal + sigterm + exited, ids: "crashed"},
+		"it panics at once":      {log: sigterm + line(1, "info", "closed etcd server", "") + "panic: a novelty\n", ids: "crashed"},
 		"much later":             {log: sigterm + line(900, "fatal", "a novelty", ""), ids: "crashed"},
 	} {
 		if r := explain(t, c.log); ids(r) != c.ids || !strings.Contains(r.Summary, c.summary) {
