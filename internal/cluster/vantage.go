@@ -1,6 +1,11 @@
 package cluster
 
-import "slices"
+import (
+	"net/netip"
+	"net/url"
+	"slices"
+	"strings"
+)
 
 // Vantage is from where we look. It decides what it means if a member has never answered at the address
 // that it advertises.
@@ -29,7 +34,9 @@ func fromVantage(o Observation) []Answer {
 	hasQuorum := slices.ContainsFunc(o.Answers, func(a Answer) bool { return a.Read.Confirmed() })
 	withoutQuorum := !hasQuorum && slices.ContainsFunc(o.Answers, func(a Answer) bool { return a.Status != nil && a.Read.lost() })
 
-	refuses := func(a Answer) bool { return hasQuorum && !a.Configured && refusesEverywhere(o.Answers, a.Wanted) }
+	refuses := func(a Answer) bool {
+		return hasQuorum && !a.Configured && refusesEverywhere(o.Answers, a.Wanted) && !advertisesOurHost(o, a.Wanted)
+	}
 
 	// A peer may also advertise localhost, where the member of this host responds. That leaves no doubt about its refusal.
 	answers := slices.DeleteFunc(slices.Clone(o.Answers), func(a Answer) bool {
@@ -67,4 +74,28 @@ func refusesEverywhere(answers []Answer, member ID) (refuses bool) {
 		}
 	}
 	return refuses
+}
+
+// advertisesOurHost reports whether a member on another host has only local client URLs, so that our own host refuses.
+func advertisesOurHost(o Observation, member ID) bool {
+	return slices.ContainsFunc(o.Lists, func(l MemberList) bool {
+		m := Listed(l.Members, member)
+		return AllLocal(m.ClientURLs) && !AllLocal(m.PeerURLs)
+	})
+}
+
+// IsLocal reports whether a URL leads each program to its own host.
+func IsLocal(address string) bool {
+	host := address
+	if u, err := url.Parse(address); err == nil {
+		host = u.Hostname()
+	}
+
+	ip, _ := netip.ParseAddr(host) // A host name gives the zero address, which is not local.
+	return host == "localhost" || ip.IsLoopback() || ip.IsUnspecified() || strings.HasPrefix(address, "unix")
+}
+
+// AllLocal reports whether there are URLs, and all of them are local.
+func AllLocal(addresses []string) bool {
+	return len(addresses) > 0 && !slices.ContainsFunc(addresses, func(a string) bool { return !IsLocal(a) })
 }

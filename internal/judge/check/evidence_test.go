@@ -87,3 +87,19 @@ func TestTheHostNamesTheSetting(t *testing.T) {
 		}
 	}
 }
+
+func TestOurOwnHostsRefusalSaysNothingOfAPeer(t *testing.T) {
+	const client = "http://127.0.0.1:2479"
+	for peerURL, down := range map[string]bool{"http://127.0.0.1:2480": true, "http://m3:2380": false} {
+		o := Observed(Well, Well, func(a *cluster.Answer, l *cluster.ListedMember) {
+			*a = cluster.Answer{Endpoint: client, Wanted: l.ID}
+			Killed(a, l)
+			Listed(client, peerURL)(a, l)
+		})
+		o.Vantage = cluster.DefaultEndpoint
+
+		if v := cluster.Judge(o); cluster.IsFalse(v.Member(3).Up) != down {
+			t.Errorf("with the peer URL %s, want down to be %t", peerURL, down)
+		}
+	}
+}

@@ -181,7 +181,9 @@ func (in *inspection) checkAdvertisedElsewhere(failed []cluster.EndpointFailure)
 			return cluster.SameEndpoint(f.Endpoint, u.String()) && slices.Contains(noAnswer, f.Failure.Reason)
 		})
 		if socket, numeric := u.Socket(); fails && numeric && in.lacksAddress(socket.Addr()) {
-			in.add(AdvertisedNotServed, stopsNothing, in.leaveAddress(socket.Addr()),
+			unlessNAT := do("If other hosts reach this one at " + socket.Addr().String() + " through NAT, change nothing: " +
+				"the next step would cut them off.")
+			in.add(AdvertisedNotServed, stopsNothing, append(unlessNAT, in.leaveAddress(socket.Addr())...),
 				"%v contains %s, but this host does not have that address and gets no response there. "+
 					"Unless NAT leads them here, clients that follow the member list fail", in.Settings.Get(advertisedToClients), u)
 		}
@@ -237,7 +239,7 @@ func (in *inspection) serveOrCorrect(s side, unserved []host.URL) []display.Step
 		encrypted := host.URL{Scheme: "https", Host: u.Host, Port: u.Port}
 		switch {
 		case !slices.Contains(unserved, u):
-		case in.mayServe(listen.Name, encrypted) && (!listens || !isLocal(u.String())):
+		case in.mayServe(listen.Name, encrypted) && (!listens || !cluster.IsLocal(u.String())):
 			return encrypted
 		case listens:
 			return served

@@ -7,6 +7,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
@@ -115,7 +116,9 @@ func (in *inspection) putIntoEffect(edit string, update []string) []display.Step
 		// A member that needs a snapshot does not serve until the leader can connect to it.
 		return do(edit+" Then update the member list, for which the other members need a quorum:", update...)
 	}
-	return do(edit+" Then "+verb+" the member and, once it is responding, update the member list:", append(start, update...)...)
+
+	responds := platform.Await("etcd-monitor ctl --local member list")
+	return do(edit+" Then "+verb+" the member and, once it is responding, update the member list:", slices.Concat(start, []string{responds}, update)...)
 }
 
 // updateMemberList returns the command that applies a change to the member list; nil if that needs none.
@@ -164,6 +167,9 @@ func (in *inspection) leaveAddress(absent netip.Addr) []display.Step {
 	}
 
 	current := onlyAddress(in.addressesLike(absent))
+	if served, found := in.servedURL(listenForPeers); found && slices.Contains(in.addressesLike(absent), served.Host) {
+		current = served.Host // The operator has already made the choice there.
+	}
 	change := replaceHost(absent, current)
 
 	steps := in.readdress("If the member is to use "+current+" instead of "+absent.String()+", set", change, addressFlags...)
@@ -189,7 +195,7 @@ func onlyAddress(addresses []string) string {
 func (in *inspection) networkAddress() string {
 	for _, flag := range []string{advertisedToClients, advertisedToPeers, listenForClients} {
 		for _, u := range in.Settings.URLs(flag) {
-			if !isLocal(u.String()) {
+			if !cluster.IsLocal(u.String()) {
 				return u.Host
 			}
 		}
@@ -220,15 +226,22 @@ func (in *inspection) leaveLoopback(lead, listenFlag string, flags ...string) []
 		flags = append([]string{listenFlag}, flags...)
 	}
 
-	return in.readdress(lead, func(u host.URL) host.URL {
+	steps := in.readdress(lead, func(u host.URL) host.URL {
 		switch {
-		case u.Unix(), !isLocal(u.String()):
+		case u.Unix(), !cluster.IsLocal(u.String()):
 			return u
 		case listens:
 			return served
 		}
 		return host.URL{Scheme: u.Scheme, Host: in.networkAddress(), Port: u.Port}
 	}, flags...)
+
+	if steps != nil && !listens && !in.Settings.ServesTLS(listenFlag) {
+		const exposed = "The next step opens a port without TLS, through which anyone on the network can change the data. " +
+			"Unless you trust that network, first see "
+		steps = append(do(exposed+RunbookURL("tasks#turn-on-tls")), steps...)
+	}
+	return steps
 }
 
 // correctURLs returns steps with the exact values for a finding about the URLs of a member on this host; otherwise nil.

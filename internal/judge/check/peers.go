@@ -2,10 +2,8 @@ package check
 
 import (
 	"cmp"
-	"net"
 	"net/url"
 	"slices"
-	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
@@ -123,11 +121,11 @@ func findLocalURLs(s *search, m *cluster.Member) {
 		return
 	}
 
-	remote := len(s.Configured) > 0 && !slices.ContainsFunc(s.Configured, isLocal)
+	remote := len(s.Configured) > 0 && !slices.ContainsFunc(s.Configured, cluster.IsLocal)
 	switch {
-	case allLocal(listed.ClientURLs) && remote:
+	case cluster.AllLocal(listed.ClientURLs) && remote:
 		findLocalClientURL(s, m)
-	case allLocal(listed.PeerURLs) && !allLocal(listed.ClientURLs):
+	case cluster.AllLocal(listed.PeerURLs) && !cluster.AllLocal(listed.ClientURLs):
 		s.add(PeerURLLocal, cluster.Info, m.Label, "Member %s has the peer URL %s, which other machines cannot reach. "+
 			"No member can join from another machine, and adding a voting member there would lose the quorum. "+
 			"New flags do not change the member list.", m.Label, cluster.SafeEndpoint(listed.PeerURLs[0]))
@@ -136,7 +134,7 @@ func findLocalURLs(s *search, m *cluster.Member) {
 
 // findLocalClientURL is for a cluster that is known to serve other hosts.
 func findLocalClientURL(s *search, m *cluster.Member) {
-	if listed := cluster.Listed(s.Verdict.List, m.ID); allLocal(listed.ClientURLs) {
+	if listed := cluster.Listed(s.Verdict.List, m.ID); cluster.AllLocal(listed.ClientURLs) {
 		s.add(ClientURLLocal, cluster.Info, m.Label, "Member %s advertises only %s, which points each client to its own host. "+
 			"Clients that take their endpoints from the member list, as Patroni and Milvus do, then fail or report the member as unhealthy.",
 			m.Label, cluster.SafeEndpoint(listed.ClientURLs[0]))
@@ -154,7 +152,7 @@ func findOddPeerURL(s *search) {
 		case len(m.ClientURLs) == 0 || len(m.PeerURLs) == 0: // It has not started, which is no evidence either way.
 		case hasOneHost(m):
 			usual = true
-		case !slices.ContainsFunc(m.ClientURLs, isLocal) && !allLocal(m.PeerURLs):
+		case !slices.ContainsFunc(m.ClientURLs, cluster.IsLocal) && !cluster.AllLocal(m.PeerURLs):
 			odd = append(odd, m)
 		}
 	}
@@ -181,17 +179,6 @@ func hostOf(address string) string {
 		return address
 	}
 	return u.Hostname()
-}
-
-// isLocal reports whether an address leads each program to its own host.
-func isLocal(address string) bool {
-	host := hostOf(address)
-	ip := net.ParseIP(host)
-	return host == "localhost" || ip.IsLoopback() || ip.IsUnspecified() || strings.HasPrefix(address, "unix")
-}
-
-func allLocal(addresses []string) bool {
-	return len(addresses) > 0 && !slices.ContainsFunc(addresses, func(a string) bool { return !isLocal(a) })
 }
 
 func openPeerPort(s *Situation, f Finding) []display.Step {

@@ -54,6 +54,7 @@ func TestAFixIsComplete(t *testing.T) {
 	nearlyFull := all(running, answers(Holds(0.99*GiB)))
 	kubernetes := func(s *scene) { s.cluster = s.cluster.With(func(v *View) { v.Kubernetes = cluster.Known(true) }) }
 
+	const localPeer = "http://localhost:2380"
 	const former = "https://192.0.2.9:2379"
 	formerFails := func(s *scene) {
 		s.cluster = s.cluster.With(func(v *View) {
@@ -84,8 +85,12 @@ func TestAFixIsComplete(t *testing.T) {
 			want:  []string{"--advertise-client-urls=https://192.0.2.7:2379", "member update 1"},
 		},
 		"only the advertised address is old": {
-			given: all(flags("--advertise-client-urls="+former), running, formerFails),
-			want:  []string{"--advertise-client-urls=" + clientURL},
+			given: all(flags("--advertise-client-urls="+former), running, secondAddress, formerFails),
+			want:  []string{"--advertise-client-urls=" + clientURL, "through NAT, change nothing"},
+		},
+		"localhost for peers": {
+			given: all(movedTo(localPeer), storedPeerURLs(localPeer), running, answers(Listed(clientURL, localPeer))),
+			want:  []string{"--listen-peer-urls=" + plainPeer, "opens a port without TLS", "The wait has timed out", "--peer-urls=" + plainPeer},
 		},
 		"NAT leads here": {given: all(flags("--advertise-client-urls="+former), running), never: "no response"},
 		"localhost for clients": {
