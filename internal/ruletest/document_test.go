@@ -56,7 +56,7 @@ Labels never contain measured values.
 |---|---|
 | ` + "`summary`" + ` | The cluster and the fault, in one line. |
 | ` + "`description`" + ` | The measured values and the consequences. |
-| ` + "`command`" + ` | The first command to run. In the exporter's rules, the command specifies the cluster and the configuration file. This is the package's configuration file, unless you passed a different one to ` + "`render all`" + ` or, as an absolute path, to ` + "`render rules`" + `. The command refuses to run if the file or the cluster is missing, so keep the endpoints in that file and give each cluster a unique name. EtcdRevisionWentBack asks the exporter instead, at its external URL or listen address; add your credentials if reading requires a login. With the Helm chart, the command runs in a pod. The native rules do not refer to a configuration file, so their commands use the etcd member on the local host. |
+| ` + "`command`" + ` | The first command to run. In the exporter's rules, the command specifies the cluster and the configuration file. This is the package's configuration file, unless you passed a different one to ` + "`render all`" + ` or, as an absolute path, to ` + "`render rules`" + `. The command refuses to run if the file or the cluster is missing, so keep the endpoints in that file and give each cluster a unique name. EtcdRevisionWentBack asks the exporter instead, at its external URL or listen address. With the Helm chart, the command runs in a pod. The native rules do not refer to a configuration file, so their commands use the etcd member on the local host. |
 | ` + "`run_on`" + ` | Where to run that command. |
 | ` + "`resolved`" + ` | The fault in the past tense, for the notification that is sent when the alert resolves. |
 

@@ -37,7 +37,7 @@ groups:
             If this was unplanned, stop all writers. Otherwise, restart clients that use watches.
           resolved: 'The revision of etcd cluster {{ $labels.cluster }} went backwards. The alert has expired, but clients may still need a restart.'
           command: curl -fsSG http://localhost:8080/api/v1/events -d type=revision_went_back,cluster_connected -d format=csv -d 'cluster={{ $labels.cluster | urlquery }}'
-          run_on: the exporter's host
+          run_on: the exporter's host, with https and a login if the exporter requires them
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdRevisionWentBack.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 

@@ -22,7 +22,7 @@ var shownByCommand = map[string]string{
 	"split_brain":          `(?s)\[split_brain\].* leads .* leads .*MEMBERS.* leader .* leader `,
 	"cluster_id_mismatch":  `(?s)\[cluster_id_mismatch\].*Its leader.*Its leader`,
 	"alarm_active":         `NOSPACE`,
-	"database_near_quota":  `quota`,
+	"database_near_quota":  `\[(database_near_quota|alarm_active)\]`,
 	"certificate_expiring": `\[certificate_expir(ed|ing)\]`,
 	"wal_fsync_slow":       `\[(wal_fsync_slow|slow_disk)\]`,
 	"revision_went_back":   `,revision_went_back,|"Revision" : 1\n`,

@@ -616,7 +616,7 @@ groups:
             {{ range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='revision_went_back'} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='revision_went_back'}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.«cluster:»«keep: $labels.LABEL» | query }}{{ .Labels.cause }} {{ end -}} Within the last hour, {{ $labels.«cluster:» }} lost data or was restored. {{ range printf "max(max_over_time(etcd_monitor:revision_mark{«cluster:»=%q«keep:,LABEL=%q»}[13h]))" $labels.«cluster:»«keep: $labels.LABEL» | query }}It had reached revision {{ .Value | printf "%.0f" }}. {{ end -}} If this was unplanned, stop all writers. Otherwise, restart clients that use watches.
           resolved: 'The revision of etcd cluster {{ $labels.«cluster:» }} went backwards. The alert has expired, but clients may still need a restart.'
           command: curl -fsSG http://localhost:8080/api/v1/events -d type=revision_went_back,cluster_connected -d format=csv -d 'cluster={{ $labels.«cluster:» | urlquery }}'
-          run_on: the exporter's host
+          run_on: the exporter's host, with https and a login if the exporter requires them
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdRevisionWentBack.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
