@@ -179,6 +179,10 @@ func formatRecovery(r *recovery.Recovery) string {
 	if r.Lost != "" {
 		b.WriteString("\n" + comment("What would be lost: "+r.Lost))
 	}
+	if len(r.SiteSteps) > 0 {
+		b.WriteString("\n" + comment("To prevent a repeat, run three or five voting members that share no host, disk or power supply, "+
+			"replace a failed member promptly, and schedule backups."))
+	}
 	if len(r.Choices) > 0 {
 		b.WriteString("\n" + comment("You must choose. Each of these commands prints the steps for one source, and what it loses:"))
 		b.WriteString(strings.Join(r.Choices, "\n") + "\n")

@@ -275,6 +275,10 @@ func carryOut(s *Site, printed string) {
 	restored := func(m *Machine) bool { return strings.Contains(printed, "On the machine of "+m.Name()+" ") }
 
 	s.Shows(printed, "sudo -i")
+	if strings.Contains(printed, "What is left of cluster") {
+		s.Shows(printed, "To prevent a repeat")
+	}
+
 	outline := s.Find(printed, `(?m)^(# Outline\n#   Lost: .+\n(#   Step \d+, .+: .+\n)+)\n`)
 	if lines := strings.Count(outline, "\n"); lines > 25 || lines != len(Steps(printed))+2 {
 		s.T.Errorf("the outline is too long, or omits steps:\n%s", outline)
