@@ -61,7 +61,7 @@ func (s Settings) usualForm() (_ Form, known bool) {
 }
 
 // CommonForm returns the form that all the settings have, for plans that run on several hosts. It is unknown if they are mixed.
-func (s Settings) CommonForm() platform.Form {
+func CommonForm(s Settings) platform.Form {
 	if _, fromFile := s.ConfigFile(); fromFile {
 		return platform.Keys
 	}

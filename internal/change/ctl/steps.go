@@ -18,6 +18,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops/snapshot"
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/local"
+	"github.com/etcd-monitor/etcd-monitor/internal/host"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 )
 
@@ -196,7 +197,7 @@ func siteOfDirectory(ctx context.Context, dataDir string) (site platform.Site, f
 			continue
 		}
 		if !found || m.Wanted {
-			site, found = platform.WithForm(m.Site, m.Settings.CommonForm()), true
+			site, found = platform.WithForm(m.Site, host.CommonForm(m.Settings)), true
 		}
 	}
 	return site, found
