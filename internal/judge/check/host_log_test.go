@@ -9,7 +9,6 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
-	"github.com/etcd-monitor/etcd-monitor/internal/judge/logs"
 	. "github.com/etcd-monitor/etcd-monitor/internal/testsupport/checktest"
 )
 
@@ -111,19 +110,11 @@ func peerPorts(failures ...cluster.Reason) hostChange {
 
 // withLog returns all findings, with their steps, if m1 has written that log.
 func (s *scene) withLog(log string) []check.Finding {
-	analysis := logs.New(Now)
-	if s.Process != nil {
-		analysis.Process = &logs.Process{Name: "m1", Watched: Now.Add(-5 * time.Second), OnHost: s.here.Has}
-	}
-	if err := analysis.Read("etcd.log", strings.NewReader(log)); err != nil {
-		s.t.Fatal(err)
-	}
-	report, err := analysis.Report()
+	own, err := OwnLog(log, s.here, s.Process != nil)
 	if err != nil {
 		s.t.Fatal(err)
 	}
 
-	own := check.Logs{}.WithOwn(report.Evidence, "m1")
 	_, e := s.judged()
 	s.logged, _ = own.Beside(e)
 
