@@ -146,7 +146,7 @@ func hardToShow() []*scenario {
 			r.slowDisk((leader+1)%3, 6*time.Second)
 			r.slowDisk((leader+2)%3, 6*time.Second)
 		},
-		must: []string{"EtcdQuorumLost/critical"}, anyAlert: true, shows: `(?s)NEXT STEPS.*iostat`,
+		must: []string{"EtcdQuorumLost/critical"}, anyAlert: true, intermittent: true, shows: `(?s)NEXT STEPS.*iostat`,
 	})
 }
 

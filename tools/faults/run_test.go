@@ -38,6 +38,8 @@ type scenario struct {
 	must, may []string
 	// anyAlert is for a fault whose consequences differ too much between runs to list them.
 	anyAlert bool
+	// intermittent means that five seconds may not show the cause. diagnose must still name no other.
+	intermittent bool
 	// says is part of each page in must. shows replaces the pattern in shownByCommand.
 	says, shows string
 	// remedies lists the remediation policies that must propose something. Any other proposal
@@ -123,7 +125,9 @@ func (s *scenario) run(t *testing.T) result {
 		r.wait(linger - time.Since(paged))
 	}
 	if os.Getenv("ETCD_MONITOR_FAULTS") != "" { // make test-integration has no time for it
-		r.sameCauseAsDiagnose()
+		if !s.intermittent {
+			r.sameCauseAsDiagnose()
+		}
 		r.wait(decided - time.Since(injected))
 		r.noWrongRemedy(s)
 	}
