@@ -80,7 +80,7 @@ func refusesEverywhere(answers []Answer, member ID) (refuses bool) {
 func advertisesOurHost(o Observation, member ID) bool {
 	return slices.ContainsFunc(o.Lists, func(l MemberList) bool {
 		m := Listed(l.Members, member)
-		return AllLocal(m.ClientURLs) && !AllLocal(m.PeerURLs)
+		return AllLocal(m.ClientURLs) && len(m.PeerURLs) > 0 && !AllLocal(m.PeerURLs)
 	})
 }
 
