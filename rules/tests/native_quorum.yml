@@ -393,7 +393,7 @@ tests:
                 If more than one leader is accepting writes, the data in east is diverging.
               resolved: etcd cluster east had more than one leader.
               command: etcd-monitor diagnose
-              run_on: any etcd host in east, as root
+              run_on: each etcd host in east, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSplitBrain.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", via: "proxy", severity: critical, origin: native, kind: split_brain, type: leader_election}
@@ -403,7 +403,7 @@ tests:
                 If more than one leader is accepting writes, the data in prod is diverging.
               resolved: etcd cluster prod had more than one leader.
               command: etcd-monitor diagnose
-              run_on: any etcd host in prod, as root
+              run_on: each etcd host in prod, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSplitBrain.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 
@@ -470,7 +470,7 @@ tests:
                 cluster its own `cluster` label. Until then, one cluster can lose its leader without an alert.
               resolved: Several leaders were being scraped as etcd cluster etcd.
               command: etcd-monitor diagnose
-              run_on: any etcd host in etcd, as root
+              run_on: each etcd host in etcd, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSplitBrain.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=etcd
 
