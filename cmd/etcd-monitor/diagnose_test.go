@@ -65,7 +65,7 @@ func TestDiagnose(t *testing.T) {
 	diagnosis(t, cli.ExitOK, at+" --hash", "default is healthy", "The cluster can survive one more failure.", "have the same data", "leader")
 
 	etcdtest.OK(t, c.Member(2).Kill())
-	diagnosis(t, exitDegraded, at+" --format=markdown", "# default is degraded", "If one more member fails, the quorum will be lost",
+	diagnosis(t, exitDegraded, at+" --format=markdown", "# default is degraded", "cannot afford to lose another member",
 		"Member "+c.Member(2).Name()+" is not responding", "etcd-monitor render runbook EtcdMemberDown")
 	etcdtest.OK(t, c.Member(2).Restart(t.Context()))
 

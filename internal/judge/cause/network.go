@@ -22,7 +22,7 @@ var cutOff = sign{
 		labels := s.cluster.isolated()
 		var f Finding
 		for _, label := range labels {
-			f.Figures = append(f.Figures, label+": responding, but has no leader")
+			f.Figures = append(f.Figures, label+": reports that it has no leader")
 		}
 
 		if len(labels) == 1 {

@@ -109,6 +109,9 @@ func CauseFindings(v *cause.Verdict, now time.Time) []Finding {
 		switch {
 		case c.Kind == cause.Unknown:
 			f.Text = v.Symptom + " " + c.Text
+			f.symptom = v.Symptom
+		case c.Kind == cause.Network && c.OfRound: // Its text already includes the symptom.
+			f.cutOff = true
 		case i == 0:
 			f.Figures = slices.Concat([]string{v.Symptom}, c.Figures)
 		}

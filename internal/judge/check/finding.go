@@ -59,6 +59,13 @@ type Finding struct {
 	cutsOff     bool     // they keep running members apart
 	silentPeers []string // the labels of the peers that we cannot reach either
 
+	// Condense uses these to recognise and merge findings that restate each other.
+	measurement string // the part of the text that remains as a figure after a merge
+	symptom     string // the sentence with which the text of an unknown cause begins
+	cutOff      bool   // the network is blamed only because a member has lost its leader
+	diskStall   bool   // the member's disk caused the stall
+	mergedIDs   []ID
+
 	harms bool // its member works, and may not after the next restart or connection
 
 	presenter   string // the member that presents the certificate, if that is known
@@ -129,45 +136,4 @@ func (f Finding) Sentence(now time.Time) string {
 		text = "Last seen " + display.Duration(now.Sub(f.Ended)) + " ago: " + text
 	}
 	return text
-}
-
-// Folded joins the findings that differ only in their member, for a reader who should not have to
-// read one sentence three times.
-func Folded(findings []Finding) []Finding {
-	var folded []Finding
-	likewise := map[int][]string{} // by index in folded
-	for _, f := range findings {
-		i := slices.IndexFunc(folded, f.saysTheSameAs)
-		if i < 0 {
-			folded = append(folded, f)
-			continue
-		}
-		likewise[i] = append(likewise[i], f.Member)
-		folded[i].Figures = slices.Concat(folded[i].Figures, f.Figures)
-		folded[i].Steps = withSteps(folded[i].Steps, f.Steps)
-	}
-
-	for i, others := range likewise {
-		folded[i].Text += " The same applies to " + display.List(others) + "."
-	}
-	return folded
-}
-
-func (f Finding) saysTheSameAs(other Finding) bool {
-	if f.ID != other.ID || f.Severity != other.Severity || f.over() != other.over() || f.ExplainedBy != other.ExplainedBy {
-		return false
-	}
-
-	if f.Member == "" || other.Member == "" || f.Member == other.Member {
-		return false
-	}
-
-	// A name as short as "a" is also a part of other words, so each place is tried.
-	for i := range f.Text {
-		rest, named := strings.CutPrefix(f.Text[i:], f.Member)
-		if named && f.Text[:i]+other.Member+rest == other.Text {
-			return true
-		}
-	}
-	return f.Text == other.Text
 }

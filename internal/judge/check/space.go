@@ -147,15 +147,19 @@ func findLargeDatabase(s *search, m *cluster.Member) {
 		return
 	}
 
-	const near = "The database of member %s is using %d%% of its %s quota."
-	minFree := s.limit(config.ThresholdMinFreeQuotaRatio)
-	switch used := size / quota; {
+	used := size / quota
+	nearQuota := func(severity cluster.Severity) {
+		measured := fmt.Sprintf("using %d%% of its %s quota", display.Percent(used), display.Bytes(quota))
+		f := s.add(DatabaseNearQuota, severity, m.Label, "The database of member %s is %s.", m.Label, measured)
+		f.measurement = measured
+		f.briefs = contentBriefs(m, allocated)
+	}
+
+	switch minFree := s.limit(config.ThresholdMinFreeQuotaRatio); {
 	case s.exceeds(used, config.ThresholdDBQuotaRatioCritical):
-		f := s.add(DatabaseNearQuota, cluster.Critical, m.Label, near, m.Label, display.Percent(used), display.Bytes(quota))
-		f.briefs = contentBriefs(m, allocated)
+		nearQuota(cluster.Critical)
 	case s.exceeds(used, config.ThresholdDBQuotaRatioWarning), minFree > 0 && used > 1-minFree:
-		f := s.add(DatabaseNearQuota, cluster.Warning, m.Label, near, m.Label, display.Percent(used), display.Bytes(quota))
-		f.briefs = contentBriefs(m, allocated)
+		nearQuota(cluster.Warning)
 	default:
 		findGrowth(s, m, allocated, quota)
 	}

@@ -98,15 +98,19 @@ func findSlowSyncs(s *search, m *cluster.Member) {
 	disk, few := s.Disks[m.ID], s.FewSyncs[m.ID]
 	slow := func(id ID, severity cluster.Severity, threshold, what string, least float64, few cluster.DigestIncrease) bool {
 		limit := s.limit(threshold)
+
+		var measured string
 		switch above := few.Above(limit); {
 		case limit > 0 && least >= limit:
-			s.add(id, severity, m.Label, "Disk syncs on member %s are slow: 1 in 100 %s takes %s or longer.", m.Label, what, display.Seconds(least))
+			measured = fmt.Sprintf("1 in 100 %s takes %s or longer", what, display.Seconds(least))
 		case limit > 0 && (above >= manySamples || above >= fewSamples && 2*uint64(above) >= few.Count):
-			s.add(id, severity, m.Label, "Disk syncs on member %s are slow: %d of its last %d %s took longer than %s.",
-				m.Label, above, few.Count, what, display.Seconds(limit))
+			measured = fmt.Sprintf("%d of its last %d %s took longer than %s", above, few.Count, what, display.Seconds(limit))
 		default:
 			return false
 		}
+
+		f := s.add(id, severity, m.Label, "Disk syncs on member %s are slow: %s.", m.Label, measured)
+		f.measurement = measured
 		return true
 	}
 
@@ -152,16 +156,20 @@ func findStalls(s *search, m *cluster.Member) {
 		}
 	}
 
+	report := func(id ID, last cluster.Stall, since time.Time, measured string) {
+		f := s.add(id, cluster.Warning, m.Label, "Member %s %s. %s", m.Label, measured, last.Why())
+		f.Since = since
+		f.measurement = measured
+		f.diskStall = last.Cause == cluster.StallDisk
+	}
+
 	switch {
 	case len(all) >= repeatedStalls:
 		last := all[len(all)-1]
-		f := s.add(MemberStallsRepeatedly, cluster.Warning, m.Label,
-			"Member %s stalled %d times in the last hour, most recently for about %.1f s. %s",
-			m.Label, len(all), last.Length.Seconds(), last.Why())
-		f.Since = all[0].Ended
+		report(MemberStallsRepeatedly, last, all[0].Ended,
+			fmt.Sprintf("stalled %d times in the last hour, most recently for about %.1f s", len(all), last.Length.Seconds()))
 	case recent != nil:
-		f := s.add(MemberStalled, cluster.Warning, m.Label, "Member %s recently stalled for about %.1f s. %s", m.Label, recent.Length.Seconds(), recent.Why())
-		f.Since = recent.Ended
+		report(MemberStalled, *recent, recent.Ended, fmt.Sprintf("recently stalled for about %.1f s", recent.Length.Seconds()))
 	}
 }
 

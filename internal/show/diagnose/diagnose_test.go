@@ -72,7 +72,7 @@ func TestAnswerFitsTheFirstScreen(t *testing.T) {
 
 		lines := strings.Split(textOf(t, r), "\n")
 		screen, _, _ := strings.Cut(strings.Join(lines[:min(len(lines), 24)], "\n"), "\nMEMBERS")
-		for _, want := range []string{string(r.Health), faults[0].Text, check.Plan(faults)[0].Text} {
+		for _, want := range []string{string(r.Health), check.Condense(faults)[0].Text, "[" + string(faults[0].ID) + "]", check.Plan(faults)[0].Text} {
 			if !strings.Contains(screen, want) {
 				t.Errorf("%s: no %q in\n%s", e.ID, want, screen)
 			}

@@ -43,13 +43,14 @@ func Write(w io.Writer, format string, colours bool, reports ...Report) error {
 
 // forPeople begins with the answer: the state, its cause, and what to do. The rest is for those who read on.
 func (r Report) forPeople() display.Report {
-	faults, remarks := check.Split(r.Findings)
+	allFaults, allRemarks := check.Split(r.Findings)
+	faults, remarks := check.Split(check.Condense(r.Findings))
 	return display.Report{
 		Title: fmt.Sprintf("%s is %s. %s", r.Cluster, r.Health, r.Time.Format("2006-01-02 15:04:05 UTC")),
 		Sections: []display.Section{
-			r.caution(), r.found(), r.why(faults), r.nextSteps(faults),
+			r.caution(), r.found(), r.why(faults), r.nextSteps(allFaults),
 			r.memberSection(), blindSection(r), r.failingEndpoints(), r.remarkSection(remarks), clientSection(r),
-			r.dataSection(), r.certificateSection(), backupSection(r), r.defectSection(remarks), r.upgradeSection(), r.hostSection(), r.logSection(),
+			r.dataSection(), r.certificateSection(), backupSection(r), r.defectSection(allRemarks), r.upgradeSection(), r.hostSection(), r.logSection(),
 		},
 	}
 }
@@ -72,16 +73,19 @@ func (r Report) why(faults []check.Finding) display.Section {
 		s.Items = []display.Item{{Text: r.Summary}}
 	}
 
-	faults = check.Folded(faults)
 	room := firstScreenLines - len(faults)
 	for _, f := range faults {
+		if f.Text == r.Caution { // It was printed only a few lines earlier.
+			f.Text = "See the caution above."
+		}
+
 		item := r.itemOf(f)
 		item.Details = f.Figures[:min(len(f.Figures), max(room, 0))]
 		room -= len(item.Details)
 		s.Items = append(s.Items, item)
 	}
 
-	if r.NextFailure != "" {
+	if r.NextFailure != "" && !check.StatesTolerance(faults) {
 		s.Items = append(s.Items, display.Item{Text: r.NextFailure})
 	}
 	return s
@@ -89,7 +93,7 @@ func (r Report) why(faults []check.Finding) display.Section {
 
 // itemOf shows a finding with its ID, by which the reference and the metric know it.
 func (r Report) itemOf(f check.Finding) display.Item {
-	return display.Item{Word: string(f.Severity), Text: f.Sentence(r.Time) + " [" + string(f.ID) + "]"}
+	return display.Item{Word: string(f.Severity), Text: f.Sentence(r.Time) + " " + check.Tags(f)}
 }
 
 func (r Report) nextSteps(faults []check.Finding) display.Section {
@@ -107,7 +111,7 @@ func (r Report) withEnvironment(steps []display.Step) []display.Step {
 
 func (r Report) remarkSection(remarks []check.Finding) display.Section {
 	s := display.Section{Title: "Worth knowing"}
-	for _, f := range check.Folded(slices.DeleteFunc(slices.Clone(remarks), AboutVersions)) {
+	for _, f := range slices.DeleteFunc(slices.Clone(remarks), AboutVersions) {
 		item := r.itemOf(f)
 		item.Details = slices.Clone(f.Figures)
 		if r.canWait(f) {

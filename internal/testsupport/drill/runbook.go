@@ -104,7 +104,9 @@ func (m *Machine) Diagnose(alert string, flags ...string) string {
 	report := m.Try(strings.Join(append([]string{"etcd-monitor diagnose --duration=2s"}, flags...), " "))
 	m.site.Shows(report, "render runbook "+alert)
 
-	if first := firstFinding.FindStringSubmatch(report); first == nil || !leadsTo(check.ID(first[1]), alert) {
+	first := firstFinding.FindStringSubmatch(report)
+	leadsToAlert := func(id string) bool { return leadsTo(check.ID(id), alert) }
+	if first == nil || !slices.ContainsFunc(strings.Split(first[1], "] ["), leadsToAlert) {
 		m.site.T.Errorf("the report does not begin with the fault of %s:\n%s", alert, report)
 	}
 
@@ -137,7 +139,8 @@ func (m *Machine) holdAgainstTheTruth(alert string, flags []string) {
 	})
 }
 
-var firstFinding = regexp.MustCompile(`\nWHY\n.* \[(\w+)\]\n`)
+// firstFinding captures all IDs on the first line of findings.
+var firstFinding = regexp.MustCompile(`\nWHY\n.*? \[(\w+(?:\] \[\w+)*)\]\n`)
 
 // leadsTo reports whether a finding has that alert, or can cause one that has.
 func leadsTo(id check.ID, alert string) bool {

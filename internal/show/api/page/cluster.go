@@ -1,6 +1,7 @@
 package page
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"net/url"
@@ -21,14 +22,14 @@ import (
 // clusterPage is the content of a cluster's page, as text. html/template escapes
 // all of it: much of it is remote input.
 type clusterPage struct {
+	headline
+
 	Name           string
 	Path           string // of its page, escaped, below clusters/
 	Labels         map[string]string
 	State          cluster.HealthState
-	Summary        string
-	Since          string // of the worst reason, or of the last event
 	NextFailure    string
-	Runbook        string // for the worst reason
+	Runbook        string // for the headline
 	Findings       findingsPart
 	BlindSpots     []diagnose.Unchecked
 	Facts          []fact
@@ -85,11 +86,14 @@ func clusterPageOf(view *fleet.View, points []store.Point, events []store.Event,
 	voters, counted := v.Voters.Get()
 	p := clusterPage{
 		Name: v.Cluster, Path: url.PathEscape(v.Cluster), Labels: view.Labels, State: view.Health.State,
-		Summary: view.Health.Summary(), NextFailure: v.NextFailure(), Since: sinceOf(view.Health, events, now),
+		headline:     headlineOf(view.Health, events, now),
 		ReleasesAsOf: check.ReleasesAsOf, BenchmarkTypes: benchmark.Types(), Outage: counted && voters <= 2,
 	}
-	if reasons := view.Health.Reasons(); len(reasons) > 0 {
-		p.Runbook = runbookOf(reasons[0].ID.Check().Alert)
+	if p.Worst != nil {
+		p.Runbook = cmp.Or(p.Worst.Help, runbookOf(p.Worst.ID.Check().Alert))
+	}
+	if !check.StatesTolerance(view.Health.Findings) {
+		p.NextFailure = v.NextFailure()
 	}
 	p.BlindSpots = diagnose.UncheckedOf(diagnose.BlindSpotsOf(view))
 
@@ -234,9 +238,9 @@ func readFact(view *fleet.View) fact {
 	f := fact{Name: "Slowest reads", Value: unknown, Note: "too few samples yet"}
 	switch v := &view.Verdict; {
 	case !v.Up:
-		f.Note = "no member responds"
+		f.Note = "no member is responding"
 	case !cluster.IsTrue(v.HasQuorum):
-		f.Note = "linearizable reads fail"
+		f.Note = "linearizable reads are failing"
 	}
 
 	slowest := 0.0

@@ -75,19 +75,3 @@ func since(r check.Finding, events []store.Event, now time.Time) string {
 	}
 	return "for " + display.Duration(now.Sub(from)) + ", since " + formatTime(from, now)
 }
-
-// sinceOf says how long the cluster has been in the state that its summary describes.
-func sinceOf(h check.Health, events []store.Event, now time.Time) string {
-	if reasons := h.Reasons(); len(reasons) > 0 {
-		text := since(reasons[0], events, now)
-		if text != "" {
-			text = "F" + text[1:] + "."
-		}
-		return text
-	}
-	if len(events) == 0 {
-		return ""
-	}
-	last := events[len(events)-1]
-	return "Last event " + display.Duration(now.Sub(last.Time)) + " ago."
-}

@@ -11,10 +11,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/show/diagnose"
 )
 
-// findingsPart has the findings about a cluster, each where the page shows it.
+// findingsPart has what the page shows of the findings below its headline.
 type findingsPart struct {
-	Faults   []findingRow   // at the top
-	Steps    []display.Step // for all of them together
+	Steps    []display.Step // for all faults together
 	Remarks  []findingRow   // below the history
 	Versions []findingRow   // with the upgrades
 }
@@ -22,15 +21,17 @@ type findingsPart struct {
 // findingRow is a finding in a list.
 type findingRow struct {
 	check.Finding
-	Sentence string // its text, as it stands among others
-	Lasts    string // for how long; "" if that is unknown
-	Help     string // the name of the runbook that this server shows; "" if there is none
+	Sentence string     // its text, as it stands among others
+	Merged   []check.ID // the findings that restate this one
+	Lasts    string     // for how long; "" if that is unknown
+	Help     string     // the name of the runbook that this server shows; "" if there is none
 }
 
 func findingsPartOf(advised []check.Finding, events []store.Event, now time.Time) findingsPart {
-	faults, remarks := check.Split(advised)
-	part := findingsPart{Faults: findingRows(faults, events, now), Steps: check.Plan(faults)}
+	faults, _ := check.Split(advised)
+	part := findingsPart{Steps: check.Plan(faults)}
 
+	_, remarks := check.Split(check.Condense(advised))
 	for _, row := range findingRows(remarks, events, now) {
 		if diagnose.AboutVersions(row.Finding) {
 			part.Versions = append(part.Versions, row)
@@ -41,9 +42,10 @@ func findingsPartOf(advised []check.Finding, events []store.Event, now time.Time
 	return part
 }
 
-func findingRows(findings []check.Finding, events []store.Event, now time.Time) (rows []findingRow) {
-	for _, f := range check.Folded(findings) {
+func findingRows(condensed []check.Finding, events []store.Event, now time.Time) (rows []findingRow) {
+	for _, f := range condensed {
 		row := findingRow{Finding: f, Sentence: f.Sentence(now), Help: runbookOf(check.RunbookName(f.ID.Check().Runbook))}
+		row.Merged = check.IDsOf(f)[1:]
 		if !f.Remark && f.Ended.IsZero() {
 			row.Lasts = since(f, events, now)
 		}

@@ -28,11 +28,11 @@ type fleetPage struct {
 
 // clusterRow is a cluster among others.
 type clusterRow struct {
+	headline
+
 	Name, Path string
 	State      cluster.HealthState
-	Summary    string
-	More       int // reasons besides the one in Summary
-	Since      string
+	More       int    // how many faults the row omits; it shows the worst effect and one more
 	Members    string // serving members and all voting members, as in 2/3
 }
 
@@ -47,10 +47,7 @@ func fleetPageOf(views []fleet.View, events []store.Event, query string, now tim
 
 	for i := range views {
 		v := &views[i]
-		row := clusterRow{
-			Name: v.Verdict.Cluster, Path: url.PathEscape(v.Verdict.Cluster), State: v.Health.State, Summary: v.Health.Summary(),
-			More: max(len(v.Health.Reasons())-1, 0),
-		}
+		row := clusterRow{Name: v.Verdict.Cluster, Path: url.PathEscape(v.Verdict.Cluster), State: v.Health.State}
 		voters, votersKnown := v.Verdict.Voters.Get()
 		if serving, known := v.Verdict.VotersConfirmed.Get(); known && votersKnown {
 			row.Members = fmt.Sprintf("%d/%d", serving, voters)
@@ -60,7 +57,8 @@ func fleetPageOf(views []fleet.View, events []store.Event, query string, now tim
 			p.Healthy = append(p.Healthy, row)
 			continue
 		}
-		row.Since = sinceOf(v.Health, byCluster[row.Name], now)
+		row.headline = headlineOf(v.Health, byCluster[row.Name], now)
+		row.More = max(len(row.Faults)-1, 0)
 		p.Troubled = append(p.Troubled, row)
 	}
 

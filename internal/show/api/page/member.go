@@ -46,7 +46,7 @@ func memberPageOf(view *fleet.View, m *cluster.Member, now time.Time) memberPage
 		Told: "etcd-monitor does not read this member's own metrics.",
 	}
 	its := slices.DeleteFunc(slices.Clone(view.Health.Findings), func(f check.Finding) bool { return f.Member != m.Label })
-	p.Findings = findingRows(its, nil, now)
+	p.Findings = findingRows(check.Condense(its), nil, now)
 	p.Summary = memberSummary(&p.memberRow)
 
 	var d cluster.Digest

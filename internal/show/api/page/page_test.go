@@ -160,7 +160,7 @@ func TestSince(t *testing.T) {
 	if got := since(check.Finding{ID: check.NoFaultTolerance, Since: now.Add(-time.Hour)}, events, now); got != "for 60 minutes, since 02:00:00" {
 		t.Error(got)
 	}
-	if got := sinceOf(check.Health{}, events, now); got != "Last event 10 minutes ago." {
+	if got := headlineOf(check.Health{}, events, now).Since; got != "Last event 10 minutes ago." {
 		t.Error(got)
 	}
 }

@@ -247,7 +247,7 @@ func (m Model) ofCluster(r *diagnose.Report, width int) (head, list []Line) {
 		head = append(head, wrap(r.Summary, width)...)
 	}
 	head = append(head, findings(r, r.Findings, width)...)
-	if r.NextFailure != "" {
+	if r.NextFailure != "" && !check.StatesTolerance(r.Findings) {
 		head = append(head, wrap(r.NextFailure, width)...)
 	}
 	head = append(head, Line{})
@@ -259,11 +259,11 @@ func (m Model) ofCluster(r *diagnose.Report, width int) (head, list []Line) {
 
 // findings lists the faults, with the first step after the first of them, and then names the remarks.
 func findings(r *diagnose.Report, all []check.Finding, width int) (lines []Line) {
-	faults, remarks := check.Split(all)
-	for i, f := range check.Folded(faults) {
-		lines = append(lines, wrap(fmt.Sprintf("%s: %s [%s]", f.Severity, f.Sentence(r.Time), f.ID), width)...)
-		if i == 0 && len(f.Steps) > 0 {
-			lines = append(lines, wrap("next: "+f.Steps[0].String(), width)...)
+	faults, remarks := check.Split(check.Condense(all))
+	for i, f := range faults {
+		lines = append(lines, wrap(fmt.Sprintf("%s: %s %s", f.Severity, f.Sentence(r.Time), check.Tags(f)), width)...)
+		if i == 0 && len(all[0].Steps) > 0 {
+			lines = append(lines, wrap("next: "+all[0].Steps[0].String(), width)...)
 		}
 	}
 

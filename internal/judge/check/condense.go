@@ -1,0 +1,222 @@
+package check
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+)
+
+// restatement is a pair of checks that report the same fact from different evidence.
+type restatement struct {
+	shown   ID
+	merged  []ID
+	applies func(shown, merged *Finding) bool
+}
+
+// restatements are applied in this order, so a finding is merged into the first one that fits.
+var restatements = []restatement{
+	{PartitionSuspected, []ID{SlowNetwork}, func(partition, network *Finding) bool {
+		return network.cutOff && network.canReach(partition.Member)
+	}},
+	{MemberStopped, []ID{MemberDown}, func(stopped, down *Finding) bool {
+		return stopped.Member == down.Member && down.notRunning
+	}},
+	{Unreachable, []ID{MemberDown, MemberUnknown}, func(_, member *Finding) bool {
+		return member.ExplainedBy == Unreachable && !member.runs
+	}},
+	{ClientsLockedOut, []ID{ConnectionsFailing}, func(all, one *Finding) bool { return explains(one, all) }},
+	{AlarmActive, []ID{DatabaseNearQuota}, func(alarm, _ *Finding) bool {
+		return alarm.Detail == cluster.NoSpace && alarm.decidesHealth()
+	}},
+	{SlowDisk, []ID{WALFsyncSlow, BackendCommitSlow}, sameMember},
+	{WALFsyncSlow, []ID{BackendCommitSlow}, sameMember},
+	{SlowDisk, []ID{MemberStalled, MemberStallsRepeatedly}, func(disk, stall *Finding) bool { return sameDiskStall(stall, disk) }},
+
+	// A stall is reported for longer than its cause, and then takes the cause's place.
+	{MemberStalled, []ID{SlowDisk}, sameDiskStall},
+	{MemberStallsRepeatedly, []ID{SlowDisk}, sameDiskStall},
+}
+
+func sameMember(a, b *Finding) bool { return a.Member == b.Member }
+
+func sameDiskStall(stall, disk *Finding) bool { return stall.diskStall && sameMember(stall, disk) }
+
+// Condense returns concluded findings as people should read them, with each fact stated once.
+// JSON, metrics and the next steps use the full list instead.
+func Condense(concluded []Finding) []Finding {
+	findings := slices.Clone(concluded)
+	for _, r := range restatements {
+		findings = r.apply(findings)
+	}
+	findings = Folded(findings)
+
+	// A cause quotes the symptom that it explains, and several findings may quote the same error.
+	stated := map[string]bool{}
+	for _, f := range concluded {
+		stated[f.Text] = true
+	}
+	repeated := func(figure string) bool {
+		seen := stated[figure]
+		stated[figure] = true
+		return seen
+	}
+
+	for i := range findings {
+		f := &findings[i]
+		if stated[f.symptom] {
+			f.Text = strings.TrimPrefix(f.Text, f.symptom+" ")
+		}
+		f.Figures = slices.DeleteFunc(slices.Clone(f.Figures), repeated)
+	}
+	return findings
+}
+
+// apply merges all pairs that fit. A pair takes the earlier of its two places, which keeps causes
+// ahead of their effects.
+func (r restatement) apply(findings []Finding) []Finding {
+	var order []int
+	for i := range findings {
+		targets := r.targetsOf(&findings[i], findings)
+		for _, target := range targets {
+			findings[target].absorb(findings[i])
+		}
+
+		if len(targets) == 0 {
+			targets = []int{i}
+		}
+		order = append(order, targets...)
+	}
+
+	var kept []Finding
+	for place, i := range order {
+		if slices.Index(order, i) == place {
+			kept = append(kept, findings[i])
+		}
+	}
+	return kept
+}
+
+// targetsOf returns the indexes of the current findings that f restates.
+func (r restatement) targetsOf(f *Finding, findings []Finding) (targets []int) {
+	if !slices.Contains(r.merged, f.ID) {
+		return nil
+	}
+
+	for i := range findings {
+		if shown := &findings[i]; shown.ID == r.shown && !shown.over() && r.applies(shown, f) {
+			targets = append(targets, i)
+		}
+	}
+	return targets
+}
+
+// absorb takes over everything from a restatement except its sentence.
+func (f *Finding) absorb(other Finding) {
+	if f.ExplainedBy == other.ID {
+		f.ExplainedBy = other.ExplainedBy
+	}
+	if !other.over() && other.Severity.Compare(f.Severity) < 0 {
+		f.Severity = other.Severity
+	}
+	f.Remark = f.Remark && other.Remark
+
+	if other.measurement != "" && !strings.Contains(f.Text, other.measurement) {
+		f.Figures = slices.Concat(f.Figures, []string{other.Member + ": " + other.measurement})
+	}
+	f.include(other)
+}
+
+// include makes f stand for another finding too.
+func (f *Finding) include(other Finding) {
+	f.Figures = slices.Concat(f.Figures, other.Figures)
+	f.Steps = withSteps(f.Steps, other.Steps)
+
+	for _, id := range IDsOf(other) {
+		if !slices.Contains(IDsOf(*f), id) {
+			f.mergedIDs = slices.Concat(f.mergedIDs, []ID{id})
+		}
+	}
+}
+
+// IDsOf returns the ID of a finding, followed by those of the findings that [Condense] merged into it.
+func IDsOf(f Finding) []ID { return slices.Concat([]ID{f.ID}, f.mergedIDs) }
+
+// Tags returns the IDs of a finding for text output, each in square brackets.
+func Tags(f Finding) string {
+	var tags []string
+	for _, id := range IDsOf(f) {
+		tags = append(tags, "["+string(id)+"]")
+	}
+	return strings.Join(tags, " ")
+}
+
+// StatesTolerance reports whether one of the findings already says what [Health.NextFailure] would.
+func StatesTolerance(findings []Finding) bool {
+	return slices.ContainsFunc(findings, func(f Finding) bool {
+		return slices.Contains([]ID{NoFaultTolerance, ToleranceUnknown, MembersUnknown, QuorumUnknown}, f.ID)
+	})
+}
+
+// WorstEffect returns the index of the condensed finding that should be the headline, or -1 if the
+// cluster is healthy. Among equally severe reasons, it prefers an effect to its cause.
+func WorstEffect(h Health, condensed []Finding) int {
+	reasons := h.Reasons()
+	if len(reasons) == 0 {
+		return -1
+	}
+
+	worst := reasons[0]
+	for _, reason := range reasons[1:] {
+		isEffect := reason.Severity == worst.Severity && explains(&worst, &reason)
+		if isEffect && worst.ID != SplitBrain { // No effect of a split brain is worse than the split itself.
+			worst = reason
+		}
+	}
+
+	return slices.IndexFunc(condensed, func(f Finding) bool {
+		covers := f.ID == worst.ID && f.decidesHealth() || slices.Contains(f.mergedIDs, worst.ID)
+		return covers && f.Severity.Compare(worst.Severity) <= 0
+	})
+}
+
+// Folded joins the findings that differ only in their member, for a reader who should not have to
+// read one sentence three times.
+func Folded(findings []Finding) []Finding {
+	var folded []Finding
+	likewise := map[int][]string{} // by index in folded
+	for _, f := range findings {
+		i := slices.IndexFunc(folded, f.saysTheSameAs)
+		if i < 0 {
+			folded = append(folded, f)
+			continue
+		}
+		likewise[i] = append(likewise[i], f.Member)
+		folded[i].include(f)
+	}
+
+	for i, others := range likewise {
+		folded[i].Text += " The same applies to " + display.List(others) + "."
+	}
+	return folded
+}
+
+func (f Finding) saysTheSameAs(other Finding) bool {
+	if f.ID != other.ID || f.Severity != other.Severity || f.over() != other.over() || f.ExplainedBy != other.ExplainedBy {
+		return false
+	}
+
+	if f.Member == "" || other.Member == "" || f.Member == other.Member {
+		return false
+	}
+
+	// A name as short as "a" is also a part of other words, so each place is tried.
+	for i := range f.Text {
+		rest, named := strings.CutPrefix(f.Text[i:], f.Member)
+		if named && f.Text[:i]+other.Member+rest == other.Text {
+			return true
+		}
+	}
+	return f.Text == other.Text
+}
