@@ -212,8 +212,8 @@ pictures: dashboard-pictures page-pictures ## create docs/*.png
 dashboard-pictures: ## draw the dashboard images from the recorded scenes (needs chromium and npm)
 	ETCD_MONITOR_PICTURES=$(CURDIR)/docs $(ALL_TIERS) $(GO) test -count 1 ./dashboards -run '^TestPictures$$'
 
-page-pictures: tools ## take status page screenshots from an hour of real data (needs chromium)
-	ETCD_MONITOR_PICTURES=$(CURDIR)/docs $(ALL_TIERS) $(GO) test -count 1 -timeout 2h -parallel 3 -run '^(TestPage|TestFleetPage)$$' ./internal/run/app
+page-pictures: tools ## take status page screenshots from real data (a quarter of an hour; needs chromium)
+	ETCD_MONITOR_PICTURES=$(CURDIR)/docs $(ALL_TIERS) $(COMPILE) test -vet off -count 1 -timeout 1h -parallel 3 -run '^(TestPage|TestFleetPage)$$' ./internal/run/app
 
 # One package at a time, because it records the metrics of etcd, which needs an idle machine.
 golden: ## update golden files and generated documents; review the diff

@@ -38,25 +38,26 @@ func TestPage(t *testing.T) {
 		o.Clusters = []config.Cluster{prod, clusterAt("edge", []string{"http://127.0.0.1:1"})}
 		o.Watch.HealthInterval, o.Watch.MetricsInterval = time.Second, time.Second
 		o.Watch.Digest, o.Watch.Probe.Enabled = true, true
-		o.History.Points = 4000 // more than an hour
+		o.History.Points = 1000 // more than the charts show
 	})
 
-	charts := s.url + "/clusters/prod-eu?last=" + anHour(t, e, wanted)
+	if wanted {
+		fillCharts(t, e)
+	}
+	charts := s.url + "/clusters/prod-eu?last=10m"
 	b.open(charts)
 	b.await(".summary", "There is a quorum, and every member is responding.")
 	b.do("charts", chromedp.WaitVisible(chromedp.CSS("#charts canvas")))
 	b.light()
 	b.accessible("a healthy cluster")
-	linger(t)
-	b.picture("page-healthy", screen)
+	b.picture("page-healthy", b.bottomOf("#charts"))
 
 	follower := e.Member((leaderOf(t, e) + 1) % 3)
 	etcdtest.OK(t, e.Isolate(follower.Index(), etcdtest.Cut))
 	b.await(".reasons", "appears to be cut off from its peers")
 	b.accessible("a partition")
 	linger(t)
-	b.picture("page-partition", screen)
-	b.picture("page-fault", eval[int](b, "Math.ceil(document.querySelector('.reasons').getBoundingClientRect().bottom)")+12) // for the README
+	b.picture("page-fault", b.bottomOf(".top")) // for the README
 	e.Heal()
 	b.await(".summary", "There is a quorum, and every member is responding.")
 
@@ -64,15 +65,13 @@ func TestPage(t *testing.T) {
 	etcdtest.OK(t, leader.KillWithProxy())
 	t.Logf("killed: said after %v", b.await(".reasons", "Member "+leader.Name()+" is not responding."))
 	b.await(".summary", "The cluster has a quorum, but cannot afford to lose another member.")
-	linger(t)
-	b.picture("page-lost-leader", screen)
 	second := e.Member(leaderOf(t, e))
 	etcdtest.OK(t, second.KillWithProxy())
 	b.await(".summary", "The quorum is lost")
 	b.await(".next", "until one more voting member is back.")
 	b.accessible("a lost quorum")
 	linger(t)
-	b.picture("page-lost-quorum", screen)
+	b.picture("page-lost-quorum", b.bottomOf(".steps"))
 	etcdtest.OK(t, second.Launch())
 	etcdtest.OK(t, leader.Restart(t.Context()))
 	b.await(".summary", "There is a quorum, and every member is responding.")
@@ -92,7 +91,7 @@ func TestPage(t *testing.T) {
 	b.await(".summary", "the cluster is rejecting writes")
 	b.accessible("a full database")
 	linger(t)
-	b.picture("page-full", screen)
+	b.picture("page-full", b.bottomOf(".facts"))
 
 	b.scheme("dark")
 	b.size(390, 844)
@@ -100,7 +99,6 @@ func TestPage(t *testing.T) {
 	b.do("charts", chromedp.WaitVisible(chromedp.CSS("#charts canvas")))
 	b.fits(390)
 	b.accessible("a phone in the dark")
-	b.picture("page-phone", 844)
 
 	b.scheme("light")
 	b.size(1200, 900)
@@ -165,6 +163,13 @@ func leaderOf(t *testing.T, e *etcdtest.Cluster) int {
 	i, err := e.WaitLeader(t.Context())
 	etcdtest.OK(t, err)
 	return i
+}
+
+// bottomOf returns the height of a picture that ends just below an element.
+func (b *browser) bottomOf(selector string) int {
+	b.t.Helper()
+	const margin = 16
+	return margin + eval[int](b, fmt.Sprintf("Math.ceil(document.querySelector(%q).getBoundingClientRect().bottom)", selector))
 }
 
 // light checks the size of the page.

@@ -10,7 +10,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 )
 
-// pictured reports whether the tests run for make pictures. Then they wait for each other's hour.
+// pictured reports whether the tests run for make pictures. If so, they run in parallel.
 func pictured(t *testing.T) bool {
 	t.Helper()
 	wanted := os.Getenv("ETCD_MONITOR_PICTURES") != ""
@@ -20,26 +20,21 @@ func pictured(t *testing.T) bool {
 	return wanted
 }
 
-// anHour lets an hour pass with a little load, if the page is to be pictured, and returns the time
-// range for its charts.
-func anHour(t *testing.T, e *etcdtest.Cluster, wanted bool) string {
+// fillCharts sends a light load for the ten minutes that the charts in the pictures show.
+func fillCharts(t *testing.T, e *etcdtest.Cluster) {
 	t.Helper()
-	if !wanted {
-		return "10m"
-	}
 	client := e.Client(t)
 	tick := time.NewTicker(200 * time.Millisecond)
 	defer tick.Stop()
-	for n := range 5 * 3500 {
+	for n := range 5 * 600 {
 		<-tick.C
-		done, err := client.Put(t.Context(), fmt.Sprintf("app/%d", n%500), strings.Repeat("v", 1024))
+		done, err := client.Put(t.Context(), fmt.Sprintf("app/%d", n%50), strings.Repeat("v", 1024))
 		etcdtest.OK(t, err)
-		if n%500 == 0 { // otherwise the page would say when the database will be full
+		if n%100 == 0 { // otherwise the page would say when the database will be full
 			_, err = client.Compact(t.Context(), done.Header.Revision)
 			etcdtest.OK(t, err)
 		}
 	}
-	return "1h"
 }
 
 // letPass waits, so that the charts get more data.
