@@ -81,7 +81,7 @@ groups:
           summary: 'The {{ $labels.benchmark }} benchmark of etcd cluster {{ $labels.cluster }} has stopped running.'
           description: >-
             The {{ $labels.benchmark }} benchmark against {{ $labels.cluster }} last ran
-            {{ $value | humanizeDuration | reReplaceAll "( .+?) .*" "$1" }} ago, more than twice its interval. A drop in
+            {{ $value | humanizeDuration | reReplaceAll "([dhm]( [1-9].?[hm])?) .*|[.][0-9]+" "$1" }} ago, more than twice its interval. A drop in
             performance would go unnoticed.
           resolved: 'The {{ $labels.benchmark }} benchmark of etcd cluster {{ $labels.cluster }} was overdue.'
           command: kubectl get cronjobs,jobs -A | grep benchmark
