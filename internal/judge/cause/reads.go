@@ -50,8 +50,8 @@ var longReads = sign{
 	},
 }
 
-// costlyReads stands in for longReads before etcd 3.6. The member works much and mostly serves reads,
-// and requests of its clients are slow while our reads of one key are not.
+// costlyReads replaces longReads before etcd 3.6. The member is busy and is mostly serving reads,
+// and its clients' requests are slow while our single-key reads are not.
 var costlyReads = sign{
 	kind: LargeReads,
 	seen: func(s suspect) bool {
