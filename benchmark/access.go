@@ -15,33 +15,33 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 )
 
-// accessTimeout limits each call of checkAccess.
+// accessTimeout is the timeout for each request that checkAccess sends.
 const accessTimeout = 2 * time.Second
 
-// checkAccess fails if etcd does not allow the user to write the keys of the run, or to read them
-// if reads is set. It changes nothing: the range that it deletes is still empty. Failures for
-// other reasons are left to the run, which waits longer and reports them.
+// checkAccess returns an error if the etcd user lacks write permission for the run's keys. If reads
+// is true, it checks read permission too. The check changes no data, because the range it deletes
+// is still empty. Other errors are ignored here: the run itself waits longer and reports them.
 func (d *driver) checkAccess(ctx context.Context, k keyspace, reads bool) error {
 	endpoint, err := d.observer.endpointFor(0)
 	if err != nil {
 		return nil //nolint:nilerr // see above
 	}
-	c, err := d.callerAt(ctx, grpc.Engine{}, endpoint, accessTimeout)
+	c, err := d.dialCaller(ctx, grpc.Engine{}, endpoint, accessTimeout)
 	if err != nil {
 		return nil //nolint:nilerr // see above
 	}
 	defer c.close()
 
-	denies := func(method rpc.Method, request proto.Message) bool {
+	isDenied := func(method rpc.Method, request proto.Message) bool {
 		_, err := c.do(method, request)
 		return err != nil && c.call.Code == codes.PermissionDenied
 	}
 
 	var missing []string
-	if reads && denies(rpc.Range, k.all()) {
+	if reads && isDenied(rpc.Range, k.rangeAll()) {
 		missing = append(missing, "read")
 	}
-	if denies(rpc.DeleteRange, &pb.DeleteRangeRequest{Key: []byte(k.prefix), RangeEnd: k.end()}) {
+	if isDenied(rpc.DeleteRange, &pb.DeleteRangeRequest{Key: []byte(k.prefix), RangeEnd: k.end()}) {
 		missing = append(missing, "write")
 	}
 	if len(missing) == 0 {

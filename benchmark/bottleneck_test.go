@@ -92,7 +92,7 @@ func TestRemote(t *testing.T) {
 		"http://127.0.0.2:2379": false, "https://localhost:2379": false, "http://[::1]:2379": false,
 		"http://127.etcd.example.com:2379": true, "http://10.0.0.1:2379": true,
 	} {
-		if got := (&recorder{endpoint: endpoint}).remote(); got != want {
+		if got := (&recorder{endpoint: endpoint}).isRemote(); got != want {
 			t.Errorf("%s: remote is %v", endpoint, got)
 		}
 	}

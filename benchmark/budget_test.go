@@ -50,7 +50,7 @@ func TestRoom(t *testing.T) {
 				return n
 			}
 			if answered {
-				r.succeeded(rpc.Put, request)
+				r.acknowledge(rpc.Put, request)
 			}
 		}
 		return most
@@ -75,7 +75,7 @@ func TestRoom(t *testing.T) {
 		t.Error("20 writes do not fit into 80 MiB")
 	}
 	after(r, 1, 50, 50, 20) // too early for the size to include them
-	if n := r.included(start.Add(time.Second), 50); n != 0 {
+	if n := r.includedBytes(start.Add(time.Second), 50); n != 0 {
 		t.Errorf("%d bytes count as included immediately", n)
 	}
 	after(r, 2, 50, 50, 20)

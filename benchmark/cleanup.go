@@ -16,27 +16,27 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
 )
 
-// maxDeleted is how many keys one request deletes. It blocks all other requests,
-// so it must take only milliseconds.
-const maxDeleted = 500
+// deleteBatchSize is the number of keys deleted per request. A deletion blocks all other requests,
+// so it must finish within milliseconds.
+const deleteBatchSize = 500
 
 // clean removes everything that the run wrote, and verifies that it is gone.
 // The error says what is left, and where.
-func (d *driver) clean(ctx context.Context, k keyspace, limit time.Duration) error {
+func (d *driver) clean(ctx context.Context, k keyspace, timeout time.Duration) error {
 	if d.c.Keep {
 		return nil
 	}
 
-	ctx, cancel := context.WithTimeout(ctx, limit)
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 
 	err := d.cleanOnce(ctx, k, 0)
-	for try := 1; err != nil && ctx.Err() == nil; try++ {
-		// For example after an election, or when a member has failed.
+	for attempt := 1; err != nil && ctx.Err() == nil; attempt++ {
+		// Refresh the endpoints, because the leader may have changed or a member may have failed.
 		d.observer.observe(ctx)
 		background.Sleep(ctx, 200*time.Millisecond)
-		if next := d.cleanOnce(ctx, k, try); next == nil || ctx.Err() == nil {
-			err = next
+		if retryErr := d.cleanOnce(ctx, k, attempt); retryErr == nil || ctx.Err() == nil {
+			err = retryErr
 		}
 	}
 
@@ -59,30 +59,30 @@ func (d *driver) cleanOnce(ctx context.Context, k keyspace, first int) error {
 		}
 	}
 
-	count := k.all()
-	count.CountOnly = true
+	countRequest := k.rangeAll()
+	countRequest.CountOnly = true
 
 	for {
-		answer, err := c.do(rpc.Range, count)
+		response, err := c.do(rpc.Range, countRequest)
 		if err != nil {
 			return err
 		}
-		left := int64(varintField(answer, rangeCount))
-		if left == 0 {
+		remaining := int64(varintField(response, rangeCountField))
+		if remaining == 0 {
 			return nil
 		}
 
 		// Key numbers are ordered like the keys, so a range of numbers is a
 		// range of keys.
-		for from := int64(0); left > 0; from += maxDeleted {
+		for from := int64(0); remaining > 0; from += deleteBatchSize {
 			if ctx.Err() != nil {
-				return fmt.Errorf("%d keys are left: %w", left, context.Cause(ctx))
+				return fmt.Errorf("%d keys are left: %w", remaining, context.Cause(ctx))
 			}
-			answer, err := c.do(rpc.DeleteRange, &pb.DeleteRangeRequest{Key: k.key(from), RangeEnd: k.before(from + maxDeleted)})
+			response, err := c.do(rpc.DeleteRange, &pb.DeleteRangeRequest{Key: k.key(from), RangeEnd: k.rangeEndAt(from + deleteBatchSize)})
 			if err != nil {
 				return err
 			}
-			left -= int64(varintField(answer, deletedCount))
+			remaining -= int64(varintField(response, deletedCountField))
 			if from > d.c.maxKeyNumber() {
 				return errors.New("found keys that this run did not write")
 			}
@@ -96,7 +96,7 @@ func (w *worker) revokeLeases(c *caller) error {
 	for i := range w.ops {
 		if id := w.ops[i].lease; id != 0 {
 			_, err := c.do(rpc.LeaseRevoke, &pb.LeaseRevokeRequest{ID: id})
-			if err != nil && c.call.Code != codes.NotFound { // it has expired
+			if err != nil && c.call.Code != codes.NotFound { // NotFound means that the lease has expired
 				return fmt.Errorf("revoke lease %x: %w", id, err)
 			}
 			w.ops[i].lease = 0
@@ -116,8 +116,8 @@ type caller struct {
 	done  []*rpc.Call
 }
 
-// newCaller connects to the first endpoint that it can reach, starting with
-// number first. An endpoint may accept connections and still answer no call.
+// newCaller connects to the first reachable endpoint, starting at index first. Retries should vary
+// that index, because an endpoint may accept connections without answering requests.
 func (d *driver) newCaller(ctx context.Context, first int) (*caller, error) {
 	endpoints := d.observer.endpoints(d.c.EndpointMode)
 	if len(endpoints) == 0 {
@@ -125,7 +125,7 @@ func (d *driver) newCaller(ctx context.Context, first int) (*caller, error) {
 	}
 	var errs []error
 	for i := range endpoints {
-		c, err := d.callerAt(ctx, d.engine, endpoints[(first+i)%len(endpoints)], d.c.Timeout)
+		c, err := d.dialCaller(ctx, d.engine, endpoints[(first+i)%len(endpoints)], d.c.Timeout)
 		if err == nil {
 			return c, nil
 		}
@@ -134,37 +134,37 @@ func (d *driver) newCaller(ctx context.Context, first int) (*caller, error) {
 	return nil, errors.Join(errs...)
 }
 
-// callerAt connects to an endpoint and sets a timeout for each call. It gives
-// up early, because there are other endpoints. When ctx ends, so do its calls.
-func (d *driver) callerAt(ctx context.Context, e rpc.Engine, endpoint string, timeout time.Duration) (*caller, error) {
-	dialling, cancel := context.WithTimeout(ctx, min(d.c.Cluster.DialTimeout, 2*time.Second))
+// dialCaller connects to an endpoint. The dial timeout is short, because other endpoints can be
+// tried. The timeout argument applies to each call, and cancelling ctx aborts any pending calls.
+func (d *driver) dialCaller(ctx context.Context, e rpc.Engine, endpoint string, timeout time.Duration) (*caller, error) {
+	dialCtx, cancel := context.WithTimeout(ctx, min(d.c.Cluster.DialTimeout, 2*time.Second))
 	defer cancel()
-	conn, err := d.dial(dialling, e, endpoint, checkedKeys, timeout)
+	conn, err := d.dial(dialCtx, e, endpoint, selfCheckKeys, timeout)
 	if err != nil {
 		return nil, fmt.Errorf("endpoint %s: %w", endpoint, err)
 	}
 	renew := func() bool {
-		l := d.loginAt(endpoint)
+		l := d.loginFor(endpoint)
 		return l != nil && d.renew(ctx, endpoint, l) == nil
 	}
 	return &caller{conn: conn, stop: context.AfterFunc(ctx, func() { _ = conn.Close() }), renew: renew}, nil
 }
 
-// do makes a call, and once more if its token was rejected. The response is valid until the
-// next call.
+// do makes a call. If etcd rejects the auth token, do logs in again and retries once. The response
+// is valid until the next call.
 func (c *caller) do(method rpc.Method, request proto.Message) ([]byte, error) {
-	answer, err := c.once(method, request)
+	response, err := c.doOnce(method, request)
 	if err == nil || c.call.Code == codes.OK || !etcd.LoginRejected(c.call.Message) {
-		return answer, err
+		return response, err
 	}
 
 	if renewed := c.renew(); renewed {
-		return c.once(method, request)
+		return c.doOnce(method, request)
 	}
-	return answer, err
+	return response, err
 }
 
-func (c *caller) once(method rpc.Method, request proto.Message) ([]byte, error) {
+func (c *caller) doOnce(method rpc.Method, request proto.Message) ([]byte, error) {
 	c.call.Method, c.call.Request = method, encode(request)
 	if err := c.exchange([]*rpc.Call{&c.call}); err != nil {
 		return nil, err

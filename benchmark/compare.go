@@ -14,32 +14,34 @@ type Comparison struct {
 	Difference []string // lists the settings that differ, which may explain the changes
 
 	rows        []FigureChange // all figures, including those that are unknown or not judged
-	environment []string       // what else differs or is unknown, such as the version of etcd
+	environment []string       // other conditions that differ or are unknown, such as the etcd version
 	warnings    []string
 	aborted     bool // a failure ended the second run, but not the first
-	flawed      bool // a run is incomplete or had many errors
+	unreliable  bool // a run is incomplete or had many errors
 }
 
 // FigureChange is the relative change of a figure. Values that are unknown or
 // do not apply are NaN.
 type FigureChange struct {
 	Name          string
-	Before, After float64 // of the whole runs
+	Before, After float64 // values over each entire run
 	Change        float64 // +0.1 is an increase of 10 %
 	Low, High     float64 // range of the change, given the noise
 	Worse         bool    // worse than allowed, and noise does not explain it
 
-	undecided bool // it may be worse
+	undecided bool // a regression can be neither confirmed nor ruled out
 }
 
-// minSlices is how many time slices a comparison needs on each side.
+// minSlices is the minimum number of time slices that each run needs for a comparison.
 const minSlices = 5
 
-// manyErrors is the error rate above which the successful operations do not represent a run.
-const manyErrors = 0.01
+// maxComparableErrorRate is the highest error rate at which the successful operations are still
+// representative of a run.
+const maxComparableErrorRate = 0.01
 
-// Compare returns how after differs from before. A figure counts as worse if its
-// whole range is beyond allowed, a fraction such as 0.05.
+// Compare compares two runs. The allowed argument is the tolerated regression, as a fraction such
+// as 0.05. A figure counts as worse only if it exceeds that tolerance even after allowing for
+// noise.
 func Compare(before, after Report, allowed float64) (Comparison, error) {
 	if err := checkLengths(before, after); err != nil {
 		return Comparison{}, err
@@ -50,8 +52,8 @@ func Compare(before, after Report, allowed float64) (Comparison, error) {
 
 	stalls, stalled := compareStalls(before, after, allowed)
 	p := runPair{
-		before: slicesOf(before, before), after: slicesOf(after, before), allowed: allowed, stalled: stalled,
-		short: before.short(), contention: max(before.contention(), after.contention()),
+		before: timeSlices(before, before), after: timeSlices(after, before), allowed: allowed, stalled: stalled,
+		short: before.isShort(), contention: max(before.contention(), after.contention()),
 	}
 
 	x, y := before.Latency, after.Latency
@@ -59,22 +61,22 @@ func Compare(before, after Report, allowed float64) (Comparison, error) {
 		p.judge(throughputFigure, &before.Throughput, &after.Throughput),
 		p.judge(medianFigure, x.P50, y.P50),
 		newFigureChange("p95", x.P95, y.P95),
-		p.judge(tailFigure, x.P99, y.P99),
+		p.judge(p99Figure, x.P99, y.P99),
 		newFigureChange("p99.9", x.P999, y.P999),
 		newFigureChange("max", x.Max, y.Max),
 		compareErrors(before, after, allowed),
 		stalls,
 	}
-	onlyForText := func(f FigureChange) bool { return math.IsNaN(f.Low) && !f.Worse }
+	displayOnly := func(f FigureChange) bool { return math.IsNaN(f.Low) && !f.Worse }
 
 	return Comparison{
-		Figures:     slices.DeleteFunc(slices.Clone(rows), onlyForText),
+		Figures:     slices.DeleteFunc(slices.Clone(rows), displayOnly),
 		rows:        rows,
-		Difference:  differences(before, after),
+		Difference:  settingsDiff(before, after),
 		environment: environmentChanges(before, after),
 		warnings:    slices.Concat(runWarnings("first", before), runWarnings("second", after)),
 		aborted:     endedByFailure(after) && !endedByFailure(before),
-		flawed:      len(runFlaws(before)) > 0 || len(runFlaws(after)) > 0,
+		unreliable:  len(reliabilityProblems(before)) > 0 || len(reliabilityProblems(after)) > 0,
 	}, nil
 }
 
@@ -85,7 +87,7 @@ func (c Comparison) Regressed() bool {
 
 // Inconclusive reports whether the runs neither show a regression nor rule one out.
 func (c Comparison) Inconclusive() bool {
-	undecided := c.flawed || slices.ContainsFunc(c.rows, func(f FigureChange) bool { return f.undecided })
+	undecided := c.unreliable || slices.ContainsFunc(c.rows, func(f FigureChange) bool { return f.undecided })
 	return undecided && !c.Regressed()
 }
 
@@ -116,7 +118,7 @@ func compareErrors(before, after Report, allowed float64) FigureChange {
 
 func checkLengths(before, after Report) error {
 	a, b, width := withoutLast(before.Series), withoutLast(after.Series), "a second"
-	if before.short() || after.short() {
+	if before.isShort() || after.isShort() {
 		a, b, width = withoutLast(before.Tenths), withoutLast(after.Tenths), "a tenth of a second"
 	}
 
@@ -126,28 +128,29 @@ func checkLengths(before, after Report) error {
 	return nil
 }
 
-// slicesOf returns the time slices of a run: seconds, or tenths of a second if the first run is
-// short. The last one is left out because it is shorter than the others.
-func slicesOf(r, first Report) []Point {
-	points := slices.Clone(withoutLast(finestSlices(r, first)))
-	if first.short() {
-		points = inTenths(points)
+// timeSlices returns a run's results per second, or per tenth of a second if the baseline run is
+// short. The last slice is omitted because it is incomplete.
+func timeSlices(r, baseline Report) []Point {
+	points := slices.Clone(withoutLast(finestSlices(r, baseline)))
+	if baseline.isShort() {
+		points = splitIntoTenths(points)
 	}
 
-	// A slice without a success has no figures. It must count as the slowest, or a stall would hide it.
+	// A slice in which nothing succeeded has no latency. Treat it as the slowest slice, so that a
+	// complete stall is not overlooked.
 	for i, p := range points {
-		if p.Ops == 0 && first.expectsOperations(p) {
+		if p.Ops == 0 && baseline.expectsOperations(p) {
 			points[i].Ops = 1
-			points[i].Max = max(p.Seconds, valueOf(r.Latency.Max))
+			points[i].Max = max(p.Seconds, valueOrZero(r.Latency.Max))
 		}
 	}
 	return points
 }
 
-// finestSlices returns the shortest slices that cover the whole of a run. The first run decides, or a
-// second run that takes longer would be examined less closely.
-func finestSlices(r, first Report) []Point {
-	if !first.short() || len(r.Tenths) == 0 {
+// finestSlices returns time slices that cover all of r. Their resolution depends on the length of
+// the baseline run, so that a second run is not examined less closely just because it took longer.
+func finestSlices(r, baseline Report) []Point {
+	if !baseline.isShort() || len(r.Tenths) == 0 {
 		return r.Series
 	}
 
@@ -156,14 +159,14 @@ func finestSlices(r, first Report) []Point {
 	return slices.Concat(r.Tenths, slices.DeleteFunc(slices.Clone(r.Series), covered))
 }
 
-// inTenths divides longer slices, so that all have the same weight.
-func inTenths(points []Point) []Point {
-	// Only a run of many hours, or a damaged report, has slices that are longer than this.
+// splitIntoTenths splits longer slices into tenths of a second, so that all slices have the same weight.
+func splitIntoTenths(points []Point) []Point {
+	// Only a very long run or a corrupt report has slices that would need more parts.
 	const maxParts = 100
 
 	var tenths []Point
 	for _, p := range points {
-		parts := min(max(1, math.Round(p.Seconds/sliceTime.Seconds())), maxParts)
+		parts := min(max(1, math.Round(p.Seconds/sliceDuration.Seconds())), maxParts)
 		p.Seconds /= parts
 		p.Ops = int64(math.Ceil(float64(p.Ops) / parts))
 		tenths = append(tenths, slices.Repeat([]Point{p}, int(parts))...)
@@ -171,11 +174,12 @@ func inTenths(points []Point) []Point {
 	return tenths
 }
 
-// expectsOperations reports whether, after this first run, a slice cannot be empty by chance.
+// expectsOperations reports whether slice p should contain successful operations: either it
+// contains failed ones, or the baseline r has a throughput too high for p to be empty by chance.
 func (r Report) expectsOperations(p Point) bool {
-	return p.Errors > 0 || r.Throughput*p.Seconds >= fewOperations
+	return p.Errors > 0 || r.Throughput*p.Seconds >= minOperations
 }
 
-func (r Report) short() bool { return r.Duration < 2*minSlices }
+func (r Report) isShort() bool { return r.Duration < 2*minSlices }
 
 func withoutLast(points []Point) []Point { return points[:max(0, len(points)-1)] }

@@ -13,8 +13,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
 )
 
-// differences lists the settings in which two runs differ.
-func differences(a, b Report) []string {
+// settingsDiff lists the settings in which two runs differ.
+func settingsDiff(a, b Report) []string {
 	var out []string
 	x, errX := asMap(a.Settings)
 	y, errY := asMap(b.Settings)
@@ -43,8 +43,8 @@ func asMap(v any) (map[string]any, error) {
 	return m, json.Unmarshal(raw, &m)
 }
 
-// environmentChanges lists what differs or is unknown, apart from the settings. Such a
-// change is often the reason for a comparison, so it does not prevent one.
+// environmentChanges lists conditions, such as the etcd version, that differ between the runs or
+// are unknown. A difference is not an error, because it is often the reason for the comparison.
 func environmentChanges(before, after Report) []string {
 	a, b := environmentOf(before), environmentOf(after)
 	var out []string
@@ -104,13 +104,13 @@ func joinDistinct(words []string) string {
 	return strings.Join(slices.Compact(slices.Sorted(slices.Values(words))), " and ")
 }
 
-// runFlaws lists the reasons why the figures of a run cannot rule out a regression.
-func runFlaws(r Report) []string {
+// reliabilityProblems lists the reasons why a run is too unreliable to rule out a regression.
+func reliabilityProblems(r Report) []string {
 	var out []string
 	if r.Stopped != "" || r.Interrupted {
 		out = append(out, "incomplete: "+cmp.Or(r.Stopped, "interrupted"))
 	}
-	if rate := r.Operations.ErrorRate(); rate > manyErrors || r.TooManyErrors() {
+	if rate := r.Operations.ErrorRate(); rate > maxComparableErrorRate || r.TooManyErrors() {
 		out = append(out, formatValue("errors", rate)+" of the operations failed")
 	}
 	if d := r.Deliveries; d != nil && d.Missing+d.Overtaken > 0 {
@@ -119,10 +119,10 @@ func runFlaws(r Report) []string {
 	return out
 }
 
-// runWarnings repeats the warnings in the report of the first or the second run.
-func runWarnings(which string, r Report) []string {
-	out := runFlaws(r)
-	if busy := r.Server.Client.HostBusy; valueOf(busy) > busyHost {
+// runWarnings returns the warnings in a report, each prefixed with the run's name.
+func runWarnings(runName string, r Report) []string {
+	out := reliabilityProblems(r)
+	if busy := r.Server.Client.HostBusy; valueOrZero(busy) > hostBusyThreshold {
 		out = append(out, "the host's CPU was "+percent(busy)+" busy, so other programs may have delayed the run")
 	}
 	if b := r.Bottleneck; !slices.Contains([]string{"", "none", "unknown"}, b.What) {
@@ -142,7 +142,7 @@ func runWarnings(which string, r Report) []string {
 	}
 
 	for i, warning := range out {
-		out[i] = which + " run: " + warning
+		out[i] = runName + " run: " + warning
 	}
 	return out
 }

@@ -11,7 +11,7 @@ func (f FigureChange) MarshalJSON() ([]byte, error) {
 		Name                             string
 		Before, After, Change, Low, High *float64
 		Worse                            bool
-	}{f.Name, finite(f.Before), finite(f.After), finite(f.Change), finite(f.Low), finite(f.High), f.Worse})
+	}{f.Name, finiteOrNil(f.Before), finiteOrNil(f.After), finiteOrNil(f.Change), finiteOrNil(f.Low), finiteOrNil(f.High), f.Worse})
 }
 
 // UnmarshalJSON decodes null as NaN.
@@ -21,7 +21,7 @@ func (f *FigureChange) UnmarshalJSON(text []byte) error {
 	return json.Unmarshal(text, (*withoutMethods)(f))
 }
 
-func finite(v float64) *float64 {
+func finiteOrNil(v float64) *float64 {
 	if math.IsNaN(v) || math.IsInf(v, 0) {
 		return nil
 	}

@@ -6,39 +6,41 @@ import (
 	"slices"
 )
 
-// judgedFigure is a figure that is judged against its noise.
-type judgedFigure struct {
+// figureSpec describes how to compare one figure, such as the throughput, between two runs.
+type figureSpec struct {
 	name           string
-	of             func(Point) float64
+	valueAt        func(Point) float64
 	higherIsBetter bool
-	// drift is by how much equal runs are assumed to differ. Two runs cannot measure that.
+	// drift is the assumed relative variation between identical runs. It cannot be measured from only
+	// two runs.
 	drift float64
-	// resolution is how far the range may exceed the allowed loss before the figure is too noisy.
+	// resolution is how far the worst-case estimate may exceed the allowed regression before the result
+	// is inconclusive.
 	resolution float64
-	// spiky means that the figure jumps in healthy runs, for a slice or for many. The first run's
-	// spikes then excuse a loss, although they are capped in its level.
+	// spiky is true if the figure has spikes even in healthy runs. The baseline's spikes then count
+	// towards the noise allowance, although they are capped when its mean is calculated.
 	spiky bool
 }
 
 // In a slice with too few operations for a percentile, the maximum takes its place.
 var (
-	throughputFigure = judgedFigure{
+	throughputFigure = figureSpec{
 		name: "throughput", higherIsBetter: true, drift: 0.05, resolution: 0.15,
-		of: func(p Point) float64 { return perSecond(p.Ops, p.Seconds) },
+		valueAt: func(p Point) float64 { return perSecond(p.Ops, p.Seconds) },
 	}
-	medianFigure = judgedFigure{
+	medianFigure = figureSpec{
 		name: "p50", drift: 0.05, resolution: 0.15,
-		of: func(p Point) float64 { return *cmp.Or(p.P50, &p.Max) },
+		valueAt: func(p Point) float64 { return *cmp.Or(p.P50, &p.Max) },
 	}
-	tailFigure = judgedFigure{
+	p99Figure = figureSpec{
 		name: "p99", drift: 0.15, resolution: 1, spiky: true,
-		of: func(p Point) float64 { return *cmp.Or(p.P99, &p.Max) },
+		valueAt: func(p Point) float64 { return *cmp.Or(p.P99, &p.Max) },
 	}
 )
 
-// cost puts a value or a ratio on a scale on which higher is worse. It is logarithmic, because
-// noise is proportional.
-func (f judgedFigure) cost(value float64) float64 {
+// cost maps a value or a ratio to a scale on which higher is worse. The scale is logarithmic,
+// because noise is proportional to the value.
+func (f figureSpec) cost(value float64) float64 {
 	if f.higherIsBetter {
 		return -math.Log(value)
 	}
@@ -46,28 +48,30 @@ func (f judgedFigure) cost(value float64) float64 {
 }
 
 // costs returns the cost of each slice that has the figure.
-func (f judgedFigure) costs(points []Point) []float64 {
-	costs := values(points, f.of)
+func (f figureSpec) costs(points []Point) []float64 {
+	costs := sliceValues(points, f.valueAt)
 	for i, v := range costs {
 		costs[i] = f.cost(v)
 	}
 	return costs
 }
 
-// runPair is what is needed to judge the figures of two runs.
+// runPair holds the inputs for comparing two runs.
 //
-// Only the first run decides how much of a loss is excused, and the loss never falls if a slice of
-// the second run gets slower. So a fault cannot become the noise that hides it.
+// The noise allowance depends only on the first run, and slowing down any slice of the second run
+// never reduces the estimated regression. A regression therefore cannot hide behind the variance
+// that it causes.
 type runPair struct {
 	before, after []Point
 	allowed       float64
 	stalled       bool    // the second run stalled for longer than chance explains
 	short         bool    // the first run lasted only a few seconds
-	contention    float64 // the higher of both runs
+	contention    float64 // CPU contention in whichever run had more
 }
 
-// judge compares a figure, given its values for the whole runs.
-func (p runPair) judge(figure judgedFigure, before, after *float64) FigureChange {
+// judge decides whether a figure has regressed. The before and after arguments are its overall
+// values in the two runs.
+func (p runPair) judge(figure figureSpec, before, after *float64) FigureChange {
 	f := newFigureChange(figure.name, before, after)
 	a, b := figure.costs(p.before), figure.costs(p.after)
 	if before == nil || len(a) < minSlices || len(b) == 0 {
@@ -75,104 +79,108 @@ func (p runPair) judge(figure judgedFigure, before, after *float64) FigureChange
 		return f
 	}
 
-	least, most := p.addedCost(figure, a, b, figure.cost(1+f.Change))
-	f.Low, f.High = math.Expm1(least), math.Expm1(most)
+	low, high := p.addedCost(figure, a, b, figure.cost(1+f.Change))
+	f.Low, f.High = math.Expm1(low), math.Expm1(high)
 	loss, best, worst := f.Change, f.Low, f.High
 	if figure.higherIsBetter {
-		f.Low, f.High = math.Expm1(-most), math.Expm1(-least)
+		f.Low, f.High = math.Expm1(-high), math.Expm1(-low)
 		loss, best, worst = -f.Change, -f.High, -f.Low
 	}
 
-	// All comparisons with NaN are false, so an unknown figure is not fine.
-	fine := loss <= p.allowed && worst <= p.allowed+figure.resolution
+	// All comparisons with NaN are false, so an unknown figure is never acceptable.
+	acceptable := loss <= p.allowed && worst <= p.allowed+figure.resolution
 	f.Worse = best > p.allowed
-	f.undecided = !fine && !f.Worse
+	f.undecided = !acceptable && !f.Worse
 	return f
 }
 
-// addedCost returns the range of the cost that the second run adds. It takes the costs of the slices
-// of both runs, and what the figure of the whole run has added, which may be NaN.
-func (p runPair) addedCost(figure judgedFigure, a, b []float64, whole float64) (least, most float64) {
+// addedCost returns a low and a high estimate of how much worse the second run is, on the cost
+// scale. The arguments a and b are the per-slice costs of the two runs. The overall argument is the
+// change in cost between the entire runs, or NaN if unknown.
+func (p runPair) addedCost(figure figureSpec, a, b []float64, overall float64) (low, high float64) {
 	uncapped := a
 
-	// One brief pause spans two slices, and a long run has several.
+	// Cap the outliers. One brief pause can affect two slices, and a long run contains several pauses.
 	count := min(len(a), len(b))
-	paused := min(2+count/10, (count-1)/2)
-	a, b = capWorst(a, paused), capWorst(b, paused)
+	outliers := min(2+count/10, (count-1)/2)
+	a, b = winsorize(a, outliers), winsorize(b, outliers)
 
 	added := mean(b) - mean(a)
-	if math.IsNaN(whole) {
-		whole = added
+	if math.IsNaN(overall) {
+		overall = added
 	}
 
-	// At full speed, the percentiles of a whole run can improve when its slow part gets slower, because
-	// that part then has fewer operations. So unlike the throughput, they do not limit the loss.
+	// The overall change caps the estimate for throughput, but not for latency. In a closed loop,
+	// overall percentiles can improve when a slow period gets even slower, because that period then
+	// contributes fewer operations.
 	if figure.higherIsBetter {
-		added = min(added, whole)
+		added = min(added, overall)
 	} else {
-		added = max(added, p.slowPeriod(figure))
+		added = max(added, p.slowPeriodCost(figure))
 	}
 	if p.stalled {
-		added = max(added, whole)
+		added = max(added, overall)
 	}
 
-	excused := noise(a)
+	noiseAllowance := noise(a)
 	if figure.spiky {
-		excused = max(noise(uncapped), spread(uncapped))
+		noiseAllowance = max(noise(uncapped), spread(uncapped))
 	}
 
-	// Assumed variation must not override the user's limit, except that a few seconds understate the noise.
+	// Allow for drift only in short runs, which underestimate the noise. In longer runs, an assumed
+	// drift must not override the user's tolerance.
 	if p.short {
-		excused = math.Hypot(excused, figure.drift)
+		noiseAllowance = math.Hypot(noiseAllowance, figure.drift)
 	}
-	possible := math.Hypot(max(noise(a), noise(b)), max(figure.drift, p.contention))
-	return added - excused, max(added, whole) + possible
+	uncertainty := math.Hypot(max(noise(a), noise(b)), max(figure.drift, p.contention))
+	return added - noiseAllowance, max(added, overall) + uncertainty
 }
 
-// slowPeriod returns the cost that the slowest seconds of the second run add to the slowest slice of the
-// first. It is -Inf unless they are far slower.
-func (p runPair) slowPeriod(figure judgedFigure) float64 {
+// slowPeriodCost compares the slowest few seconds of the second run with the slowest slice of the
+// first. It returns the added cost if those seconds are far slower, and -Inf otherwise.
+func (p runPair) slowPeriodCost(figure figureSpec) float64 {
 	const minSeconds = 2.5
-	slowest := slices.Max(values(p.before, figure.of))
-	slowerFirst := func(a, b Point) int { return cmp.Compare(figure.of(b), figure.of(a)) }
+	slowest := slices.Max(sliceValues(p.before, figure.valueAt))
+	slowerFirst := func(a, b Point) int { return cmp.Compare(figure.valueAt(b), figure.valueAt(a)) }
 
 	seconds := 0.0
 	for _, point := range slices.SortedFunc(slices.Values(p.after), slowerFirst) {
 		seconds += point.Seconds
-		if ratio := figure.of(point) / slowest; seconds > minSeconds && ratio > outlierFactor {
+		if ratio := figure.valueAt(point) / slowest; seconds > minSeconds && ratio > outlierFactor {
 			return figure.cost(ratio)
 		}
 	}
 	return math.Inf(-1)
 }
 
-// contention returns the fraction of the host's CPU that other programs used, if none
-// was to spare. They can change the results by about as much. Otherwise it is 0.
+// contention returns the fraction of the host's CPU that other programs used, or 0 if the host was
+// not saturated. The results can be distorted by roughly that fraction.
 func (r Report) contention() float64 {
 	c := r.Server.Client
-	if valueOf(c.HostBusy) <= busyHost || c.Cores == 0 {
+	if valueOrZero(c.HostBusy) <= hostBusyThreshold || c.Cores == 0 {
 		return 0
 	}
-	own := r.clientCores()
+	benchmarkCores := r.clientCores()
 	if c.SameHost {
-		own += r.memberCores()
+		benchmarkCores += r.memberCores()
 	}
-	return max(0, *c.HostBusy-own/float64(c.Cores))
+	return max(0, *c.HostBusy-benchmarkCores/float64(c.Cores))
 }
 
-// values returns a figure for each slice in which operations succeeded.
-func values(points []Point, of func(Point) float64) []float64 {
+// sliceValues returns a figure for each slice in which operations succeeded.
+func sliceValues(points []Point, valueAt func(Point) float64) []float64 {
 	var out []float64
 	for _, p := range points {
-		if v := of(p); v > 0 {
+		if v := valueAt(p); v > 0 {
 			out = append(out, v)
 		}
 	}
 	return out
 }
 
-// capWorst lowers that many of the highest costs to the next one, which statistics calls winsorizing.
-func capWorst(costs []float64, count int) []float64 {
+// winsorize returns a copy of costs in which the highest count values are capped at the next
+// highest value.
+func winsorize(costs []float64, count int) []float64 {
 	limit := slices.Sorted(slices.Values(costs))[len(costs)-1-count]
 	capped := make([]float64, len(costs))
 	for i, cost := range costs {
@@ -181,11 +189,13 @@ func capWorst(costs []float64, count int) []float64 {
 	return capped
 }
 
-// noise returns half the 98 % interval for the difference between two runs with costs like these. It
-// divides them into batches, because neighbouring slices are correlated, and would understate it.
+// noise returns the half-width of the 98 % confidence interval for the difference between two runs
+// with this variability. It uses batch means, because neighbouring slices are correlated and would
+// underestimate the noise.
 func noise(costs []float64) float64 {
-	// This is the 99 % quantile of the t-distribution for five batches. Each of three figures can fail by chance.
-	const student = 3.747
+	// This is the 99 % quantile of the t-distribution for five batches. The level is strict because
+	// three figures are tested, and each could give a false positive.
+	const tQuantile = 3.747
 	if len(costs) < minSlices {
 		return 0
 	}
@@ -196,10 +206,10 @@ func noise(costs []float64) float64 {
 		deviation := mean(batch) - mean(costs)
 		variance += deviation * deviation / (minSlices - 1)
 	}
-	return student * math.Sqrt(2*variance/minSlices)
+	return tQuantile * math.Sqrt(2*variance/minSlices)
 }
 
-// spread returns two standard deviations of the single slices.
+// spread returns twice the standard deviation of the costs.
 func spread(costs []float64) float64 {
 	centre, squares := mean(costs), 0.0
 	for _, cost := range costs {

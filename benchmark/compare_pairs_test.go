@@ -141,7 +141,7 @@ func TestComparePairs(t *testing.T) {
 				run.loss, run.stalls = test.loss, test.stalls
 				var worse, fine float64
 				for _, before := range earlier {
-					c, text := compared(t, before, run.report(rng))
+					c, text := mustCompare(t, before, run.report(rng))
 					if c.Regressed() {
 						worse++
 					}
@@ -164,8 +164,8 @@ func TestComparePairs(t *testing.T) {
 	}
 }
 
-// compared returns a comparison and its text, after checking what holds for all of them.
-func compared(t *testing.T, before, after Report) (Comparison, string) {
+// mustCompare returns a comparison and its text, after checking what holds for all of them.
+func mustCompare(t *testing.T, before, after Report) (Comparison, string) {
 	t.Helper()
 	c, err := Compare(before, after, 0.05)
 	etcdtest.OK(t, err)

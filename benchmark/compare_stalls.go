@@ -8,21 +8,21 @@ import (
 )
 
 const (
-	// An operation has stalled if it took minStall seconds, and outlierFactor times
-	// as long as the slowest one in a typical slice of the first run.
+	// An operation counts as stalled if it exceeds both minStall seconds and outlierFactor times the
+	// baseline's typical per-slice maximum.
 	minStall      = 0.05
 	outlierFactor = 3
 
-	// Healthy servers pause too. Stalls count once they add up to this fraction of the run, or to these seconds.
-	chanceFraction = 0.075
-	chanceSeconds  = 0.75
+	// Healthy servers pause too, so stalls are ignored until their total exceeds one of these limits.
+	toleratedStallFraction = 0.075
+	toleratedStallSeconds  = 0.75
 )
 
-// compareStalls compares the fractions of the runs that stalls took, and reports whether
-// the increase is beyond chance. At full speed, a stall delays only one operation
-// per client, so no percentile shows it.
-func compareStalls(before, after Report, allowed float64) (f FigureChange, beyondChance bool) {
-	slowest := medianOf(values(finestSlices(before, before), func(p Point) float64 { return p.Max }))
+// compareStalls compares how much of each run was spent stalled, and reports whether the increase
+// is significant. Percentiles miss stalls in a closed loop, because a stall delays only one
+// operation per client.
+func compareStalls(before, after Report, allowed float64) (f FigureChange, significant bool) {
+	slowest := medianOf(sliceValues(finestSlices(before, before), func(p Point) float64 { return p.Max }))
 	if slowest == 0 {
 		return newFigureChange("stalled", nil, nil), false
 	}
@@ -32,43 +32,44 @@ func compareStalls(before, after Report, allowed float64) (f FigureChange, beyon
 	b, _ := stalledFraction(after, before, limit)
 	f = newFigureChange("stalled", &a, &b)
 
-	long := b > chanceFraction || b*after.Duration > chanceSeconds
+	long := b > toleratedStallFraction || b*after.Duration > toleratedStallSeconds
 	// The margin is two standard deviations of the difference between two runs like the first.
-	beyondChance = long && b-a > 2*math.Sqrt2*deviation
+	significant = long && b-a > 2*math.Sqrt2*deviation
 	exceeds := b-a > allowed
-	f.Worse = exceeds && beyondChance
-	f.undecided = exceeds && !beyondChance
-	return f, beyondChance
+	f.Worse = exceeds && significant
+	f.undecided = exceeds && !significant
+	return f, significant
 }
 
-// stalledFraction returns the fraction of a run in which an operation was waiting that took more than
-// limit seconds, or none succeeded. Its standard deviation assumes that stalls occur at random.
-func stalledFraction(r, first Report, limit float64) (fraction, deviation float64) {
+// stalledFraction returns the fraction of a run that was spent stalled. A stall is an operation, or
+// a period without successes, that lasts longer than limit seconds. The standard deviation assumes
+// that stalls occur at random.
+func stalledFraction(r, baseline Report, limit float64) (fraction, deviation float64) {
 	timedOut := slices.ContainsFunc(r.Errors, func(e ErrorReport) bool { return e.Code == codes.DeadlineExceeded.String() })
 
-	counted := r.Duration // the time from here on is accounted for
-	for _, p := range slices.Backward(finestSlices(r, first)) {
+	countedFrom := r.Duration // stalls after this time have already been counted
+	for _, p := range slices.Backward(finestSlices(r, baseline)) {
 		wait := 0.0
 		switch {
 		case p.Max > limit:
 			wait = p.Max
-		case p.Ops == 0 && p.Seconds > limit && first.expectsOperations(p):
+		case p.Ops == 0 && p.Seconds > limit && baseline.expectsOperations(p):
 			wait = p.Seconds
 		}
 		if p.Errors > 0 && timedOut {
-			// Operations that time out leave no latency.
+			// No latency is recorded for operations that time out, so use the timeout.
 			wait = max(wait, r.Settings.Timeout)
 		}
 
 		end := p.At + p.Seconds
 		start := max(0, end-wait)
-		if start >= counted {
+		if start >= countedFrom {
 			continue
 		}
-		part := (min(end, counted) - start) / r.Duration
+		part := (min(end, countedFrom) - start) / r.Duration
 		fraction += part
 		deviation = math.Hypot(deviation, part)
-		counted = start
+		countedFrom = start
 	}
 	return fraction, deviation
 }

@@ -43,7 +43,7 @@ func TestCompare(t *testing.T) {
 			t.Errorf("%s: %v, %+v", c.name, err, got.Figures)
 		}
 	}
-	if c, text := compared(t, run(1000, 0.01, 0.3), run(930, 0.01, 0.02)); c.Regressed() {
+	if c, text := mustCompare(t, run(1000, 0.01, 0.3), run(930, 0.01, 0.02)); c.Regressed() {
 		t.Errorf("the first run's noise does not excuse a small loss:\n%s", text)
 	}
 	failing := run(1000, 0.01, 0.02)
@@ -140,7 +140,7 @@ func TestCompareAnswers(t *testing.T) {
 			test.change(&before)
 		}
 
-		c, text := compared(t, before, after)
+		c, text := mustCompare(t, before, after)
 		if !strings.Contains(text, test.want) {
 			t.Errorf("%s: want %q:\n%s", name, test.want, text)
 		}
@@ -182,7 +182,7 @@ func TestCompareFindsSteadyLosses(t *testing.T) {
 
 // Programs written for 1.2.0 index the figures and encode them as JSON, which has no NaN.
 func TestComparisonKeepsItsShape(t *testing.T) {
-	c, _ := compared(t, steadyReport(), steadyReport())
+	c, _ := mustCompare(t, steadyReport(), steadyReport())
 
 	var names []string
 	for _, f := range c.Figures {
@@ -209,7 +209,7 @@ func TestCompareReleasedReports(t *testing.T) {
 
 		current := stored
 		current.Server = steadyReport().Server
-		if c, text := compared(t, stored, current); c.Regressed() || len(c.Difference) > 0 {
+		if c, text := mustCompare(t, stored, current); c.Regressed() || len(c.Difference) > 0 {
 			t.Errorf("%s:\n%s", file, text)
 		}
 	}
@@ -228,7 +228,7 @@ func TestReadReportRefusesTwo(t *testing.T) {
 
 // A damaged report must not decide how much memory a comparison takes.
 func TestCompareWithAnAbsurdSlice(t *testing.T) {
-	if n := len(inTenths([]Point{{Seconds: 1e15, Ops: 1}})); n > 100 {
+	if n := len(splitIntoTenths([]Point{{Seconds: 1e15, Ops: 1}})); n > 100 {
 		t.Errorf("one slice became %d", n)
 	}
 }
@@ -246,7 +246,7 @@ func TestSpikesOfTheFirstRunAreNoise(t *testing.T) {
 	before := run(1.82, 1.5, 3.4, 1.5, 1.7, 3.1, 1.7, 1.5, 1.8, 1.8, 1.8, 1.4, 1.6, 1.5, 1.7, 2, 1.9, 1.5, 6.2, 2.7, 1.5)
 	after := run(4.64, 2.6, 1.7, 2.6, 1.6, 1.8, 1.8, 3.8, 1.4, 2.1, 13.2, 2, 10.1, 6.4, 3.8, 6.4, 4.2, 2.2, 1.4, 2.5, 5.2)
 
-	if c, text := compared(t, before, after); !c.Inconclusive() {
+	if c, text := mustCompare(t, before, after); !c.Inconclusive() {
 		t.Errorf("want too noisy to tell:\n%s", text)
 	}
 }

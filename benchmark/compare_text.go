@@ -31,9 +31,9 @@ func (c Comparison) WriteText(w io.Writer) error {
 	for _, f := range figures {
 		before, after := f.format(f.Before), f.format(f.After)
 		if f.Worse && before == after {
-			before, after = contrast(f.Name, f.Before, f.After)
+			before, after = formatDistinct(f.Name, f.Before, f.After)
 		}
-		rows = append(rows, []string{f.Name, before, after, change(f.Change), f.interval(), f.verdict()})
+		rows = append(rows, []string{f.Name, before, after, formatChange(f.Change), f.interval(), f.verdict()})
 	}
 	t.table("figure\tbefore\tafter\tchange\trange with noise\t", rows)
 
@@ -48,7 +48,7 @@ func (c Comparison) result() string {
 		return "WORSE: the second run was aborted"
 	case c.Regressed():
 		return "WORSE"
-	case c.flawed:
+	case c.unreliable:
 		return "too noisy to tell: a run is incomplete or had many errors; repeat it"
 	case c.Inconclusive():
 		return "too noisy to tell: repeat both runs with a longer --duration, on an idle host"
@@ -63,7 +63,7 @@ func (f FigureChange) format(value float64) string {
 	return formatValue(f.Name, value)
 }
 
-func change(fraction float64) string {
+func formatChange(fraction float64) string {
 	if math.IsNaN(fraction) {
 		return "-"
 	}
@@ -74,7 +74,7 @@ func (f FigureChange) interval() string {
 	if math.IsNaN(f.Low) {
 		return "-"
 	}
-	return change(f.Low) + " to " + change(f.High)
+	return formatChange(f.Low) + " to " + formatChange(f.High)
 }
 
 func (f FigureChange) verdict() string {

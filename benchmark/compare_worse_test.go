@@ -103,7 +103,7 @@ func TestWorseIsNeverBetter(t *testing.T) {
 		rejection := ""
 		for range 8 {
 			after.worsen(rng)
-			c, text := compared(t, before, after.report())
+			c, text := mustCompare(t, before, after.report())
 			if rejection != "" && !c.Regressed() {
 				t.Fatalf("a run is rejected:\n%s\nbut one that is worse still passes:\n%s", rejection, text)
 			}
@@ -127,7 +127,7 @@ func TestOneBriefPausePasses(t *testing.T) {
 			before := run.report()
 			run.slowdown[second] = 50
 
-			if c, text := compared(t, before, run.report()); c.Regressed() {
+			if c, text := mustCompare(t, before, run.report()); c.Regressed() {
 				t.Errorf("half a second of latency in second %d:\n%s", second, text)
 			}
 		}
@@ -143,7 +143,7 @@ func TestLongerStallThatTimesOut(t *testing.T) {
 	timedOut.Errors = []ErrorReport{{Code: "DeadlineExceeded", Count: 30}}
 
 	for _, after := range []Report{answered, timedOut} {
-		if c, text := compared(t, steadyReport(), after); !c.Regressed() {
+		if c, text := mustCompare(t, steadyReport(), after); !c.Regressed() {
 			t.Errorf("a stall of five seconds passes:\n%s", text)
 		}
 	}
@@ -159,7 +159,7 @@ func TestSlownessAfterTheTenths(t *testing.T) {
 		after.Duration++
 	}
 
-	if c, text := compared(t, before, after); !c.Regressed() {
+	if c, text := mustCompare(t, before, after); !c.Regressed() {
 		t.Errorf("a slow second half passes:\n%s", text)
 	}
 }

@@ -25,7 +25,7 @@ const (
 	Watch  = "watch"
 )
 
-// Types are the names of all workloads.
+// Types returns the names of all workloads.
 func Types() []string {
 	return []string{Write, Read, Mixed, Ranges, Delete, Txns, CAS, Lease, Watch}
 }
@@ -37,30 +37,31 @@ const (
 	Zipf       = "zipf"
 )
 
-// Which members the connections go to.
+// Endpoint modes select the members to connect to.
 const (
 	AllEndpoints = "all"       // spread evenly
 	LeaderOnly   = "leader"    // follows leader changes
 	Followers    = "followers" // all members but the leader
 )
 
-// Config describes a run. Default returns one that lacks only the cluster.
+// Config describes a run. Start with Default and set the cluster.
 type Config struct {
 	Cluster config.Cluster
 	Engine  Engine // one of Engines; "" is EngineAuto
-	// EngineNote is about the engine, for the report; "" for the result of its check.
+	// EngineNote is a note about the engine to include in the report. If it is empty, the report shows
+	// the result of the self-check.
 	EngineNote string
 
 	Type        string
 	Connections int // TCP connections
-	Clients     int // calls in flight on each
+	Clients     int // concurrent calls per connection
 	KeySize     int // bytes
 	ValueSize   int // bytes
 	KeyPrefix   string
 	// KeySpace is the number of keys that reads and writes choose from. 0 means
 	// one per operation for sequential writes, and 10 000 otherwise.
 	KeySpace     int64
-	Distribution string // of keys; "" is sequential for writes and uniform otherwise
+	Distribution string // key distribution; "" means sequential for writes and uniform otherwise
 
 	// Ops is the exact number of operations. It is 0 if Duration is set.
 	Ops      int64
@@ -69,22 +70,22 @@ type Config struct {
 	// does not wait for etcd. 0 means a closed loop: each client sends its next
 	// request when the last one has finished.
 	Rate float64
-	// Warmup is load of the same kind before the measurement. Ramp is load
-	// before that, with a rate or number of clients that rises from 0.
+	// Warmup is how long the workload runs before the measurement starts. Ramp is an additional period
+	// before the warm-up, in which the rate or the number of clients rises from 0.
 	Warmup, Ramp time.Duration
 
-	ReadRatio    float64 // of mixed, 0 to 1
+	ReadRatio    float64 // fraction of reads in the mixed workload, 0 to 1
 	Serializable bool    // serializable instead of linearizable reads
-	RangeSize    int64   // keys of a range
+	RangeSize    int64   // keys per range request
 	CountOnly    bool    // range requests return only the number of keys
 	TxnOps       int     // writes per transaction
-	Watchers     int     // for the watch benchmark, each on its own stream
+	Watchers     int     // number of watchers in the watch workload, each with its own stream
 
 	EndpointMode string
-	Timeout      time.Duration // of each call
+	Timeout      time.Duration // timeout for each call
 	Keep         bool          // do not remove the keys
-	// CleanupTimeout limits how long removing the keys may take; after an
-	// interrupt, to a tenth of it.
+	// CleanupTimeout is the timeout for deleting the keys. After an interrupt or a failure, only a
+	// tenth of this time is allowed.
 	CleanupTimeout time.Duration
 	Fuse           Fuse
 
@@ -104,11 +105,11 @@ type Config struct {
 // Fuse lists the conditions that stop a run to protect the cluster.
 type Fuse struct {
 	QuotaShare   float64 // maximum fraction of the database quota in use; 0 for no limit
-	Alarm        bool    // an alarm is raised
+	Alarm        bool    // stop if an alarm is raised
 	LeaderChange bool
 }
 
-// Default returns the run described in the documentation, without a cluster.
+// Default returns the documented default settings. The caller must set the cluster.
 func Default() Config {
 	return Config{
 		Type: Mixed, Connections: 10, Clients: 10, KeySize: 32, ValueSize: 256, KeyPrefix: "/benchmark-test",
@@ -121,7 +122,7 @@ func Default() Config {
 // Limits of a run.
 const (
 	maxInFlight = 1 << 20
-	minDigits   = 6 // of a key's number
+	minDigits   = 6 // minimum width of the number in a key
 	runIDLength = 6
 )
 
@@ -129,58 +130,60 @@ const (
 // name the fields.
 func (c Config) Validate() error {
 	var errs []error
-	must := func(ok bool, format string, args ...any) {
+	require := func(ok bool, format string, args ...any) {
 		if !ok {
 			errs = append(errs, fmt.Errorf(format, args...))
 		}
 	}
-	oneOf := func(name, value string, words ...string) {
-		must(slices.Contains(words, value), "%s: %q is not one of %s", name, value, strings.Join(words, ", "))
+	requireOneOf := func(name, value string, allowed ...string) {
+		require(slices.Contains(allowed, value), "%s: %q is not one of %s", name, value, strings.Join(allowed, ", "))
 	}
-	fraction := func(name string, v float64) { must(v >= 0 && v <= 1, "%s: %g is not between 0 and 1", name, v) }
-	target := func(name string, v float64) { must(v >= 0 && v < math.Inf(1), "%s: %g is not a valid target", name, v) }
+	requireFraction := func(name string, v float64) { require(v >= 0 && v <= 1, "%s: %g is not between 0 and 1", name, v) }
+	requireTarget := func(name string, v float64) {
+		require(v >= 0 && v < math.Inf(1), "%s: %g is not a valid target", name, v)
+	}
 
-	oneOf("type", c.Type, Types()...)
+	requireOneOf("type", c.Type, Types()...)
 	if c.Engine != "" {
-		oneOf("engine", c.Engine, Engines()...)
+		requireOneOf("engine", c.Engine, Engines()...)
 	}
 	if c.Distribution != "" {
-		oneOf("key distribution", c.Distribution, Sequential, Uniform, Zipf)
+		requireOneOf("key distribution", c.Distribution, Sequential, Uniform, Zipf)
 	}
-	oneOf("endpoint mode", c.EndpointMode, AllEndpoints, LeaderOnly, Followers)
+	requireOneOf("endpoint mode", c.EndpointMode, AllEndpoints, LeaderOnly, Followers)
 
-	must(c.Connections > 0 && c.Clients > 0, "connections and clients: %d and %d: both must be positive", c.Connections, c.Clients)
-	must(c.Connections <= maxInFlight && c.Clients <= maxInFlight && int64(c.Connections)*int64(c.Clients) <= maxInFlight,
+	require(c.Connections > 0 && c.Clients > 0, "connections and clients: %d and %d: both must be positive", c.Connections, c.Clients)
+	require(c.Connections <= maxInFlight && c.Clients <= maxInFlight && int64(c.Connections)*int64(c.Clients) <= maxInFlight,
 		"connections and clients: more than %d concurrent calls", maxInFlight)
-	must(c.ValueSize >= 0 && c.ValueSize <= 10<<20, "value size: %d is not between 0 and 10 MiB", c.ValueSize)
+	require(c.ValueSize >= 0 && c.ValueSize <= 10<<20, "value size: %d is not between 0 and 10 MiB", c.ValueSize)
 
-	must((c.Ops > 0) != (c.Duration > 0), "ops and duration: set exactly one of them")
-	must(c.Ops >= 0 && c.Duration >= 0, "ops and duration: must not be negative")
-	must(c.Rate >= 0 && c.Rate <= 1e7, "rate: %g is not between 0 and 10 000 000", c.Rate)
-	must(c.Warmup >= 0 && c.Ramp >= 0, "warmup and ramp: must not be negative")
+	require((c.Ops > 0) != (c.Duration > 0), "ops and duration: set exactly one of them")
+	require(c.Ops >= 0 && c.Duration >= 0, "ops and duration: must not be negative")
+	require(c.Rate >= 0 && c.Rate <= 1e7, "rate: %g is not between 0 and 10 000 000", c.Rate)
+	require(c.Warmup >= 0 && c.Ramp >= 0, "warmup and ramp: must not be negative")
 
-	fraction("read ratio", c.ReadRatio)
-	fraction("max error rate", c.MaxErrorRate)
-	must(c.Timeout >= time.Millisecond, "timeout: %v is less than 1ms", c.Timeout)
-	fraction("fuse quota share", c.Fuse.QuotaShare)
-	must(c.CleanupTimeout > 0, "cleanup timeout: must be positive")
-	must(c.KeySpace >= 0, "key space: must not be negative")
-	must(c.RangeSize > 0, "range size: must be positive")
-	must(c.TxnOps > 0 && c.TxnOps <= 128, "txn ops: %d is not between 1 and 128, etcd's limit", c.TxnOps)
-	must(c.Watchers > 0, "watchers: must be positive")
+	requireFraction("read ratio", c.ReadRatio)
+	requireFraction("max error rate", c.MaxErrorRate)
+	require(c.Timeout >= time.Millisecond, "timeout: %v is less than 1ms", c.Timeout)
+	requireFraction("fuse quota share", c.Fuse.QuotaShare)
+	require(c.CleanupTimeout > 0, "cleanup timeout: must be positive")
+	require(c.KeySpace >= 0, "key space: must not be negative")
+	require(c.RangeSize > 0, "range size: must be positive")
+	require(c.TxnOps > 0 && c.TxnOps <= 128, "txn ops: %d is not between 1 and 128, etcd's limit", c.TxnOps)
+	require(c.Watchers > 0, "watchers: must be positive")
 
-	must(c.Type != Watch || c.ValueSize >= numberSize, "value size: watchers need at least %d bytes", numberSize)
-	must(c.Type != Ranges || c.RangeSize <= c.keyCount(), "range size: %d is more than the %d keys", c.RangeSize, c.keyCount())
-	must(c.Type != Txns || int64(c.TxnOps) <= c.keyCount(), "txn ops: %d is more than the %d keys", c.TxnOps, c.keyCount())
+	require(c.Type != Watch || c.ValueSize >= opNumberSize, "value size: watchers need at least %d bytes", opNumberSize)
+	require(c.Type != Ranges || c.RangeSize <= c.keyCount(), "range size: %d is more than the %d keys", c.RangeSize, c.keyCount())
+	require(c.Type != Txns || int64(c.TxnOps) <= c.keyCount(), "txn ops: %d is more than the %d keys", c.TxnOps, c.keyCount())
 
-	must(!slices.ContainsFunc(c.Cluster.Endpoints, func(e string) bool { return config.Socket(e) != "" }),
+	require(!slices.ContainsFunc(c.Cluster.Endpoints, func(e string) bool { return config.Socket(e) != "" }),
 		"endpoints: benchmarks need TCP; use host:port instead of a Unix socket")
 	errs = append(errs, c.checkKeys())
 
-	target("slo read throughput", c.SLO.ReadThroughput)
-	target("slo write throughput", c.SLO.WriteThroughput)
-	target("slo p99", c.SLO.P99Seconds)
-	fraction("slo error rate", c.SLO.ErrorRate)
+	requireTarget("slo read throughput", c.SLO.ReadThroughput)
+	requireTarget("slo write throughput", c.SLO.WriteThroughput)
+	requireTarget("slo p99", c.SLO.P99Seconds)
+	requireFraction("slo error rate", c.SLO.ErrorRate)
 
 	return errors.Join(errs...)
 }
@@ -245,7 +248,7 @@ func (c Config) needsKeys() bool {
 
 func digits(n int64) int { return len(fmt.Sprint(n)) }
 
-// FromConfig returns the run that a configuration describes, without a cluster.
+// FromConfig converts the benchmark section of the configuration file. The caller must set the cluster.
 func FromConfig(b config.Benchmark) Config {
 	c := Default()
 	c.Type, c.Connections, c.Clients = b.Type, b.Connections, b.Clients

@@ -20,8 +20,8 @@ func startCPUMeter() cpuMeter {
 	return m
 }
 
-// read returns the CPU time that this process has used since the start, 0 if
-// unknown, and the fraction of the host's CPU that was in use by any process.
+// read returns the CPU usage since the meter was started: this process's CPU time (0 if unknown)
+// and the utilisation of the whole host (nil if unknown).
 func (m cpuMeter) read() (process time.Duration, hostBusy *float64) {
 	if now, ok := processCPU(); ok {
 		process = now - m.process

@@ -20,23 +20,23 @@ import (
 // driver opens the connections of a run, keeps them on the right members, and
 // runs the phases of the load.
 type driver struct {
-	c        Config
-	engine   rpc.Engine
-	observer *observer
-	workers  []*worker
-	ctx      context.Context // ends with the run; the cause says why
-	fail     context.CancelCauseFunc
-	running  sync.WaitGroup // connections, attempts to open them, logins, the observer
-	moves    atomic.Int64   // connections that were moved to another member
-	losses   atomic.Int64   // connections that were lost
+	c          Config
+	engine     rpc.Engine
+	observer   *observer
+	workers    []*worker
+	ctx        context.Context // ends with the run; the cause says why
+	fail       context.CancelCauseFunc
+	running    sync.WaitGroup // tracks the goroutines for connections, logins and the observer
+	movedConns atomic.Int64   // connections that were moved to another member
+	lostConns  atomic.Int64   // connections that were lost
 
-	mu        sync.Mutex // guards the fields below
-	recorders map[recorderKey]*recorder
-	kinds     int  // of operations in the phase
-	scheduled bool // the phase has a rate
-	logins    map[string]*login
-	closed    bool
-	logged    map[string]time.Time // when a loss was last logged, by endpoint
+	mu          sync.Mutex // guards the fields below
+	recorders   map[recorderKey]*recorder
+	kinds       int  // number of operation kinds in the current phase
+	scheduled   bool // the phase has a rate
+	logins      map[string]*login
+	closed      bool
+	lastLossLog map[string]time.Time // when a lost connection was last seen, by endpoint; used to throttle logging
 }
 
 type recorderKey struct {
@@ -44,12 +44,12 @@ type recorderKey struct {
 	shard    int
 }
 
-// shards is the number of recorders per endpoint. More would cost memory; with
+// recorderShards is the number of recorders per endpoint. More would cost memory; with
 // fewer, connections would wait for each other.
-const shards = 4
+const recorderShards = 4
 
 func newDriver(ctx context.Context, c Config, e rpc.Engine, o *observer) *driver {
-	d := &driver{c: c, engine: e, observer: o, logins: map[string]*login{}, logged: map[string]time.Time{}}
+	d := &driver{c: c, engine: e, observer: o, logins: map[string]*login{}, lastLossLog: map[string]time.Time{}}
 	d.ctx, d.fail = context.WithCancelCause(ctx)
 	for i := range c.Connections {
 		d.workers = append(d.workers, newWorker(d, i, c.Clients))
@@ -73,7 +73,7 @@ func (d *driver) connect(ctx context.Context) error {
 	return cmp.Or(errs...) // one is enough: the others fail for the same reason
 }
 
-// open opens a worker's connection to the endpoint where it currently belongs.
+// open connects a worker to the endpoint that is currently assigned to it.
 func (d *driver) open(ctx context.Context, w *worker) error {
 	endpoint, err := d.observer.endpointFor(w.index)
 	if err != nil {
@@ -111,7 +111,7 @@ func (d *driver) dial(ctx context.Context, e rpc.Engine, endpoint string, inFlig
 	})
 }
 
-// dialer returns the function that connects on the cluster's network, nil if that is the operating system's.
+// dialer returns a dial function for the cluster's custom network, or nil to use the default dialer.
 func (d *driver) dialer() func(context.Context, string) (net.Conn, error) {
 	network := d.c.Cluster.Network
 	if network == nil {
@@ -122,16 +122,15 @@ func (d *driver) dialer() func(context.Context, string) (net.Conn, error) {
 	}
 }
 
-// replace opens a new connection for a worker that has lost its connection c
-// because of reason. If that fails for too long, the run ends. If c was already
-// replaced, there is nothing to do.
-func (d *driver) replace(c *connection, reason error) {
+// reconnect replaces the lost connection c, unless its worker already has a new one. It aborts the
+// run if it cannot connect within the reconnect timeout.
+func (d *driver) reconnect(c *connection, reason error) {
 	w := c.worker
 	if w.current() != nil || d.ended() {
 		return
 	}
 
-	d.countLoss(c.endpoint, reason)
+	d.recordLostConn(c.endpoint, reason)
 	deadline := time.Now().Add(d.reconnectTimeout())
 
 	for !d.ended() {
@@ -148,13 +147,13 @@ func (d *driver) replace(c *connection, reason error) {
 	}
 }
 
-// countLoss counts a lost connection. It logs only the first one per endpoint
-// and second, because connections are rarely lost alone.
-func (d *driver) countLoss(endpoint string, reason error) {
-	d.losses.Add(1)
+// recordLostConn counts a lost connection. Connections tend to fail together, so it logs a warning
+// only if the endpoint has lost no other connection in the last second.
+func (d *driver) recordLostConn(endpoint string, reason error) {
+	d.lostConns.Add(1)
 	d.mu.Lock()
-	recent := time.Since(d.logged[endpoint]) < time.Second
-	d.logged[endpoint] = time.Now()
+	recent := time.Since(d.lastLossLog[endpoint]) < time.Second
+	d.lastLossLog[endpoint] = time.Now()
 	d.mu.Unlock()
 	if !recent {
 		d.c.Logger.Warn("connections lost", "endpoint", endpoint, "err", reason)
@@ -176,7 +175,7 @@ func (d *driver) followLeader() {
 	for _, w := range d.workers {
 		want, err := d.observer.endpointFor(w.index)
 		if err != nil {
-			continue // there is no leader yet; the next observation may know one
+			continue // there is no leader yet; try again after the next observation
 		}
 		if c := w.current(); c == nil || c.endpoint == want {
 			continue
@@ -185,7 +184,7 @@ func (d *driver) followLeader() {
 			d.c.Logger.Warn("cannot move a connection to the new leader", "err", err)
 			continue
 		}
-		d.moves.Add(1)
+		d.movedConns.Add(1)
 	}
 }
 
@@ -195,7 +194,7 @@ func (d *driver) recorder(w *worker, endpoint string) *recorder {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	endpoints := len(d.observer.endpoints(d.c.EndpointMode))
-	key := recorderKey{endpoint, w.index / max(1, endpoints) % shards}
+	key := recorderKey{endpoint, w.index / max(1, endpoints) % recorderShards}
 	r := d.recorders[key]
 	if r == nil {
 		r = newRecorder(endpoint, d.kinds, d.scheduled)
@@ -204,7 +203,7 @@ func (d *driver) recorder(w *worker, endpoint string) *recorder {
 	return r
 }
 
-// allRecorders returns those of the current phase.
+// allRecorders returns the recorders of the current phase.
 func (d *driver) allRecorders() []*recorder {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -234,9 +233,9 @@ func (d *driver) close() {
 
 // login holds the token for one endpoint.
 type login struct {
-	token    atomic.Pointer[string]
-	renewing atomic.Bool
-	first    sync.Mutex // held during the first login, for which the others wait
+	token        atomic.Pointer[string]
+	renewing     atomic.Bool
+	initialLogin sync.Mutex // held during the first login, so that other connections wait for its token
 }
 
 // login returns the source of tokens for an endpoint, nil if none is needed.
@@ -255,8 +254,8 @@ func (d *driver) login(ctx context.Context, endpoint string) (func() string, err
 	}
 	d.mu.Unlock()
 
-	l.first.Lock()
-	defer l.first.Unlock()
+	l.initialLogin.Lock()
+	defer l.initialLogin.Unlock()
 	if l.token.Load() == nil {
 		if err := d.renew(ctx, endpoint, l); err != nil {
 			return nil, err
@@ -274,8 +273,8 @@ func (d *driver) renew(ctx context.Context, endpoint string, l *login) error {
 	return nil
 }
 
-// loginAt returns the login for an endpoint, nil if none was needed.
-func (d *driver) loginAt(endpoint string) *login {
+// loginFor returns the login for an endpoint, nil if none was needed.
+func (d *driver) loginFor(endpoint string) *login {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.logins[endpoint]
@@ -286,7 +285,7 @@ func (d *driver) renewLogin(endpoint string, o *op) {
 	if !etcd.LoginRejected(o.Message) {
 		return
 	}
-	l := d.loginAt(endpoint)
+	l := d.loginFor(endpoint)
 	if l == nil || !l.renewing.CompareAndSwap(false, true) {
 		return
 	}

@@ -27,13 +27,12 @@ const (
 	EngineGRPC = "grpc" // grpc-go, like other etcd clients
 )
 
-// Engines are the names of all engines.
+// Engines returns the names of all engines.
 func Engines() []string { return []string{EngineAuto, EngineH2, EngineGRPC} }
 
-// engineOf returns the engine for a configuration, and whether to check it
-// first. It depends on nothing else, so that runs with the same settings are
-// comparable.
-func engineOf(c Config) (e rpc.Engine, check bool) {
+// selectEngine returns the engine to use and whether it needs a self-check. The choice depends only
+// on the configuration, so that runs with the same settings are comparable.
+func selectEngine(c Config) (e rpc.Engine, check bool) {
 	if c.Engine == EngineGRPC {
 		return grpc.Engine{}, false
 	}
@@ -42,28 +41,28 @@ func engineOf(c Config) (e rpc.Engine, check bool) {
 
 // Settings of the engine check.
 const (
-	checkedKeys = 32
-	// largestChecked is the size of the last value, which needs several HTTP/2
+	selfCheckKeys = 32
+	// selfCheckMaxValueSize is the size of the last value, which needs several HTTP/2
 	// frames. The others are small.
-	largestChecked = 40_000
-	// checkTimeout limits each call, independently of the load's timeout: a
+	selfCheckMaxValueSize = 40_000
+	// selfCheckTimeout limits each call, independently of the load's timeout: a
 	// slow cluster is no reason to reject an engine.
-	checkTimeout = 10 * time.Second
-	// checkTries is how often calls may fail, as they do during an election.
-	checkTries = 3
+	selfCheckTimeout = 10 * time.Second
+	// selfCheckAttempts allows for calls that fail temporarily, for example during an election.
+	selfCheckAttempts = 3
 )
 
-// checkEngine writes, reads and deletes some keys of the run through the
-// engine, and fails if a result is wrong. It does not measure time. It reads
-// the keys with grpc-go too, which also shows whether failed calls are the
-// cluster's fault. wrote is false if it failed before the first write.
+// checkEngine runs the self-check: it writes, reads and deletes a few keys through the engine and
+// verifies the results, without timing them. It uses grpc-go as a reference, to distinguish engine
+// faults from cluster faults. The wrote result is false if the check failed before writing
+// anything.
 func (d *driver) checkEngine(ctx context.Context, k keyspace) (wrote bool, err error) {
 	endpoint, err := d.observer.endpointFor(0)
 	if err != nil {
 		return false, err
 	}
 
-	reference, err := d.callerAt(ctx, grpc.Engine{}, endpoint, checkTimeout)
+	reference, err := d.dialCaller(ctx, grpc.Engine{}, endpoint, selfCheckTimeout)
 	if err != nil {
 		return false, err
 	}
@@ -73,17 +72,17 @@ func (d *driver) checkEngine(ctx context.Context, k keyspace) (wrote bool, err e
 
 // compareEngines repeats the check until it succeeds, or until the cause of its failure is clear.
 func (d *driver) compareEngines(ctx context.Context, endpoint string, k keyspace, reference *caller) error {
-	var problem error
-	for range checkTries {
-		problem = d.tryEngine(ctx, endpoint, k, reference)
-		if problem == nil {
+	var checkErr error
+	for range selfCheckAttempts {
+		checkErr = d.tryEngine(ctx, endpoint, k, reference)
+		if checkErr == nil {
 			return nil
 		}
 
 		// If grpc-go fails as well, the cluster is at fault and not the engine.
 		_, err := reference.do(rpc.Put, &pb.PutRequest{Key: k.key(0)})
 		if err == nil {
-			_, err = reference.do(rpc.Range, k.all())
+			_, err = reference.do(rpc.Range, k.rangeAll())
 		}
 		switch {
 		case ctx.Err() != nil:
@@ -92,39 +91,39 @@ func (d *driver) compareEngines(ctx context.Context, endpoint string, k keyspace
 			return fmt.Errorf("endpoint %s: write and read keys below %s: %w", endpoint, k.prefix, err)
 		}
 
-		if errors.As(problem, new(fuseError)) {
-			return problem
+		if errors.As(checkErr, new(fuseError)) {
+			return checkErr
 		}
-		if errors.As(problem, new(wrongAnswerError)) {
+		if errors.As(checkErr, new(wrongResponseError)) {
 			break
 		}
 		background.Sleep(ctx, 500*time.Millisecond)
 	}
 
 	return fmt.Errorf("engine %s failed its self-check at %s: %w; use --engine=%s to measure with grpc-go instead",
-		d.engine.Name(), endpoint, problem, EngineGRPC)
+		d.engine.Name(), endpoint, checkErr, EngineGRPC)
 }
 
-// wrongAnswerError means that calls succeeded with a wrong result.
-type wrongAnswerError struct{ error }
+// wrongResponseError means that calls succeeded with a wrong result.
+type wrongResponseError struct{ error }
 
 // tryEngine makes one attempt at the check.
 func (d *driver) tryEngine(ctx context.Context, endpoint string, k keyspace, reference *caller) error {
-	c, err := d.callerAt(ctx, d.engine, endpoint, checkTimeout)
+	c, err := d.dialCaller(ctx, d.engine, endpoint, selfCheckTimeout)
 	if err != nil {
 		return err
 	}
 	defer c.close()
 
-	written := make([]*mvccpb.KeyValue, checkedKeys)
-	calls := make([]*rpc.Call, checkedKeys)
+	expected := make([]*mvccpb.KeyValue, selfCheckKeys)
+	calls := make([]*rpc.Call, selfCheckKeys)
 	for i := range calls {
 		size := 8 * i
-		if i == checkedKeys-1 {
-			size = largestChecked
+		if i == selfCheckKeys-1 {
+			size = selfCheckMaxValueSize
 		}
-		written[i] = &mvccpb.KeyValue{Key: k.key(int64(i)), Value: randomValue(size, uint64(i))}
-		calls[i] = &rpc.Call{Slot: i, Method: rpc.Put, Request: encode(&pb.PutRequest{Key: written[i].Key, Value: written[i].Value})}
+		expected[i] = &mvccpb.KeyValue{Key: k.key(int64(i)), Value: randomValue(size, uint64(i))}
+		calls[i] = &rpc.Call{Slot: i, Method: rpc.Put, Request: encode(&pb.PutRequest{Key: expected[i].Key, Value: expected[i].Value})}
 		budget := d.observer.budget
 		if fits := budget.reserve(rpc.Put, calls[i].Request); !fits {
 			return fuseError{budget.exhaustedError()}
@@ -135,52 +134,52 @@ func (d *driver) tryEngine(ctx context.Context, endpoint string, k keyspace, ref
 	}
 
 	for i, call := range calls {
-		answer := new(pb.PutResponse)
-		if err := proto.Unmarshal(call.Response, answer); err != nil {
-			return wrongAnswerError{fmt.Errorf("response to a write: %w", err)}
+		response := new(pb.PutResponse)
+		if err := proto.Unmarshal(call.Response, response); err != nil {
+			return wrongResponseError{fmt.Errorf("response to a write: %w", err)}
 		}
-		written[i].ModRevision = answer.GetHeader().GetRevision()
+		expected[i].ModRevision = response.GetHeader().GetRevision()
 	}
 
-	stored, err := reference.do(rpc.Range, k.all())
+	stored, err := reference.do(rpc.Range, k.rangeAll())
 	if err != nil {
 		return fmt.Errorf("read with grpc: %w", err)
 	}
-	if err := compareStored(stored, written); err != nil {
-		return wrongAnswerError{fmt.Errorf("data it wrote: %w", err)}
+	if err := compareStored(stored, expected); err != nil {
+		return wrongResponseError{fmt.Errorf("data it wrote: %w", err)}
 	}
 
 	for i := range calls {
-		calls[i] = &rpc.Call{Slot: i, Method: rpc.Range, Request: encode(&pb.RangeRequest{Key: written[i].Key})}
+		calls[i] = &rpc.Call{Slot: i, Method: rpc.Range, Request: encode(&pb.RangeRequest{Key: expected[i].Key})}
 	}
 	if err := d.exchangePaced(ctx, c, calls); err != nil {
 		return fmt.Errorf("reads: %w", err)
 	}
 	for i, call := range calls {
-		if err := compareStored(call.Response, written[i:i+1]); err != nil {
-			return wrongAnswerError{fmt.Errorf("data it read: %w", err)}
+		if err := compareStored(call.Response, expected[i:i+1]); err != nil {
+			return wrongResponseError{fmt.Errorf("data it read: %w", err)}
 		}
 	}
 
-	answer, err := c.do(rpc.DeleteRange, &pb.DeleteRangeRequest{Key: []byte(k.prefix), RangeEnd: k.end()})
+	response, err := c.do(rpc.DeleteRange, &pb.DeleteRangeRequest{Key: []byte(k.prefix), RangeEnd: k.end()})
 	if err != nil {
 		return fmt.Errorf("delete: %w", err)
 	}
-	if n := varintField(answer, deletedCount); n != checkedKeys {
-		return wrongAnswerError{fmt.Errorf("%d keys deleted, want %d", n, checkedKeys)}
+	if n := varintField(response, deletedCountField); n != selfCheckKeys {
+		return wrongResponseError{fmt.Errorf("%d keys deleted, want %d", n, selfCheckKeys)}
 	}
 	return nil
 }
 
-// exchangePaced makes the calls of the check. With a rate, only a few are in flight together.
+// exchangePaced sends the self-check's calls. If the run is rate-limited, it sends only a few at a time.
 func (d *driver) exchangePaced(ctx context.Context, c *caller, calls []*rpc.Call) error {
 	if d.c.Rate == 0 {
 		return c.exchange(calls)
 	}
 
-	const together = 4
-	interval := time.Duration(together * float64(time.Second) / d.c.preparationRate())
-	for group := range slices.Chunk(calls, together) {
+	const maxConcurrent = 4
+	interval := time.Duration(maxConcurrent * float64(time.Second) / d.c.preparationRate())
+	for group := range slices.Chunk(calls, maxConcurrent) {
 		next := time.Now().Add(interval)
 		if err := c.exchange(group); err != nil {
 			return err
@@ -192,16 +191,16 @@ func (d *driver) exchangePaced(ctx context.Context, c *caller, calls []*rpc.Call
 
 // compareStored returns how the response to a read differs from what was
 // written. It also checks the revisions that the writes returned.
-func compareStored(answer []byte, written []*mvccpb.KeyValue) error {
+func compareStored(response []byte, expected []*mvccpb.KeyValue) error {
 	got := new(pb.RangeResponse)
-	if err := proto.Unmarshal(answer, got); err != nil {
+	if err := proto.Unmarshal(response, got); err != nil {
 		return fmt.Errorf("decode: %w", err)
 	}
-	if len(got.GetKvs()) != len(written) || got.GetCount() != int64(len(written)) {
-		return fmt.Errorf("%d keys and a count of %d, want %d", len(got.GetKvs()), got.GetCount(), len(written))
+	if len(got.GetKvs()) != len(expected) || got.GetCount() != int64(len(expected)) {
+		return fmt.Errorf("%d keys and a count of %d, want %d", len(got.GetKvs()), got.GetCount(), len(expected))
 	}
 	for i, kv := range got.GetKvs() {
-		want := written[i]
+		want := expected[i]
 		switch {
 		case !bytes.Equal(kv.GetKey(), want.Key) || !bytes.Equal(kv.GetValue(), want.Value):
 			return fmt.Errorf("key %s has a different value than was written", want.Key)
@@ -219,8 +218,8 @@ func encode(m proto.Message) []byte {
 	return raw
 }
 
-// exchange makes concurrent calls. It fails unless each ends exactly once, and
-// successfully.
+// exchange sends the calls concurrently. It returns an error unless every call succeeds and
+// completes exactly once.
 func (c *caller) exchange(calls []*rpc.Call) error {
 	for _, call := range calls {
 		c.conn.Send(call)

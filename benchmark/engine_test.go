@@ -103,7 +103,7 @@ func TestEngineIsTheSame(t *testing.T) {
 		engine string
 		check  bool
 	}{"": {"h2", true}, EngineAuto: {"h2", true}, EngineH2: {"h2", false}, EngineGRPC: {"grpc", false}} {
-		e, check := engineOf(Config{Engine: name})
+		e, check := selectEngine(Config{Engine: name})
 		if e.Name() != want.engine || check != want.check {
 			t.Errorf("%q: %s, checked %v", name, e.Name(), check)
 		}

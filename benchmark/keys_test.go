@@ -10,7 +10,7 @@ import (
 func TestKeys(t *testing.T) {
 	const space, draws = 10_000, 200_000
 	share := func(kind string, hottest int) float64 {
-		c := newChooser(kind, space, 7)
+		c := newKeyChooser(kind, space, 7)
 		counts := make([]int, space)
 		for i := range int64(draws) {
 			k := c.key(i)
@@ -41,7 +41,7 @@ func TestKeys(t *testing.T) {
 		}
 	}
 	for _, n := range []int64{1, 2, 3, 5_000_000} {
-		c := newChooser(Zipf, n, 1)
+		c := newKeyChooser(Zipf, n, 1)
 		for i := range int64(1000) {
 			if k := c.key(i); k < 0 || k >= n {
 				t.Fatalf("zipf of %d keys: %d", n, k)
@@ -53,12 +53,12 @@ func TestKeys(t *testing.T) {
 func TestKeysBefore(t *testing.T) {
 	k := keyspace{"/p/", 6}
 	for n, want := range map[int64]string{0: "/p/000000", 500: "/p/000500", 999_999: "/p/999999", 1_000_000: "/p0", 1_000_499: "/p0"} {
-		if got := string(k.before(n)); got != want {
+		if got := string(k.rangeEndAt(n)); got != want {
 			t.Errorf("before %d: %q, want %q", n, got, want)
 		}
 	}
 	for n := range int64(1000) {
-		if from := n * 1000; bytes.Compare(k.key(from), k.before(from+maxDeleted)) >= 0 {
+		if from := n * 1000; bytes.Compare(k.key(from), k.rangeEndAt(from+deleteBatchSize)) >= 0 {
 			t.Errorf("the range from %d is empty", from)
 		}
 	}

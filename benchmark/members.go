@@ -8,8 +8,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
 )
 
-// remote reports whether the endpoint is on another host, judging by its name.
-func (r *recorder) remote() bool { return !etcd.Loopback(r.endpoint) }
+// isRemote reports whether the endpoint is on another host, judging by its name.
+func (r *recorder) isRemote() bool { return !etcd.Loopback(r.endpoint) }
 
 // newMemberReports compares the members' metrics from before and after the
 // measurement.
@@ -25,7 +25,7 @@ func newMemberReports(before, after map[cluster.ID]cluster.Digest, v cluster.Ver
 		a, okBefore := before[m.ID]
 		b, okAfter := after[m.ID]
 		if okBefore && okAfter {
-			r.compare(a, b)
+			r.fillFromDigests(a, b)
 		}
 		reports = append(reports, r)
 	}
@@ -33,31 +33,31 @@ func newMemberReports(before, after map[cluster.ID]cluster.Digest, v cluster.Ver
 	return reports
 }
 
-func (m *MemberReport) compare(before, after cluster.Digest) {
-	wall := after.At.Sub(before.At).Seconds()
+func (m *MemberReport) fillFromDigests(before, after cluster.Digest) {
+	elapsed := after.At.Sub(before.At).Seconds()
 	fsync := after.HistogramIncrease(before, cluster.DigestWALFsync)
-	m.FsyncP99 = pointer(fsync.Quantile(0.99))
-	if fsync.Count > 0 && wall > 0 {
-		m.FsyncBusy, m.FsyncMean = new(fsync.Sum/wall), new(fsync.Sum/float64(fsync.Count))
+	m.FsyncP99 = nilIfUnknown(fsync.Quantile(0.99))
+	if fsync.Count > 0 && elapsed > 0 {
+		m.FsyncBusy, m.FsyncMean = new(fsync.Sum/elapsed), new(fsync.Sum/float64(fsync.Count))
 	}
-	m.CommitP99 = pointer(after.HistogramIncrease(before, cluster.DigestBackendCommit).Quantile(0.99))
+	m.CommitP99 = nilIfUnknown(after.HistogramIncrease(before, cluster.DigestBackendCommit).Quantile(0.99))
 
-	trips := after.HistogramIncrease(before, cluster.DigestPeerRoundTrip)
-	m.PeerP99 = pointer(trips.Quantile(0.99))
-	if trips.Count >= fewRoundTrips {
-		m.PeerP25 = pointer(trips.Quantile(0.25))
+	roundTrips := after.HistogramIncrease(before, cluster.DigestPeerRoundTrip)
+	m.PeerP99 = nilIfUnknown(roundTrips.Quantile(0.99))
+	if roundTrips.Count >= minRoundTrips {
+		m.PeerP25 = nilIfUnknown(roundTrips.Quantile(0.25))
 	}
 
-	m.Committed = pointer(after.Increase(before, cluster.DigestProposalsCommitted))
-	m.FailedProposal = pointer(after.Increase(before, cluster.DigestProposalsFailed))
-	m.SlowApplies = pointer(after.Increase(before, cluster.DigestSlowApplies))
-	m.CPULimit = pointer(after.Value(cluster.DigestGOMAXPROCS))
-	if cpu, known := after.Increase(before, cluster.DigestCPU).Get(); known && wall > 0 {
-		m.CPUCores = new(cpu / wall)
+	m.Committed = nilIfUnknown(after.Increase(before, cluster.DigestProposalsCommitted))
+	m.FailedProposal = nilIfUnknown(after.Increase(before, cluster.DigestProposalsFailed))
+	m.SlowApplies = nilIfUnknown(after.Increase(before, cluster.DigestSlowApplies))
+	m.CPULimit = nilIfUnknown(after.Value(cluster.DigestGOMAXPROCS))
+	if cpu, known := after.Increase(before, cluster.DigestCPU).Get(); known && elapsed > 0 {
+		m.CPUCores = new(cpu / elapsed)
 	}
 }
 
-// pointer returns nil for an unknown value, which becomes null in JSON.
-func pointer(v cluster.Opt[float64]) *float64 {
+// nilIfUnknown returns nil for an unknown value, which becomes null in JSON.
+func nilIfUnknown(v cluster.Opt[float64]) *float64 {
 	return v.Ptr()
 }

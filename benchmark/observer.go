@@ -12,8 +12,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/observe"
 )
 
-// observer monitors the cluster under test: who leads, where connections may
-// go, and whether the load may continue.
+// observer monitors the cluster under test. It tracks the leader and the usable endpoints, and
+// stops the run if it is unsafe to continue.
 type observer struct {
 	c      Config
 	source *observe.Observer
@@ -22,7 +22,7 @@ type observer struct {
 	budget *quotaBudget
 
 	mu               sync.Mutex       // guards the fields below
-	answers          []cluster.Answer // of the last observation
+	answers          []cluster.Answer // responses from the last observation
 	initialEndpoints []string         // configured endpoints of the voting members at the start; connections are spread over them
 	track            cluster.Track
 }
@@ -33,7 +33,7 @@ const observeInterval = time.Second
 
 func newObserver(c Config) (*observer, error) {
 	if len(c.Cluster.Endpoints) == 0 {
-		return nil, noEndpoints(c.Cluster)
+		return nil, noEndpointsError(c.Cluster)
 	}
 	source, err := observe.New(observe.Options{Cluster: c.Cluster, Logger: c.Logger})
 	if err != nil {
@@ -119,15 +119,15 @@ func (o *observer) endpoints(mode string) []string {
 
 	endpoints := pick(true)
 	if len(endpoints) == 0 && mode != AllEndpoints {
-		endpoints = pick(false) // at the URLs that members advertise
+		endpoints = pick(false) // fall back to the advertised client URLs
 	}
 	if mode == LeaderOnly && len(endpoints) > 1 {
-		endpoints = endpoints[:1] // two names of the leader
+		endpoints = endpoints[:1] // several endpoints lead to the same leader
 	}
 	return endpoints
 }
 
-// endpointFor returns the endpoint where connection number index belongs.
+// endpointFor returns the endpoint assigned to the connection with this index.
 func (o *observer) endpointFor(index int) (string, error) {
 	endpoints := o.endpoints(o.c.EndpointMode)
 	if len(endpoints) > 0 {
@@ -142,8 +142,8 @@ func (o *observer) endpointFor(index int) (string, error) {
 	return "", errors.New("no voting member responds at the endpoints")
 }
 
-// monitor observes the cluster until ctx ends. It moves connections after a
-// leader change, and ends the run when the fuse blows.
+// monitor observes the cluster until ctx ends. It moves connections after a leader change, and
+// stops the run if a safety limit in Config.Fuse is reached.
 func (o *observer) monitor(ctx context.Context, d *driver) {
 	tick := time.Tick(observeInterval)
 	before := o.leaderChanges()
@@ -159,7 +159,7 @@ func (o *observer) monitor(ctx context.Context, d *driver) {
 		v := o.observe(ctx)
 		quotas := o.reader.Quotas(v.Members, o.c.Cluster.QuotaBytes)
 		o.budget.update(check, v, quotas)
-		if err := o.c.Fuse.blown(v, quotas); err != nil {
+		if err := o.c.Fuse.check(v, quotas); err != nil {
 			d.fail(fuseError{err})
 			return
 		}

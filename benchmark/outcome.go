@@ -26,18 +26,18 @@ func (o Outcome) Successful() bool {
 	return o == OutcomePassed || o == OutcomeMissed || o == OutcomeInconclusive
 }
 
-// incomplete reports whether the figures of a run, if it has any, cannot stand for a whole run.
+// incomplete reports whether the run ended early, so that any results are partial.
 func (o Outcome) incomplete() bool { return o == OutcomeFailed || o == OutcomeInterrupted }
 
-// Conclude returns the report with its outcome, given the context of the run and the error that
-// ended it, if any. Run and FindRate return concluded reports.
+// Conclude returns a copy of the report with Outcome and Reason set. It takes the run's context and
+// the error that ended the run, if any. Run and FindRate already call it.
 func (r Report) Conclude(ctx context.Context, failure error) Report {
 	r.Outcome, r.Reason = r.decide(ctx, failure)
 	if r.Outcome.Successful() {
 		return r
 	}
 
-	// The operations that survived a failed run meet no objective.
+	// A failed run meets no objective, however fast its successful operations were.
 	r.SLOs = slices.Clone(r.SLOs)
 	for i := range r.SLOs {
 		r.SLOs[i].Met = false
@@ -46,7 +46,7 @@ func (r Report) Conclude(ctx context.Context, failure error) Report {
 }
 
 func (r Report) decide(ctx context.Context, failure error) (outcome Outcome, reason string) {
-	knownMiss := func(s SLOResult) bool { return s.Asked && !s.Met && !r.tooFewFor(s) }
+	definitelyMissed := func(s SLOResult) bool { return s.Asked && !s.Met && !r.tooFewSamples(s) }
 
 	switch {
 	case failure != nil && ctx.Err() != nil:
@@ -54,10 +54,10 @@ func (r Report) decide(ctx context.Context, failure error) (outcome Outcome, rea
 	case failure != nil:
 		return OutcomeFailed, failure.Error()
 	case r.TooManyErrors():
-		usual := func(percent float64) string { return fmt.Sprintf("%.3g%%", percent) }
-		failed, allowed := display.Contrast(100*r.Operations.ErrorRate(), 100*r.MaxErrors, usual, "%")
+		format := func(percent float64) string { return fmt.Sprintf("%.3g%%", percent) }
+		failed, allowed := display.Contrast(100*r.Operations.ErrorRate(), 100*r.MaxErrors, format, "%")
 		return OutcomeTooManyErrors, failed + " of the operations failed or were never sent, more than the allowed " + allowed
-	case slices.ContainsFunc(r.SLOs, knownMiss):
+	case slices.ContainsFunc(r.SLOs, definitelyMissed):
 		return OutcomeMissed, "an SLO was missed"
 	case r.Missed():
 		return OutcomeInconclusive, "there were too few operations to judge an SLO"

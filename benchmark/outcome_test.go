@@ -33,7 +33,7 @@ func TestSurvivorsMeetNoObjective(t *testing.T) {
 			if r.Outcome != c.outcome || r.SLOs[0].Met != (c.outcome == OutcomePassed) {
 				t.Errorf("%s: %+v", r.Outcome, r.SLOs)
 			}
-			prints(t, r, "SLO p99_latency: "+c.verdict, "outcome: "+string(c.outcome))
+			assertPrints(t, r, "SLO p99_latency: "+c.verdict, "outcome: "+string(c.outcome))
 		})
 	}
 }
@@ -47,5 +47,5 @@ func TestRateIsNotComparedWithDefaultThroughput(t *testing.T) {
 	if strings.Contains(text.String(), "read_throughput") {
 		t.Error(text.String())
 	}
-	prints(t, r, "write_throughput: PASS", "SLO p99_latency")
+	assertPrints(t, r, "write_throughput: PASS", "SLO p99_latency")
 }

@@ -14,11 +14,11 @@ type pacer struct {
 // due returns when operation i should start, in nanoseconds since the start of
 // the phase.
 func (p *pacer) due(i int64) int64 {
-	inRamp := p.rate * p.ramp / 2 // operations
-	if n := float64(i); n < inRamp {
+	rampOps := p.rate * p.ramp / 2 // operations
+	if n := float64(i); n < rampOps {
 		return int64(math.Sqrt(2*n*p.ramp/p.rate) * 1e9)
 	}
-	return int64((p.ramp + (float64(i)-inRamp)/p.rate) * 1e9)
+	return int64((p.ramp + (float64(i)-rampOps)/p.rate) * 1e9)
 }
 
 // count returns how many operations are due before t has passed.
@@ -40,7 +40,7 @@ func (d *driver) startOperations(p *phase, sleep func(time.Duration)) {
 		return
 	}
 
-	const maxSleep = 10 * time.Millisecond // so that it notices the end of the phase soon
+	const maxSleep = 10 * time.Millisecond // wake up often enough to notice the end of the phase
 	toFlush := make([]*worker, 0, len(d.workers))
 	for turn := 0; ; {
 		index := p.next.Load()
@@ -54,15 +54,15 @@ func (d *driver) startOperations(p *phase, sleep func(time.Duration)) {
 		}
 
 		toFlush = toFlush[:0]
-		full := 0 // consecutive workers without capacity
-		for full < len(d.workers) && p.overdue() {
+		busyWorkers := 0 // consecutive workers without capacity
+		for busyWorkers < len(d.workers) && p.overdue() {
 			w := d.workers[turn%len(d.workers)]
 			turn++
 			if !w.startNext() {
-				full++
+				busyWorkers++
 				continue
 			}
-			full = 0
+			busyWorkers = 0
 			if len(toFlush) == 0 || toFlush[len(toFlush)-1] != w {
 				toFlush = append(toFlush, w)
 			}
@@ -71,7 +71,7 @@ func (d *driver) startOperations(p *phase, sleep func(time.Duration)) {
 		for _, w := range toFlush {
 			w.flush()
 		}
-		if full > 0 {
+		if busyWorkers > 0 {
 			sleep(time.Millisecond)
 		}
 	}

@@ -27,7 +27,7 @@ type phase struct {
 	done  chan struct{} // closed when all operations have ended and no more may start
 }
 
-// unlimited is the limit of a phase that ends after a certain time.
+// unlimited is the operation limit for a phase that is bounded by time instead.
 const unlimited = math.MaxInt64 / 2
 
 func newPhase(work workload, ops int64) *phase {
@@ -69,15 +69,15 @@ func (p *phase) overdue() bool {
 
 // stop prevents further operations from starting.
 func (p *phase) stop() {
-	begun := p.next.Swap(unlimited)
-	if begun < p.limit.Load() {
-		p.limit.Store(begun)
+	started := p.next.Swap(unlimited)
+	if started < p.limit.Load() {
+		p.limit.Store(started)
 	}
 	p.closeIfDone()
 }
 
-// begun returns how many operations were started. Valid after stop.
-func (p *phase) begun() int64 { return min(p.limit.Load(), p.next.Load()) }
+// started returns how many operations were started. Valid after stop.
+func (p *phase) started() int64 { return min(p.limit.Load(), p.next.Load()) }
 
 // end counts operations that have ended.
 func (p *phase) end(n int) {
@@ -93,23 +93,23 @@ func (p *phase) closeIfDone() {
 
 // phaseResult is the result of a phase.
 type phaseResult struct {
-	began     time.Time
-	took      time.Duration
-	cpu       time.Duration // of this process; 0 if unknown
+	startTime time.Time
+	duration  time.Duration
+	cpu       time.Duration // CPU time used by this process; 0 if unknown
 	hostBusy  *float64      // fraction of this host's CPU in use
-	begun     int64         // operations
+	started   int64         // operations
 	ended     int64
-	neverSent int64 // were due but not sent before the phase ended
+	neverSent int64 // operations that were due but not sent before the phase ended
 
-	undelivered    int64 // to watchers
+	undelivered    int64 // events that never reached a watcher
 	points, tenths []Point
 	recorders      []*recorder
 }
 
 // succeeded returns the number of successful operations.
-func (o phaseResult) succeeded() int64 {
-	n := o.ended
-	for _, r := range o.recorders {
+func (p phaseResult) succeeded() int64 {
+	n := p.ended
+	for _, r := range p.recorders {
 		r.mu.Lock()
 		for _, f := range r.failures {
 			n -= f.count
@@ -119,9 +119,8 @@ func (o phaseResult) succeeded() int64 {
 	return n
 }
 
-// runPhase runs a phase until limit has passed, or, if limit is 0, until its
-// operations have ended. If it returns an error, the phase was cut short, and
-// the outcome has the results until then.
+// runPhase runs a phase for the given time or, if limit is 0, until all its operations have
+// completed. If the phase is cut short, runPhase returns partial results and an error.
 func (d *driver) runPhase(p *phase, limit time.Duration) (phaseResult, error) {
 	timer, err := newPreciseTimer()
 	if err != nil {
@@ -131,7 +130,7 @@ func (d *driver) runPhase(p *phase, limit time.Duration) (phaseResult, error) {
 
 	sleep := timer.sleep
 	if d.c.Cluster.Network != nil {
-		sleep = time.Sleep // Time may be simulated, too, and a timer of the kernel does not follow it.
+		sleep = time.Sleep // A simulated network may use a fake clock, which kernel timers ignore.
 	}
 
 	d.mu.Lock()
@@ -141,7 +140,7 @@ func (d *driver) runPhase(p *phase, limit time.Duration) (phaseResult, error) {
 	cpu := startCPUMeter()
 	p.start = time.Now()
 	for _, w := range d.workers {
-		w.enter(p)
+		w.enterPhase(p)
 	}
 
 	s := newSeries(d, p)
@@ -153,26 +152,26 @@ func (d *driver) runPhase(p *phase, limit time.Duration) (phaseResult, error) {
 	starting.Go(func() { d.startOperations(p, sleep) })
 
 	err = d.await(p, limit)
-	o := phaseResult{began: p.start, took: time.Since(p.start)}
-	o.cpu, o.hostBusy = cpu.read()
+	result := phaseResult{startTime: p.start, duration: time.Since(p.start)}
+	result.cpu, result.hostBusy = cpu.read()
 
 	p.stop()
 	starting.Wait()
 	close(stopped)
 	collecting.Wait()
 
-	o.begun, o.ended = p.begun(), p.ended.Load()
-	o.points, o.tenths = s.points, s.tenths
-	o.recorders = d.allRecorders()
-	return o, err
+	result.started, result.ended = p.started(), p.ended.Load()
+	result.points, result.tenths = s.points, s.tenths
+	result.recorders = d.allRecorders()
+	return result, err
 }
 
 // await waits for the end of a phase and of the operations in flight.
 func (d *driver) await(p *phase, limit time.Duration) error {
 	var deadline <-chan time.Time
 	if limit > 0 {
-		// Operations due at the very end are still sent, as are those that
-		// piled up while etcd stalled, but not forever.
+		// Allow a grace period for operations that are due at the very end, or that piled up while etcd was
+		// stalled.
 		if p.pacer != nil {
 			limit += d.c.Timeout
 		}
@@ -187,9 +186,8 @@ func (d *driver) await(p *phase, limit time.Duration) error {
 	}
 	p.stop()
 
-	// Every call has a timeout. After an interrupt we wait only briefly, to
-	// give etcd time for its last writes: keys written after the cleanup would
-	// be left behind.
+	// Wait for calls in flight, because a write that completes after the cleanup would leave its key
+	// behind. After an interrupt, wait only briefly.
 	wait := d.c.Timeout + d.c.Timeout/5 + 100*time.Millisecond
 	interrupted := d.ctx.Done()
 	if d.ended() {
@@ -207,8 +205,8 @@ func (d *driver) await(p *phase, limit time.Duration) error {
 	if d.ended() {
 		return context.Cause(d.ctx)
 	}
-	if left := p.begun() - p.ended.Load(); left > 0 {
-		return fmt.Errorf("%d operations did not end", left)
+	if remaining := p.started() - p.ended.Load(); remaining > 0 {
+		return fmt.Errorf("%d operations did not end", remaining)
 	}
 	return nil
 }

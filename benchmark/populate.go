@@ -11,7 +11,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
 )
 
-// Limits for the preparation of a run that has a rate.
+// These limits apply while the keys are being populated for a rate-limited run.
 const (
 	minPreparationRate = 50 // requests per second
 
@@ -20,24 +20,25 @@ const (
 	maxBatchBytes = 64_000
 	putOverhead   = 16 // bytes that the encoding adds to a key and its value
 
-	// A paced preparation can outlast a leader or a login, so failed writes are repeated.
-	populateTries = 3
+	// Failed writes are retried, because the leader may change or the auth token may expire during a
+	// slow preparation.
+	populateAttempts = 3
 )
 
 // Preparation describes the keys that were written before the measurement.
 type Preparation struct {
 	Keys    int64   `json:"keys"`
-	Bytes   int64   `json:"bytes"` // of the keys and their values
+	Bytes   int64   `json:"bytes"` // total size of the keys and values
 	Seconds float64 `json:"seconds"`
 }
 
-// preparationRate returns the requests per second before the measurement of a run that has a rate.
+// preparationRate returns the requests per second at which a rate-limited run is prepared.
 func (c Config) preparationRate() float64 { return max(c.Rate, minPreparationRate) }
 
 // batchSize returns how many keys one request of a paced preparation writes.
 func (c Config) batchSize() int64 {
-	fitting := int64(maxBatchBytes / (c.KeySize + c.ValueSize + putOverhead))
-	return max(1, min(fitting, maxBatchKeys, c.keyCount()))
+	keysThatFit := int64(maxBatchBytes / (c.KeySize + c.ValueSize + putOverhead))
+	return max(1, min(keysThatFit, maxBatchKeys, c.keyCount()))
 }
 
 // populate writes the keys that the workload needs, if any.
@@ -48,19 +49,19 @@ func (r *run) populate() (Preparation, error) {
 
 	write := r.populateAtFullSpeed
 	if r.c.Rate > 0 {
-		write = r.populateGently
+		write = r.populatePaced
 	}
 
-	began := time.Now()
+	start := time.Now()
 	if err := write(); err != nil {
 		return Preparation{}, fmt.Errorf("populate: %w", err)
 	}
 
 	keys := r.c.keyCount()
-	return Preparation{Keys: keys, Bytes: keys * int64(r.c.KeySize+r.c.ValueSize), Seconds: time.Since(began).Seconds()}, nil
+	return Preparation{Keys: keys, Bytes: keys * int64(r.c.KeySize+r.c.ValueSize), Seconds: time.Since(start).Seconds()}, nil
 }
 
-// populateAtFullSpeed fails if one of its writes does.
+// populateAtFullSpeed writes the keys without a rate limit. It returns an error if any write fails.
 func (r *run) populateAtFullSpeed() error {
 	c := r.c
 	c.Type, c.Distribution, c.KeySpace = Write, Sequential, r.c.keyCount()
@@ -69,8 +70,9 @@ func (r *run) populateAtFullSpeed() error {
 	return r.runWrites(newPhase(newWorkload(c, r.keys, r.seed), c.KeySpace))
 }
 
-// populateGently sends the first request alone, to learn whether etcd accepts such requests.
-func (r *run) populateGently() error {
+// populatePaced writes the keys in rate-limited transactions. If the first transaction keeps
+// failing, it falls back to writing one key per request.
+func (r *run) populatePaced() error {
 	size := r.c.batchSize()
 	err := r.writeBatches(size, []int64{0})
 	if err != nil && size > 1 && !r.ended() {
@@ -93,7 +95,7 @@ func (r *run) populateGently() error {
 
 // writeBatches writes the batches that begin with the given keys.
 func (r *run) writeBatches(size int64, pending []int64) (err error) {
-	for try := 0; try < populateTries && len(pending) > 0; try++ {
+	for attempt := 0; attempt < populateAttempts && len(pending) > 0; attempt++ {
 		pending, err = r.tryBatches(size, pending)
 	}
 	return err
@@ -102,12 +104,12 @@ func (r *run) writeBatches(size int64, pending []int64) (err error) {
 // tryBatches sends each batch once, and returns those that can be tried again.
 func (r *run) tryBatches(size int64, firstKeys []int64) (failed []int64, err error) {
 	budget := r.observer.budget
-	usualSize := budget.txnKeys.Swap(size)
-	defer budget.txnKeys.Store(usualSize)
+	previousSize := budget.txnKeys.Swap(size)
+	defer budget.txnKeys.Store(previousSize)
 
-	work := &batches{
+	work := &batchWrites{
 		keys: r.keys, value: randomValue(r.c.ValueSize, r.seed), size: size, total: r.c.keyCount(),
-		firstKeys: firstKeys, written: make([]bool, len(firstKeys)),
+		firstKeys: firstKeys, succeeded: make([]bool, len(firstKeys)),
 	}
 	p := newPhase(work, int64(len(firstKeys)))
 	p.pacer = &pacer{rate: r.c.preparationRate()}
@@ -117,8 +119,8 @@ func (r *run) tryBatches(size int64, firstKeys []int64) (failed []int64, err err
 		return nil, err
 	}
 
-	for i, written := range work.written {
-		if !written {
+	for i, succeeded := range work.succeeded {
+		if !succeeded {
 			failed = append(failed, firstKeys[i])
 		}
 	}
@@ -127,31 +129,31 @@ func (r *run) tryBatches(size int64, firstKeys []int64) (failed []int64, err err
 
 // runWrites runs a phase to its end, and returns an error if any of its writes failed.
 func (r *run) runWrites(p *phase) error {
-	o, err := r.runPhase(p, 0)
+	result, err := r.runPhase(p, 0)
 	if err != nil {
 		return err
 	}
 
-	for what, f := range newTotals(p.work.kinds(), o.recorders).failures {
-		return fmt.Errorf("%d writes failed: %s: %s", f.count, what.code, etcd.Plain(rpc.Put.Path(), f.text))
+	for key, f := range newTotals(p.work.kinds(), result.recorders).failures {
+		return fmt.Errorf("%d writes failed: %s: %s", f.count, key.code, etcd.Plain(rpc.Put.Path(), f.text))
 	}
 	return nil
 }
 
-// batches is a workload in which each operation writes some consecutive keys.
-type batches struct {
+// batchWrites is a workload in which each operation writes some consecutive keys.
+type batchWrites struct {
 	keys        keyspace
 	value       []byte
-	size, total int64 // keys in a batch, and in the run
+	size, total int64 // keys per batch, and in total
 
-	firstKeys []int64 // by operation
-	written   []bool  // by operation
+	firstKeys []int64 // first key of each batch
+	succeeded []bool  // whether each batch has been written
 }
 
-func (*batches) kinds() []kind         { return []kind{{name: "write"}} }
-func (*batches) templates() []template { return nil }
+func (*batchWrites) kinds() []kind         { return []kind{{name: "write"}} }
+func (*batchWrites) templates() []template { return nil }
 
-func (b *batches) begin(o *op) {
+func (b *batchWrites) begin(o *op) {
 	first := b.firstKeys[o.index]
 	if b.size == 1 {
 		o.Method, o.Request = rpc.Put, encode(b.put(first))
@@ -165,11 +167,11 @@ func (b *batches) begin(o *op) {
 	o.Method, o.Request = rpc.Txn, encode(txn)
 }
 
-func (b *batches) put(key int64) *pb.PutRequest {
+func (b *batchWrites) put(key int64) *pb.PutRequest {
 	return &pb.PutRequest{Key: b.keys.key(key), Value: b.value}
 }
 
-func (b *batches) end(o *op) (more bool, problem string) {
-	b.written[o.index] = true
+func (b *batchWrites) end(o *op) (more bool, problem string) {
+	b.succeeded[o.index] = true
 	return false, ""
 }

@@ -50,12 +50,12 @@ func TestPreparationIsPaced(t *testing.T) {
 				}})
 				cfg.Type, cfg.Ops, cfg.Duration = Read, 10, 0
 				cfg.Rate, cfg.ValueSize = test.rate, test.valueSize
-				r := completes(t, cfg, Operations{Succeeded: 10})
+				r := mustComplete(t, cfg, Operations{Succeeded: 10})
 
 				equal(t, "transactions", float64(c.Calls()["KV/Txn"]), float64(test.txns))
 				equal(t, "puts", float64(c.Calls()["KV/Put"]), float64(test.puts))
 				equal(t, "bytes", float64(r.Preparation.Bytes), float64(200*(32+test.valueSize)))
-				prints(t, r, "written beforehand: 200 keys")
+				assertPrints(t, r, "written beforehand: 200 keys")
 				if took := r.Preparation.Seconds; took < test.seconds || took > test.seconds+0.03 {
 					t.Errorf("the preparation took %v s, want %v and a few round trips", took, test.seconds)
 				}
@@ -75,7 +75,7 @@ func TestPreparationFailsAtOnceIfNoWriteSucceeds(t *testing.T) {
 		cfg.Type = Read
 
 		_, err := Run(t.Context(), cfg)
-		if puts := c.Calls()["KV/Put"]; err == nil || !strings.Contains(err.Error(), "too large") || puts != populateTries {
+		if puts := c.Calls()["KV/Put"]; err == nil || !strings.Contains(err.Error(), "too large") || puts != populateAttempts {
 			t.Errorf("after %d puts: %v", puts, err)
 		}
 	})
@@ -90,7 +90,7 @@ func TestPreparationOnRealEtcd(t *testing.T) {
 		cfg.Type, cfg.Ops, cfg.Rate, cfg.Keep = Delete, 50, 1000, true
 		cfg.Timeout, cfg.Cluster.DialTimeout = time.Minute, time.Minute
 
-		completes(t, cfg, Operations{Succeeded: 50})
+		mustComplete(t, cfg, Operations{Succeeded: 50})
 		if n := keysLeft(t, c); n != 0 {
 			t.Errorf("%s: %d keys too many were written", flag, n)
 		}

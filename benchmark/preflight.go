@@ -37,8 +37,8 @@ func (o *observer) preflight(ctx context.Context) error {
 	}
 }
 
-// noEndpoints returns the error for a cluster without known endpoints.
-func noEndpoints(c config.Cluster) error {
+// noEndpointsError returns the error for a cluster without known endpoints.
+func noEndpointsError(c config.Cluster) error {
 	switch {
 	case c.TargetsFile != "":
 		return fmt.Errorf("no endpoints were found in %s (file)", c.TargetsFile)
@@ -51,15 +51,15 @@ func noEndpoints(c config.Cluster) error {
 // checkQuorum fails unless all configured endpoints respond and the cluster has
 // a quorum.
 func checkQuorum(v cluster.Verdict, c Config) error {
-	var dead []string
+	var failures []string
 	for _, f := range v.Failed {
 		if slices.Contains(c.Cluster.Endpoints, f.Endpoint) {
-			dead = append(dead, fmt.Sprintf("endpoint %s: %s: %s", f.Endpoint, f.Failure.Reason, f.Failure.Text))
+			failures = append(failures, fmt.Sprintf("endpoint %s: %s: %s", f.Endpoint, f.Failure.Reason, f.Failure.Text))
 		}
 	}
 	switch {
-	case len(dead) > 0:
-		return errors.New(strings.Join(dead, "\n"))
+	case len(failures) > 0:
+		return errors.New(strings.Join(failures, "\n"))
 	case cluster.IsFalse(v.HasQuorum):
 		return errors.New("the cluster has no quorum")
 	case !v.HasQuorum.OK:
@@ -68,26 +68,26 @@ func checkQuorum(v cluster.Verdict, c Config) error {
 	return nil
 }
 
-// checkFuse fails if the fuse would end the run immediately.
+// checkFuse returns an error if the cluster already violates a safety limit in Config.Fuse.
 func (o *observer) checkFuse(ctx context.Context, check sizeCheck, v cluster.Verdict) error {
 	if o.c.Fuse.QuotaShare > 0 {
 		o.awaitQuotas(ctx, v)
 	}
 	quotas := o.reader.Quotas(v.Members, o.c.Cluster.QuotaBytes)
-	if err := o.c.Fuse.blown(v, quotas); err != nil {
+	if err := o.c.Fuse.check(v, quotas); err != nil {
 		return fmt.Errorf("the fuse does not allow this run: %w", err)
 	}
 	o.budget.update(check, v, quotas)
-	if labels := withoutQuota(v, quotas); o.c.Fuse.QuotaShare > 0 && len(labels) > 0 {
+	if labels := membersWithUnknownQuota(v, quotas); o.c.Fuse.QuotaShare > 0 && len(labels) > 0 {
 		o.c.Logger.Warn("the quota of some members is unknown, so the fuse cannot protect them; set db_quota_bytes (--db-quota-bytes)",
 			"members", strings.Join(labels, ","))
 	}
 	return nil
 }
 
-// blown returns the reason to end the run, nil if there is none. Members
-// without a known quota are not checked for theirs.
-func (f Fuse) blown(v cluster.Verdict, quotas map[cluster.ID]cluster.Quota) error {
+// check returns an error if the run must stop to protect the cluster. It skips the quota check for
+// members whose quota is unknown.
+func (f Fuse) check(v cluster.Verdict, quotas map[cluster.ID]cluster.Quota) error {
 	for alarm, member := range v.ActiveAlarms {
 		switch {
 		case !f.Alarm:
@@ -121,9 +121,9 @@ func (e fuseError) Error() string { return "stopped by the fuse: " + e.error.Err
 
 func (e fuseError) Unwrap() error { return e.error }
 
-// withoutQuota returns the labels of members that respond but whose quota is
+// membersWithUnknownQuota returns the labels of members that respond but whose quota is
 // unknown.
-func withoutQuota(v cluster.Verdict, quotas map[cluster.ID]cluster.Quota) []string {
+func membersWithUnknownQuota(v cluster.Verdict, quotas map[cluster.ID]cluster.Quota) []string {
 	var labels []string
 	for _, m := range v.Members {
 		if _, ok := quotas[m.ID]; !ok && m.Status != nil {
@@ -141,7 +141,7 @@ const quotaTimeout = 2 * time.Second
 func (o *observer) awaitQuotas(ctx context.Context, v cluster.Verdict) {
 	ctx, cancel := context.WithTimeout(ctx, quotaTimeout)
 	defer cancel()
-	unknown := func() bool { return len(withoutQuota(v, o.reader.Quotas(v.Members, 0))) > 0 }
+	unknown := func() bool { return len(membersWithUnknownQuota(v, o.reader.Quotas(v.Members, 0))) > 0 }
 	if len(o.c.Cluster.MetricsURLs) > 0 && unknown() {
 		o.metrics(ctx) // finds out which member each URL belongs to
 		o.refreshQuotas(ctx)

@@ -28,7 +28,7 @@ func TestFuseBlown(t *testing.T) {
 		{"no quota", Fuse{QuotaShare: 0.8}, map[cluster.ID]cluster.Quota{7: {Bytes: math.Inf(1)}}, ""},
 		{"quota of another member", Fuse{QuotaShare: 0.8}, map[cluster.ID]cluster.Quota{8: {Bytes: 1}}, ""},
 	} {
-		err := test.fuse.blown(cluster.Verdict{Members: []cluster.Member{full}}, test.quotas)
+		err := test.fuse.check(cluster.Verdict{Members: []cluster.Member{full}}, test.quotas)
 		if (err == nil) != (test.says == "") || err != nil && !strings.Contains(err.Error(), test.says) {
 			t.Errorf("%s: %v", test.name, err)
 		}

@@ -20,10 +20,11 @@ type Gateway struct {
 	CAFile, CertFile, KeyFile string
 	InsecureSkipVerify        bool
 	Timeout                   time.Duration // per push; 10 s if it is not positive
-	// Interval is the planned time between runs like this one, for an alert if
-	// they stop; 0 if there is no schedule.
+	// Interval is the expected time between runs, or 0 if they are not scheduled. An alert uses it to
+	// detect missing runs.
 	Interval time.Duration
-	// Naming has the labels that identify the results of a cluster; nil for only the label cluster.
+	// Naming provides the labels that identify a cluster's results. If it is nil, only the cluster
+	// label is used.
 	Naming *config.Naming
 }
 
@@ -35,10 +36,10 @@ func GatewayOf(p config.Pushgateway) Gateway {
 	}
 }
 
-// DefaultJob is the label job of the results.
+// DefaultJob is the default job label of the pushed results.
 const DefaultJob = "etcd-monitor-benchmark"
 
-// These metrics can outlast the run that pushed them.
+// These metrics may be carried over from an earlier run when results are pushed.
 const (
 	intervalMetric    = "etcd_monitor_benchmark_expected_interval_seconds"
 	lastSuccessMetric = "etcd_monitor_benchmark_last_success_timestamp_seconds"
@@ -46,23 +47,23 @@ const (
 	sloTargetMetric   = "etcd_monitor_benchmark_slo_target"
 )
 
-// Push pushes the outcome of a run to the group of its cluster and type. The figures of a complete
-// run replace the earlier ones, which an incomplete run leaves in place. A report without an
-// outcome counts as failed unless success is set.
+// Push sends a run's outcome to the Pushgateway, grouped by cluster and benchmark type. A complete
+// run replaces the previous results; an incomplete run leaves them in place. A report without an
+// outcome counts as failed unless success is true.
 func (g Gateway) Push(ctx context.Context, r Report, success bool) error {
 	r.Outcome = r.pushedOutcome(success)
-	to, group := g.pushgateway(), pushgateway.Group{Cluster: r.Cluster, Type: r.Type}
+	gateway, group := g.pushgateway(), pushgateway.Group{Cluster: r.Cluster, Type: r.Type}
 	metrics := outcomeMetrics(r.Outcome, time.Now(), g.Interval)
 
-	send := to.Add
+	send := gateway.Add
 	if !r.Outcome.incomplete() {
-		results, err := g.replacement(ctx, r, metrics)
+		results, err := g.replacementMetrics(ctx, r, metrics)
 		metrics = results
 
-		// A server that cannot list its groups must still get the results. A failed run then
-		// only adds its own, so that the time of the last success stays.
+		// Push the results even if the previous ones could not be read. In that case, a failed run adds to
+		// the group instead of replacing it, which preserves the time of the last success.
 		if err == nil || r.Outcome.Successful() {
-			send = to.Replace
+			send = gateway.Replace
 		}
 	}
 
@@ -73,8 +74,8 @@ func (g Gateway) Push(ctx context.Context, r Report, success bool) error {
 	return send(ctx, group, gauges)
 }
 
-// pushedOutcome returns the outcome, also of a report that was not concluded, or that the caller
-// declares a failure.
+// pushedOutcome returns the outcome to push. It derives one if the report has none, and turns a
+// successful outcome into OutcomeFailed if success is false.
 func (r Report) pushedOutcome(success bool) Outcome {
 	outcome := OutcomePassed
 	if r.Missed() {
@@ -88,9 +89,10 @@ func (r Report) pushedOutcome(success bool) Outcome {
 	return outcome
 }
 
-// replacement returns all that the group has after a complete run: its outcome, its results, and
-// what must stay of earlier runs. If it returns an error, only the last of these is missing.
-func (g Gateway) replacement(ctx context.Context, r Report, outcome []metric) ([]metric, error) {
+// replacementMetrics returns the group's new content after a complete run: the outcome, the results
+// and any metrics carried over from earlier runs. On error, it still returns the outcome and the
+// results.
+func (g Gateway) replacementMetrics(ctx context.Context, r Report, outcome []metric) ([]metric, error) {
 	metrics := slices.Concat(outcome, resultMetrics(r))
 	judged := r.Outcome == OutcomePassed || r.Outcome == OutcomeMissed
 	if judged && g.Interval > 0 {
@@ -98,19 +100,20 @@ func (g Gateway) replacement(ctx context.Context, r Report, outcome []metric) ([
 	}
 
 	group := pushgateway.Group{Cluster: r.Cluster, Type: r.Type}
-	earlier, err := g.pushgateway().Gauges(ctx, group, intervalMetric, lastSuccessMetric, sloMetMetric, sloTargetMetric)
+	previous, err := g.pushgateway().Gauges(ctx, group, intervalMetric, lastSuccessMetric, sloMetMetric, sloTargetMetric)
 	if err != nil {
 		return metrics, err
 	}
 
-	// A missed objective stays until a run is judged, or its alert would be resolved.
+	// Keep reporting a missed objective until a later run is conclusive. Otherwise its alert would
+	// resolve too early.
 	stillMissed := map[string]bool{}
-	for _, s := range earlier[sloMetMetric] {
+	for _, s := range previous[sloMetMetric] {
 		stillMissed[s.Labels["slo"]] = !judged && s.Value == 0
 	}
 
 	for _, m := range metrics {
-		for _, s := range earlier[m.name] {
+		for _, s := range previous[m.name] {
 			slo := s.Labels["slo"]
 			_, replaced := m.values[slo]
 			if !replaced && (slo == "" || stillMissed[slo]) {
@@ -126,8 +129,7 @@ func (g Gateway) Destination(cluster, kind string) string {
 	return g.pushgateway().Destination(pushgateway.Group{Cluster: cluster, Type: kind})
 }
 
-// PushOther replaces the metrics of a cluster that are no results of a benchmark. They have a
-// job of their own.
+// PushOther replaces a cluster's metrics that are not benchmark results. Use a separate job for them.
 func (g Gateway) PushOther(ctx context.Context, cluster string, metrics prometheus.Gatherer) error {
 	return g.pushgateway().Replace(ctx, pushgateway.Group{Cluster: cluster}, metrics)
 }
@@ -151,39 +153,39 @@ func (g Gateway) pushgateway() pushgateway.Gateway {
 type metric struct {
 	name, help string
 	label      string // "" for none
-	values     byLabel
+	values     valuesByLabel
 }
 
-// byLabel holds the values of a metric by the value of its label. Missing
+// valuesByLabel holds the values of a metric by the value of its label. Missing
 // measurements are left out.
-type byLabel map[string]float64
+type valuesByLabel map[string]float64
 
-// outcomeMetrics are pushed for every run.
+// outcomeMetrics returns the metrics that are pushed for every run.
 func outcomeMetrics(outcome Outcome, at time.Time, interval time.Duration) []metric {
-	ended := single(float64(at.UnixMilli()) / 1000)
-	succeeded := byLabel{}
+	ended := singleValue(float64(at.UnixMilli()) / 1000)
+	succeeded := valuesByLabel{}
 	if outcome.Successful() {
 		succeeded = ended
 	}
 
-	planned := byLabel{}
+	planned := valuesByLabel{}
 	if interval > 0 {
-		planned = single(interval.Seconds())
+		planned = singleValue(interval.Seconds())
 	}
 	return []metric{
-		{name: "etcd_monitor_benchmark_last_run_success", help: "Whether the last run was successful.", values: single(toFloat(outcome.Successful()))},
+		{name: "etcd_monitor_benchmark_last_run_success", help: "Whether the last run was successful.", values: singleValue(toFloat(outcome.Successful()))},
 		{name: "etcd_monitor_benchmark_last_run_timestamp_seconds", help: "When the last run ended.", values: ended},
-		{name: "etcd_monitor_benchmark_last_run_outcome", help: "How the last run ended.", label: "result", values: byLabel{string(outcome): 1}},
+		{name: "etcd_monitor_benchmark_last_run_outcome", help: "How the last run ended.", label: "result", values: valuesByLabel{string(outcome): 1}},
 		{name: lastSuccessMetric, help: "When the last successful run ended.", values: succeeded},
 		{name: intervalMetric, help: "Planned interval between runs.", values: planned},
 	}
 }
 
-// resultMetrics are pushed for complete runs.
+// resultMetrics returns the metrics that are pushed only for complete runs.
 func resultMetrics(r Report) []metric {
 	o := r.Operations
-	operations := byLabel{"success": float64(o.Succeeded), "failure": float64(o.Failed), "never_sent": float64(o.NeverSent)}
-	buckets, failures, targets, met := byLabel{}, byLabel{}, byLabel{}, byLabel{}
+	operations := valuesByLabel{"success": float64(o.Succeeded), "failure": float64(o.Failed), "never_sent": float64(o.NeverSent)}
+	buckets, failures, targets, met := valuesByLabel{}, valuesByLabel{}, valuesByLabel{}, valuesByLabel{}
 	for _, b := range r.Latency.Buckets {
 		buckets[b.Name] = float64(b.Count)
 	}
@@ -194,17 +196,17 @@ func resultMetrics(r Report) []metric {
 		if s.Asked {
 			targets[s.Name] = s.Target
 		}
-		if s.Asked && !r.tooFewFor(s) {
+		if s.Asked && !r.tooFewSamples(s) {
 			met[s.Name] = toFloat(s.Met)
 		}
 	}
 	return []metric{
-		{name: "etcd_monitor_benchmark_throughput_ops_per_second", help: "Successful operations per second.", values: single(r.Throughput)},
-		{name: "etcd_monitor_benchmark_latency_p50_seconds", help: "Median latency.", values: measured(r.Latency.P50)},
-		{name: "etcd_monitor_benchmark_latency_p95_seconds", help: "95th percentile of latency.", values: measured(r.Latency.P95)},
-		{name: "etcd_monitor_benchmark_latency_p99_seconds", help: "99th percentile of latency.", values: measured(r.Latency.P99)},
-		{name: "etcd_monitor_benchmark_latency_min_seconds", help: "Smallest latency.", values: measured(r.Latency.Min)},
-		{name: "etcd_monitor_benchmark_latency_max_seconds", help: "Largest latency.", values: measured(r.Latency.Max)},
+		{name: "etcd_monitor_benchmark_throughput_ops_per_second", help: "Successful operations per second.", values: singleValue(r.Throughput)},
+		{name: "etcd_monitor_benchmark_latency_p50_seconds", help: "Median latency.", values: optionalValue(r.Latency.P50)},
+		{name: "etcd_monitor_benchmark_latency_p95_seconds", help: "95th percentile of latency.", values: optionalValue(r.Latency.P95)},
+		{name: "etcd_monitor_benchmark_latency_p99_seconds", help: "99th percentile of latency.", values: optionalValue(r.Latency.P99)},
+		{name: "etcd_monitor_benchmark_latency_min_seconds", help: "Smallest latency.", values: optionalValue(r.Latency.Min)},
+		{name: "etcd_monitor_benchmark_latency_max_seconds", help: "Largest latency.", values: optionalValue(r.Latency.Max)},
 		{name: "etcd_monitor_benchmark_latency_operations", help: "Successful operations by latency range.", label: "bucket", values: buckets},
 		{name: "etcd_monitor_benchmark_operations", help: "Operations by result.", label: "result", values: operations},
 		{name: "etcd_monitor_benchmark_errors", help: "Failed operations by gRPC code.", label: "code", values: failures},
@@ -222,15 +224,15 @@ func MetricNames() []string {
 	return names
 }
 
-// single returns the value of a metric without labels.
-func single(v float64) byLabel { return byLabel{"": v} }
+// singleValue returns the value of a metric without labels.
+func singleValue(v float64) valuesByLabel { return valuesByLabel{"": v} }
 
-// measured is single for a value that may be missing.
-func measured(v *float64) byLabel {
+// optionalValue is like singleValue, but returns nil if the value was not measured.
+func optionalValue(v *float64) valuesByLabel {
 	if v == nil {
 		return nil
 	}
-	return single(*v)
+	return singleValue(*v)
 }
 
 // gatherer returns the metrics as gauges.

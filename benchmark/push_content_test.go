@@ -56,7 +56,7 @@ func distinctReport() Report {
 			Min: new(0.0001), Mean: new(0.04), P50: new(0.05), P95: new(0.095), P99: new(0.099), P999: new(0.3), Max: new(0.7),
 		},
 	}
-	for i, b := range bounds {
+	for i, b := range latencyBuckets {
 		r.Latency.Buckets = append(r.Latency.Buckets, Bucket{Name: b.name, Count: int64(100 * (i + 1))})
 	}
 

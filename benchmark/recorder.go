@@ -13,10 +13,10 @@ import (
 // significant digits. Longer ones count as an hour; the largest value is also
 // kept exactly.
 const (
-	unitOfLatency = 100 * time.Nanosecond
-	maxLatency    = int64(time.Hour / unitOfLatency)
-	fineDigits    = 3
-	coarseDigits  = 2 // for time slices, because there are many
+	latencyUnit  = 100 * time.Nanosecond
+	maxLatency   = int64(time.Hour / latencyUnit)
+	fineDigits   = 3
+	coarseDigits = 2 // saves memory in the many time slices
 )
 
 // histogram is a distribution of latencies, of bounded size.
@@ -24,7 +24,7 @@ type histogram struct {
 	hist     *hdrhistogram.Histogram
 	sum      float64       // seconds
 	min, max time.Duration // exact; undefined if empty
-	buckets  [len(bounds)]int64
+	buckets  [len(latencyBuckets)]int64
 }
 
 func newHistogram(digits int) *histogram {
@@ -39,11 +39,11 @@ func (h *histogram) add(d time.Duration) {
 	h.max = max(h.max, d)
 	h.sum += d.Seconds()
 	bucket := 0
-	for bucket < len(bounds)-1 && d >= bounds[bucket].below {
+	for bucket < len(latencyBuckets)-1 && d >= latencyBuckets[bucket].upperBound {
 		bucket++
 	}
 	h.buckets[bucket]++
-	_ = h.hist.RecordValue(min(int64(d/unitOfLatency), maxLatency)) // is in range
+	_ = h.hist.RecordValue(min(int64(d/latencyUnit), maxLatency)) // cannot fail, because the value is clamped
 }
 
 func (h *histogram) merge(o *histogram) {
@@ -74,8 +74,8 @@ type failureKey struct {
 	code string
 }
 
-// wrongAnswer is the code of operations that got a wrong response from etcd.
-const wrongAnswer = "WrongAnswer"
+// wrongAnswerCode is the code of operations that got a wrong response from etcd.
+const wrongAnswerCode = "WrongAnswer"
 
 // failureCount counts identical failures; text is the message of the first one.
 type failureCount struct {
@@ -127,8 +127,8 @@ func newRecorder(endpoint string, kinds int, openLoop bool) *recorder {
 	return r
 }
 
-// succeed records a successful operation. The caller holds the lock.
-func (r *recorder) succeed(kind int, due, started, ended int64) {
+// recordSuccess records a successful operation. The caller holds the lock.
+func (r *recorder) recordSuccess(kind int, due, started, ended int64) {
 	latency := time.Duration(ended - due)
 	r.latency[kind].add(latency)
 	r.slice.latency.add(latency)
@@ -138,8 +138,8 @@ func (r *recorder) succeed(kind int, due, started, ended int64) {
 	}
 }
 
-// fail records a failed operation. The caller holds the lock.
-func (r *recorder) fail(kind int, code, text string) {
+// recordFailure records a failed operation. The caller holds the lock.
+func (r *recorder) recordFailure(kind int, code, text string) {
 	r.slice.failed++
 	f := r.failures[failureKey{kind, code}]
 	if f == nil {
@@ -149,8 +149,9 @@ func (r *recorder) fail(kind int, code, text string) {
 	f.count++
 }
 
-// takeSlice adds the results since the last call to into. Connections do not wait for that:
-// they continue with the spare slice. It must not be called concurrently.
+// takeSlice moves the results recorded since the last call into the given slice. It swaps in the
+// spare slice first, so that connections are not blocked during the merge. It must not be called
+// concurrently.
 func (r *recorder) takeSlice(into *timeSlice) {
 	r.mu.Lock()
 	taken := r.slice
@@ -164,7 +165,7 @@ func (r *recorder) takeSlice(into *timeSlice) {
 type Point struct {
 	At      float64  `json:"at_seconds"` // start of the slice, relative to the start of the measurement
 	Seconds float64  `json:"seconds"`
-	Ops     int64    `json:"ops"` // successful ones
+	Ops     int64    `json:"ops"` // successful operations
 	Errors  int64    `json:"errors"`
 	P50     *float64 `json:"p50_seconds"`
 	P99     *float64 `json:"p99_seconds"`
@@ -180,11 +181,11 @@ type Progress struct {
 	Left    float64 // estimated seconds; negative if unknown
 	Rate    float64 // successful operations per second, in the last second
 	P99     float64 // seconds, in the last second; NaN with too few operations
-	Errors  int64   // so far
+	Errors  int64   // failed operations so far
 }
 
 const (
-	sliceTime = 100 * time.Millisecond
+	sliceDuration = 100 * time.Millisecond
 	// maxPoints limits the length of a series. When it is full, pairs of points
 	// are merged.
 	maxPoints = 3600
@@ -193,22 +194,22 @@ const (
 // series collects one point per second. For the first ten seconds it also
 // collects one per tenth of a second, to compare short runs.
 type series struct {
-	driver *driver
-	phase  *phase
-	second *timeSlice // being collected
-	began  time.Time
-	points []Point
-	tenths []Point
-	width  int // seconds per point
-	errors int64
+	driver          *driver
+	phase           *phase
+	second          *timeSlice // results for the point that is being collected
+	began           time.Time
+	points          []Point
+	tenths          []Point
+	secondsPerPoint int // seconds per point
+	errors          int64
 }
 
 func newSeries(d *driver, p *phase) *series {
-	return &series{driver: d, phase: p, second: newTimeSlice(), began: p.start, width: 1}
+	return &series{driver: d, phase: p, second: newTimeSlice(), began: p.start, secondsPerPoint: 1}
 }
 
 func (s *series) collect(stopped <-chan struct{}) {
-	tick := time.Tick(sliceTime)
+	tick := time.Tick(sliceDuration)
 	tenth := newTimeSlice()
 	last := s.began
 
@@ -230,21 +231,21 @@ func (s *series) collect(stopped <-chan struct{}) {
 		tenth.moveTo(s.second)
 		last = now
 
-		if n%(10*s.width) == 0 || end {
-			s.push(now)
+		if n%(10*s.secondsPerPoint) == 0 || end {
+			s.appendPoint(now)
 		}
 	}
 }
 
-// push completes a point and reports the progress.
-func (s *series) push(now time.Time) {
+// appendPoint completes a point and reports the progress.
+func (s *series) appendPoint(now time.Time) {
 	pt := s.point(s.second, s.began, now)
 	s.second.latency.reset()
 	s.second.failed = 0
 	s.began = now
 	s.points = append(s.points, pt)
 	if len(s.points) == maxPoints {
-		s.halve()
+		s.downsample()
 	}
 	s.driver.c.progress(s.progress(pt, now))
 }
@@ -257,21 +258,21 @@ func (s *series) point(from *timeSlice, began, ended time.Time) Point {
 	}
 }
 
-// halve merges pairs of points. Percentiles cannot be merged, so the worse one
+// downsample merges pairs of points. Percentiles cannot be merged, so the worse one
 // is kept.
-func (s *series) halve() {
+func (s *series) downsample() {
 	for i := range len(s.points) / 2 {
 		a, b := s.points[2*i], s.points[2*i+1]
 		s.points[i] = Point{
 			At: a.At, Seconds: a.Seconds + b.Seconds, Ops: a.Ops + b.Ops, Errors: a.Errors + b.Errors,
-			P50: worse(a.P50, b.P50), P99: worse(a.P99, b.P99), Max: max(a.Max, b.Max),
+			P50: maxLatencyOf(a.P50, b.P50), P99: maxLatencyOf(a.P99, b.P99), Max: max(a.Max, b.Max),
 		}
 	}
 	s.points = slices.Clip(s.points[:len(s.points)/2])
-	s.width *= 2
+	s.secondsPerPoint *= 2
 }
 
-func worse(a, b *float64) *float64 {
+func maxLatencyOf(a, b *float64) *float64 {
 	if a == nil || b != nil && *b > *a {
 		return b
 	}
@@ -305,7 +306,7 @@ func (h *histogram) quantile(q float64) *float64 {
 	if n < 10 || n*(1-q) < 1-1e-9 {
 		return nil
 	}
-	v := time.Duration(h.hist.ValueAtQuantile(100*q)) * unitOfLatency
+	v := time.Duration(h.hist.ValueAtQuantile(100*q)) * latencyUnit
 	v = min(max(v, h.min), h.max)
 	return new(v.Seconds())
 }

@@ -24,9 +24,9 @@ type Report struct {
 	Cluster  string    `json:"cluster"`
 	Type     string    `json:"type"`
 	Engine   string    `json:"engine"`
-	Note     string    `json:"note,omitempty"` // about the engine
+	Note     string    `json:"note,omitempty"` // a note about the engine
 	Started  time.Time `json:"started"`
-	Duration float64   `json:"duration_seconds"` // of the measurement only
+	Duration float64   `json:"duration_seconds"` // excludes preparation, warm-up and cleanup
 	Settings Settings  `json:"settings"`
 	// Preparation is zero if the workload needs no keys, and in reports of version 1.3.0 and earlier.
 	Preparation Preparation `json:"preparation,omitzero"`
@@ -41,16 +41,16 @@ type Report struct {
 	Operations Operations   `json:"operations"`
 	Throughput float64      `json:"throughput_ops_per_second"` // successful operations
 	Schedule   *Schedule    `json:"schedule"`                  // null in a closed loop
-	Latency    Distribution `json:"latency"`                   // of successful operations, from the time each was due
-	// Service is the time from the start of an operation. It is null in a
-	// closed loop, where it equals the latency.
+	Latency    Distribution `json:"latency"`                   // successful operations, measured from when each was due
+	// Service is the latency measured from when each operation actually started, rather than when it
+	// was due. It is null in a closed loop, where the two are the same.
 	Service   *Distribution    `json:"service_time"`
 	Kinds     []KindReport     `json:"kinds"`
 	Endpoints []EndpointReport `json:"endpoints"`
 	Errors    []ErrorReport    `json:"errors"`
 	Conflicts *int64           `json:"cas_conflicts,omitempty"`
-	// Deliveries are the events received by watchers. If there are any, the
-	// latency is theirs.
+	// Deliveries counts the events received by watchers. If it is set, Latency describes event delivery
+	// rather than writes.
 	Deliveries *Deliveries `json:"deliveries,omitempty"`
 	Series     []Point     `json:"series"`
 	Tenths     []Point     `json:"series_tenths"` // for the first ten seconds
@@ -161,7 +161,7 @@ func (o Operations) ErrorRate() float64 {
 type Schedule struct {
 	Offered  float64      `json:"offered_ops_per_second"`
 	Achieved float64      `json:"achieved_ops_per_second"` // finished operations, including failures
-	Slip     Distribution `json:"slip"`                    // time between due and start of an operation
+	Slip     Distribution `json:"slip"`                    // how late operations started
 }
 
 // Distribution is the distribution of a duration.
@@ -183,21 +183,21 @@ type Bucket struct {
 	Count int64  `json:"count"`
 }
 
-// bounds are the buckets with their upper bounds. The last one has none.
-var bounds = [...]struct {
-	name  string
-	below time.Duration
+// latencyBuckets are the buckets with their upper bounds. The last one has none.
+var latencyBuckets = [...]struct {
+	name       string
+	upperBound time.Duration
 }{
-	{name: "<1ms", below: time.Millisecond},
-	{name: "1-5ms", below: 5 * time.Millisecond},
-	{name: "5-10ms", below: 10 * time.Millisecond},
-	{name: "10-50ms", below: 50 * time.Millisecond},
-	{name: "50-100ms", below: 100 * time.Millisecond},
-	{name: "100-500ms", below: 500 * time.Millisecond},
+	{name: "<1ms", upperBound: time.Millisecond},
+	{name: "1-5ms", upperBound: 5 * time.Millisecond},
+	{name: "5-10ms", upperBound: 10 * time.Millisecond},
+	{name: "10-50ms", upperBound: 50 * time.Millisecond},
+	{name: "50-100ms", upperBound: 100 * time.Millisecond},
+	{name: "100-500ms", upperBound: 500 * time.Millisecond},
 	{name: ">500ms"},
 }
 
-// distribution sums up a histogram, optionally with its buckets.
+// distribution summarises a histogram, optionally including its buckets.
 func (h *histogram) distribution(buckets bool) Distribution {
 	d := Distribution{Count: h.count()}
 	if d.Count > 0 {
@@ -205,7 +205,7 @@ func (h *histogram) distribution(buckets bool) Distribution {
 	}
 	d.P50, d.P95, d.P99, d.P999 = h.quantile(0.5), h.quantile(0.95), h.quantile(0.99), h.quantile(0.999)
 	if buckets {
-		for i, b := range bounds {
+		for i, b := range latencyBuckets {
 			d.Buckets = append(d.Buckets, Bucket{b.name, h.buckets[i]})
 		}
 	}
@@ -216,7 +216,7 @@ func (h *histogram) distribution(buckets bool) Distribution {
 type KindReport struct {
 	Name       string       `json:"name"`
 	Read       bool         `json:"read"`
-	Aside      bool         `json:"aside,omitempty"` // a consequence of an operation: an event delivered to a watcher
+	Aside      bool         `json:"aside,omitempty"` // true for watch deliveries, which do not count as operations
 	Succeeded  int64        `json:"succeeded"`
 	Failed     int64        `json:"failed"`
 	Throughput float64      `json:"throughput_ops_per_second"`
@@ -226,7 +226,7 @@ type KindReport struct {
 // EndpointReport describes the load on one endpoint.
 type EndpointReport struct {
 	Endpoint   string       `json:"endpoint"`
-	Leader     bool         `json:"leader"` // at the end
+	Leader     bool         `json:"leader"` // whether it was the leader at the end of the run
 	Succeeded  int64        `json:"succeeded"`
 	Failed     int64        `json:"failed"`
 	Throughput float64      `json:"throughput_ops_per_second"`
@@ -238,16 +238,16 @@ type ErrorReport struct {
 	Kind  string `json:"kind"`
 	Code  string `json:"code"` // gRPC code, or WrongAnswer
 	Count int64  `json:"count"`
-	Text  string `json:"text"` // message of the first one
+	Text  string `json:"text"` // message of the first such failure
 }
 
 // Deliveries counts the events that watchers received.
 type Deliveries struct {
 	Received int64 `json:"received"`
-	// Overtaken events arrived so late that the due time of their write was no
-	// longer known.
+	// Overtaken counts events that arrived too late to measure, because the timestamp of their write
+	// had already been discarded.
 	Overtaken int64 `json:"overtaken"`
-	Missing   int64 `json:"missing"` // did not arrive
+	Missing   int64 `json:"missing"` // events that never arrived
 }
 
 // SearchStep is one rate tried in a search.
@@ -259,15 +259,15 @@ type SearchStep struct {
 	Met        bool     `json:"met"`
 }
 
-// Bottleneck is what limited the performance. If several resources did, What is the busiest, and
-// the evidence on each of the others begins with "also" and its name.
+// Bottleneck identifies the resource that limited performance. If there are several, What names the
+// busiest. The others appear in Evidence, prefixed with "also" and the resource's name.
 type Bottleneck struct {
 	What     string   `json:"what"` // disk, network, cpu, client, none or unknown
 	Evidence []string `json:"evidence"`
 }
 
-// ServerReport describes the members during the measurement, calculated from
-// their metrics before and after it, and the connections.
+// ServerReport describes the members and the connections during the measurement. Member figures are
+// calculated from metrics read before and after the measurement.
 type ServerReport struct {
 	Members       []MemberReport `json:"members"`
 	LeaderChanges int            `json:"leader_changes"` // observed during the run
@@ -292,19 +292,19 @@ type ClientReport struct {
 // member does not report are null.
 type MemberReport struct {
 	Member         string   `json:"member"`
-	Leader         bool     `json:"leader"` // at the end
+	Leader         bool     `json:"leader"` // whether it was the leader at the end of the run
 	FsyncP99       *float64 `json:"wal_fsync_p99_seconds"`
 	FsyncBusy      *float64 `json:"wal_fsync_busy_ratio"` // fraction of the time
 	FsyncMean      *float64 `json:"wal_fsync_mean_seconds"`
 	CommitP99      *float64 `json:"backend_commit_p99_seconds"`
-	PeerP99        *float64 `json:"peer_round_trip_p99_seconds"` // the slowest peer's
-	PeerP25        *float64 `json:"peer_round_trip_p25_seconds"` // without the probes that set up a connection
-	CPUCores       *float64 `json:"cpu_cores"`                   // in use, on average
-	CPULimit       *float64 `json:"cpu_limit_cores"`             // available to it
+	PeerP99        *float64 `json:"peer_round_trip_p99_seconds"` // round trip to the slowest peer
+	PeerP25        *float64 `json:"peer_round_trip_p25_seconds"` // low enough to exclude probes that open a connection
+	CPUCores       *float64 `json:"cpu_cores"`                   // average number of cores in use
+	CPULimit       *float64 `json:"cpu_limit_cores"`             // cores available to the member
 	Committed      *float64 `json:"proposals_committed"`
 	FailedProposal *float64 `json:"proposals_failed"`
 	SlowApplies    *float64 `json:"slow_applies"`
-	DBSizeBytes    *int64   `json:"db_size_bytes"` // at the end
+	DBSizeBytes    *int64   `json:"db_size_bytes"` // size at the end of the run
 	// Version is the version of etcd at the end, or empty if it is unknown.
 	Version string `json:"version,omitempty"`
 }
@@ -316,14 +316,14 @@ type totals struct {
 	byKind                     []*histogram
 	byEndpoint                 map[string]*histogram
 	failures                   map[failureKey]*failureCount
-	failedAt                   map[string]int64 // by endpoint
+	failedByEndpoint           map[string]int64 // by endpoint
 	succeeded                  int64
 }
 
 func newTotals(kinds []kind, recorders []*recorder) *totals {
 	t := &totals{
 		kinds: kinds, total: newHistogram(fineDigits), service: newHistogram(fineDigits), startDelay: newHistogram(coarseDigits),
-		byEndpoint: map[string]*histogram{}, failures: map[failureKey]*failureCount{}, failedAt: map[string]int64{},
+		byEndpoint: map[string]*histogram{}, failures: map[failureKey]*failureCount{}, failedByEndpoint: map[string]int64{},
 	}
 	for range kinds {
 		t.byKind = append(t.byKind, newHistogram(fineDigits))
@@ -344,10 +344,10 @@ func (t *totals) add(r *recorder) {
 		t.byEndpoint[r.endpoint] = newHistogram(fineDigits)
 	}
 
-	aside := slices.ContainsFunc(t.kinds, func(k kind) bool { return k.derived })
+	hasDerivedKind := slices.ContainsFunc(t.kinds, func(k kind) bool { return k.derived })
 	for i, s := range r.latency {
 		t.byKind[i].merge(s)
-		if t.kinds[i].derived == aside {
+		if t.kinds[i].derived == hasDerivedKind {
 			t.total.merge(s)
 			t.byEndpoint[r.endpoint].merge(s)
 		}
@@ -363,46 +363,46 @@ func (t *totals) add(r *recorder) {
 		t.startDelay.merge(r.startDelay)
 	}
 
-	for what, f := range r.failures {
-		if t.failures[what] == nil {
-			t.failures[what] = &failureCount{text: f.text}
+	for key, f := range r.failures {
+		if t.failures[key] == nil {
+			t.failures[key] = &failureCount{text: f.text}
 		}
-		t.failures[what].count += f.count
-		t.failedAt[r.endpoint] += f.count
+		t.failures[key].count += f.count
+		t.failedByEndpoint[r.endpoint] += f.count
 	}
 }
 
 // report creates a report from the outcome of the measurement.
-func (r *run) report(o phaseResult) Report {
+func (r *run) report(result phaseResult) Report {
 	c := r.c
 	rep := Report{
-		Schema: Schema, Cluster: c.Cluster.Name, Type: c.Type, Engine: r.engine.Name(), Note: r.note,
-		Started: o.began.UTC(), Duration: o.took.Seconds(), Settings: c.settings(), MaxErrors: c.MaxErrorRate,
-		Errors: []ErrorReport{}, SLOs: []SLOResult{}, Series: o.points, Tenths: o.tenths,
+		Schema: Schema, Cluster: c.Cluster.Name, Type: c.Type, Engine: r.engine.Name(), Note: r.engineNote,
+		Started: result.startTime.UTC(), Duration: result.duration.Seconds(), Settings: c.settings(), MaxErrors: c.MaxErrorRate,
+		Errors: []ErrorReport{}, SLOs: []SLOResult{}, Series: result.points, Tenths: result.tenths,
 	}
 
-	t := newTotals(r.work.kinds(), o.recorders)
+	t := newTotals(r.work.kinds(), result.recorders)
 	rep.Latency = t.total.distribution(true)
 	rep.Operations = Operations{
-		Succeeded: t.succeeded, Unfinished: max(0, o.begun-o.ended), NeverSent: o.neverSent,
+		Succeeded: t.succeeded, Unfinished: max(0, result.started-result.ended), NeverSent: result.neverSent,
 	}
 	rep.Throughput = perSecond(t.succeeded, rep.Duration)
 	rep.addErrors(t.kinds, t.failures)
 
 	if c.Rate > 0 {
-		rep.Schedule = &Schedule{Offered: c.Rate, Achieved: perSecond(o.ended, rep.Duration), Slip: t.startDelay.distribution(false)}
+		rep.Schedule = &Schedule{Offered: c.Rate, Achieved: perSecond(result.ended, rep.Duration), Slip: t.startDelay.distribution(false)}
 		rep.Service = new(t.service.distribution(false))
 	}
 
 	rep.addKinds(t.kinds, t.byKind)
-	rep.addEndpoints(t.byEndpoint, t.failedAt, r.observer)
+	rep.addEndpoints(t.byEndpoint, t.failedByEndpoint, r.observer)
 
 	switch w := r.work.(type) {
 	case *cas:
 		rep.Conflicts = new(w.conflicts.Load())
 	case *watchedWrites:
 		rep.Deliveries = &Deliveries{
-			Received: w.received.Load(), Overtaken: w.expired.Load(), Missing: o.undelivered,
+			Received: w.received.Load(), Overtaken: w.expired.Load(), Missing: result.undelivered,
 		}
 	}
 	return rep
@@ -416,10 +416,10 @@ func perSecond(n int64, seconds float64) float64 {
 }
 
 func (r *Report) addErrors(kinds []kind, failures map[failureKey]*failureCount) {
-	for what, f := range failures {
+	for key, f := range failures {
 		r.Operations.Failed += f.count
 		r.Errors = append(r.Errors, ErrorReport{
-			Kind: kinds[what.kind].name, Code: what.code, Count: f.count, Text: etcd.Plain(rpc.Put.Path(), f.text),
+			Kind: kinds[key.kind].name, Code: key.code, Count: f.count, Text: etcd.Plain(rpc.Put.Path(), f.text),
 		})
 	}
 	slices.SortFunc(r.Errors, func(a, b ErrorReport) int {

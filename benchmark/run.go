@@ -17,29 +17,28 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/benchmark/rpc/grpc"
 )
 
-// run is one run, from the first observation of the cluster to the removal of its
-// keys.
+// run holds the state of one benchmark, from the preflight checks to the cleanup.
 type run struct {
 	*driver
 
-	note string // about the engine, for the report
-	keys keyspace
-	seed uint64
-	work workload
+	engineNote string // shown in the report
+	keys       keyspace
+	seed       uint64
+	work       workload
 
 	watchers *watchers // for the watch benchmark, otherwise nil
 }
 
-// Run runs a benchmark and removes its keys. If it returns an error, the report
-// has the results until then; without any, its schema is empty. When ctx ends,
-// the run ends cleanly and is marked as interrupted.
+// Run runs a benchmark and deletes its keys afterwards. On error, the report contains any partial
+// results; its Schema is empty if there are none. Cancelling ctx stops the run cleanly and marks it
+// as interrupted.
 func Run(ctx context.Context, c Config) (Report, error) {
-	e, check := engineOf(c)
+	e, check := selectEngine(c)
 	report, err := execute(ctx, c, e, check)
 	return report.Conclude(ctx, err), err
 }
 
-// execute is Run with a given engine, which it checks first if check is set.
+// execute runs a benchmark with the given engine. If check is true, it runs the self-check first.
 func execute(ctx context.Context, c Config, e rpc.Engine, check bool) (Report, error) {
 	c.Logger = cmp.Or(c.Logger, slog.New(slog.DiscardHandler))
 	if err := c.Validate(); err != nil {
@@ -55,10 +54,10 @@ func execute(ctx context.Context, c Config, e rpc.Engine, check bool) (Report, e
 		return Report{}, err
 	}
 
-	r := &run{driver: newDriver(ctx, c, e, o), note: c.EngineNote}
+	r := &run{driver: newDriver(ctx, c, e, o), engineNote: c.EngineNote}
 	defer r.close()
 	id := runID()
-	r.keys, r.seed = newKeyspace(c, id), mix(uint64(time.Now().UnixNano()))
+	r.keys, r.seed = newKeyspace(c, id), splitMix64(uint64(time.Now().UnixNano()))
 	// The self-check and the clean-up read keys, whatever the workload does.
 	if err := r.checkAccess(r.ctx, r.keys, check || !c.Keep); err != nil {
 		return Report{}, err
@@ -74,7 +73,7 @@ func execute(ctx context.Context, c Config, e rpc.Engine, check bool) (Report, e
 			cleanErr := r.clean(context.WithoutCancel(ctx), r.keys, c.CleanupTimeout/10)
 			return Report{}, errors.Join(err, cleanErr)
 		}
-		r.note = cmp.Or(c.EngineNote, "self-check: its results match those of grpc")
+		r.engineNote = cmp.Or(c.EngineNote, "self-check: its results match those of grpc")
 	}
 
 	if err := r.connect(r.ctx); err != nil {
@@ -88,13 +87,13 @@ func execute(ctx context.Context, c Config, e rpc.Engine, check bool) (Report, e
 	report.Interrupted = ctx.Err() != nil && report.Schema != ""
 
 	r.c.progress(Progress{Phase: "clean up", P99: math.NaN(), Left: -1})
-	limit := c.CleanupTimeout
+	timeout := c.CleanupTimeout
 	if err != nil {
-		limit /= 10 // someone is waiting, or the cluster has a problem
+		timeout /= 10 // exit quickly after an interrupt or a cluster failure
 	}
-	if left := r.clean(context.WithoutCancel(ctx), r.keys, limit); left != nil {
-		report.Leftover = left.Error()
-		err = errors.Join(err, left)
+	if cleanErr := r.clean(context.WithoutCancel(ctx), r.keys, timeout); cleanErr != nil {
+		report.Leftover = cleanErr.Error()
+		err = errors.Join(err, cleanErr)
 	}
 	return report, err
 }
@@ -136,15 +135,15 @@ func (r *run) measure() (Report, error) {
 	if r.c.Ready != nil {
 		r.c.Ready()
 	}
-	o, failure := r.load()
+	result, failure := r.load()
 
 	ctx := context.WithoutCancel(r.ctx)
 	after := r.observer.metrics(ctx)
 	v := r.observer.observe(ctx)
 
-	report := r.report(o)
+	report := r.report(result)
 	report.Preparation = prepared
-	report.Server = r.serverReport(newMemberReports(before, after, v), o)
+	report.Server = r.serverReport(newMemberReports(before, after, v), result)
 	report.Bottleneck = bottleneck(report)
 	report.SLOs = r.c.SLO.evaluate(report, r.c.Targets)
 	if failure != nil {
@@ -153,17 +152,17 @@ func (r *run) measure() (Report, error) {
 	return report, failure
 }
 
-// serverReport describes the cluster and this host during the measurement o.
-func (r *run) serverReport(members []MemberReport, o phaseResult) ServerReport {
+// serverReport describes the cluster and this host during the measurement.
+func (r *run) serverReport(members []MemberReport, result phaseResult) ServerReport {
 	s := ServerReport{
 		Members: members, LeaderChanges: r.observer.leaderChanges(),
-		Client: ClientReport{Cores: runtime.GOMAXPROCS(0), HostBusy: o.hostBusy, Login: new(r.c.Cluster.Auth.Enabled())},
+		Client: ClientReport{Cores: runtime.GOMAXPROCS(0), HostBusy: result.hostBusy, Login: new(r.c.Cluster.Auth.Enabled())},
 	}
-	s.Reconnects, s.Moves = int(r.losses.Load()), int(r.moves.Load())
-	s.Client.SameHost = len(o.recorders) > 0 && !slices.ContainsFunc(o.recorders, (*recorder).remote)
-	if o.cpu > 0 && o.ended > 0 {
-		used := o.cpu.Seconds()
-		s.Client.CPUSeconds, s.Client.CPUPerOp = &used, new(used/float64(o.ended))
+	s.Reconnects, s.Moves = int(r.lostConns.Load()), int(r.movedConns.Load())
+	s.Client.SameHost = len(result.recorders) > 0 && !slices.ContainsFunc(result.recorders, (*recorder).isRemote)
+	if result.cpu > 0 && result.ended > 0 {
+		used := result.cpu.Seconds()
+		s.Client.CPUSeconds, s.Client.CPUPerOp = &used, new(used/float64(result.ended))
 	}
 	return s
 }
@@ -175,7 +174,7 @@ func (r *run) warmUp() error {
 		return nil
 	}
 	work := r.work
-	if r.c.Type == Delete { // the keys are still needed
+	if r.c.Type == Delete { // warm up with writes, so that the measurement still has keys to delete
 		c := r.c
 		c.Type, c.KeySpace = Write, r.c.keyCount()
 		work = newWorkload(c, r.keys, r.seed)
@@ -209,15 +208,15 @@ func (r *run) load() (phaseResult, error) {
 	}
 	planned := p.limit.Load()
 	if w, ok := r.work.(*watchedWrites); ok {
-		w.measured.Store(p)
+		w.measuredPhase.Store(p)
 	}
 
-	o, err := r.runPhase(p, r.c.Duration)
+	result, err := r.runPhase(p, r.c.Duration)
 	if r.watchers != nil && err == nil {
-		o.undelivered = r.watchers.drain(o.succeeded(), r.c.Timeout)
+		result.undelivered = r.watchers.drain(result.succeeded(), r.c.Timeout)
 	}
 	if p.pacer != nil && err == nil {
-		o.neverSent = planned - o.begun
+		result.neverSent = planned - result.started
 	}
-	return o, err
+	return result, err
 }

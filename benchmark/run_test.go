@@ -22,11 +22,11 @@ func TestRunAndPush(t *testing.T) {
 
 	for _, kind := range Types() {
 		cfg.Type = kind
-		r := completes(t, cfg, Operations{Succeeded: cfg.Ops})
+		r := mustComplete(t, cfg, Operations{Succeeded: cfg.Ops})
 		if n := keysLeft(t, c); n != 0 || r.Throughput <= 0 || *r.Latency.P99 <= 0 {
 			t.Errorf("%s: %d keys are left, throughput %v, p99 %v", kind, n, r.Throughput, *r.Latency.P99)
 		}
-		prints(t, r, kind+" on cluster test, engine h2", "self-check", "110 operations", "SLO error_rate: PASS")
+		assertPrints(t, r, kind+" on cluster test, engine h2", "self-check", "110 operations", "SLO error_rate: PASS")
 
 		got := pushed(t, r)
 		for name, want := range map[string]float64{

@@ -9,7 +9,7 @@ import (
 
 // Search describes how to search for the highest rate that meets the targets.
 type Search struct {
-	From, Most float64       // first and highest rate, operations per second
+	From, Most float64       // starting rate and maximum rate, in operations per second
 	Step       time.Duration // how long each rate is tried
 }
 
@@ -20,9 +20,9 @@ const minOpsForP99 = 100
 // because a run ends with its last response, slightly after its last second.
 const minAchievedFraction = 0.95
 
-// precision is how close the best rate and the lowest failing rate must be to end
-// a search, as a fraction of the rate.
-const precision = 0.1
+// searchPrecision ends a search once the lowest failing rate is within this fraction of the highest
+// passing rate.
+const searchPrecision = 0.1
 
 // FindRate searches for the highest rate at which the run meets its SLO,
 // including the error rate. The report is that of the best rate, or of the
@@ -33,9 +33,9 @@ func FindRate(ctx context.Context, c Config, s Search) (Report, error) {
 }
 
 func (s Search) run(ctx context.Context, c Config) (Report, error) {
-	asked := c.SLO
+	slo := c.SLO
 	switch {
-	case asked.P99Seconds == 0 && !asked.AskErrorRate:
+	case slo.P99Seconds == 0 && !slo.AskErrorRate:
 		return Report{}, errors.New("a search needs an SLO for the p99 latency or the error rate")
 	case !(s.From > 0 && s.Most >= s.From), s.Step < time.Second:
 		return Report{}, fmt.Errorf("the first rate (%g) must be above 0 and at most the maximum (%g), and each step (%v) must last at least 1s",
@@ -50,9 +50,9 @@ func (s Search) run(ctx context.Context, c Config) (Report, error) {
 
 	var steps []SearchStep
 	var best Report
-	good, bad, rate := 0.0, 0.0, s.From // bad is 0 until a rate is too high
+	highestPassing, lowestFailing, rate := 0.0, 0.0, s.From // lowestFailing is 0 until a rate fails
 
-	for bad == 0 && good < s.Most || good > 0 && bad > good*(1+precision) {
+	for lowestFailing == 0 && highestPassing < s.Most || highestPassing > 0 && lowestFailing > highestPassing*(1+searchPrecision) {
 		c.Rate = rate
 		r, err := Run(ctx, c)
 		if err != nil {
@@ -68,13 +68,13 @@ func (s Search) run(ctx context.Context, c Config) (Report, error) {
 		best.Search = steps
 
 		if met {
-			good = rate
+			highestPassing = rate
 		} else {
-			bad = rate
+			lowestFailing = rate
 		}
-		rate = (good + bad) / 2
-		if bad == 0 {
-			rate = min(good*2, s.Most)
+		rate = (highestPassing + lowestFailing) / 2
+		if lowestFailing == 0 {
+			rate = min(highestPassing*2, s.Most)
 		}
 	}
 	return best, nil

@@ -8,9 +8,9 @@ import (
 
 // SLO has the targets of a run. A value of 0 means no target.
 type SLO struct {
-	ReadThroughput  float64 // successful reads per second, at least
-	WriteThroughput float64 // successful writes per second, at least
-	P99Seconds      float64 // at most
+	ReadThroughput  float64 // minimum successful reads per second
+	WriteThroughput float64 // minimum successful writes per second
+	P99Seconds      float64 // maximum p99 latency
 	// ErrorRate is the fraction of operations that may fail. It is a target only
 	// when AskErrorRate is set, because 0 is a target too.
 	ErrorRate    float64
@@ -28,13 +28,13 @@ type SLOResult struct {
 	Name   string   `json:"name"`   // read_throughput, write_throughput, p99_latency, error_rate
 	Target float64  `json:"target"` // operations per second, seconds, or a fraction
 	Actual *float64 `json:"actual"` // null if it could not be measured
-	Asked  bool     `json:"asked"`  // false: for information only
+	Asked  bool     `json:"asked"`  // true if the target is enforced, false if it is informational
 	Met    bool     `json:"met"`
 }
 
-// evaluate compares a report with the targets in s and, for information, with
-// others. A target in s is not met if its value could not be measured.
-func (s SLO) evaluate(r Report, others SLO) []SLOResult {
+// evaluate compares a report with the targets in s, and falls back to the informational targets for
+// any that s does not set. A target is not met if its value could not be measured.
+func (s SLO) evaluate(r Report, informational SLO) []SLOResult {
 	var reads, writes cluster.Opt[float64]
 	for _, k := range r.Kinds {
 		switch {
@@ -47,8 +47,8 @@ func (s SLO) evaluate(r Report, others SLO) []SLOResult {
 	}
 
 	var out []SLOResult
-	add := func(name string, asked, fallback float64, actual *float64, relevant bool) {
-		result := SLOResult{Name: name, Target: asked, Actual: actual, Asked: asked > 0}
+	add := func(name string, target, fallback float64, actual *float64, relevant bool) {
+		result := SLOResult{Name: name, Target: target, Actual: actual, Asked: target > 0}
 		if !result.Asked {
 			result.Target = fallback
 		}
@@ -59,9 +59,9 @@ func (s SLO) evaluate(r Report, others SLO) []SLOResult {
 		out = append(out, result)
 	}
 
-	add("read_throughput", s.ReadThroughput, others.ReadThroughput, pointer(reads), reads.OK)
-	add("write_throughput", s.WriteThroughput, others.WriteThroughput, pointer(writes), writes.OK)
-	add("p99_latency", s.P99Seconds, others.P99Seconds, r.Latency.P99, true)
+	add("read_throughput", s.ReadThroughput, informational.ReadThroughput, nilIfUnknown(reads), reads.OK)
+	add("write_throughput", s.WriteThroughput, informational.WriteThroughput, nilIfUnknown(writes), writes.OK)
+	add("p99_latency", s.P99Seconds, informational.P99Seconds, r.Latency.P99, true)
 	if s.AskErrorRate {
 		rate := r.Operations.ErrorRate()
 		out = append(out, SLOResult{Name: "error_rate", Target: s.ErrorRate, Actual: &rate, Asked: true, Met: rate <= s.ErrorRate})
@@ -69,43 +69,44 @@ func (s SLO) evaluate(r Report, others SLO) []SLOResult {
 	return out
 }
 
-// meets judges a target for the p99 or a throughput.
+// meets reports whether the run met a latency or throughput target.
 func (r Report) meets(s SLOResult) bool {
-	const rounding = 1e-9
+	const epsilon = 1e-9
 
 	switch {
 	case s.Actual == nil:
 		return false
 	case s.Name == "p99_latency":
-		return *s.Actual <= s.Target && !r.lacksTail()
+		return *s.Actual <= s.Target && !r.tailLatencyMissing()
 	case *s.Actual >= s.Target:
 		return true
 	}
 
 	// The measured throughput includes the wait for the last replies, so it stays just below the rate.
-	return r.keptUp() && r.servedRate(s.Name == "read_throughput") >= s.Target*(1-rounding)
+	return r.keptUp() && r.servedRate(s.Name == "read_throughput") >= s.Target*(1-epsilon)
 }
 
-// keptUp reports whether a run outlasted its schedule only by the wait for the last replies. A backlog
-// makes that wait grow, so it is held against the latency in the first half of the run.
+// keptUp reports whether etcd kept up with the offered rate. Every run overruns its schedule
+// slightly while it waits for the last responses. If the overrun clearly exceeds the latency in the
+// first half of the run, a backlog has built up.
 func (r Report) keptUp() bool {
 	const briefPause = 0.1 // seconds
 	if r.Schedule == nil || r.Operations.NeverSent > 0 {
 		return false
 	}
 
-	slowest := values(finestSlices(r, r), func(p Point) float64 { return p.Max })
-	excused := medianOf(slowest[:(len(slowest)+1)/2]) + briefPause
+	slowest := sliceValues(finestSlices(r, r), func(p Point) float64 { return p.Max })
+	allowedOverrun := medianOf(slowest[:(len(slowest)+1)/2]) + briefPause
 	if r.Service != nil {
-		// In a very short run, a backlog could pass for that pause.
-		excused = min(excused, valueOf(r.Service.Max)+r.Duration/100)
+		// Tighten the allowance, or a backlog in a very short run could be mistaken for a brief pause.
+		allowedOverrun = min(allowedOverrun, valueOrZero(r.Service.Max)+r.Duration/100)
 	}
 
 	scheduled := r.Duration * r.Schedule.Achieved / r.Schedule.Offered
-	return r.Duration-scheduled <= excused
+	return r.Duration-scheduled <= allowedOverrun
 }
 
-// servedRate returns the offered rate of reads or of writes, less the share of them that failed.
+// servedRate returns the offered read or write rate, reduced by the fraction that failed.
 func (r Report) servedRate(reads bool) float64 {
 	var o Operations
 	for _, k := range r.Kinds {
@@ -118,20 +119,20 @@ func (r Report) servedRate(reads bool) float64 {
 		return 0
 	}
 
-	// A mixed run draws each operation at random, which must not decide about a target.
-	share := 1.0
+	// Use the configured read ratio, so that random variation in the actual mix cannot cause a missed target.
+	fraction := 1.0
 	switch {
 	case r.Type == Mixed && reads:
-		share = r.Settings.ReadRatio
+		fraction = r.Settings.ReadRatio
 	case r.Type == Mixed:
-		share = 1 - r.Settings.ReadRatio
+		fraction = 1 - r.Settings.ReadRatio
 	}
-	return r.Schedule.Offered * share * (1 - o.ErrorRate())
+	return r.Schedule.Offered * fraction * (1 - o.ErrorRate())
 }
 
-// lacksTail reports whether more than 1 % of the operations or events have no latency. They count
-// as slower than any target, so the p99 of all of them is too.
-func (r Report) lacksTail() bool {
+// tailLatencyMissing reports whether more than 1 % of the operations or events have no recorded
+// latency. These count as infinitely slow, so the run cannot meet any p99 target.
+func (r Report) tailLatencyMissing() bool {
 	const tail = 0.01
 	if d := r.Deliveries; d != nil && float64(d.Missing+d.Overtaken) > tail*float64(d.Missing+d.Received) {
 		return true
@@ -139,14 +140,15 @@ func (r Report) lacksTail() bool {
 	return r.Operations.ErrorRate() > tail
 }
 
-// tooFewFor reports whether a run had too few operations to judge a target. A few are enough to
-// miss it, if some failed or even their median is too slow.
-func (r Report) tooFewFor(s SLOResult) bool {
+// tooFewSamples reports whether a run had too few operations to evaluate a p99 target. It returns
+// false if the target was clearly missed anyway, because operations failed or even the median is
+// too slow.
+func (r Report) tooFewSamples(s SLOResult) bool {
 	if s.Name != "p99_latency" || s.Actual != nil {
 		return false
 	}
 	slowMedian := r.Latency.P50 != nil && *r.Latency.P50 > s.Target
-	return !slowMedian && !r.lacksTail() && r.Operations.ErrorRate() == 0
+	return !slowMedian && !r.tailLatencyMissing() && r.Operations.ErrorRate() == 0
 }
 
 // Missed reports whether any requested target was missed.

@@ -64,11 +64,11 @@ func TestTargetEqualsRate(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			onFakes(t, 1, func(t *testing.T, c *fake.Cluster, cfg Config) {
-				c.Server(0).Tell(taking(test.latency))
+				c.Server(0).Tell(withLatency(test.latency))
 				cfg.Clients, cfg.SLO.WriteThroughput = test.clients, test.target
-				r := completes(t, cfg, Operations{Succeeded: 300})
+				r := mustComplete(t, cfg, Operations{Succeeded: 300})
 
-				prints(t, r, "SLO write_throughput: "+test.want)
+				assertPrints(t, r, "SLO write_throughput: "+test.want)
 				equal(t, "throughput", r.Throughput, 300/r.Duration)
 			})
 		})
@@ -87,7 +87,7 @@ func TestBacklogInTheServerMissesTheRate(t *testing.T) {
 			}})
 		}
 
-		prints(t, completes(t, cfg, Operations{Succeeded: 300}), "SLO write_throughput: FAIL")
+		assertPrints(t, mustComplete(t, cfg, Operations{Succeeded: 300}), "SLO write_throughput: FAIL")
 	})
 }
 
@@ -96,7 +96,7 @@ func TestMixedRunMeetsItsShares(t *testing.T) {
 		c.Server(0).Tell(fake.Script{Delay: 25 * time.Millisecond, Range: findsEveryKey})
 		cfg.Type, cfg.SLO = Mixed, SLO{ReadThroughput: 70, WriteThroughput: 30}
 
-		prints(t, completes(t, cfg, Operations{Succeeded: 300}), "outcome: passed")
+		assertPrints(t, mustComplete(t, cfg, Operations{Succeeded: 300}), "outcome: passed")
 	})
 }
 
@@ -113,5 +113,5 @@ func TestVerdictsTellNumbersApart(t *testing.T) {
 	}
 
 	r := Report{Operations: Operations{Succeeded: 98_999, Failed: 1001}, MaxErrors: 0.01}
-	prints(t, r.Conclude(t.Context(), nil), "1.001% of the operations", "allowed 1.000%")
+	assertPrints(t, r.Conclude(t.Context(), nil), "1.001% of the operations", "allowed 1.000%")
 }

@@ -179,8 +179,8 @@ func (t *textWriter) server(r Report) {
 		var rows [][]string
 		for _, m := range r.Server.Members {
 			rows = append(rows, []string{
-				withRole(m.Member, m.Leader), atMost(m.FsyncP99), percent(m.FsyncBusy), atMost(m.CommitP99), atMost(m.PeerP99),
-				coresOf(m.CPUCores, m.CPULimit), mebibytes(m.DBSizeBytes),
+				withRole(m.Member, m.Leader), formatUpperBound(m.FsyncP99), percent(m.FsyncBusy), formatUpperBound(m.CommitP99), formatUpperBound(m.PeerP99),
+				formatCores(m.CPUCores, m.CPULimit), mebibytes(m.DBSizeBytes),
 			})
 		}
 		t.table("member\tfsync p99\tdisk busy\tcommit p99\tpeers p99\tcores\tdatabase", rows)
@@ -204,8 +204,8 @@ func (t *textWriter) server(r Report) {
 	t.line("  bottleneck: %s: %s", r.Bottleneck.What, strings.Join(r.Bottleneck.Evidence, "; "))
 }
 
-// atMost prints the upper bound of a bucket.
-func atMost(s *float64) string {
+// formatUpperBound prints the upper bound of a bucket.
+func formatUpperBound(s *float64) string {
 	return orDash(s, func(s float64) string { return "<= " + display.PreciseSeconds(s) })
 }
 
@@ -213,7 +213,7 @@ func percent(fraction *float64) string {
 	return orDash(fraction, func(f float64) string { return fmt.Sprintf("%.0f %%", 100*f) })
 }
 
-func coresOf(n, limit *float64) string {
+func formatCores(n, limit *float64) string {
 	switch {
 	case n == nil:
 		return "-"
@@ -224,7 +224,7 @@ func coresOf(n, limit *float64) string {
 }
 
 func mebibytes(n *int64) string {
-	return orDash(n, func(n int64) string { return mib(float64(n)) })
+	return orDash(n, func(n int64) string { return formatMiB(float64(n)) })
 }
 
 func (t *textWriter) search(r Report) {
@@ -259,11 +259,11 @@ func (t *textWriter) slos(r Report) {
 // sloVerdict returns whether a target was met, and why.
 func (r Report) sloVerdict(s SLOResult) string {
 	switch {
-	case r.tooFewFor(s):
+	case r.tooFewSamples(s):
 		return fmt.Sprintf("UNKNOWN: %d operations are too few, it takes %d", r.Latency.Count, minOpsForP99)
 	case !s.Asked:
 		return "info: " + s.summary()
-	case s.Met && strings.HasSuffix(s.Name, "_throughput") && valueOf(s.Actual) < s.Target:
+	case s.Met && strings.HasSuffix(s.Name, "_throughput") && valueOrZero(s.Actual) < s.Target:
 		return "PASS: etcd kept up with the offered rate, the target is at least " + formatValue(s.Name, s.Target)
 	case s.Met:
 		return "PASS: " + s.summary()
@@ -271,7 +271,7 @@ func (r Report) sloVerdict(s SLOResult) string {
 		return "UNKNOWN: the run is incomplete; " + s.summary()
 	case r.Outcome == OutcomeTooManyErrors:
 		return "FAIL: too many operations failed; " + s.summary()
-	case s.Name == "p99_latency" && r.lacksTail():
+	case s.Name == "p99_latency" && r.tailLatencyMissing():
 		return "FAIL: more than 1 % failed or came too late to measure; the rest: " + s.summary()
 	}
 	return "FAIL: " + s.summary()
@@ -297,7 +297,7 @@ func (s SLOResult) summary() string {
 		actual = formatValue(s.Name, *s.Actual)
 	}
 	if s.Actual != nil && !s.Met {
-		actual, target = contrast(s.Name, *s.Actual, s.Target)
+		actual, target = formatDistinct(s.Name, *s.Actual, s.Target)
 	}
 
 	bound := "at least"
@@ -307,8 +307,9 @@ func (s SLOResult) summary() string {
 	return fmt.Sprintf("%s, the target is %s %s", actual, bound, target)
 }
 
-// contrast is formatValue for two values that must not look the same.
-func contrast(name string, a, b float64) (textA, textB string) {
+// formatDistinct is like formatValue, but adds decimals if two different values would otherwise
+// look the same.
+func formatDistinct(name string, a, b float64) (textA, textB string) {
 	scale, unit := 1000.0, " ms"
 	switch name {
 	case "throughput", "read_throughput", "write_throughput":
@@ -317,8 +318,8 @@ func contrast(name string, a, b float64) (textA, textB string) {
 		scale, unit = 100, " %"
 	}
 
-	usual := func(v float64) string { return formatValue(name, v/scale) }
-	return display.Contrast(scale*a, scale*b, usual, unit)
+	format := func(v float64) string { return formatValue(name, v/scale) }
+	return display.Contrast(scale*a, scale*b, format, unit)
 }
 
 // formatValue formats the value of an SLO or of a compared figure, with its unit.

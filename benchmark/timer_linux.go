@@ -13,7 +13,7 @@ import (
 // millisecond, which is as long as a small call takes.
 type preciseTimer struct {
 	file *os.File
-	raw  int
+	fd   int
 }
 
 func newPreciseTimer() (*preciseTimer, error) {
@@ -26,7 +26,7 @@ func newPreciseTimer() (*preciseTimer, error) {
 
 func (t *preciseTimer) sleep(d time.Duration) {
 	spec := unix.ItimerSpec{Value: unix.NsecToTimespec(max(1, d.Nanoseconds()))}
-	if err := unix.TimerfdSettime(t.raw, 0, &spec, nil); err != nil {
+	if err := unix.TimerfdSettime(t.fd, 0, &spec, nil); err != nil {
 		return
 	}
 	var expirations [8]byte

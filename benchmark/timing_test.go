@@ -33,8 +33,8 @@ func onFakes(t *testing.T, members int, test func(*testing.T, *fake.Cluster, Con
 	}
 }
 
-// taking is the script of a member whose calls take d, including the network.
-func taking(d time.Duration) fake.Script { return fake.Script{Delay: d - simulated.RoundTrip} }
+// withLatency is the script of a member whose calls take d, including the network.
+func withLatency(d time.Duration) fake.Script { return fake.Script{Delay: d - simulated.RoundTrip} }
 
 // stall makes a member hold back all responses for d from now on.
 func stall(s *fake.Server, d time.Duration) {
@@ -54,8 +54,8 @@ func after(d time.Duration, f func()) func() {
 	return func() { time.AfterFunc(d, f) }
 }
 
-// completes runs a benchmark that must reach its end with these operations.
-func completes(t *testing.T, cfg Config, want Operations) Report {
+// mustComplete runs a benchmark that must reach its end with these operations.
+func mustComplete(t *testing.T, cfg Config, want Operations) Report {
 	t.Helper()
 	r, err := Run(t.Context(), cfg)
 	if err != nil || r.Operations != want {
@@ -72,8 +72,8 @@ func equal(t *testing.T, what string, got, want float64) {
 	}
 }
 
-// prints checks the text of a report.
-func prints(t *testing.T, r Report, parts ...string) {
+// assertPrints checks the text of a report.
+func assertPrints(t *testing.T, r Report, parts ...string) {
 	t.Helper()
 	var text strings.Builder
 	etcdtest.OK(t, r.WriteText(&text))
@@ -88,7 +88,7 @@ func prints(t *testing.T, r Report, parts ...string) {
 func TestPacing(t *testing.T) {
 	onFakes(t, 1, func(t *testing.T, c *fake.Cluster, cfg Config) {
 		cfg.Ramp, cfg.Warmup = 2*time.Second, time.Second
-		r := completes(t, cfg, Operations{Succeeded: 300})
+		r := mustComplete(t, cfg, Operations{Succeeded: 300})
 
 		equal(t, "writes, including 100 each in the ramp and the warm-up", float64(c.Calls()["KV/Put"]), 500)
 		equal(t, "duration", r.Duration, 2.991)
@@ -104,9 +104,9 @@ func TestPacing(t *testing.T) {
 // TestClosedLoop: without a rate, the throughput is the number of clients divided by the latency.
 func TestClosedLoop(t *testing.T) {
 	onFakes(t, 1, func(t *testing.T, c *fake.Cluster, cfg Config) {
-		c.Server(0).Tell(taking(80 * time.Millisecond))
+		c.Server(0).Tell(withLatency(80 * time.Millisecond))
 		cfg.Rate, cfg.Ramp = 0, time.Second
-		r := completes(t, cfg, Operations{Succeeded: 380})
+		r := mustComplete(t, cfg, Operations{Succeeded: 380})
 
 		equal(t, "throughput", r.Throughput, 125)
 		equal(t, "minimum latency", *r.Latency.Min, 0.08)
@@ -120,7 +120,7 @@ func TestStall(t *testing.T) {
 	onFakes(t, 1, func(t *testing.T, c *fake.Cluster, cfg Config) {
 		cfg.Duration = 15 * time.Second
 		cfg.Ready = after(2*time.Second, func() { stall(c.Server(0), time.Second) })
-		r := completes(t, cfg, Operations{Succeeded: 1500})
+		r := mustComplete(t, cfg, Operations{Succeeded: 1500})
 
 		// The 16th slowest operation was due 150 ms into the stall, and needs a round trip when a client is free.
 		equal(t, "maximum latency", *r.Latency.Max, 1.0005)
@@ -133,25 +133,25 @@ func TestStall(t *testing.T) {
 func TestTimeout(t *testing.T) {
 	onFakes(t, 1, func(t *testing.T, c *fake.Cluster, cfg Config) {
 		cfg.Ready = after(time.Second, func() { stall(c.Server(0), cfg.Timeout-simulated.RoundTrip) })
-		completes(t, cfg, Operations{Succeeded: 300})
+		mustComplete(t, cfg, Operations{Succeeded: 300})
 
 		cfg.Ready = after(time.Second, func() { stall(c.Server(0), cfg.Timeout+100*time.Millisecond) })
-		r := completes(t, cfg, Operations{Succeeded: 290, Failed: 10})
+		r := mustComplete(t, cfg, Operations{Succeeded: 290, Failed: 10})
 		if len(r.Errors) != 1 || r.Errors[0].Code != "DeadlineExceeded" || r.Server.Reconnects != 0 || r.Latency.Count != 290 {
 			t.Errorf("%+v, %d reconnects, %d latencies", r.Errors, r.Server.Reconnects, r.Latency.Count)
 		}
-		prints(t, r, "10 failed", "DeadlineExceeded")
+		assertPrints(t, r, "10 failed", "DeadlineExceeded")
 	})
 }
 
 // TestSlow: the report counts operations that were due but never sent, because etcd was too slow.
 func TestSlow(t *testing.T) {
 	onFakes(t, 1, func(t *testing.T, c *fake.Cluster, cfg Config) {
-		c.Server(0).Tell(taking(70 * time.Millisecond))
+		c.Server(0).Tell(withLatency(70 * time.Millisecond))
 		cfg.Duration, cfg.Rate = time.Second, 1000
 
 		// In the duration and one timeout, each client starts 86 operations. The last is due at 0.859 s, and starts at 5.959 s.
-		r := completes(t, cfg, Operations{Succeeded: 860, NeverSent: 140})
+		r := mustComplete(t, cfg, Operations{Succeeded: 860, NeverSent: 140})
 		equal(t, "achieved rate", r.Schedule.Achieved, 860/6.029)
 		equal(t, "maximum start delay", *r.Schedule.Slip.Max, 5.1)
 		equal(t, "maximum service time", *r.Service.Max, 0.07)
@@ -159,7 +159,7 @@ func TestSlow(t *testing.T) {
 		if !r.TooManyErrors() {
 			t.Errorf("an error rate of %v is accepted", r.Operations.ErrorRate())
 		}
-		prints(t, r, "140 more were due but never sent")
+		assertPrints(t, r, "140 more were due but never sent")
 	})
 }
 
@@ -175,7 +175,7 @@ func TestLeaderMoves(t *testing.T) {
 		}})
 		cfg.EndpointMode = LeaderOnly
 		cfg.Ready = after(1500*time.Millisecond, func() { c.Elect(1) })
-		r := completes(t, cfg, Operations{Succeeded: 300})
+		r := mustComplete(t, cfg, Operations{Succeeded: 300})
 
 		if s := r.Server; s.Moves != cfg.Connections || s.Reconnects != 0 || s.LeaderChanges != 1 || len(r.Endpoints) != 2 {
 			t.Fatalf("%+v, %+v", s, r.Endpoints)
@@ -204,7 +204,7 @@ func TestFuseBlowsAtTheNextObservation(t *testing.T) {
 				if !errors.As(err, new(fuseError)) || r.Operations != (Operations{Succeeded: 5}) {
 					t.Errorf("%v, %+v", err, r.Operations)
 				}
-				prints(t, r, "INCOMPLETE: stopped by the fuse", reason)
+				assertPrints(t, r, "INCOMPLETE: stopped by the fuse", reason)
 			})
 		})
 	}
@@ -227,7 +227,7 @@ func TestReconnect(t *testing.T) {
 		}
 
 		cfg.Ready = downFor(cfg.Cluster.DialTimeout)
-		r := completes(t, cfg, Operations{Succeeded: 300})
+		r := mustComplete(t, cfg, Operations{Succeeded: 300})
 		equal(t, "reconnects", float64(r.Server.Reconnects), 2)
 
 		cfg.Ready = downFor(cfg.Cluster.DialTimeout + 100*time.Millisecond)
@@ -235,7 +235,7 @@ func TestReconnect(t *testing.T) {
 		if err == nil || r.Operations != (Operations{Succeeded: 100}) || r.Leftover != "" {
 			t.Errorf("%v, %+v, left %q", err, r.Operations, r.Leftover)
 		}
-		prints(t, r, "reconnecting failed: endpoint "+c.Server(0).URL)
+		assertPrints(t, r, "reconnecting failed: endpoint "+c.Server(0).URL)
 	})
 }
 
@@ -245,7 +245,7 @@ func TestLoginIsRenewed(t *testing.T) {
 		c.Server(0).Tell(fake.Script{Token: "first"})
 		cfg.Cluster.Auth = config.Auth{Username: "root", Password: "secret"}
 		cfg.Ready = after(1500*time.Millisecond, func() { c.Server(0).Tell(fake.Script{Token: "second"}) })
-		completes(t, cfg, Operations{Succeeded: 299, Failed: 1})
+		mustComplete(t, cfg, Operations{Succeeded: 299, Failed: 1})
 	})
 }
 
@@ -253,7 +253,7 @@ func TestLoginIsRenewed(t *testing.T) {
 func TestMissingEvents(t *testing.T) {
 	onFakes(t, 1, func(t *testing.T, _ *fake.Cluster, cfg Config) {
 		cfg.Type = Watch
-		r := completes(t, cfg, Operations{Succeeded: 300})
+		r := mustComplete(t, cfg, Operations{Succeeded: 300})
 
 		took := time.Since(r.Started).Round(100 * time.Millisecond) // without the round trips of the clean-up
 		if *r.Deliveries != (Deliveries{Missing: 300 * int64(cfg.Watchers)}) || took != cfg.Duration+cfg.Timeout {
@@ -277,6 +277,6 @@ func TestCleanupTimeout(t *testing.T) {
 		if took := time.Since(began); err == nil || took != cfg.CleanupTimeout {
 			t.Errorf("%v after %v", err, took)
 		}
-		prints(t, r, "NOT CLEANED UP", "etcdctl del --prefix /benchmark-test/")
+		assertPrints(t, r, "NOT CLEANED UP", "etcdctl del --prefix /benchmark-test/")
 	})
 }

@@ -26,27 +26,27 @@ import (
 // Watchers use it to look up when the write was due.
 type watchedWrites struct {
 	*singleCall
-	numberOffset int                   // position of the number in the message
-	measured     atomic.Pointer[phase] // the measurement; nil before it
-	recent       [recentWrites]struct {
+	opNumberOffset int                   // position of the number in the message
+	measuredPhase  atomic.Pointer[phase] // nil until the measurement starts
+	recent         [recentWrites]struct {
 		index, due atomic.Int64
 	}
 	received, expired atomic.Int64
 }
 
-// recentWrites is how many writes watchers may be behind. The due times of
-// older ones are no longer known. It is a power of two.
+// recentWrites is the number of writes whose due times are remembered. Latency cannot be measured
+// for a watcher that lags further behind. It is a power of two.
 const recentWrites = 1 << 16
 
-// numberSize is how many bytes of a value the operation's number takes.
-const numberSize = 8
+// opNumberSize is the size in bytes of the operation number stored in each value.
+const opNumberSize = 8
 
-// unmeasured marks the writes of a warm-up.
-const unmeasured = uint64(1) << 63
+// warmupBit marks the writes of a warm-up.
+const warmupBit = uint64(1) << 63
 
-func (b *builder) watched() *watchedWrites {
+func (b *workloadBuilder) watchedWrites() *watchedWrites {
 	s := b.writes()
-	return &watchedWrites{singleCall: s, numberOffset: bytes.Index(s.request.bytes, b.value)}
+	return &watchedWrites{singleCall: s, opNumberOffset: bytes.Index(s.request.bytes, b.value)}
 }
 
 func (w *watchedWrites) kinds() []kind {
@@ -56,14 +56,14 @@ func (w *watchedWrites) kinds() []kind {
 func (w *watchedWrites) begin(o *op) {
 	w.singleCall.begin(o)
 	number := uint64(o.index)
-	if w.measured.Load() != nil {
+	if w.measuredPhase.Load() != nil {
 		r := &w.recent[o.index%recentWrites]
 		r.due.Store(o.due)
 		r.index.Store(o.index + 1) // 0 means none
 	} else {
-		number |= unmeasured
+		number |= warmupBit
 	}
-	binary.BigEndian.PutUint64(o.Request[w.numberOffset:], number)
+	binary.BigEndian.PutUint64(o.Request[w.opNumberOffset:], number)
 }
 
 // watchers receive the writes, each on its own stream.
@@ -75,7 +75,7 @@ type watchers struct {
 	wg     sync.WaitGroup
 }
 
-// newWatchers returns when all streams are watching all keys of the run.
+// newWatchers opens the watch streams on the run's keys, and waits until etcd has confirmed them all.
 func newWatchers(d *driver, w *watchedWrites, k keyspace) (*watchers, error) {
 	ctx, cancel := context.WithCancel(d.ctx)
 	ws := &watchers{driver: d, work: w, cancel: cancel}
@@ -122,12 +122,12 @@ func (ws *watchers) add(ctx context.Context, i int, k keyspace) error {
 		return fmt.Errorf("endpoint %s: %s", endpoint, watchFailure(err.Error()))
 	}
 
-	answer, err := stream.Recv()
+	response, err := stream.Recv()
 	if err != nil {
 		return fmt.Errorf("endpoint %s: %s", endpoint, watchFailure(err.Error()))
 	}
-	if answer.GetCanceled() {
-		return fmt.Errorf("endpoint %s: rejected: %s", endpoint, watchFailure(answer.GetCancelReason()))
+	if response.GetCanceled() {
+		return fmt.Errorf("endpoint %s: rejected: %s", endpoint, watchFailure(response.GetCancelReason()))
 	}
 
 	owner := ws.driver.workers[i%len(ws.driver.workers)]
@@ -135,8 +135,8 @@ func (ws *watchers) add(ctx context.Context, i int, k keyspace) error {
 	return nil
 }
 
-// watchFailure returns what the error of a watch means. etcd also puts the text of a gRPC error
-// into the reason for a cancellation.
+// watchFailure converts a watch error into a readable message. It also accepts cancellation
+// reasons, in which etcd embeds the text of a gRPC error.
 func watchFailure(text string) string {
 	if _, message, ok := strings.Cut(text, " desc = "); ok {
 		text = message
@@ -167,7 +167,7 @@ func (ws *watchers) dial(endpoint string) (*grpc.ClientConn, error) {
 // receive records when each write of the measurement arrives.
 func (ws *watchers) receive(ctx context.Context, stream pb.Watch_WatchClient, w *worker, endpoint string) {
 	for {
-		answer, err := stream.Recv()
+		response, err := stream.Recv()
 		now := time.Now()
 		switch {
 		case ctx.Err() != nil:
@@ -175,31 +175,31 @@ func (ws *watchers) receive(ctx context.Context, stream pb.Watch_WatchClient, w 
 		case err != nil:
 			ws.driver.fail(fmt.Errorf("watch: endpoint %s: %s", endpoint, watchFailure(err.Error())))
 			return
-		case answer.GetCanceled():
-			ws.driver.fail(fmt.Errorf("watch: endpoint %s: cancelled: %s", endpoint, watchFailure(answer.GetCancelReason())))
+		case response.GetCanceled():
+			ws.driver.fail(fmt.Errorf("watch: endpoint %s: cancelled: %s", endpoint, watchFailure(response.GetCancelReason())))
 			return
 		}
 
-		p := ws.work.measured.Load()
+		p := ws.work.measuredPhase.Load()
 		if p == nil {
 			continue
 		}
 		r := ws.driver.recorder(w, endpoint)
 		r.mu.Lock()
-		for _, e := range answer.GetEvents() {
-			ws.work.deliver(r, p, e.GetKv().GetValue(), now)
+		for _, e := range response.GetEvents() {
+			ws.work.recordEvent(r, p, e.GetKv().GetValue(), now)
 		}
 		r.mu.Unlock()
 	}
 }
 
-// deliver records one event. The caller holds the recorder's lock.
-func (w *watchedWrites) deliver(r *recorder, p *phase, value []byte, now time.Time) {
-	if len(value) < numberSize {
+// recordEvent records one event. The caller holds the recorder's lock.
+func (w *watchedWrites) recordEvent(r *recorder, p *phase, value []byte, now time.Time) {
+	if len(value) < opNumberSize {
 		return
 	}
 	number := binary.BigEndian.Uint64(value)
-	if number&unmeasured != 0 {
+	if number&warmupBit != 0 {
 		return
 	}
 	w.received.Add(1)
@@ -213,8 +213,8 @@ func (w *watchedWrites) deliver(r *recorder, p *phase, value []byte, now time.Ti
 
 // drain waits until every write has reached every watcher, for at most limit,
 // and returns how many events are missing.
-func (ws *watchers) drain(written int64, limit time.Duration) (missing int64) {
-	want := written * int64(ws.driver.c.Watchers)
+func (ws *watchers) drain(writeCount int64, limit time.Duration) (missing int64) {
+	want := writeCount * int64(ws.driver.c.Watchers)
 	end := time.Now().Add(limit)
 	for {
 		missing = want - ws.work.received.Load()

@@ -21,7 +21,7 @@ type worker struct {
 	free      []int       // unused ops
 	unsent    []int       // ops whose call never reached etcd; the next connection sends them
 	conn      *connection // nil without a connection
-	phase     *phase      // the current one, or the last
+	phase     *phase      // the current or most recent phase
 	unflushed bool        // conn has unflushed calls
 }
 
@@ -32,7 +32,7 @@ type connection struct {
 	worker   *worker
 	endpoint string
 	inFlight int       // guarded by worker.mu
-	recorder *recorder // of the phase, nil before the first; guarded by worker.mu
+	recorder *recorder // for the current phase; nil before the first phase; guarded by worker.mu
 }
 
 func newWorker(d *driver, index, ops int) *worker {
@@ -51,8 +51,8 @@ func (w *worker) current() *connection {
 	return w.conn
 }
 
-// enter makes the worker take part in a phase. The previous phase has ended.
-func (w *worker) enter(p *phase) {
+// enterPhase makes the worker take part in a phase. The previous phase has ended.
+func (w *worker) enterPhase(p *phase) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.phase = p
@@ -93,7 +93,7 @@ func (w *worker) startNextLocked(p *phase, now int64) bool {
 	o := &w.ops[slot]
 	o.index, o.due, o.started, o.step, o.kind = index, due, now, 0, 0
 	p.work.begin(o)
-	if !w.charge(o) {
+	if !w.reserveQuota(o) {
 		w.free = append(w.free, slot)
 		p.end(1)
 		return false
@@ -102,9 +102,9 @@ func (w *worker) startNextLocked(p *phase, now int64) bool {
 	return true
 }
 
-// charge ends the run and returns false if the writes of an operation's next
-// call might not fit. The operation is then over, and does not count.
-func (w *worker) charge(o *op) bool {
+// reserveQuota reserves database space for an operation's next call. If the call might not fit,
+// reserveQuota stops the run and returns false, and the operation is not recorded.
+func (w *worker) reserveQuota(o *op) bool {
 	budget := w.driver.observer.budget
 	if fits := budget.reserve(o.Method, o.Request); fits {
 		return true
@@ -145,7 +145,7 @@ func (c *connection) receive() {
 		}
 		if c.worker.detach(c) {
 			_ = c.Close()
-			c.worker.driver.replace(c, err)
+			c.worker.driver.reconnect(c, err)
 			return
 		}
 	}
@@ -204,10 +204,10 @@ func (w *worker) completeOne(p *phase, c *connection, o *op) bool {
 	c.inFlight--
 	switch {
 	case o.Code == codes.OK:
-		w.driver.observer.budget.succeeded(o.Method, o.Request)
+		w.driver.observer.budget.acknowledge(o.Method, o.Request)
 		more, problem := p.work.end(o)
 		if more {
-			if fits := w.charge(o); !fits {
+			if fits := w.reserveQuota(o); !fits {
 				break
 			}
 			o.step++
@@ -218,18 +218,18 @@ func (w *worker) completeOne(p *phase, c *connection, o *op) bool {
 		}
 
 		if problem == "" {
-			c.recorder.succeed(o.kind, o.due, o.started, p.since(o.Ended))
+			c.recorder.recordSuccess(o.kind, o.due, o.started, p.since(o.Ended))
 		} else {
-			c.recorder.fail(o.kind, wrongAnswer, problem)
+			c.recorder.recordFailure(o.kind, wrongAnswerCode, problem)
 		}
 	case o.Unsent && w.conn != nil && w.conn != c:
-		w.send(o) // complete flushes
+		w.send(o) // the caller flushes
 		return false
 	case o.Unsent:
 		w.unsent = append(w.unsent, o.Slot)
 		return false
 	default:
-		c.recorder.fail(o.kind, o.Code.String(), o.Message)
+		c.recorder.recordFailure(o.kind, o.Code.String(), o.Message)
 		w.driver.renewLogin(c.endpoint, o)
 	}
 
@@ -237,9 +237,8 @@ func (w *worker) completeOne(p *phase, c *connection, o *op) bool {
 	return true
 }
 
-// attach gives the worker a new connection, and sends the calls that an earlier
-// connection could not. The earlier one, if it still exists, is closed when its
-// calls have ended.
+// attach gives the worker a new connection and resends any calls that never reached etcd. If the
+// old connection is still open, it is closed once its calls have completed.
 func (w *worker) attach(endpoint string, conn rpc.Conn) *connection {
 	w.mu.Lock()
 	defer w.mu.Unlock()

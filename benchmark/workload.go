@@ -31,9 +31,8 @@ type op struct {
 type kind struct {
 	name string
 	read bool // counts as a read for the SLO, otherwise as a write
-	// derived marks a consequence of an operation, such as an event delivered to
-	// a watcher after a write. If a workload has such a kind, its latency is
-	// that of the run.
+	// derived is true for a side effect of an operation, such as the watch event that follows a write.
+	// If a workload has a derived kind, the run reports that kind's latency as the overall latency.
 	derived bool
 }
 
@@ -45,9 +44,8 @@ type workload interface {
 	templates() []template
 	// begin prepares the first call of operation o.index.
 	begin(o *op)
-	// end checks a response. more means that it prepared another call of the
-	// same operation; problem says what is wrong with the response, "" for
-	// nothing.
+	// end checks a response. It returns more = true if it has prepared a follow-up call for the same
+	// operation. If the response is wrong, problem describes why.
 	end(o *op) (more bool, problem string)
 }
 
@@ -56,9 +54,9 @@ type workload interface {
 type singleCall struct {
 	kind    kind
 	request template
-	choose  chooser
+	chooser keyChooser
 	patch   func(s *singleCall, o *op, message []byte)
-	check   func(answer []byte) string // may be nil
+	check   func(response []byte) string // may be nil
 }
 
 func (s *singleCall) kinds() []kind         { return []kind{s.kind} }
@@ -71,7 +69,7 @@ func (s *singleCall) begin(o *op) {
 		s.patch(s, o, m)
 		return
 	}
-	s.request.set(m, 0, s.choose.key(o.index))
+	s.request.set(m, 0, s.chooser.key(o.index))
 }
 
 func (s *singleCall) end(o *op) (bool, string) {
@@ -81,18 +79,18 @@ func (s *singleCall) end(o *op) (bool, string) {
 	return false, s.check(o.Response)
 }
 
-// newWorkload returns the workload for c, which is valid.
+// newWorkload returns the workload for c. The configuration must be valid.
 func newWorkload(c Config, k keyspace, seed uint64) workload {
-	b := &builder{c: c, k: k, choose: newChooser(c.distribution(), c.keyCount(), seed), value: randomValue(c.ValueSize, seed)}
+	b := &workloadBuilder{c: c, k: k, chooser: newKeyChooser(c.distribution(), c.keyCount(), seed), value: randomValue(c.ValueSize, seed)}
 	switch c.Type {
 	case Write:
 		return b.writes()
 	case Watch:
-		return b.watched()
+		return b.watchedWrites()
 	case Read:
 		return b.reads()
 	case Mixed:
-		return &mixed{parts: [2]*singleCall{b.reads(), b.writes()}, ratio: c.ReadRatio, seed: b.choose.seed}
+		return &mixed{parts: [2]*singleCall{b.reads(), b.writes()}, ratio: c.ReadRatio, seed: b.chooser.seed}
 	case Ranges:
 		return b.ranges()
 	case Delete:
@@ -105,60 +103,60 @@ func newWorkload(c Config, k keyspace, seed uint64) workload {
 	return &leases{}
 }
 
-// builder holds the inputs for a workload.
-type builder struct {
-	c      Config
-	k      keyspace
-	choose chooser
-	value  []byte
+// workloadBuilder holds the inputs for a workload.
+type workloadBuilder struct {
+	c       Config
+	k       keyspace
+	chooser keyChooser
+	value   []byte
 }
 
-func (b *builder) writes() *singleCall {
+func (b *workloadBuilder) writes() *singleCall {
 	request := b.template(rpc.Put, 1, &pb.PutRequest{Key: b.placeholder(0), Value: b.value})
-	return &singleCall{kind: kind{name: "write"}, choose: b.choose, request: request}
+	return &singleCall{kind: kind{name: "write"}, chooser: b.chooser, request: request}
 }
 
-func (b *builder) reads() *singleCall {
+func (b *workloadBuilder) reads() *singleCall {
 	return &singleCall{
-		kind: kind{name: "read", read: true}, choose: b.choose,
+		kind: kind{name: "read", read: true}, chooser: b.chooser,
 		request: b.template(rpc.Range, 1, &pb.RangeRequest{Key: b.placeholder(0), Serializable: b.c.Serializable}),
-		check:   func(answer []byte) string { return wantCount(answer, 1) },
+		check:   func(response []byte) string { return checkKeyCount(response, 1) },
 	}
 }
 
-func wantCount(answer []byte, want int64) string {
-	if n := int64(varintField(answer, rangeCount)); n != want {
+func checkKeyCount(response []byte, want int64) string {
+	if n := int64(varintField(response, rangeCountField)); n != want {
 		return fmt.Sprintf("got %d keys, want %d", n, want)
 	}
 	return ""
 }
 
-func (b *builder) ranges() *singleCall {
+func (b *workloadBuilder) ranges() *singleCall {
 	size := b.c.RangeSize
-	choose := b.choose
-	choose.space -= size - 1 // so that every range is full
+	chooser := b.chooser
+	chooser.keyCount -= size - 1 // so that every range is full
 	return &singleCall{
-		kind: kind{name: "range", read: true}, choose: choose,
+		kind: kind{name: "range", read: true}, chooser: chooser,
 		request: b.template(rpc.Range, 2, &pb.RangeRequest{
 			Key: b.placeholder(0), RangeEnd: b.placeholder(1), Serializable: b.c.Serializable, CountOnly: b.c.CountOnly,
 		}),
 		patch: func(s *singleCall, o *op, m []byte) {
-			from := s.choose.key(o.index)
+			from := s.chooser.key(o.index)
 			s.request.set(m, 0, from)
 			s.request.set(m, 1, from+size)
 		},
-		check: func(answer []byte) string { return wantCount(answer, size) },
+		check: func(response []byte) string { return checkKeyCount(response, size) },
 	}
 }
 
-func (b *builder) deletes() *singleCall {
-	choose := b.choose
-	choose.kind = Sequential // each key once
+func (b *workloadBuilder) deletes() *singleCall {
+	chooser := b.chooser
+	chooser.kind = Sequential // each key once
 	return &singleCall{
-		kind: kind{name: "delete"}, choose: choose,
+		kind: kind{name: "delete"}, chooser: chooser,
 		request: b.template(rpc.DeleteRange, 1, &pb.DeleteRangeRequest{Key: b.placeholder(0)}),
-		check: func(answer []byte) string {
-			if n := varintField(answer, deletedCount); n != 1 {
+		check: func(response []byte) string {
+			if n := varintField(response, deletedCountField); n != 1 {
 				return fmt.Sprintf("deleted %d keys, want 1", n)
 			}
 			return ""
@@ -167,7 +165,7 @@ func (b *builder) deletes() *singleCall {
 }
 
 // txns returns transactions that compare one key and write several.
-func (b *builder) txns() *singleCall {
+func (b *workloadBuilder) txns() *singleCall {
 	n := b.c.TxnOps
 	// Every key has a version of at least 0, so the comparison is evaluated and
 	// always true.
@@ -183,17 +181,17 @@ func (b *builder) txns() *singleCall {
 	}
 
 	return &singleCall{
-		kind: kind{name: "txn"}, choose: b.choose,
+		kind: kind{name: "txn"}, chooser: b.chooser,
 		request: b.template(rpc.Txn, 1+n, txn),
 		patch: func(s *singleCall, o *op, m []byte) {
-			first := s.choose.key(o.index)
+			first := s.chooser.key(o.index)
 			s.request.set(m, 0, first)
 			for i := range n {
-				s.request.set(m, 1+i, (first+int64(i))%s.choose.space)
+				s.request.set(m, 1+i, (first+int64(i))%s.chooser.keyCount)
 			}
 		},
-		check: func(answer []byte) string {
-			if varintField(answer, txnSucceeded) != 1 {
+		check: func(response []byte) string {
+			if varintField(response, txnSucceededField) != 1 {
 				return "a comparison failed that is always true"
 			}
 			return ""
@@ -214,7 +212,7 @@ func (m *mixed) templates() []template { return []template{m.parts[0].request, m
 
 func (m *mixed) begin(o *op) {
 	o.kind = 1
-	if unit(mix(^m.seed+uint64(o.index))) < m.ratio {
+	if toUnitInterval(splitMix64(^m.seed+uint64(o.index))) < m.ratio {
 		o.kind = 0
 	}
 	m.parts[o.kind].begin(o)
@@ -222,8 +220,8 @@ func (m *mixed) begin(o *op) {
 
 func (m *mixed) end(o *op) (bool, string) { return m.parts[o.kind].end(o) }
 
-// cas reads a key and writes it if it has not changed in the meantime, until
-// that succeeds: one operation with two or more calls.
+// cas is the compare-and-swap workload. Each operation reads a key, then writes it on condition
+// that it has not changed, and retries on conflict.
 type cas struct {
 	*singleCall // the read
 	k           keyspace
@@ -231,7 +229,7 @@ type cas struct {
 	conflicts   atomic.Int64
 }
 
-func (b *builder) cas() *cas {
+func (b *workloadBuilder) cas() *cas {
 	read := b.reads()
 	read.kind = kind{name: "cas"}
 	return &cas{singleCall: read, k: b.k, value: b.value}
@@ -245,23 +243,23 @@ func (c *cas) end(o *op) (bool, string) {
 			return false, fmt.Sprintf("decode the answer to a read: %v", err)
 		}
 	} else {
-		if varintField(o.Response, txnSucceeded) == 1 {
+		if varintField(o.Response, txnSucceededField) == 1 {
 			return false, ""
 		}
 		c.conflicts.Add(1)
-		answer := new(pb.TxnResponse)
-		if err := proto.Unmarshal(o.Response, answer); err != nil {
+		response := new(pb.TxnResponse)
+		if err := proto.Unmarshal(o.Response, response); err != nil {
 			return false, fmt.Sprintf("decode the answer to a transaction: %v", err)
 		}
-		if len(answer.GetResponses()) == 1 {
-			kvs = answer.GetResponses()[0].GetResponseRange()
+		if len(response.GetResponses()) == 1 {
+			kvs = response.GetResponses()[0].GetResponseRange()
 		}
 	}
 
 	if len(kvs.GetKvs()) != 1 {
 		return false, fmt.Sprintf("got %d keys, want 1", len(kvs.GetKvs()))
 	}
-	o.Method, o.Request = rpc.Txn, encode(c.swap(c.k.key(c.choose.key(o.index)), kvs.GetKvs()[0].GetModRevision()))
+	o.Method, o.Request = rpc.Txn, encode(c.swap(c.k.key(c.chooser.key(o.index)), kvs.GetKvs()[0].GetModRevision()))
 	return true, ""
 }
 
@@ -299,7 +297,7 @@ func (leases) begin(o *op) {
 
 func (leases) end(o *op) (bool, string) {
 	if o.kind == 0 {
-		o.lease = int64(varintField(o.Response, grantedID))
+		o.lease = int64(varintField(o.Response, leaseIDField))
 		if o.lease == 0 {
 			return false, "a lease without an ID"
 		}
@@ -316,12 +314,12 @@ type template struct {
 	offsets []int // position of each key's digits
 }
 
-// placeholder returns a key that stands for key i of a template, to be found again in the
-// encoded message. The values are random, so they practically never contain it.
-func (b *builder) placeholder(i int) []byte { return b.k.key(int64(900_000 + i)) }
+// placeholder returns a stand-in for a template's i-th key, which is used to locate that key in the
+// encoded message. Values are random, so an accidental match is practically impossible.
+func (b *workloadBuilder) placeholder(i int) []byte { return b.k.key(int64(900_000 + i)) }
 
-// template encodes a request that contains the placeholders of that many keys.
-func (b *builder) template(method rpc.Method, keys int, request proto.Message) template {
+// template encodes a request and records the offset of each placeholder key.
+func (b *workloadBuilder) template(method rpc.Method, keys int, request proto.Message) template {
 	t := template{method: method, digits: b.k.digits, bytes: encode(request)}
 	for i := range keys {
 		t.offsets = append(t.offsets, bytes.Index(t.bytes, b.placeholder(i))+len(b.k.prefix))
@@ -329,8 +327,8 @@ func (b *builder) template(method rpc.Method, keys int, request proto.Message) t
 	return t
 }
 
-// set writes the key number n into a copy of the template. A key that occurs in
-// several fields has an index for each.
+// set overwrites the placeholder at index key with key number n. The message must be a copy of the
+// template.
 func (t *template) set(message []byte, key int, n int64) {
 	putDigits(message[t.offsets[key]:t.offsets[key]+t.digits], n)
 }
@@ -368,8 +366,8 @@ func varintField(message []byte, num protowire.Number) uint64 {
 
 // Field numbers in etcd's responses.
 const (
-	rangeCount   protowire.Number = 4
-	deletedCount protowire.Number = 2
-	txnSucceeded protowire.Number = 2
-	grantedID    protowire.Number = 2
+	rangeCountField   protowire.Number = 4
+	deletedCountField protowire.Number = 2
+	txnSucceededField protowire.Number = 2
+	leaseIDField      protowire.Number = 2
 )

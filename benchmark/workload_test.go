@@ -21,7 +21,7 @@ func TestTemplates(t *testing.T) {
 	if err := proto.Unmarshal(o.Request, &m); err != nil {
 		t.Fatal(err)
 	}
-	first := w.(*singleCall).choose.key(12)
+	first := w.(*singleCall).chooser.key(12)
 	if got := string(m.Compare[0].Key); got != string(k.key(first)) || len(got) != c.KeySize {
 		t.Errorf("compares %q, want %q", got, k.key(first))
 	}
@@ -47,11 +47,11 @@ func TestField(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := varintField(m, rangeCount); got != uint64(count) {
+		if got := varintField(m, rangeCountField); got != uint64(count) {
 			t.Errorf("count %d, want %d", got, count)
 		}
 		for i := range m { // cut off anywhere, it must not panic
-			varintField(m[:i], rangeCount)
+			varintField(m[:i], rangeCountField)
 		}
 	}
 }

@@ -12,7 +12,7 @@ func collectAlarms(s *sink, view *fleet.View) {
 	v := &view.Verdict
 	for i := range v.Members {
 		for alarm, on := range v.Members[i].Alarms {
-			s.add(alarmActive, bit(on), v.Members[i].Label, alarm)
+			s.add(alarmActive, boolToFloat(on), v.Members[i].Label, alarm)
 		}
 	}
 	for _, a := range v.StrayAlarms {

@@ -11,12 +11,12 @@ var (
 			"Like all backup metrics, absent if no location is configured.", "cluster")
 	snapshots = gauge("etcd_monitor_snapshots",
 		"Number of backups of the cluster.", "cluster")
-	snapshotLast = gauge("etcd_monitor_snapshot_last_success_timestamp_seconds",
+	snapshotLastSuccess = gauge("etcd_monitor_snapshot_last_success_timestamp_seconds",
 		"When the newest backup was taken, as Unix time. "+
 			"The time comes from the backup's record if available, otherwise from the file's name or timestamp.", "cluster")
 	snapshotSize = gauge("etcd_monitor_snapshot_last_size_bytes",
 		"Size of the newest backup.", "cluster")
-	snapshotsLeftOut = gauge("etcd_monitor_snapshots_left_out",
+	snapshotsIgnored = gauge("etcd_monitor_snapshots_left_out",
 		"Number of files in the backup location that do not count as backups of the cluster. "+
 			"The reason is no_backup, incomplete, not_searched, link, unreadable, other_cluster, other_name or other_history. "+
 			"A reason has a series only if it applies to at least one file.", "cluster", "reason")
@@ -25,36 +25,36 @@ var (
 			"The reason is denied, archived, sealed (encrypted, or packed in an unknown format) or failed; "+
 			"it is record if only the result of the test restore is unknown. "+
 			"A reason has a series only if it applies to at least one file.", "cluster", "reason")
-	snapshotsProven = gauge("etcd_monitor_snapshots_proven",
+	snapshotsRestoreTested = gauge("etcd_monitor_snapshots_proven",
 		"Number of backups that passed a test restore. "+
 			"Absent if the configuration does not require test restores, "+
 			"or if no backup is known to have passed and records cannot be read.", "cluster")
-	snapshotProven = gauge("etcd_monitor_snapshot_last_proven_timestamp_seconds",
+	snapshotLastRestoreTested = gauge("etcd_monitor_snapshot_last_proven_timestamp_seconds",
 		"When the newest backup that passed a test restore was taken, as Unix time.", "cluster")
 )
 
-var backupFamilies = []*family{snapshotsReadable, snapshots, snapshotLast, snapshotSize, snapshotsLeftOut, snapshotsUnread, snapshotsProven, snapshotProven}
+var backupFamilies = []*family{snapshotsReadable, snapshots, snapshotLastSuccess, snapshotSize, snapshotsIgnored, snapshotsUnread, snapshotsRestoreTested, snapshotLastRestoreTested}
 
 func collectBackups(s *sink, view *fleet.View) {
 	b := view.Backups
 	if b == nil {
 		return
 	}
-	s.add(snapshotsReadable, bit(b.OK))
+	s.add(snapshotsReadable, boolToFloat(b.OK))
 	if !b.OK {
 		return
 	}
 	s.add(snapshots, float64(b.Count))
 	if b.Count > 0 {
-		s.add(snapshotLast, unix(b.Last))
+		s.add(snapshotLastSuccess, unixSeconds(b.Last))
 		s.add(snapshotSize, float64(b.Size))
 	}
 
 	for _, g := range backup.Groups(b.LeftOut) {
-		s.add(snapshotsLeftOut, float64(g.Count), string(g.First.Reason))
+		s.add(snapshotsIgnored, float64(g.Count), string(g.First.Reason))
 	}
 	for _, g := range backup.Groups(b.Unread) {
-		if g.First.Reason != backup.NoRecord || b.Proof { // EtcdSnapshotUnproven fires for it
+		if g.First.Reason != backup.NoRecord || b.Proof { // an unreadable record matters only if test restores are required
 			s.add(snapshotsUnread, float64(g.Count), string(g.First.Reason))
 		}
 	}
@@ -62,8 +62,8 @@ func collectBackups(s *sink, view *fleet.View) {
 	if !b.Proof || !b.ProofKnown() {
 		return
 	}
-	s.add(snapshotsProven, float64(b.CountProven))
+	s.add(snapshotsRestoreTested, float64(b.CountProven))
 	if b.CountProven > 0 {
-		s.add(snapshotProven, unix(b.Proven))
+		s.add(snapshotLastRestoreTested, unixSeconds(b.Proven))
 	}
 }

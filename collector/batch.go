@@ -1,23 +1,24 @@
 package collector
 
-// How a scrape gets its round
+// How concurrent scrapes are batched
 //
-// A scrape is never refused because others are running, it shows rounds of requests to etcd that
-// began after it arrived, and a flood of scrapes takes bounded memory even while members hang. One
-// rule keeps all three promises: whoever arrives joins work that has not begun yet, never work that
-// is running.
+// The exporter makes three guarantees. It never rejects a scrape because others are running. A
+// scrape's data comes from requests that were sent to etcd after the scrape arrived. And memory
+// stays bounded under a flood of scrapes, even while members hang. All three follow from one rule:
+// a new scrape joins work that has not started yet, never work in progress.
 //
 //  1. The scrape joins the open batch (this file). A batch closes when it begins, observes the
 //     clusters once, and encodes one response for all its scrapes. So the cost depends on the
 //     number of batches, which awaitTurn limits, and not on the number of scrapes.
-//  2. The batch asks each cluster for its next round (internal/collect/observe/rounds.go). The same rule
-//     applies there, because /probe, the API and the timers want rounds too, and etcd must not
-//     get more requests for that. Only a scrape whose time ends before that round can begin gets
-//     the answers so far of a running one. And if its time is too short to prove a quorum lost, the
-//     quorum is that of a round up to five seconds before (internal/fleet/quorum.go).
+//  2. The batch waits for each cluster's next round of requests (internal/collect/observe/rounds.go).
+//     Rounds are shared in the same way with /probe, the API and the timers, so that these add no
+//     load on etcd. There are two exceptions. If a scrape would time out before the next round can
+//     start, it gets the partial results of the running round. If its timeout is too short to prove
+//     that the quorum is lost, it reuses a quorum result up to five seconds old (internal/fleet/quorum.go).
 //
-// In a large fleet, the batch does not ask all clusters in the same instant (internal/fleet/pace.go).
-// That merges nothing: it keeps the wait for our own CPU out of the members' latency.
+// In a large fleet, a batch staggers its requests to the clusters (internal/fleet/pace.go), so that
+// waiting for the exporter's CPU does not inflate the measured latency. Staggering never merges
+// rounds.
 
 import (
 	"context"
@@ -30,27 +31,27 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 )
 
-// maxBatchInterval is the longest time between the starts of two batches while the first one
-// waits for members. A cluster would not begin its second round any sooner.
+// maxBatchInterval is the longest a batch waits for the previous one, measured from when that batch
+// started. A cluster would not start an overlapping round any sooner.
 const maxBatchInterval = 250 * time.Millisecond
 
 // batcher answers concurrent scrapes in batches. It is safe for concurrent use.
 type batcher struct {
-	source   func(context.Context) []fleet.View
-	encode   func([]fleet.View, expfmt.Format) *exposition
-	encoding chan struct{} // holds a value while a batch encodes, so that one does at a time
+	source     func(context.Context) []fleet.View
+	encode     func([]fleet.View, expfmt.Format) *exposition
+	encodeSlot chan struct{} // semaphore that lets only one batch encode at a time
 
 	mu        sync.Mutex          // guards the fields below
 	open      map[batchKey]*batch // batches that have not begun
 	lastStart time.Time           // when the latest batch began
-	lastDone  <-chan struct{}     // its done; nil before the first batch
+	lastDone  <-chan struct{}     // closed when the latest batch finishes; nil before the first batch
 }
 
 // batchKey is what the scrapes of a batch have in common.
 type batchKey struct {
 	format expfmt.Format
-	// timeoutClass is equal only for timeouts that differ by less than a tenth. A short timeout must
-	// not cut the observation of a long one short, and slightly different ones must not multiply batches.
+	// timeoutClass groups timeouts that are within about 10 % of each other. Scrapes with similar
+	// timeouts can then share a batch, while a short timeout cannot cut a much longer scrape short.
 	timeoutClass int
 }
 
@@ -60,20 +61,20 @@ type batch struct {
 	cancel context.CancelFunc
 
 	// These are guarded by batcher.mu.
-	scrapes  int       // how many are still waiting
-	deadline time.Time // the earliest of their deadlines; fixed once the batch begins
+	scrapes  int       // number of scrapes still waiting
+	deadline time.Time // earliest deadline of any scrape; fixed once the batch begins
 
-	done     chan struct{} // closed when the fields below are final
-	observed time.Time     // when the observation ended, or its deadline if it overran that
-	response *exposition
+	done       chan struct{} // closed when the fields below are final
+	observedAt time.Time     // when the observation ended, capped at the deadline
+	response   *exposition
 }
 
 func newBatcher(source func(context.Context) []fleet.View, encode func([]fleet.View, expfmt.Format) *exposition) *batcher {
-	return &batcher{source: source, encode: encode, encoding: make(chan struct{}, 1), open: map[batchKey]*batch{}}
+	return &batcher{source: source, encode: encode, encodeSlot: make(chan struct{}, 1), open: map[batchKey]*batch{}}
 }
 
-// do returns a finished batch that began after the call and stopped observing by the deadline.
-// It returns nil if ctx ends first.
+// do joins the next batch and waits for it to finish. The batch stops querying etcd by the
+// deadline. If ctx ends first, do returns nil.
 func (b *batcher) do(ctx context.Context, format expfmt.Format, timeout time.Duration, deadline time.Time) *batch {
 	bt := b.join(ctx, format, timeout, deadline)
 	select {
@@ -121,7 +122,8 @@ func (b *batcher) leave(bt *batch) {
 	}
 }
 
-// run takes a batch from its wait to its response. ctx ends when no scrape waits for it any more.
+// run waits for the batch's turn, observes the clusters and encodes the response. The context is
+// cancelled when the last scrape leaves the batch.
 func (b *batcher) run(ctx context.Context, bt *batch, timeout time.Duration) {
 	defer close(bt.done)
 	defer bt.cancel()
@@ -132,18 +134,18 @@ func (b *batcher) run(ctx context.Context, bt *batch, timeout time.Duration) {
 	}
 
 	deadline := b.begin(bt)
-	observing, cancel := context.WithDeadline(ctx, deadline)
-	views := b.source(observing)
+	observeCtx, cancel := context.WithDeadline(ctx, deadline)
+	views := b.source(observeCtx)
 	cancel()
-	bt.observed = time.Now()
-	if bt.observed.After(deadline) {
-		bt.observed = deadline
+	bt.observedAt = time.Now()
+	if bt.observedAt.After(deadline) {
+		bt.observedAt = deadline
 	}
 
 	select {
-	case b.encoding <- struct{}{}:
+	case b.encodeSlot <- struct{}{}:
 		bt.response = b.encode(views, bt.key.format)
-		<-b.encoding
+		<-b.encodeSlot
 	case <-ctx.Done():
 	}
 }
@@ -157,18 +159,20 @@ func (b *batcher) awaitTurn(ctx context.Context, timeout time.Duration) {
 		return
 	}
 
-	// While members hang, batches overlap, but at most forty with the same key begin within a timeout of up to 10 s.
+	// Wait briefly for the previous batch. If members hang, batches overlap, and this delay limits
+	// their number: about forty per key for timeouts of up to 10 s.
 	select {
 	case <-lastDone:
 	case <-time.After(time.Until(lastStart.Add(min(timeout/40, maxBatchInterval)))):
 	case <-ctx.Done():
 	}
 
-	// While the CPU is short, batches queue up to encode. Waiting behind them makes this one larger
-	// instead of the queue longer, but most of its time must remain for the members.
+	// Under CPU pressure, batches queue up to encode. Wait for that queue, so that new scrapes join
+	// this batch instead of creating more. Limit the wait to leave most of the timeout for querying
+	// etcd.
 	select {
-	case b.encoding <- struct{}{}:
-		<-b.encoding
+	case b.encodeSlot <- struct{}{}:
+		<-b.encodeSlot
 	case <-time.After(timeout / 4):
 	case <-ctx.Done():
 	}

@@ -38,7 +38,7 @@ func newTimedBatches(observing, encoding time.Duration) *timedBatches {
 	}, func(views []fleet.View, _ expfmt.Format) *exposition {
 		defer b.running.Add(-1)
 		<-time.After(encoding)
-		return &exposition{end: views[0].Verdict.Start.AppendFormat(nil, time.RFC3339Nano)}
+		return &exposition{eofMarker: views[0].Verdict.Start.AppendFormat(nil, time.RFC3339Nano)}
 	})
 	return b
 }
@@ -48,7 +48,7 @@ func (b *timedBatches) scrape(t *testing.T, timeout time.Duration) time.Duration
 	t.Helper()
 	arrived := time.Now()
 	bt := b.do(t.Context(), expfmt.FmtText, timeout, arrived.Add(timeout))
-	if start, err := time.Parse(time.RFC3339Nano, string(bt.response.end)); err != nil || start.Before(arrived) {
+	if start, err := time.Parse(time.RFC3339Nano, string(bt.response.eofMarker)); err != nil || start.Before(arrived) {
 		t.Errorf("the scrape of %v got the round of %v (%v)", arrived, start, err)
 	}
 	return time.Since(arrived)

@@ -25,7 +25,7 @@ func BenchmarkScrape(b *testing.B) {
 	}
 	views := manyViews()
 	series := 0
-	for _, f := range e.clusters(views) {
+	for _, f := range e.gatherClusters(views) {
 		series += len(f.GetMetric())
 	}
 	run := func(name string, scrape func()) {
@@ -39,8 +39,8 @@ func BenchmarkScrape(b *testing.B) {
 			b.ReportMetric(float64(series), "series")
 		})
 	}
-	run("families", func() { e.clusters(views) })
-	run("families and text", func() { expositionOf(b, expfmt.FmtText, e.clusters(views)).copyTo(io.Discard) })
+	run("families", func() { e.gatherClusters(views) })
+	run("families and text", func() { expositionOf(b, expfmt.FmtText, e.gatherClusters(views)).copyTo(io.Discard) })
 }
 
 // BenchmarkHandler measures a whole scrape of 102 members as a client sees it,

@@ -17,7 +17,7 @@ var certificateFamilies = []*family{certificateNotAfter}
 
 func collectCertificates(s *sink, view *fleet.View) {
 	for _, c := range view.Certificates {
-		s.add(certificateNotAfter, unix(c.NotAfter),
+		s.add(certificateNotAfter, unixSeconds(c.NotAfter),
 			cluster.SafeEndpoint(c.Endpoint), c.File, c.Kind, c.Subject)
 	}
 }

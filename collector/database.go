@@ -19,11 +19,11 @@ var (
 	dbInUseGrowth = gauge("etcd_monitor_member_db_in_use_growth_bytes_per_second",
 		"Growth rate of the in-use part of the database, calculated in the same way as for the file. "+
 			"With regular compactions, growth is measured from one compaction to the next.", "cluster", "member")
-	dbToQuota = gauge("etcd_monitor_member_db_seconds_to_quota",
+	dbSecondsToQuota = gauge("etcd_monitor_member_db_seconds_to_quota",
 		"Time until the database file reaches its quota at the current growth rate; +Inf if it is not growing, 0 if it has reached the quota.", "cluster", "member")
 )
 
-var databaseFamilies = []*family{dbSize, dbInUse, dbQuota, dbGrowth, dbInUseGrowth, dbToQuota}
+var databaseFamilies = []*family{dbSize, dbInUse, dbQuota, dbGrowth, dbInUseGrowth, dbSecondsToQuota}
 
 func collectDatabase(s *sink, view *fleet.View) {
 	for i := range view.Verdict.Members {
@@ -31,10 +31,10 @@ func collectDatabase(s *sink, view *fleet.View) {
 		if m.Status == nil {
 			continue
 		}
-		number(s, dbSize, m.Status.DBSize, m.Label)
-		number(s, dbInUse, m.Status.DBInUse, m.Label)
-		quota, known := view.Quotas[m.ID]
-		if known {
+		addOptionalNumber(s, dbSize, m.Status.DBSize, m.Label)
+		addOptionalNumber(s, dbInUse, m.Status.DBInUse, m.Label)
+		quota, quotaKnown := view.Quotas[m.ID]
+		if quotaKnown {
 			s.add(dbQuota, quota.Bytes, m.Label, quota.Source)
 		}
 		growth, ok := view.Growth[m.ID]
@@ -43,8 +43,8 @@ func collectDatabase(s *sink, view *fleet.View) {
 		}
 		s.add(dbGrowth, growth.Size, m.Label)
 		s.add(dbInUseGrowth, growth.InUse, m.Label)
-		if size, sized := m.Status.DBSize.Get(); known && sized {
-			s.add(dbToQuota, cluster.SecondsToQuota(size, quota.Bytes, growth), m.Label)
+		if size, sizeKnown := m.Status.DBSize.Get(); quotaKnown && sizeKnown {
+			s.add(dbSecondsToQuota, cluster.SecondsToQuota(size, quota.Bytes, growth), m.Label)
 		}
 	}
 }

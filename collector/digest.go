@@ -9,8 +9,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 )
 
-// digestFamilies are the metrics of the digest. Their names follow the names in
-// cluster.Digest.
+// digestFamilies are the metrics re-exported from each member's /metrics endpoint. Their names
+// match those in cluster.Digest.
 var digestFamilies = []*family{
 	histogram("etcd_monitor_member_wal_fsync_duration_seconds",
 		"Latency of the member's write-ahead log syncs. Raft waits for them.", "cluster", "member"),
@@ -104,8 +104,8 @@ func collectDigest(s *sink, view *fleet.View) {
 			continue
 		}
 
-		s.add(digestTime, unix(d.At), d.Member)
-		s.add(digestTruncated, bit(d.Truncated), d.Member)
+		s.add(digestTime, unixSeconds(d.At), d.Member)
+		s.add(digestTruncated, boolToFloat(d.Truncated), d.Member)
 		for _, v := range d.Values {
 			if f := digestByName[v.Name]; f != nil {
 				s.add(f, v.Value, append([]string{d.Member}, v.Labels...)...)

@@ -1,10 +1,9 @@
 // Package collector is the exporter: it turns what is known about the clusters
 // into metric families.
 //
-// The collectors are rows of one table (see table.go). Each has its metrics and a
-// function that reads a fleet.View. Collectors neither evaluate anything nor send
-// requests: everything in a scrape was observed in one round and evaluated in
-// package cluster. Values that are not known have no series.
+// The collectors are listed in table.go. Each declares its metrics and has a function that reads a
+// fleet.View. Collectors send no requests and make no decisions: all data in a scrape was gathered
+// in one round and evaluated by package cluster. Unknown values have no series.
 //
 // Families are built directly instead of through prometheus.Collector, because names and
 // labels are fixed and all values come from one snapshot. Tests find invalid names and

@@ -44,12 +44,12 @@ func document() string {
 	b.WriteString(preface)
 	b.WriteString("## Collectors\n\n")
 	rows := [][]string{{"Collector", "Default", "Metrics"}}
-	for _, r := range table {
+	for _, r := range collectorTable {
 		rows = append(rows, []string{"[" + r.name + "](#" + r.name + ")", defaultOf(r), r.help})
 	}
 	writeTable(&b, rows)
 	b.WriteString("Enable or disable a collector with `--[no-]collector.<name>`.\n\n")
-	for _, r := range table {
+	for _, r := range collectorTable {
 		fmt.Fprintf(&b, "### %s\n\n", r.name)
 		if r.name == "digest" {
 			b.WriteString("The digest is a selection of the metrics that each etcd member serves at its own `/metrics`. The exporter reads them once per metrics interval (10 seconds by default) and serves them under the names below. Disks, requests and watchers can therefore be monitored even if Prometheus does not scrape the members.\n\n")
@@ -73,7 +73,7 @@ func document() string {
 	return strings.TrimSuffix(b.String(), "\n")
 }
 
-func defaultOf(r row) string {
+func defaultOf(r collectorSpec) string {
 	switch {
 	case r.alwaysOn:
 		return "always on"
@@ -146,7 +146,7 @@ func labelTables() []labelTable {
 			{"NOSPACE", "The database has reached its quota. Writes are rejected until space is freed and the alarm is disarmed."},
 			{"CORRUPT", "The member's data differs from the other members' data. Writes are rejected."},
 		}},
-		{"field: invalid values from etcd", "Description", "field", []*family{answersRejected}, nil},
+		{"field: invalid values from etcd", "Description", "field", []*family{responsesRejected}, nil},
 		{"kind: certificates", "Description", "kind", []*family{certificateNotAfter}, [][2]string{
 			{"server", "The certificate that the endpoint presented."},
 			{"server_chain", "The other certificates that the endpoint presented, up to its CA."},

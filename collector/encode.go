@@ -1,14 +1,17 @@
 package collector
 
-// This file does the work of expfmt for the text formats. With expfmt, also cluster by cluster, a
-// whole scrape of 1,002 simulated members takes 15 % more CPU time (0.86 s instead of 0.74 s; 23 %
-// on a busier machine), and the exporter 15 % more memory. For three real members it takes 4 % more
-// (9.3 ms instead of 8.9 ms). TestEncoder checks that both write the same.
+// This file is a faster replacement for expfmt's text encoders. TestEncoder checks that the output
+// is identical.
 //
-// The figures are means of the process's CPU time, on two cores of a Xeon at 2 GHz that had other
-// work. Both programs monitored the same members, and were scraped in turn for OpenMetrics with
-// gzip: 24 times for the fleet, with --metrics-interval=60s so that little else counts, and 800
-// times for the three.
+// With expfmt, a scrape of 1,002 simulated members takes 15 % more CPU time (0.86 s instead of
+// 0.74 s; 23 % more on a busier machine) and the exporter uses 15 % more memory, even when encoding
+// one cluster at a time. With three real members, it takes 4 % more CPU time (9.3 ms instead of
+// 8.9 ms).
+//
+// These figures are mean process CPU times on two shared cores of a 2 GHz Xeon. Both builds
+// monitored the same members and were scraped alternately, using OpenMetrics and gzip. The large
+// fleet was scraped 24 times, with --metrics-interval=60s to minimise background work. The three
+// members were scraped 800 times.
 
 import (
 	"bytes"
@@ -22,9 +25,9 @@ import (
 
 // textFormat reports whether a format is one of the two text formats that
 // Prometheus reads, and whether it is OpenMetrics.
-func textFormat(format expfmt.Format) (text, open bool) {
-	open = format.FormatType() == expfmt.TypeOpenMetrics && !strings.HasPrefix(format.Version(), "2")
-	return open || format.FormatType() == expfmt.TypeTextPlain, open
+func textFormat(format expfmt.Format) (text, openMetrics bool) {
+	openMetrics = format.FormatType() == expfmt.TypeOpenMetrics && !strings.HasPrefix(format.Version(), "2")
+	return openMetrics || format.FormatType() == expfmt.TypeTextPlain, openMetrics
 }
 
 var (
@@ -32,14 +35,14 @@ var (
 	valueEscaper = strings.NewReplacer(`\`, `\\`, "\n", `\n`, `"`, `\"`)
 )
 
-// head returns the lines before the series of a family.
-func (f *family) head(open bool) []byte {
+// header returns the family's HELP and TYPE lines.
+func (f *family) header(openMetrics bool) []byte {
 	name, kind, help := f.name, strings.ToLower(f.kind.String()), helpEscaper
-	if open {
+	if openMetrics {
 		help = valueEscaper
 		if f.kind == dto.MetricType_COUNTER {
-			var total bool
-			if name, total = strings.CutSuffix(name, "_total"); !total {
+			var hasTotalSuffix bool
+			if name, hasTotalSuffix = strings.CutSuffix(name, "_total"); !hasTotalSuffix {
 				kind = "unknown"
 			}
 		}
@@ -47,33 +50,32 @@ func (f *family) head(open bool) []byte {
 	return []byte("# HELP " + name + " " + help.Replace(f.help) + "\n# TYPE " + name + " " + kind + "\n")
 }
 
-// encoder writes the series of a sink as packed text. Unpacked, those are the
-// same bytes as expfmt writes. It is faster because a thousand members have 160 000
-// lines, and most lines of a histogram differ in only two numbers. The series
-// have at least one label, names that need no quotes, and neither timestamps nor
-// exemplars.
+// encoder writes series in a compact form, which unpack expands to the same bytes that expfmt would
+// write. This is faster because most lines of a histogram differ in only two numbers, and a
+// thousand members produce 160,000 lines.
+//
+// Each series must have at least one label. Quoted names, timestamps and exemplars are not supported.
 type encoder struct {
-	open bool // OpenMetrics
-	buf  []byte
+	openMetrics bool // false for the classic text format
+	buf         []byte
 }
 
-// Marks in packed text. Neither of these bytes occurs in UTF-8.
+// These bytes are markers in packed text. Neither occurs in valid UTF-8.
 const (
-	labelsHere   = 0xFE // the labels of the current series
-	labelsFollow = 0xFD // this line holds the labels of the next series
+	labelsPlaceholder = 0xFE // replaced by the labels of the current series
+	labelsLineMarker  = 0xFD // this line holds the labels of the next series
 )
 
-// unpack appends the text of packed series to dst. Every line of a series repeats
-// its name and labels; packed text has the name nowhere and the labels once, which
-// is less than half the size.
+// unpack expands packed series and appends the text to dst. Packed text omits the metric name and
+// stores each series' labels only once, which more than halves its size.
 func unpack(dst, packed []byte, name string) []byte {
 	var labels []byte
 	for line := range bytes.Lines(packed) {
-		if line[0] == labelsFollow {
+		if line[0] == labelsLineMarker {
 			labels = line[1 : len(line)-1]
 			continue
 		}
-		suffix, rest, _ := bytes.Cut(line, []byte{labelsHere})
+		suffix, rest, _ := bytes.Cut(line, []byte{labelsPlaceholder})
 		dst = append(append(append(append(dst, name...), suffix...), labels...), rest...)
 	}
 	return dst
@@ -88,7 +90,7 @@ func (e *encoder) series(m *dto.Metric) {
 		e.sample("", m.Counter.GetValue())
 	case m.Summary != nil:
 		for _, q := range m.Summary.Quantile {
-			e.lineWith("", "quantile", q.GetQuantile())
+			e.lineWithLabel("", "quantile", q.GetQuantile())
 			e.float(q.GetValue())
 			e.buf = append(e.buf, '\n')
 		}
@@ -104,12 +106,12 @@ func (e *encoder) series(m *dto.Metric) {
 	}
 }
 
-// labels writes the line with the labels of a series, with the opening brace only.
+// labels writes a series' label line. It omits the closing brace, so that le or quantile can be appended.
 func (e *encoder) labels(pairs []*dto.LabelPair) {
-	e.buf = append(e.buf, labelsFollow)
-	before := byte('{')
+	e.buf = append(e.buf, labelsLineMarker)
+	separator := byte('{')
 	for _, l := range pairs {
-		e.buf = append(append(e.buf, before), l.GetName()...)
+		e.buf = append(append(e.buf, separator), l.GetName()...)
 		e.buf = append(e.buf, `="`...)
 		if v := l.GetValue(); strings.ContainsAny(v, "\\\n\"") {
 			e.buf = append(e.buf, valueEscaper.Replace(v)...)
@@ -117,19 +119,20 @@ func (e *encoder) labels(pairs []*dto.LabelPair) {
 			e.buf = append(e.buf, v...)
 		}
 		e.buf = append(e.buf, '"')
-		before = ','
+		separator = ','
 	}
 	e.buf = append(e.buf, '\n')
 }
 
-// line writes a line up to its value. suffix follows the name of the family.
+// line writes the part of a sample line that precedes the value. The suffix, such as "_sum",
+// extends the metric name.
 func (e *encoder) line(suffix string) {
-	e.buf = append(append(e.buf, suffix...), labelsHere, '}', ' ')
+	e.buf = append(append(e.buf, suffix...), labelsPlaceholder, '}', ' ')
 }
 
-// lineWith is line with an additional label.
-func (e *encoder) lineWith(suffix, label string, value float64) {
-	e.buf = append(append(e.buf, suffix...), labelsHere, ',')
+// lineWithLabel is line with an additional label.
+func (e *encoder) lineWithLabel(suffix, label string, value float64) {
+	e.buf = append(append(e.buf, suffix...), labelsPlaceholder, ',')
 	e.buf = append(append(e.buf, label...), `="`...)
 	e.float(value)
 	e.buf = append(e.buf, `"} `...)
@@ -142,19 +145,19 @@ func (e *encoder) sample(suffix string, v float64) {
 }
 
 func (e *encoder) bucket(upper float64, n uint64) {
-	e.lineWith("_bucket", "le", upper)
-	e.whole(n)
+	e.lineWithLabel("_bucket", "le", upper)
+	e.integer(n)
 }
 
 func (e *encoder) count(n uint64) {
 	e.line("_count")
-	e.whole(n)
+	e.integer(n)
 }
 
-// whole ends a line with an integer. The older text format writes it like any
+// integer ends a line with an integer. The older text format writes it like any
 // other number.
-func (e *encoder) whole(n uint64) {
-	if e.open {
+func (e *encoder) integer(n uint64) {
+	if e.openMetrics {
 		e.buf = strconv.AppendUint(e.buf, n, 10)
 	} else {
 		e.float(float64(n))
@@ -165,12 +168,12 @@ func (e *encoder) whole(n uint64) {
 // float writes the shortest form of a number. OpenMetrics requires a decimal
 // point in whole numbers.
 func (e *encoder) float(v float64) {
-	const plain = 1e6 // larger numbers have an exponent
+	const exponentThreshold = 1e6 // larger numbers have an exponent
 	switch {
 	case math.IsInf(v, 1):
 		e.buf = append(e.buf, "+Inf"...)
 		return
-	case v >= 0 && v < plain && v == math.Trunc(v):
+	case v >= 0 && v < exponentThreshold && v == math.Trunc(v):
 		e.buf = strconv.AppendUint(e.buf, uint64(v), 10)
 	default:
 		start := len(e.buf)
@@ -179,7 +182,7 @@ func (e *encoder) float(v float64) {
 			return
 		}
 	}
-	if e.open {
+	if e.openMetrics {
 		e.buf = append(e.buf, ".0"...)
 	}
 }

@@ -17,7 +17,7 @@ import (
 // in each format for which it is used.
 func TestEncoder(t *testing.T) {
 	s := newSink()
-	s.cluster = identify(promql.Site{}, "a \"quoted\\\n\" cluster", nil)
+	s.cluster = newClusterLabels(promql.Site{}, "a \"quoted\\\n\" cluster", nil)
 	f := gauge("x", "Help of \"many\" \\ signs,\nand lines.", "cluster", "member")
 	for i, v := range []float64{
 		0, math.Copysign(0, -1), 1, -1, 2, -7, 0.1, 1e-7, 999999, 1e6, 1234567, 1e21, 1e300, 1.5e6, math.Inf(1), math.Inf(-1), math.MaxUint64, math.SmallestNonzeroFloat64,
@@ -25,7 +25,7 @@ func TestEncoder(t *testing.T) {
 		s.add(f, v, string(rune('a'+i)))
 	}
 	s.add(counter("without", "", "cluster"), 3)
-	numbers := s.gathered()
+	numbers := s.sortedFamilies()
 	for _, format := range []expfmt.Format{expfmt.FmtText, expfmt.FmtOpenMetrics_0_0_1, expfmt.FmtOpenMetrics_1_0_0} {
 		if ours, _ := textFormat(format); !ours {
 			t.Fatalf("%s is left to expfmt, so there is nothing to compare", format)
@@ -61,19 +61,19 @@ func TestEncoder(t *testing.T) {
 func expositionOf(t testing.TB, format expfmt.Format, families []*dto.MetricFamily) *exposition {
 	t.Helper()
 	log := slog.New(slog.NewTextHandler(t.Output(), nil))
-	x := new(Exporter).expose(nil, false, format, log) // has only the end
+	x := new(Exporter).buildExposition(nil, false, format, log) // has only the end
 	text, open := textFormat(format)
 	for i, mf := range families {
 		if !text || (parsed{Metric: mf.Metric[0]}).label("cluster") == "" {
-			x.families = append(x.families, encoded(families[i:i+1], format, log)...)
+			x.families = append(x.families, encodeFamilies(families[i:i+1], format, log)...)
 			continue
 		}
-		e := &encoder{open: open}
+		e := &encoder{openMetrics: open}
 		for _, m := range mf.Metric {
 			e.series(m)
 		}
 		f := family{name: mf.GetName(), help: mf.GetHelp(), kind: mf.GetType()}
-		x.families = append(x.families, written{f.name, f.head(open), [][]byte{e.buf}})
+		x.families = append(x.families, encodedFamily{f.name, f.header(open), [][]byte{e.buf}})
 	}
 	return x
 }

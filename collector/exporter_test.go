@@ -56,10 +56,10 @@ func TestAPanicCostsOneCollector(t *testing.T) {
 	e := sc.exporter(t)
 	e.log = slog.New(slog.NewTextHandler(&log, nil))
 	half := gauge("etcd_monitor_half", "Metric of a collector that fails halfway.", "cluster", "member")
-	e.rows = append([]row{{name: "faulty", families: []*family{half}, collect: func(s *sink, v *fleet.View) {
+	e.collectors = append([]collectorSpec{{name: "faulty", families: []*family{half}, collect: func(s *sink, v *fleet.View) {
 		s.add(half, 1, v.Verdict.Members[0].Label)
 		s.add(half, 1, v.Verdict.Members[99].Label)
-	}}}, e.rows...)
+	}}}, e.collectors...)
 	families, err := e.Gather(sc.views)
 	if err != nil {
 		t.Fatal(err)
@@ -84,7 +84,7 @@ func TestAPanicCostsOneCollector(t *testing.T) {
 		t.Errorf("%d series, want %d: all, one of the faulty collector, its success and duration", got, want)
 	}
 	for _, m := range series {
-		if m.name == collectorSuccess.name && m.GetGauge().GetValue() != bit(m.label("collector") != "faulty") {
+		if m.name == collectorSuccess.name && m.GetGauge().GetValue() != boolToFloat(m.label("collector") != "faulty") {
 			t.Errorf("success of %s is %v", m.label("collector"), m.GetGauge().GetValue())
 		}
 	}
@@ -99,7 +99,7 @@ func TestEachCollectorCanBeSwitchedOff(t *testing.T) {
 	for _, m := range seriesOf(t, sc.scrape(t)) {
 		whole[m.name] = true
 	}
-	for _, r := range table {
+	for _, r := range collectorTable {
 		if r.alwaysOn {
 			continue
 		}
@@ -145,12 +145,12 @@ func TestDefaultCollectors(t *testing.T) {
 			t.Errorf("%s has no help", i.Name)
 		}
 	}
-	rows, err := enabled(nil)
+	rows, err := enabledCollectors(nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(rows) != len(table)-1 {
-		t.Errorf("%d of %d collectors are on by default, want all but one", len(rows), len(table))
+	if len(rows) != len(collectorTable)-1 {
+		t.Errorf("%d of %d collectors are on by default, want all but one", len(rows), len(collectorTable))
 	}
 }
 

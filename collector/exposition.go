@@ -20,26 +20,25 @@ import (
 // exposition is the response to one or more scrapes. It is encoded once, and
 // compressed once for each compression that a scrape asks for.
 type exposition struct {
-	families []written // ordered by name
-	end      []byte    // end marker of OpenMetrics
+	families  []encodedFamily // ordered by name
+	eofMarker []byte          // end marker of OpenMetrics
 
 	mu    sync.Mutex        // guards texts, and is held while compressing
-	texts map[string][]byte // by compression
+	texts map[string][]byte // response bodies by content encoding
 }
 
-// written is an encoded family.
-type written struct {
+// encodedFamily is a metric family in its wire format.
+type encodedFamily struct {
 	name   string
-	plain  []byte   // all of it, or the lines before packed
+	plain  []byte   // the whole family, or only its header if packed is set
 	packed [][]byte // its series, with one part per cluster; see unpack
 }
 
-// expose encodes the views, and the metrics about the exporter itself if own is
-// set.
-func (e *Exporter) expose(views []fleet.View, own bool, format expfmt.Format, log *slog.Logger) *exposition {
+// buildExposition encodes the views. If includeSelf is true, it adds the exporter's own metrics.
+func (e *Exporter) buildExposition(views []fleet.View, includeSelf bool, format expfmt.Format, log *slog.Logger) *exposition {
 	var self []*dto.MetricFamily
 	var wg sync.WaitGroup
-	if own {
+	if includeSelf {
 		wg.Go(func() { // reading process metrics takes a while
 			var err error
 			if self, err = e.gatherSelf(views); err != nil {
@@ -49,17 +48,17 @@ func (e *Exporter) expose(views []fleet.View, own bool, format expfmt.Format, lo
 	}
 
 	x := &exposition{}
-	if text, open := textFormat(format); text {
-		x.families = e.write(views, open)
+	if text, openMetrics := textFormat(format); text {
+		x.families = e.encodeText(views, openMetrics)
 	} else {
-		x.families = encoded(e.clusters(views), format, log)
+		x.families = encodeFamilies(e.gatherClusters(views), format, log)
 	}
 	wg.Wait()
 	if format.FormatType() == expfmt.TypeOpenMetrics {
-		untypeClashes(self)
+		untypeClashingCounters(self)
 	}
-	x.families = append(x.families, encoded(self, format, log)...)
-	slices.SortFunc(x.families, func(a, b written) int { return cmp.Compare(a.name, b.name) })
+	x.families = append(x.families, encodeFamilies(self, format, log)...)
+	slices.SortFunc(x.families, func(a, b encodedFamily) int { return cmp.Compare(a.name, b.name) })
 
 	var end bytes.Buffer
 	if c, ok := expfmt.NewEncoder(&end, format).(expfmt.Closer); ok {
@@ -67,17 +66,17 @@ func (e *Exporter) expose(views []fleet.View, own bool, format expfmt.Format, lo
 			log.Error("exposition cannot be encoded", "err", err)
 		}
 	}
-	x.end = end.Bytes()
+	x.eofMarker = end.Bytes()
 	return x
 }
 
-// untypeClashes removes the type of each counter whose name without _total is that of another family,
-// such as go_memstats_alloc_bytes_total. OpenMetrics would declare both under one name, and strict
-// parsers then reject the whole response. The series keep their names.
-func untypeClashes(families []*dto.MetricFamily) {
+// untypeClashingCounters marks a counter X_total as untyped if there is also a family named X, as
+// with go_memstats_alloc_bytes. OpenMetrics would otherwise declare X twice, and strict parsers
+// would reject the whole response. Series names do not change.
+func untypeClashingCounters(families []*dto.MetricFamily) {
 	for _, f := range families {
-		name, total := strings.CutSuffix(f.GetName(), "_total")
-		clashes := total && slices.ContainsFunc(families, func(other *dto.MetricFamily) bool { return other.GetName() == name })
+		name, hasTotalSuffix := strings.CutSuffix(f.GetName(), "_total")
+		clashes := hasTotalSuffix && slices.ContainsFunc(families, func(other *dto.MetricFamily) bool { return other.GetName() == name })
 		if !clashes || f.GetType() != dto.MetricType_COUNTER {
 			continue
 		}
@@ -89,17 +88,17 @@ func untypeClashes(families []*dto.MetricFamily) {
 	}
 }
 
-// encoded encodes whole families. If one fails, the others are not affected.
-func encoded(families []*dto.MetricFamily, format expfmt.Format, log *slog.Logger) []written {
+// encodeFamilies encodes whole families. If one fails, the others are not affected.
+func encodeFamilies(families []*dto.MetricFamily, format expfmt.Format, log *slog.Logger) []encodedFamily {
 	var buf bytes.Buffer
 	enc := expfmt.NewEncoder(&buf, format)
-	out := make([]written, 0, len(families))
-	ends := make([]int, 0, len(families)) // the buffer may still move
+	out := make([]encodedFamily, 0, len(families))
+	ends := make([]int, 0, len(families)) // store offsets, because the buffer may be reallocated
 	for _, f := range families {
 		if err := enc.Encode(f); err != nil {
 			log.Error("metric cannot be encoded", "metric", f.GetName(), "err", err)
 		}
-		out, ends = append(out, written{name: f.GetName()}), append(ends, buf.Len())
+		out, ends = append(out, encodedFamily{name: f.GetName()}), append(ends, buf.Len())
 	}
 	start := 0
 	for i, end := range ends {
@@ -109,78 +108,77 @@ func encoded(families []*dto.MetricFamily, format expfmt.Format, log *slog.Logge
 	return out
 }
 
-// write returns the same text as encoded(e.clusters(views)), but processes one
-// cluster at a time on each core. For a thousand members, all series together would
-// need three times the memory of their text; those of one cluster need hardly any.
-func (e *Exporter) write(views []fleet.View, open bool) []written {
+// encodeText encodes the views in a text format. Its output is equivalent to that of gatherClusters
+// followed by encodeFamilies, but each core processes one cluster at a time. This avoids holding
+// all series in memory, where they would take three times as much space as their text.
+func (e *Exporter) encodeText(views []fleet.View, openMetrics bool) []encodedFamily {
 	ordered := make([]*fleet.View, len(views))
 	for i := range views {
 		ordered[i] = &views[i]
 	}
 	slices.SortFunc(ordered, func(a, b *fleet.View) int {
-		return cmp.Compare(valid(a.Verdict.Cluster), valid(b.Verdict.Cluster))
+		return cmp.Compare(toValidUTF8(a.Verdict.Cluster), toValidUTF8(b.Verdict.Cluster))
 	})
 
-	info := infoOf(views, e.site.Keep)
-	chunks := slices.Collect(slices.Chunk(ordered, max(minChunk, len(ordered)/runtime.GOMAXPROCS(0)+1)))
+	info := clusterInfoFamily(views, e.site.Keep)
+	chunks := slices.Collect(slices.Chunk(ordered, max(minChunkSize, len(ordered)/runtime.GOMAXPROCS(0)+1)))
 	texts := make([]map[*family][][]byte, len(chunks))
 	var wg sync.WaitGroup
 	for i, chunk := range chunks {
-		wg.Go(func() { texts[i] = e.writeChunk(chunk, info, open) })
+		wg.Go(func() { texts[i] = e.encodeChunk(chunk, info, openMetrics) })
 	}
 	wg.Wait()
 
-	whole := map[*family][][]byte{}
+	merged := map[*family][][]byte{}
 	for _, chunk := range texts {
 		for f, text := range chunk {
-			whole[f] = append(whole[f], text...)
+			merged[f] = append(merged[f], text...)
 		}
 	}
 
-	out := make([]written, 0, len(whole))
-	for f, text := range whole {
-		out = append(out, written{f.name, f.head(open), text})
+	out := make([]encodedFamily, 0, len(merged))
+	for f, text := range merged {
+		out = append(out, encodedFamily{f.name, f.header(openMetrics), text})
 	}
 	return out
 }
 
-// minChunk is the number of clusters for which a goroutine is worth it.
-const minChunk = 10
+// minChunkSize is the minimum number of clusters that justifies a separate goroutine.
+const minChunkSize = 10
 
-// writeChunk returns the series of some clusters as packed text, without the lines
-// before them.
-func (e *Exporter) writeChunk(views []*fleet.View, info *family, open bool) map[*family][][]byte {
-	s, enc := newSink(), &encoder{open: open}
+// encodeChunk returns the series of the given clusters as packed text, without HELP and TYPE lines.
+func (e *Exporter) encodeChunk(views []*fleet.View, info *family, openMetrics bool) map[*family][][]byte {
+	s, enc := newSink(), &encoder{openMetrics: openMetrics}
 	s.info = info
 	texts := map[*family][][]byte{}
 	for _, v := range views {
-		e.cluster(s, v)
-		last := e.clusterText.Load() // the next one will be about as long
+		e.collectCluster(s, v)
+		last := e.lastClusterSize.Load() // assume that this cluster is about as large as the previous one
 		enc.buf = make([]byte, 0, last+last/16)
 		for f, mf := range s.families {
 			if len(mf.Metric) == 0 {
 				continue
 			}
-			order(mf)
+			sortAndDeduplicate(mf)
 			start := len(enc.buf)
 			for _, m := range mf.Metric {
 				enc.series(m)
 			}
 			texts[f] = append(texts[f], enc.buf[start:])
 		}
-		e.clusterText.Store(int64(len(enc.buf)))
+		e.lastClusterSize.Store(int64(len(enc.buf)))
 		s.reset()
 	}
 	return texts
 }
 
-// only returns the exposition limited to the families with these names. Without
+// filter returns the exposition limited to the families with these names. Without
 // names, it returns x.
-func (x *exposition) only(names []string) *exposition {
+func (x *exposition) filter(names []string) *exposition {
 	if len(names) == 0 {
 		return x
 	}
-	kept := &exposition{end: x.end}
+	kept := &exposition{eofMarker: x.eofMarker}
 	for _, f := range x.families {
 		if slices.Contains(names, f.name) {
 			kept.families = append(kept.families, f)
@@ -189,18 +187,18 @@ func (x *exposition) only(names []string) *exposition {
 	return kept
 }
 
-// text returns the exposition with that compression, "" for none. Callers share
-// the result and must not change it.
-func (x *exposition) text(coding string, compress func(io.Writer) io.WriteCloser) ([]byte, error) {
+// text returns the response body in the given content encoding; "" means uncompressed. The result
+// is shared and must not be modified.
+func (x *exposition) text(encoding string, compress func(io.Writer) io.WriteCloser) ([]byte, error) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	if text, ok := x.texts[coding]; ok {
+	if text, ok := x.texts[encoding]; ok {
 		return text, nil
 	}
 
 	var buf bytes.Buffer
-	if coding == "" {
-		var size length
+	if encoding == "" {
+		var size byteCounter
 		x.copyTo(&size)
 		buf.Grow(int(size))
 		x.copyTo(&buf)
@@ -215,11 +213,12 @@ func (x *exposition) text(coding string, compress func(io.Writer) io.WriteCloser
 	if x.texts == nil {
 		x.texts = map[string][]byte{}
 	}
-	x.texts[coding] = buf.Bytes()
+	x.texts[encoding] = buf.Bytes()
 	return buf.Bytes(), nil
 }
 
-// copyTo writes to memory. Close reports any errors.
+// copyTo writes the exposition to w. It ignores write errors, because w is either in memory or a
+// compressor that reports them on Close.
 func (x *exposition) copyTo(w io.Writer) {
 	var buf []byte
 	for _, f := range x.families {
@@ -229,13 +228,13 @@ func (x *exposition) copyTo(w io.Writer) {
 			_, _ = w.Write(buf)
 		}
 	}
-	_, _ = w.Write(x.end)
+	_, _ = w.Write(x.eofMarker)
 }
 
-// length counts what is written to it.
-type length int
+// byteCounter is a writer that only counts bytes.
+type byteCounter int
 
-func (n *length) Write(b []byte) (int, error) {
-	*n += length(len(b))
+func (n *byteCounter) Write(b []byte) (int, error) {
+	*n += byteCounter(len(b))
 	return len(b), nil
 }

@@ -76,7 +76,7 @@ func TestSeriesHaveTheDeclaredLabels(t *testing.T) {
 				continue
 			}
 			if d == clusterInfo {
-				d = infoOf(sc.views, nil) // its labels are configured
+				d = clusterInfoFamily(sc.views, nil) // its labels are configured
 			}
 			if f.GetType() != d.kind || f.GetHelp() != d.help {
 				t.Errorf("%s is exposed as %v %q, but declared as %v %q", d.name, f.GetType(), f.GetHelp(), d.kind, d.help)
@@ -100,7 +100,7 @@ func TestTextParsesBack(t *testing.T) {
 		}
 		for _, f := range families {
 			p := parsed[f.GetName()]
-			if unsteady(f.GetName()) {
+			if isVolatile(f.GetName()) {
 				continue
 			}
 			if len(p.GetMetric()) != len(f.GetMetric()) {

@@ -4,7 +4,7 @@ import (
 	dto "github.com/prometheus/client_model/go"
 )
 
-// family is one metric as it is declared.
+// family declares a metric's name, help text, type and labels.
 type family struct {
 	name, help string
 	kind       dto.MetricType

@@ -7,14 +7,14 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 )
 
-// The label is not called id, because a cluster or a site may already have a label of that name.
+// The check's ID goes in the code label, because users may already have configured a label named id.
 var finding = gauge("etcd_monitor_cluster_finding",
 	"1 while a check is reporting a finding. The code label is the check's ID. "+
 		"The member label is empty unless the finding concerns a single member. "+
 		"The status page and the API show the description and next steps.",
 	"cluster", "code", "member", "severity")
 
-// These use only names of labels that other metrics have too, so no site can have chosen one for itself.
+// These metrics reuse label names from other metrics, so they cannot clash with user-configured labels.
 var (
 	findingRank = gauge("etcd_monitor_cluster_finding_rank",
 		"Position of a current finding in the order used by diagnose, from 1 to at most 20. The status label is fault, symptom or remark. "+
@@ -28,10 +28,10 @@ var (
 		"cluster", "kind", "member", "subject", "code", "cause")
 )
 
-// The limits of series for one cluster.
+// These constants limit the number of series per cluster.
 const (
-	maxRanks  = 20
-	maxCauses = 128
+	maxRankedFindings = 20
+	maxCauses         = 128
 )
 
 func collectFindings(s *sink, view *fleet.View) {
@@ -46,12 +46,12 @@ func collectFindings(s *sink, view *fleet.View) {
 	}
 }
 
-func collectRanks(s *sink, view *fleet.View) {
-	ranked := make([][3]string, 0, maxRanks)
+func collectFindingRanks(s *sink, view *fleet.View) {
+	ranked := make([][3]string, 0, maxRankedFindings)
 	for i := range view.Health.Findings {
 		f := &view.Health.Findings[i]
 		key := [3]string{string(f.ID), f.Holder(), string(f.Severity)}
-		if !f.Ended.IsZero() || len(ranked) == maxRanks || slices.Contains(ranked, key) {
+		if !f.Ended.IsZero() || len(ranked) == maxRankedFindings || slices.Contains(ranked, key) {
 			continue
 		}
 		ranked = append(ranked, key)
@@ -64,23 +64,24 @@ func collectRanks(s *sink, view *fleet.View) {
 		}
 
 		var reason string
-		if s.prose {
+		if s.proseEnabled {
 			reason = f.Words()
 		}
 		s.add(findingRank, float64(len(ranked)), string(f.ID), f.Holder(), string(f.Severity), status, string(f.ExplainedBy), reason)
 	}
 }
 
-// collectCauses gives most weight to the members that answer: an exporter that reaches fewer than
-// another may only have found a fault of its own. Among equals, a deeper cause counts more.
+// collectCauses exports the likely cause of each alert. The value is a weight that lets the rules
+// choose between exporters. The exporter that reaches more members wins, because the other may have
+// a connectivity problem itself. In a tie, the deeper cause wins.
 func collectCauses(s *sink, view *fleet.View) {
 	weight := 1.0
 	for i := range view.Verdict.Members {
-		weight += 2 * bit(cluster.IsTrue(view.Verdict.Members[i].Up))
+		weight += 2 * boolToFloat(cluster.IsTrue(view.Verdict.Members[i].Up))
 	}
 
 	all := view.Explanations()
 	for _, e := range all[:min(len(all), maxCauses)] {
-		s.add(alertCause, weight+bit(e.Deeper), e.Kind, e.Member, e.Subject, string(e.Cause), e.Text)
+		s.add(alertCause, weight+boolToFloat(e.Deeper), e.Kind, e.Member, e.Subject, string(e.Cause), e.Text)
 	}
 }

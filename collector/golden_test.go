@@ -39,7 +39,7 @@ func scenarios() []scenario {
 		Errors: 2, Queue: 0.25, Used: 1 << 20, Free: 1 << 30,
 	}
 	return []scenario{
-		{"healthy", viewsOf(observed("prod", list, served(m1), served(m2), ofOldEtcd(served(m3))).withHistory().withDigest().withAdvertised()), someProbes(), &storage},
+		{"healthy", viewsOf(observed("prod", list, served(m1), served(m2), fromOldEtcd(served(m3))).withHistory().withDigest().withAdvertised()), someProbes(), &storage},
 		{"one_refusing", viewsOf(observed("prod", list, served(m1), served(m2), served(m3)).withRefusal()), nil, nil},
 		{"one_killed", viewsOf(observed("prod", list, served(m1), served(m2), gone(m3))), nil, nil},
 		{"quorum_lost", viewsOf(observed("prod", list, leaderless(m1), gone(m2), failed(m3, cluster.ReasonTimeout, 5*time.Second))), nil, nil},
@@ -47,7 +47,7 @@ func scenarios() []scenario {
 		{"hostile", viewsOf(hostile()), nil, nil},
 		{"two_clusters", viewsOf(
 			observed("west", list, served(m1), served(m2), served(m3)).found(false, map[string]string{"env": "prod", "team": "db"}),
-			observed("east", list, served(m1), served(m2), ofAnotherCluster(served(m3))).found(true, map[string]string{"env": "test\"\xff"}),
+			observed("east", list, served(m1), served(m2), fromAnotherCluster(served(m3))).found(true, map[string]string{"env": "test\"\xff"}),
 		), nil, nil},
 	}
 }
@@ -69,15 +69,15 @@ func someProbes() *Probes {
 	return p
 }
 
-// ofOldEtcd removes the quota, which old versions do not report.
-func ofOldEtcd(a answer) answer {
+// fromOldEtcd removes the quota, which old versions do not report.
+func fromOldEtcd(a answer) answer {
 	return a.status(func(st *cluster.Status) {
 		st.Version, st.StorageVersion = "3.5.35", ""
 		st.Quota, st.DowngradeEnabled = cluster.Opt[float64]{}, cluster.Opt[bool]{}
 	})
 }
 
-func ofAnotherCluster(a answer) answer {
+func fromAnotherCluster(a answer) answer {
 	a.Last.Cluster, a.Read.From.Cluster = 0xbad, 0xbad
 	return a.status(func(st *cluster.Status) { st.ClusterID = 0xbad })
 }
@@ -87,7 +87,7 @@ func ofAnotherCluster(a answer) answer {
 func TestExposition(t *testing.T) {
 	for _, sc := range scenarios() {
 		t.Run(sc.name, func(t *testing.T) {
-			golden(t, filepath.Join("testdata", sc.name+".prom"), steady(sc.scrape(t)))
+			golden(t, filepath.Join("testdata", sc.name+".prom"), withoutVolatile(sc.scrape(t)))
 		})
 	}
 }
@@ -213,22 +213,22 @@ func line(lines []string, i int) string {
 	return lines[i]
 }
 
-// unsteady reports whether a family differs from run to run or between Go
+// isVolatile reports whether a family differs from run to run or between Go
 // releases: those of client_golang's own collectors, build information, and
 // collector durations. All others are compared.
-func unsteady(family string) bool {
+func isVolatile(family string) bool {
 	return strings.HasPrefix(family, "go_") || strings.HasPrefix(family, "process_") ||
 		family == buildInfo.name || family == collectorDuration.name
 }
 
-// steady returns the exposition without unsteady families.
-func steady(text string) string {
+// withoutVolatile returns the exposition without volatile families.
+func withoutVolatile(text string) string {
 	var kept strings.Builder
 	skip := false
 	for l := range strings.Lines(text) {
 		if name, ok := strings.CutPrefix(l, "# HELP "); ok {
 			name, _, _ = strings.Cut(name, " ")
-			skip = unsteady(name)
+			skip = isVolatile(name)
 		}
 		if !skip {
 			kept.WriteString(l)

@@ -57,11 +57,11 @@ func (e *Exporter) Handler(o HandlerOptions) http.Handler {
 	}
 
 	batches := newBatcher(o.Source, func(views []fleet.View, format expfmt.Format) *exposition {
-		return e.expose(views, o.Target == "", format, log)
+		return e.buildExposition(views, o.Target == "", format, log)
 	})
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		arrived, timeout := time.Now(), scrapeTimeout(r.Header, limit())
-		deadline := arrived.Add(timeout - margin(timeout, e.lags.recent(arrived)))
+		deadline := arrived.Add(timeout - responseMargin(timeout, e.lags.recent(arrived)))
 		format := expfmt.NegotiateAccept(r.Header, expfmt.DefaultOpenMetricsAcceptedFormats()...)
 
 		batch := batches.do(r.Context(), format, timeout, deadline)
@@ -69,9 +69,9 @@ func (e *Exporter) Handler(o HandlerOptions) http.Handler {
 			return // The client has disconnected.
 		}
 
-		encoding, compressed := coding(r)
-		text, err := batch.response.only(r.URL.Query()["name[]"]).text(encoding, compressed)
-		e.lags.add(time.Since(batch.observed), time.Now())
+		encoding, newCompressor := coding(r)
+		text, err := batch.response.filter(r.URL.Query()["name[]"]).text(encoding, newCompressor)
+		e.lags.add(time.Since(batch.observedAt), time.Now())
 		if err != nil {
 			log.Error("scrape failed", "err", err)
 			http.Error(w, "cannot generate the metrics; see the log", http.StatusInternalServerError)
@@ -89,13 +89,13 @@ func (e *Exporter) Handler(o HandlerOptions) http.Handler {
 	})
 }
 
-// ScrapeTime returns how long a scrape may take: the timeout from its headers,
-// limited to limit unless that is 0, without a margin for the response. If the
-// header is missing, repeated or not a positive number, it uses Prometheus'
-// default, so that a wrong header does not make all members look dead.
+// ScrapeTime returns how long a scrape may spend querying etcd. It takes the timeout from the
+// request headers, caps it at limit unless limit is 0, and subtracts a margin for sending the
+// response. If the header is missing, repeated or not a positive number, Prometheus' default is
+// used, so that a bad header does not make all members look dead.
 func ScrapeTime(h http.Header, limit time.Duration) time.Duration {
 	t := scrapeTimeout(h, limit)
-	return t - margin(t, 0)
+	return t - responseMargin(t, 0)
 }
 
 func scrapeTimeout(h http.Header, limit time.Duration) time.Duration {

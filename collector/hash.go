@@ -17,7 +17,7 @@ func collectHash(s *sink, view *fleet.View) {
 	if view.Hash == nil {
 		return
 	}
-	flag(s, hashMismatch, view.Hash.Mismatch)
-	s.add(hashTime, unix(view.Hash.At))
+	addOptionalBool(s, hashMismatch, view.Hash.Mismatch)
+	s.add(hashTime, unixSeconds(view.Hash.At))
 	s.add(hashMembers, float64(len(view.Hash.Hashes)))
 }

@@ -10,15 +10,15 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 )
 
-// identity has the labels that are on every series of a cluster. Families declare only "cluster",
-// whatever the site calls it.
-type identity struct {
+// clusterLabels holds the labels that every series of a cluster carries. Families always declare
+// the first label as "cluster", even if the user has configured another name.
+type clusterLabels struct {
 	name *dto.LabelPair
 	kept []*dto.LabelPair
 }
 
-func identify(site promql.Site, cluster string, labels map[string]string) identity {
-	id := identity{name: labelPair(site.Label(), cluster)}
+func newClusterLabels(site promql.Site, cluster string, labels map[string]string) clusterLabels {
+	id := clusterLabels{name: labelPair(site.Label(), cluster)}
 	for name, value := range site.Kept(labels) {
 		id.kept = append(id.kept, labelPair(name, value))
 	}
@@ -26,13 +26,13 @@ func identify(site promql.Site, cluster string, labels map[string]string) identi
 }
 
 func labelPair(name, value string) *dto.LabelPair {
-	return &dto.LabelPair{Name: &name, Value: new(valid(value))}
+	return &dto.LabelPair{Name: &name, Value: new(toValidUTF8(value))}
 }
 
-// gatherSelf returns the exporter's own metrics. Those about a cluster get its identity afterwards,
-// because a registry wants the same labels on all series of a family, and for all time.
+// gatherSelf returns the exporter's own metrics. It adds the configured cluster labels after
+// gathering, because a registry requires a fixed set of label names for each family.
 func (e *Exporter) gatherSelf(views []fleet.View) ([]*dto.MetricFamily, error) {
-	families, err := e.self.Gather()
+	families, err := e.selfRegistry.Gather()
 	if e.site.IsDefault() {
 		return families, err
 	}
@@ -49,22 +49,22 @@ func (e *Exporter) gatherSelf(views []fleet.View) ([]*dto.MetricFamily, error) {
 				continue
 			}
 			cluster := m.Label[i].GetValue()
-			id := identify(e.site, cluster, labels[cluster])
+			id := newClusterLabels(e.site, cluster, labels[cluster])
 			m.Label = slices.Concat([]*dto.LabelPair{id.name}, m.Label[:i], m.Label[i+1:], id.kept)
 		}
 	}
 	return families, err
 }
 
-// Configured labels that are not kept are only on this metric and on the targets of /sd: if every
-// series had them, each change of a label would create new series.
+// By default, a cluster's configured labels appear only on this metric and on the /sd targets. If
+// every series carried them, changing a label would replace all the series.
 var clusterInfo = gauge("etcd_monitor_cluster_info",
 	"Always 1, with the labels configured for the cluster, for use in joins. Every cluster has every label, empty if not configured. Absent if no cluster has labels.",
 	"cluster")
 
-// infoOf returns the family with the labels of these clusters, nil if they have
-// none. It does not declare those to keep, which are part of the identity.
-func infoOf(views []fleet.View, keep []string) *family {
+// clusterInfoFamily returns the info metric with the label names of these clusters, or nil if they
+// have no labels. It omits the labels in keep, because the sink adds those to every series.
+func clusterInfoFamily(views []fleet.View, keep []string) *family {
 	names := map[string]bool{}
 	for i := range views {
 		for name := range views[i].Labels {

@@ -60,7 +60,7 @@ func TestEverySeriesOfAClusterHasItsIdentity(t *testing.T) {
 	handler := e.Handler(HandlerOptions{Source: func(context.Context) []fleet.View { return views }})
 	for _, kind := range []expfmt.FormatType{expfmt.TypeTextPlain, expfmt.TypeProtoDelim} {
 		families := scrapeAs(t, handler, expfmt.NewFormat(kind))
-		for _, f := range []*family{clusterInfo, probeDuration, remediesTotal, lockLeftBehind} {
+		for _, f := range []*family{clusterInfo, probeDuration, remediesTotal, lockAbandoned} {
 			if families[f.name] == nil {
 				t.Errorf("%s is missing", f.name)
 			}
@@ -107,11 +107,11 @@ func TestIdentityInOpenMetrics(t *testing.T) {
 	e, views := atSite(t)
 	format := expfmt.NewFormat(expfmt.TypeOpenMetrics)
 	var got bytes.Buffer
-	e.expose(views, false, format, e.log).copyTo(&got)
+	e.buildExposition(views, false, format, e.log).copyTo(&got)
 
-	text := steady(got.String())
-	for _, f := range encoded(e.clusters(views), format, e.log) {
-		if !strings.Contains(text, steady(string(f.plain))) {
+	text := withoutVolatile(got.String())
+	for _, f := range encodeFamilies(e.gatherClusters(views), format, e.log) {
+		if !strings.Contains(text, withoutVolatile(string(f.plain))) {
 			t.Errorf("this is missing:\n%s", f.plain)
 		}
 	}

@@ -2,9 +2,9 @@ package collector
 
 import "github.com/prometheus/client_golang/prometheus"
 
-// probeBuckets are the bounds of the classic buckets, in seconds. A read takes
-// about one round trip, a write also a disk sync, an election one to three
-// seconds. No bound is more than twice the one before, which limits the error of a percentile.
+// probeBuckets are the classic bucket bounds, in seconds. They cover reads (about one round trip),
+// writes (a round trip plus an fsync) and elections (one to three seconds). Each bound is at most
+// twice the previous one, which limits the error in percentiles.
 var probeBuckets = []float64{0.0005, 0.001, 0.002, 0.0025, 0.005, 0.01, 0.02, 0.025, 0.05, 0.1, 0.2, 0.25, 0.5, 1, 2, 2.5, 5}
 
 // newLatencyHistogram returns a histogram of seconds with native buckets and the given classic ones.
@@ -12,8 +12,8 @@ func newLatencyHistogram(f *family, classic []float64) prometheus.Histogram {
 	return prometheus.NewHistogram(prometheus.HistogramOpts{
 		Name:    f.name,
 		Buckets: classic,
-		// This gives four buckets per doubling, which keeps the error of a quantile below 10 %.
-		// Their number needs no limit: there are a hundred between a microsecond and half a minute.
+		// This gives four buckets per doubling, which keeps the quantile error below 10 %. No bucket limit
+		// is needed, because a hundred buckets span a microsecond to half a minute.
 		NativeHistogramBucketFactor: 1.2,
 		NativeHistogramMaxExemplars: -1,
 	})

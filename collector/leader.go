@@ -21,11 +21,11 @@ var leaderFamilies = []*family{hasLeader, leaderClaims, leaderChanges, leaderSin
 
 func collectLeader(s *sink, view *fleet.View) {
 	v := &view.Verdict
-	flag(s, hasLeader, v.HasLeader)
-	number(s, leaderClaims, v.LeaderClaims)
+	addOptionalBool(s, hasLeader, v.HasLeader)
+	addOptionalNumber(s, leaderClaims, v.LeaderClaims)
 	s.add(leaderChanges, float64(view.Track.LeaderChanges))
 	if since, known := view.Track.LeaderSince.Get(); known {
-		s.add(leaderSince, unix(since))
+		s.add(leaderSince, unixSeconds(since))
 	}
-	number(s, clusterTerm, v.Term)
+	addOptionalNumber(s, clusterTerm, v.Term)
 }

@@ -44,7 +44,7 @@ func labelsOf(t *testing.T, collectors map[string]bool, v fleet.View) map[string
 	}
 
 	values := map[string][]string{}
-	for _, f := range e.clusters([]fleet.View{v}) {
+	for _, f := range e.gatherClusters([]fleet.View{v}) {
 		for _, m := range f.GetMetric() {
 			for _, l := range m.GetLabel() {
 				key := f.GetName() + " " + l.GetName()
@@ -99,7 +99,7 @@ func TestLongAddressesFitAndStayDistinct(t *testing.T) {
 
 func TestWithoutProseOnlyTextsAreMissing(t *testing.T) {
 	for _, e := range checktest.Examples {
-		without := labelsOf(t, map[string]bool{proseName: false}, e.Cluster.Judged())
+		without := labelsOf(t, map[string]bool{proseCollectorName: false}, e.Cluster.Judged())
 
 		for key, want := range labelsOf(t, nil, e.Cluster.Judged()) {
 			switch {

@@ -8,5 +8,5 @@ func (e *Exporter) ShowLog(lost func() uint64) {
 	if lost == nil {
 		return
 	}
-	e.self.MustRegister(&ownCollector{[]*family{logDropped}, func(add addFunc) { add(logDropped, float64(lost())) }})
+	e.selfRegistry.MustRegister(&selfCollector{[]*family{logDropped}, func(add addFunc) { add(logDropped, float64(lost())) }})
 }

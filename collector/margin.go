@@ -9,39 +9,40 @@ const (
 	// timeoutMargin is the part of the timeout reserved for evaluating and
 	// encoding the results, and for the network.
 	timeoutMargin = 250 * time.Millisecond
-	// busyFor is how long a slow scrape makes later ones leave more time.
-	busyFor = 5 * time.Minute
+	// lagWindow is how long a slow scrape continues to increase the margin of later scrapes.
+	lagWindow = 5 * time.Minute
 )
 
-// margin returns the part of a scrape's timeout that is kept for what follows the
-// observation, at most half of it. lag is how long that took in slow scrapes of
-// late, 0 if unknown. Twice as much is kept, because a request also waits for a
-// processor before we see it, and its response after we wrote it.
-func margin(timeout, lag time.Duration) time.Duration {
+// responseMargin returns how much of a scrape's timeout to reserve for building and sending the
+// response, up to half of the timeout. The lag argument is the longest time this has taken
+// recently, or 0 if unknown. It is doubled to allow for scheduling delays before and after the
+// handler, which cannot be measured.
+func responseMargin(timeout, lag time.Duration) time.Duration {
 	return min(timeoutMargin, timeout/4) + min(2*lag, timeout/4)
 }
 
-// lags keeps the longest lag of the last minutes. It is safe for concurrent use.
-type lags struct {
+// lagTracker remembers the longest recent lag, which is the time from the end of an observation
+// until the response is ready. It is safe for concurrent use.
+type lagTracker struct {
 	mu    sync.Mutex // guards the fields below
 	worst time.Duration
 	at    time.Time // when worst was measured
 }
 
 // add records how long a scrape took after its observation.
-func (l *lags) add(lag time.Duration, now time.Time) {
+func (l *lagTracker) add(lag time.Duration, now time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if lag >= l.worst || now.Sub(l.at) > busyFor {
+	if lag >= l.worst || now.Sub(l.at) > lagWindow {
 		l.worst, l.at = lag, now
 	}
 }
 
 // recent returns the longest lag, 0 if there was no scrape for a while.
-func (l *lags) recent(now time.Time) time.Duration {
+func (l *lagTracker) recent(now time.Time) time.Duration {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if now.Sub(l.at) > busyFor {
+	if now.Sub(l.at) > lagWindow {
 		return 0
 	}
 	return l.worst

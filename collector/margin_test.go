@@ -18,14 +18,14 @@ func TestMargin(t *testing.T) {
 		{"a short timeout", 400 * ms, 0, 100 * ms},
 		{"a short timeout on a busy machine", 400 * ms, time.Second, 200 * ms},
 	} {
-		if got := margin(tt.timeout, tt.lag); got != tt.want {
+		if got := responseMargin(tt.timeout, tt.lag); got != tt.want {
 			t.Errorf("%s: %s of %s, want %s", tt.name, got, tt.timeout, tt.want)
 		}
 	}
 }
 
 func TestLags(t *testing.T) {
-	var l lags
+	var l lagTracker
 	start := time.Unix(1_800_000_000, 0)
 	for _, step := range []struct {
 		after, lag, want time.Duration
@@ -33,8 +33,8 @@ func TestLags(t *testing.T) {
 		{0, time.Second, time.Second},
 		{time.Minute, time.Millisecond, time.Second},
 		{2 * time.Minute, 2 * time.Second, 2 * time.Second},
-		{busyFor + time.Minute, time.Millisecond, 2 * time.Second},
-		{busyFor + 3*time.Minute, time.Millisecond, time.Millisecond},
+		{lagWindow + time.Minute, time.Millisecond, 2 * time.Second},
+		{lagWindow + 3*time.Minute, time.Millisecond, time.Millisecond},
 	} {
 		now := start.Add(step.after)
 		l.add(step.lag, now)

@@ -54,8 +54,8 @@ var (
 var memberFamilies = []*family{
 	memberUp, memberConfigured, memberIsLeader, memberIsLearner, memberHasLeader, memberConfirmed,
 	memberPartition, memberDowngrade, memberRTT, memberInfo, memberUnreachable, memberPermitted, memberAdvertised, membershipChanges,
-	memberStalls, memberLastStall, keysFell, discoverySuccess, discoveredEndpoints, clusterInfo,
-	memberAccepts, memberConnectionError, clusterAccepts,
+	memberStalls, memberLastStall, keyCountDrop, discoverySuccess, discoveredEndpoints, clusterInfo,
+	memberAcceptsConnections, memberConnectionError, clusterAcceptsConnections,
 }
 
 func collectMembers(s *sink, view *fleet.View) {
@@ -67,32 +67,32 @@ func collectMembers(s *sink, view *fleet.View) {
 		s.add(memberUnreachable, 1, f.Member, cluster.SafeEndpoint(f.Endpoint), string(f.Failure.Reason))
 	}
 	for _, a := range view.Advertised {
-		s.add(memberAdvertised, bit(a.Reachable), a.Member, cluster.SafeEndpoint(a.URL))
+		s.add(memberAdvertised, boolToFloat(a.Reachable), a.Member, cluster.SafeEndpoint(a.URL))
 	}
 	s.add(membershipChanges, float64(view.Track.MembershipChanges))
 	collectNewConnections(s, view)
 	collectStalls(s, view)
-	collectKeyFall(s, view)
+	collectKeyCountDrop(s, view)
 	collectLabels(s, view)
 	if d := view.Discovery; d != nil {
-		s.add(discoverySuccess, bit(d.OK), d.Source)
+		s.add(discoverySuccess, boolToFloat(d.OK), d.Source)
 		s.add(discoveredEndpoints, float64(d.Endpoints), d.Source)
 	}
 }
 
 func collectMember(s *sink, m *cluster.Member) {
-	flag(s, memberUp, m.Up, m.Label)
-	s.add(memberConfigured, bit(m.Configured), m.Label)
-	flag(s, memberIsLeader, m.IsLeader, m.Label)
+	addOptionalBool(s, memberUp, m.Up, m.Label)
+	s.add(memberConfigured, boolToFloat(m.Configured), m.Label)
+	addOptionalBool(s, memberIsLeader, m.IsLeader, m.Label)
 	if m.Listed || m.Status != nil {
-		s.add(memberIsLearner, bit(m.Learner), m.Label)
+		s.add(memberIsLearner, boolToFloat(m.Learner), m.Label)
 	}
-	flag(s, memberHasLeader, m.HasLeader, m.Label)
-	flag(s, memberConfirmed, m.Confirmed, m.Label)
-	flag(s, memberPartition, m.Partition, m.Label)
+	addOptionalBool(s, memberHasLeader, m.HasLeader, m.Label)
+	addOptionalBool(s, memberConfirmed, m.Confirmed, m.Label)
+	addOptionalBool(s, memberPartition, m.Partition, m.Label)
 	var version, storage string
 	if st := m.Status; st != nil {
-		flag(s, memberDowngrade, st.DowngradeEnabled, m.Label)
+		addOptionalBool(s, memberDowngrade, st.DowngradeEnabled, m.Label)
 		version, storage = st.Version, st.StorageVersion
 	}
 	if took, known := m.RoundTrip().Get(); known {
@@ -100,6 +100,6 @@ func collectMember(s *sink, m *cluster.Member) {
 	}
 	s.add(memberInfo, 1, m.Label, m.ID.String(), m.ClusterID.String(), version, storage)
 	for _, p := range m.Permissions {
-		s.add(memberPermitted, bit(p.Allowed), m.Label, p.RPC)
+		s.add(memberPermitted, boolToFloat(p.Allowed), m.Label, p.RPC)
 	}
 }

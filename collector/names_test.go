@@ -9,7 +9,7 @@ import (
 // allFamilies returns everything that is exported under our own prefix.
 func allFamilies() []*family {
 	all := slices.Clone(selfFamilies)
-	for _, r := range table {
+	for _, r := range collectorTable {
 		all = append(all, r.families...)
 	}
 	return all

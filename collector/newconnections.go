@@ -6,7 +6,7 @@ import (
 )
 
 var (
-	memberAccepts = gauge("etcd_monitor_member_accepts_connections",
+	memberAcceptsConnections = gauge("etcd_monitor_member_accepts_connections",
 		"Whether etcd-monitor can open a new connection to the member, with its TLS settings and without logging in. Checked every minute. "+
 			"0 means that two attempts failed while an existing connection still worked. "+
 			"Absent if the member is down or the result is unknown.",
@@ -14,7 +14,7 @@ var (
 	memberConnectionError = gauge("etcd_monitor_member_connection_error",
 		"1 while etcd_monitor_member_accepts_connections is 0; the reason label gives the cause.",
 		"cluster", "member", "reason")
-	clusterAccepts = gauge("etcd_monitor_cluster_accepts_connections",
+	clusterAcceptsConnections = gauge("etcd_monitor_cluster_accepts_connections",
 		"Whether any voting member accepts new connections from etcd-monitor. "+
 			"0 means that at least one is refusing them and all the others are either refusing them or down. Absent if unknown.",
 		"cluster")
@@ -22,13 +22,13 @@ var (
 
 func collectNewConnections(s *sink, view *fleet.View) {
 	v := &view.Verdict
-	flag(s, clusterAccepts, cluster.AcceptsConnections(v, view.NewConnections))
+	addOptionalBool(s, clusterAcceptsConnections, cluster.AcceptsConnections(v, view.NewConnections))
 
 	for i := range v.Members {
 		m := &v.Members[i]
 		failed, known := view.NewConnections[m.ID]
 		if known {
-			s.add(memberAccepts, bit(failed == nil), m.Label)
+			s.add(memberAcceptsConnections, boolToFloat(failed == nil), m.Label)
 		}
 		if failed != nil {
 			s.add(memberConnectionError, 1, m.Label, string(failed.Failure.Reason))

@@ -9,16 +9,16 @@ var (
 	alertsTotal = counter("etcd_monitor_alerts_received_total",
 		"Alerts in accepted notifications, including repeated ones, by status: firing, resolved.",
 		"status")
-	alertsLeftOut = counter("etcd_monitor_alerts_left_out_total",
+	alertsOmitted = counter("etcd_monitor_alerts_left_out_total",
 		"Alerts missing from accepted notifications: Alertmanager truncated the notification, or the alert was invalid.")
 )
 
-var notificationFamilies = []*family{notificationsTotal, alertsTotal, alertsLeftOut}
+var notificationFamilies = []*family{notificationsTotal, alertsTotal, alertsOmitted}
 
 // Notifications counts the notifications that Alertmanager sends to etcd-monitor.
 type Notifications struct {
 	requests, alerts *prometheus.CounterVec
-	leftOut          prometheus.Counter
+	omitted          prometheus.Counter
 }
 
 // newNotifications registers counters that start at 0.
@@ -26,9 +26,9 @@ func newNotifications(r prometheus.Registerer) *Notifications {
 	n := &Notifications{
 		requests: prometheus.NewCounterVec(prometheus.CounterOpts{Name: notificationsTotal.name, Help: notificationsTotal.help}, notificationsTotal.labels),
 		alerts:   prometheus.NewCounterVec(prometheus.CounterOpts{Name: alertsTotal.name, Help: alertsTotal.help}, alertsTotal.labels),
-		leftOut:  prometheus.NewCounter(prometheus.CounterOpts{Name: alertsLeftOut.name, Help: alertsLeftOut.help}),
+		omitted:  prometheus.NewCounter(prometheus.CounterOpts{Name: alertsOmitted.name, Help: alertsOmitted.help}),
 	}
-	r.MustRegister(n.requests, n.alerts, n.leftOut)
+	r.MustRegister(n.requests, n.alerts, n.omitted)
 	for _, result := range []string{"accepted", "refused", "malformed", "too_large", "busy"} {
 		n.requests.WithLabelValues(result)
 	}
@@ -51,4 +51,4 @@ func (n *Notifications) Alert(firing bool) {
 }
 
 // LeftOut counts alerts that were missing from a notification.
-func (n *Notifications) LeftOut(count uint64) { n.leftOut.Add(float64(count)) }
+func (n *Notifications) LeftOut(count uint64) { n.omitted.Add(float64(count)) }

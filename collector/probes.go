@@ -18,12 +18,12 @@ var (
 		"Latency of answered probes through the member, measured from their scheduled start, as both a classic and a native histogram. "+
 			"The op label is read_linearizable (confirmed by a quorum), read_serializable (served by the member alone) or write.",
 		"cluster", "member", "op")
-	// PromQL can add the counter of timeouts to classic buckets, but not to a native histogram.
+	// This histogram includes timeouts, because PromQL can add the timeout counter to classic buckets
+	// but not to a native histogram.
 	probeWait = histogram("etcd_monitor_probe_wait_seconds",
 		"Latency of probes that were answered or timed out, as a native histogram without classic buckets.", "cluster", "member", "op")
-	// The count of the histogram once more: where only native histograms are stored, it takes
-	// a function to get it that VictoriaMetrics does not have, and vmalert rejects all rules
-	// of a file with one.
+	// This counter duplicates the histogram's count. Reading the count of a native histogram requires a
+	// function that VictoriaMetrics lacks, and vmalert rejects any rule file that uses it.
 	probesAnswered = counter("etcd_monitor_probes_answered_total",
 		"Probes that succeeded: the count of etcd_monitor_probe_duration_seconds.", "cluster", "member", "op")
 	probeErrors = counter("etcd_monitor_probe_errors_total",
@@ -48,7 +48,7 @@ func collectProbes(s *sink, view *fleet.View) {
 		return
 	}
 
-	// A program that builds its own views, and has no Probes, supplies the totals too.
+	// Library users that build their own views without a Probes supply the sum and count in the view.
 	for _, l := range view.Latency {
 		s.summary(probeLatency, uint64(l.Count), l.Sum, l.Quantiles, l.Member, l.Op)
 	}
@@ -80,8 +80,8 @@ func NewProbes() *Probes { return &Probes{clusters: map[string]map[probeKey]*pro
 // holds the lock.
 func (p *Probes) probeStats(clusterName, member, op string) *probeStats {
 	k := probeKey{member, op}
-	if t := p.clusters[clusterName][k]; t != nil {
-		return t
+	if stats := p.clusters[clusterName][k]; stats != nil {
+		return stats
 	}
 	if !utf8.ValidString(clusterName) || !utf8.ValidString(member) || !utf8.ValidString(op) {
 		return nil
@@ -89,30 +89,30 @@ func (p *Probes) probeStats(clusterName, member, op string) *probeStats {
 	if p.clusters[clusterName] == nil {
 		p.clusters[clusterName] = map[probeKey]*probeStats{}
 	}
-	t := &probeStats{errors: map[cluster.Reason]uint64{}}
-	p.clusters[clusterName][k] = t
-	return t
+	stats := &probeStats{errors: map[cluster.Reason]uint64{}}
+	p.clusters[clusterName][k] = stats
+	return stats
 }
 
 // observeWait records a probe that was answered or timed out.
-func (t *probeStats) observeWait(waited time.Duration) {
-	if t.latency == nil {
-		t.latency = newLatencyHistogram(probeDuration, probeBuckets)
-		t.wait = newLatencyHistogram(probeWait, nil)
+func (s *probeStats) observeWait(waited time.Duration) {
+	if s.latency == nil {
+		s.latency = newLatencyHistogram(probeDuration, probeBuckets)
+		s.wait = newLatencyHistogram(probeWait, nil)
 		// Start the most likely error at 0: rate() does not see an increase
 		// from a missing series.
-		t.errors[cluster.ReasonTimeout] += 0
+		s.errors[cluster.ReasonTimeout] += 0
 	}
-	t.wait.Observe(waited.Seconds())
+	s.wait.Observe(waited.Seconds())
 }
 
 // Observe records the latency of a probe that was answered.
 func (p *Probes) Observe(clusterName, member, op string, took time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if t := p.probeStats(clusterName, member, op); t != nil {
-		t.observeWait(took)
-		t.latency.Observe(took.Seconds())
+	if stats := p.probeStats(clusterName, member, op); stats != nil {
+		stats.observeWait(took)
+		stats.latency.Observe(took.Seconds())
 	}
 }
 
@@ -120,9 +120,9 @@ func (p *Probes) Observe(clusterName, member, op string, took time.Duration) {
 func (p *Probes) TimeOut(clusterName, member, op string, waited time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if t := p.probeStats(clusterName, member, op); t != nil {
-		t.observeWait(waited)
-		t.errors[cluster.ReasonTimeout]++
+	if stats := p.probeStats(clusterName, member, op); stats != nil {
+		stats.observeWait(waited)
+		stats.errors[cluster.ReasonTimeout]++
 	}
 }
 
@@ -130,8 +130,8 @@ func (p *Probes) TimeOut(clusterName, member, op string, waited time.Duration) {
 func (p *Probes) Fail(clusterName, member, op string, reason cluster.Reason) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if t := p.probeStats(clusterName, member, op); t != nil {
-		t.errors[reason]++
+	if stats := p.probeStats(clusterName, member, op); stats != nil {
+		stats.errors[reason]++
 	}
 }
 
@@ -149,26 +149,27 @@ func (p *Probes) Forget(clusterName, member string) {
 	maps.DeleteFunc(p.clusters[clusterName], func(k probeKey, _ *probeStats) bool { return k.member == member })
 }
 
-// collect adds the series of one cluster. Only the quantiles of the summary come from the windows. Its sum
-// and count are counters to Prometheus, which would take each decrease for a restart.
+// collect adds the series of one cluster. The summary's quantiles come from the sliding windows,
+// but its sum and count are cumulative, because Prometheus would treat any decrease as a counter
+// reset.
 func (p *Probes) collect(s *sink, clusterName string, windows []fleet.Latency) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	for k, t := range p.clusters[clusterName] {
-		for reason, n := range t.errors {
+	for k, stats := range p.clusters[clusterName] {
+		for reason, n := range stats.errors {
 			s.add(probeErrors, float64(n), k.member, k.op, string(reason))
 		}
-		if t.latency == nil {
+		if stats.latency == nil {
 			continue
 		}
 
 		m := &dto.Metric{}
-		_ = t.latency.Write(m) // A histogram never returns an error.
+		_ = stats.latency.Write(m) // A histogram never returns an error.
 		s.put(probeDuration, m, []string{k.member, k.op})
 		s.add(probesAnswered, float64(m.GetHistogram().GetSampleCount()), k.member, k.op)
 
 		wait := &dto.Metric{}
-		_ = t.wait.Write(wait)
+		_ = stats.wait.Write(wait)
 		s.put(probeWait, wait, []string{k.member, k.op})
 
 		totals := wait.GetHistogram()

@@ -73,13 +73,13 @@ func probesOf(t *testing.T, p *Probes) map[string]float64 {
 	t.Helper()
 	s := newSink()
 	for name := range p.clusters {
-		s.cluster = identify(promql.Site{}, name, nil)
+		s.cluster = newClusterLabels(promql.Site{}, name, nil)
 		p.collect(s, name, nil)
 	}
 	delete(s.families, probeLatency) // It repeats the count of the waits.
 
 	got := map[string]float64{}
-	for _, f := range s.gathered() {
+	for _, f := range s.sortedFamilies() {
 		kind := map[string]string{probeDuration.name: "duration", probeWait.name: "wait", probesAnswered.name: "answered", probeErrors.name: "errors"}[f.GetName()]
 		for _, m := range f.GetMetric() {
 			n := m.GetCounter().GetValue() + float64(m.GetHistogram().GetSampleCount())

@@ -38,41 +38,41 @@ var (
 	splitBrain = gauge("etcd_monitor_cluster_split_brain",
 		"Whether the cluster has split in two. The reason is cluster_id if its endpoints belong to different clusters, "+
 			"or leaders if linearizable reads confirmed two leaders, twice in a row.", "cluster", "reason")
-	truncated = gauge("etcd_monitor_cluster_members_truncated",
+	membersTruncated = gauge("etcd_monitor_cluster_members_truncated",
 		"Whether the member list is so long that some members have no series.", "cluster")
 )
 
 var quorumFamilies = []*family{
 	clusterUp, hasQuorum, quorumUnknown, voters, votersUp, votersConfirmed, quorumSize,
-	failureTolerance, learners, unstarted, membershipStale, clusterIDs, splitBrain, truncated,
+	failureTolerance, learners, unstarted, membershipStale, clusterIDs, splitBrain, membersTruncated,
 }
 
 func collectQuorum(s *sink, view *fleet.View) {
 	v := &view.Verdict
-	couldAnswer := v.QuorumUnknown != cluster.UnknownDeadlineTooShort && v.QuorumUnknown != cluster.UnknownStuck
-	if v.Up || couldAnswer {
-		s.add(clusterUp, bit(v.Up))
+	wasQueried := v.QuorumUnknown != cluster.UnknownDeadlineTooShort && v.QuorumUnknown != cluster.UnknownStuck
+	if v.Up || wasQueried {
+		s.add(clusterUp, boolToFloat(v.Up))
 	}
-	flag(s, hasQuorum, v.HasQuorum)
+	addOptionalBool(s, hasQuorum, v.HasQuorum)
 	if !v.HasQuorum.OK && v.QuorumUnknown != "" {
 		s.add(quorumUnknown, 1, string(v.QuorumUnknown))
 	}
 
-	number(s, voters, v.Voters)
-	number(s, votersUp, v.VotersUp)
-	number(s, votersConfirmed, v.VotersConfirmed)
-	number(s, quorumSize, v.QuorumSize)
-	number(s, failureTolerance, v.FailureTolerance)
-	number(s, learners, v.Learners)
-	number(s, unstarted, v.Unstarted)
-	flag(s, membershipStale, v.MembershipStale)
+	addOptionalNumber(s, voters, v.Voters)
+	addOptionalNumber(s, votersUp, v.VotersUp)
+	addOptionalNumber(s, votersConfirmed, v.VotersConfirmed)
+	addOptionalNumber(s, quorumSize, v.QuorumSize)
+	addOptionalNumber(s, failureTolerance, v.FailureTolerance)
+	addOptionalNumber(s, learners, v.Learners)
+	addOptionalNumber(s, unstarted, v.Unstarted)
+	addOptionalBool(s, membershipStale, v.MembershipStale)
 
 	if len(v.ClusterIDs) > 0 {
 		s.add(clusterIDs, float64(len(v.ClusterIDs)))
 	}
-	flag(s, splitBrain, v.SplitBrain.ClusterID, "cluster_id")
-	flag(s, splitBrain, v.SplitBrain.Leaders, "leaders")
+	addOptionalBool(s, splitBrain, v.SplitBrain.ClusterID, "cluster_id")
+	addOptionalBool(s, splitBrain, v.SplitBrain.Leaders, "leaders")
 	if v.Voters.OK {
-		s.add(truncated, bit(v.Truncated))
+		s.add(membersTruncated, boolToFloat(v.Truncated))
 	}
 }

@@ -22,22 +22,22 @@ var (
 			"Taken from the digest if available, otherwise from the hash collector.", "cluster", "member")
 )
 
-var raftFamilies = []*family{raftIndex, raftApplied, raftTerm, raftLag, revision, compactRevision, revisionMark, revisionWentBack, dataDiffers}
+var raftFamilies = []*family{raftIndex, raftApplied, raftTerm, raftLag, revision, compactRevision, revisionHighWaterMark, revisionWentBack, dataDiffers}
 
 func collectRaft(s *sink, view *fleet.View) {
 	for i := range view.Verdict.Members {
 		m := &view.Verdict.Members[i]
-		number(s, raftLag, m.Lag, m.Label)
+		addOptionalNumber(s, raftLag, m.Lag, m.Label)
 		if m.Status == nil {
 			continue
 		}
-		number(s, raftIndex, m.Status.RaftIndex, m.Label)
-		number(s, raftApplied, m.Status.Applied, m.Label)
+		addOptionalNumber(s, raftIndex, m.Status.RaftIndex, m.Label)
+		addOptionalNumber(s, raftApplied, m.Status.Applied, m.Label)
 		s.add(raftTerm, float64(m.Status.Term), m.Label)
-		number(s, revision, m.Status.Revision, m.Label)
+		addOptionalNumber(s, revision, m.Status.Revision, m.Label)
 	}
 	collectCompactRevisions(s, view)
-	collectRevisionMark(s, view)
+	collectRevisionChecks(s, view)
 }
 
 // collectCompactRevisions prefers the revisions in the digest, which are newer

@@ -13,30 +13,30 @@ var remediesTotal = counter("etcd_monitor_remedies_total",
 	"Remedies completed by this etcd-monitor instance, by result: helped or failed. Present for policies that may act.",
 	"cluster", "policy", "result")
 
-var lockLeftBehind = gauge("etcd_monitor_operation_lock_left_behind",
+var lockAbandoned = gauge("etcd_monitor_operation_lock_left_behind",
 	"Whether another process has held the operations lock for 15 minutes and has therefore probably crashed. "+
 		"Present if remediation is enabled and the lock can be read with the operations credentials.", "cluster")
 
-var remedyFamilies = []*family{remedyProposed, remedyFailed, remediesTotal, lockLeftBehind}
+var remedyFamilies = []*family{remedyProposed, remedyFailed, remediesTotal, lockAbandoned}
 
 // Remedy is the state of a remediation policy on a cluster.
 type Remedy struct {
 	Cluster, Policy string
-	Held            bool // something speaks against its proposal
-	Failed          bool // the last attempt
-	Idle            bool // it proposes nothing
+	Held            bool // the proposed remedy is blocked
+	Failed          bool // the last attempt failed
+	Idle            bool // the policy proposes no remedy
 	// Results counts the remedies of this process by result.
 	Results map[string]int
 }
 
 // ShowRemedies adds the metrics of remediation. Call it at most once.
 func (e *Exporter) ShowRemedies(list func() []Remedy) {
-	e.self.MustRegister(&ownCollector{[]*family{remedyProposed, remedyFailed, remediesTotal}, func(add addFunc) {
+	e.selfRegistry.MustRegister(&selfCollector{[]*family{remedyProposed, remedyFailed, remediesTotal}, func(add addFunc) {
 		for _, r := range list() {
 			if !r.Idle {
-				add(remedyProposed, bit(!r.Held), r.Cluster, r.Policy)
+				add(remedyProposed, boolToFloat(!r.Held), r.Cluster, r.Policy)
 			}
-			add(remedyFailed, bit(r.Failed), r.Cluster, r.Policy)
+			add(remedyFailed, boolToFloat(r.Failed), r.Cluster, r.Policy)
 			for result, count := range r.Results {
 				add(remediesTotal, float64(count), r.Cluster, r.Policy, result)
 			}
@@ -44,12 +44,12 @@ func (e *Exporter) ShowRemedies(list func() []Remedy) {
 	}})
 }
 
-// ShowLocks adds the metric of the lock for operations. leftBehind has the clusters whose lock is
-// known. Call it at most once.
+// ShowLocks adds the metric for abandoned operations locks. The leftBehind function returns an
+// entry for each cluster whose lock state is known. Call ShowLocks at most once.
 func (e *Exporter) ShowLocks(leftBehind func() map[string]bool) {
-	e.self.MustRegister(&ownCollector{[]*family{lockLeftBehind}, func(add addFunc) {
-		for cluster, left := range leftBehind() {
-			add(lockLeftBehind, bit(left), cluster)
+	e.selfRegistry.MustRegister(&selfCollector{[]*family{lockAbandoned}, func(add addFunc) {
+		for cluster, abandoned := range leftBehind() {
+			add(lockAbandoned, boolToFloat(abandoned), cluster)
 		}
 	}})
 }

@@ -3,7 +3,7 @@ package collector
 import "github.com/etcd-monitor/etcd-monitor/internal/fleet"
 
 var (
-	revisionMark = gauge("etcd_monitor_cluster_revision_mark",
+	revisionHighWaterMark = gauge("etcd_monitor_cluster_revision_mark",
 		"Highest revision that the cluster has returned. It decreases only if data was lost. Absent if no revision could be read.",
 		"cluster", "cluster_id")
 	revisionWentBack = gauge("etcd_monitor_cluster_revision_went_back",
@@ -14,15 +14,15 @@ var (
 			"Absent if it could not be compared, for example on a learner.", "cluster", "member")
 )
 
-func collectRevisionMark(s *sink, view *fleet.View) {
+func collectRevisionChecks(s *sink, view *fleet.View) {
 	mark := &view.Mark
 	if len(mark.Read) > 0 {
-		s.add(revisionMark, float64(mark.Revision), mark.Cluster.String())
+		s.add(revisionHighWaterMark, float64(mark.Revision), mark.Cluster.String())
 	}
 
-	flag(s, revisionWentBack, mark.WentBack())
+	addOptionalBool(s, revisionWentBack, mark.WentBack())
 	for i := range view.Verdict.Members {
 		m := &view.Verdict.Members[i]
-		flag(s, dataDiffers, mark.Differs(m.ID), m.Label)
+		addOptionalBool(s, dataDiffers, mark.Differs(m.ID), m.Label)
 	}
 }

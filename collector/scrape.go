@@ -14,7 +14,7 @@ var (
 		"Rounds of checks run against the cluster. Concurrent scrapes share one round.", "cluster")
 	scrapeRPCs = counter("etcd_monitor_scrape_rpcs_total",
 		"Requests sent to etcd, including probes.", "cluster", "method")
-	answersRejected = counter("etcd_monitor_scrape_answers_rejected_total",
+	responsesRejected = counter("etcd_monitor_scrape_answers_rejected_total",
 		"Responses from etcd with an invalid value in this field. The value was ignored.", "cluster", "member", "field")
 	collectorSuccess = gauge("etcd_monitor_scrape_collector_success",
 		"Whether the collector succeeded.", "cluster", "collector")
@@ -23,7 +23,7 @@ var (
 )
 
 var scrapeFamilies = []*family{
-	scrapeDuration, snapshotAge, scrapeRounds, scrapeRPCs, answersRejected, collectorSuccess, collectorDuration, blindSpot,
+	scrapeDuration, snapshotAge, scrapeRounds, scrapeRPCs, responsesRejected, collectorSuccess, collectorDuration, blindSpot,
 	finding, findingRank,
 }
 
@@ -36,15 +36,15 @@ func collectScrape(s *sink, view *fleet.View) {
 	for method, n := range view.RPCs {
 		s.add(scrapeRPCs, float64(n), method)
 	}
-	collectRejected(s, view)
+	collectRejectedResponses(s, view)
 	collectBlindSpots(s, view)
 	collectFindings(s, view)
-	collectRanks(s, view)
+	collectFindingRanks(s, view)
 }
 
-// collectRejected adds a counter for each field of each member, starting at 0:
+// collectRejectedResponses adds a counter for each field of each member, starting at 0:
 // rate() does not see an increase from a missing series.
-func collectRejected(s *sink, view *fleet.View) {
+func collectRejectedResponses(s *sink, view *fleet.View) {
 	type key struct{ member, field string }
 	counts := make(map[key]uint64, len(view.Rejected))
 	for _, r := range view.Rejected {
@@ -54,11 +54,11 @@ func collectRejected(s *sink, view *fleet.View) {
 		label := view.Verdict.Members[i].Label
 		for _, field := range cluster.StatusFields {
 			k := key{label, field}
-			s.add(answersRejected, float64(counts[k]), label, field)
+			s.add(responsesRejected, float64(counts[k]), label, field)
 			delete(counts, k)
 		}
 	}
 	for k, n := range counts { // members that no longer exist
-		s.add(answersRejected, float64(n), k.member, k.field)
+		s.add(responsesRejected, float64(n), k.member, k.field)
 	}
 }

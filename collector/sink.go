@@ -18,32 +18,32 @@ import (
 // NaN values, repairs labels that are too long or not valid UTF-8, and keeps
 // only one of several series with equal labels.
 type sink struct {
-	families map[*family]*dto.MetricFamily
-	cluster  identity // of the series that are added next
-	info     *family  // family with the labels of the clusters; nil if there are none
-	prose    bool     // whether labels may hold sentences
-	probes   *Probes  // nil for none
+	families     map[*family]*dto.MetricFamily
+	cluster      clusterLabels // labels for the cluster that is being collected
+	info         *family       // family with the labels of the clusters; nil if there are none
+	proseEnabled bool          // whether to export labels with human-readable text
+	probes       *Probes       // nil for none
 
 	// A scrape of a hundred members has thousands of series, each with many
 	// small parts. They are allocated in blocks.
-	series slab[series]
-	pairs  slab[dto.LabelPair]
-	labels slab[*dto.LabelPair]
-	values slab[string]
-	bucket slab[dto.Bucket]
-	refs   slab[*dto.Bucket]
+	series     slab[series]
+	pairs      slab[dto.LabelPair]
+	labels     slab[*dto.LabelPair]
+	values     slab[string]
+	bucket     slab[dto.Bucket]
+	bucketPtrs slab[*dto.Bucket]
 }
 
 // buckets returns n new buckets of a classic histogram.
 func (s *sink) buckets(n int) []*dto.Bucket {
-	refs, buckets := s.refs.take(n), s.bucket.take(n)
+	bucketPtrs, buckets := s.bucketPtrs.take(n), s.bucket.take(n)
 	for i := range buckets {
-		refs[i] = &buckets[i]
+		bucketPtrs[i] = &buckets[i]
 	}
-	return refs
+	return bucketPtrs
 }
 
-// series is a series with a single value.
+// series holds the parts of a gauge or counter sample, so that they can be allocated together.
 type series struct {
 	metric dto.Metric
 	gauge  dto.Gauge
@@ -52,8 +52,8 @@ type series struct {
 
 func newSink() *sink { return &sink{families: map[*family]*dto.MetricFamily{}} }
 
-// add adds a gauge or a counter. labels are the values of all labels after the
-// first, which is always the cluster, in the order of declaration.
+// add adds a gauge or counter sample. Pass the label values in the order of declaration, omitting
+// the cluster label.
 func (s *sink) add(f *family, value float64, labels ...string) {
 	if math.IsNaN(value) {
 		return
@@ -78,17 +78,17 @@ func (s *sink) summary(f *family, count uint64, sum float64, quantiles map[float
 	s.put(f, &dto.Metric{Summary: d}, labels)
 }
 
-// number adds a value that may be unknown.
-func number[T int | int64 | uint64 | float64](s *sink, f *family, v cluster.Opt[T], labels ...string) {
+// addOptionalNumber adds a value that may be unknown.
+func addOptionalNumber[T int | int64 | uint64 | float64](s *sink, f *family, v cluster.Opt[T], labels ...string) {
 	if value, known := v.Get(); known {
 		s.add(f, float64(value), labels...)
 	}
 }
 
-// flag adds a boolean value that may be unknown.
-func flag(s *sink, f *family, v cluster.Opt[bool], labels ...string) {
+// addOptionalBool adds a boolean value that may be unknown.
+func addOptionalBool(s *sink, f *family, v cluster.Opt[bool], labels ...string) {
 	if value, known := v.Get(); known {
-		s.add(f, bit(value), labels...)
+		s.add(f, boolToFloat(value), labels...)
 	}
 }
 
@@ -107,8 +107,8 @@ func (s *sink) put(f *family, m *dto.Metric, labels []string) {
 	copy(m.Label[n:], s.cluster.kept)
 	pairs, values := s.pairs.take(n-1), s.values.take(n-1)
 	for i := range pairs {
-		values[i] = valid(labels[i])
-		if f != s.info { // The site has chosen those values, and joins on them.
+		values[i] = toValidUTF8(labels[i])
+		if f != s.info { // User-configured labels are used in joins, so they must not be truncated.
 			values[i] = cluster.FitLabel(values[i])
 		}
 		pairs[i].Name, pairs[i].Value = &f.labels[i+1], &values[i]
@@ -117,24 +117,24 @@ func (s *sink) put(f *family, m *dto.Metric, labels []string) {
 	mf.Metric = append(mf.Metric, m)
 }
 
-// valid replaces invalid UTF-8. Nearly all strings stay the same.
-func valid(s string) string { return strings.ToValidUTF8(s, "\uFFFD") }
+// toValidUTF8 replaces invalid UTF-8. Nearly all strings stay the same.
+func toValidUTF8(s string) string { return strings.ToValidUTF8(s, "\uFFFD") }
 
-// gathered returns the families with their series, ordered by name and labels.
-func (s *sink) gathered() []*dto.MetricFamily {
+// sortedFamilies returns the families with their series, ordered by name and labels.
+func (s *sink) sortedFamilies() []*dto.MetricFamily {
 	out := make([]*dto.MetricFamily, 0, len(s.families))
 	for _, mf := range s.families {
-		order(mf)
+		sortAndDeduplicate(mf)
 		out = append(out, mf)
 	}
 	sortFamilies(out)
 	return out
 }
 
-// order sorts the series of a family by their labels, and drops duplicates.
-func order(mf *dto.MetricFamily) {
-	slices.SortStableFunc(mf.Metric, byLabels)
-	mf.Metric = slices.CompactFunc(mf.Metric, func(a, b *dto.Metric) bool { return byLabels(a, b) == 0 })
+// sortAndDeduplicate sorts the series of a family by their labels, and drops duplicates.
+func sortAndDeduplicate(mf *dto.MetricFamily) {
+	slices.SortStableFunc(mf.Metric, compareLabels)
+	mf.Metric = slices.CompactFunc(mf.Metric, func(a, b *dto.Metric) bool { return compareLabels(a, b) == 0 })
 }
 
 // reset removes all series and reuses their memory.
@@ -147,11 +147,12 @@ func (s *sink) reset() {
 	s.labels.reset()
 	s.values.reset()
 	s.bucket.reset()
-	s.refs.reset()
+	s.bucketPtrs.reset()
 }
 
-// byLabels compares series of one family. Those of different clusters may differ in the number of labels.
-func byLabels(a, b *dto.Metric) int {
+// compareLabels orders two series of one family by their label values. Series from different
+// clusters may have different numbers of labels.
+func compareLabels(a, b *dto.Metric) int {
 	for i, l := range a.Label[:min(len(a.Label), len(b.Label))] {
 		if l == b.Label[i] {
 			continue // same pointer: the same cluster
@@ -173,11 +174,11 @@ type slab[T any] struct {
 	used  int
 }
 
-const maxSlab = 1024
+const maxSlabSize = 1024
 
 func (s *slab[T]) take(n int) []T {
 	if len(s.block)-s.used < n {
-		s.block, s.used = make([]T, max(min(2*len(s.block), maxSlab), 64, n)), 0
+		s.block, s.used = make([]T, max(min(2*len(s.block), maxSlabSize), 64, n)), 0
 	}
 	taken := s.block[s.used : s.used+n : s.used+n]
 	s.used += n
@@ -190,13 +191,13 @@ func (s *slab[T]) reset() {
 	s.used = 0
 }
 
-func bit(b bool) float64 {
+func boolToFloat(b bool) float64 {
 	if b {
 		return 1
 	}
 	return 0
 }
 
-// unix converts a time to seconds. It also works for certificates that never
+// unixSeconds converts a time to seconds. It also works for certificates that never
 // expire (year 9999), unlike UnixNano, which ends in 2262.
-func unix(t time.Time) float64 { return float64(t.Unix()) + float64(t.Nanosecond())/1e9 }
+func unixSeconds(t time.Time) float64 { return float64(t.Unix()) + float64(t.Nanosecond())/1e9 }

@@ -17,8 +17,8 @@ var (
 func collectStalls(s *sink, view *fleet.View) {
 	for i := range view.Verdict.Members {
 		m := &view.Verdict.Members[i]
-		stalls, watched := view.Stalls[m.ID]
-		if !watched {
+		stalls, tracked := view.Stalls[m.ID]
+		if !tracked {
 			continue
 		}
 

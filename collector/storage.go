@@ -28,10 +28,10 @@ var (
 
 // ShowStorage adds the storage metrics. Call it at most once.
 func (e *Exporter) ShowStorage(stats func() store.Stats) {
-	e.self.MustRegister(&ownCollector{storageFamilies, func(add addFunc) {
+	e.selfRegistry.MustRegister(&selfCollector{storageFamilies, func(add addFunc) {
 		s := stats()
 		if s.Up || s.Errors > 0 { // otherwise nothing has been written yet
-			add(storageUp, bit(s.Up))
+			add(storageUp, boolToFloat(s.Up))
 		}
 		for kind, n := range s.Written {
 			add(storageRows, float64(n), kind)
@@ -50,9 +50,9 @@ func (e *Exporter) ShowStorage(stats func() store.Stats) {
 	}})
 }
 
-// ownCollector collects metrics about the exporter itself, all at once, so that they are
+// selfCollector collects metrics about the exporter itself, all at once, so that they are
 // consistent.
-type ownCollector struct {
+type selfCollector struct {
 	families []*family
 	collect  func(add addFunc)
 }
@@ -60,7 +60,7 @@ type ownCollector struct {
 type addFunc func(f *family, value float64, labels ...string)
 
 // Describe implements prometheus.Collector.
-func (c *ownCollector) Describe(ch chan<- *prometheus.Desc) {
+func (c *selfCollector) Describe(ch chan<- *prometheus.Desc) {
 	for _, f := range c.families {
 		ch <- describe(f)
 	}
@@ -69,7 +69,7 @@ func (c *ownCollector) Describe(ch chan<- *prometheus.Desc) {
 func describe(f *family) *prometheus.Desc { return prometheus.NewDesc(f.name, f.help, f.labels, nil) }
 
 // Collect implements prometheus.Collector.
-func (c *ownCollector) Collect(ch chan<- prometheus.Metric) {
+func (c *selfCollector) Collect(ch chan<- prometheus.Metric) {
 	c.collect(func(f *family, value float64, labels ...string) {
 		kind := prometheus.GaugeValue
 		if f.kind == dto.MetricType_COUNTER {

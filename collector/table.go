@@ -7,24 +7,25 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 )
 
-// row is one collector.
-type row struct {
+// collectorSpec defines one collector.
+type collectorSpec struct {
 	name        string
 	onByDefault bool
-	alwaysOn    bool // has no flag
+	alwaysOn    bool // cannot be disabled
 	help        string
 	families    []*family
 	collect     func(s *sink, v *fleet.View)
 }
 
-// probesName is the collector that can be switched at run time.
-const probesName = "probes"
+// probesCollectorName names the only collector that can be toggled at run time.
+const probesCollectorName = "probes"
 
-// proseName is the collector that also decides whether findings have a text.
-const proseName = "prose"
+// proseCollectorName names the collector for alert causes. It also controls whether findings have a
+// text label.
+const proseCollectorName = "prose"
 
-// table is every collector, in the order of the documentation.
-var table = []row{
+// collectorTable lists all collectors in the order in which they are documented.
+var collectorTable = []collectorSpec{
 	{
 		name: "quorum", onByDefault: true, families: quorumFamilies, collect: collectQuorum,
 		help: "whether the cluster has a quorum, how many more members can fail, and signs of a split brain",
@@ -50,7 +51,7 @@ var table = []row{
 		help: "raft term and indexes, lag, and revisions",
 	},
 	{
-		name: probesName, onByDefault: true, families: probeFamilies, collect: collectProbes,
+		name: probesCollectorName, onByDefault: true, families: probeFamilies, collect: collectProbes,
 		help: "latency of test reads, and of test writes with --probe.write",
 	},
 	{
@@ -75,7 +76,7 @@ var table = []row{
 		help: "the thresholds that the alerting rules use",
 	},
 	{
-		name: proseName, onByDefault: true, families: []*family{alertCause}, collect: collectCauses,
+		name: proseCollectorName, onByDefault: true, families: []*family{alertCause}, collect: collectCauses,
 		help: "text labels that explain causes in alerts and dashboards; they do not affect when alerts fire",
 	},
 	{
@@ -84,7 +85,7 @@ var table = []row{
 	},
 }
 
-// Info describes a collector that can be switched.
+// Info describes a collector that can be enabled or disabled.
 type Info struct {
 	Name    string
 	Default bool
@@ -94,37 +95,37 @@ type Info struct {
 // Infos lists the collectors that can be switched on and off.
 func Infos() []Info {
 	var infos []Info
-	for _, r := range table {
-		if !r.alwaysOn {
-			infos = append(infos, Info{Name: r.name, Default: r.onByDefault, Help: r.help})
+	for _, c := range collectorTable {
+		if !c.alwaysOn {
+			infos = append(infos, Info{Name: c.name, Default: c.onByDefault, Help: c.help})
 		}
 	}
 	return infos
 }
 
-// enabled returns the rows that are switched on.
-func enabled(on map[string]bool) ([]row, error) {
-	for name := range on {
-		if !slices.ContainsFunc(table, func(r row) bool { return r.name == name && !r.alwaysOn }) {
+// enabledCollectors returns the collectors that are enabled after applying the overrides.
+func enabledCollectors(overrides map[string]bool) ([]collectorSpec, error) {
+	for name := range overrides {
+		if !slices.ContainsFunc(collectorTable, func(c collectorSpec) bool { return c.name == name && !c.alwaysOn }) {
 			return nil, fmt.Errorf("collector %q does not exist", name)
 		}
 	}
-	var rows []row
-	for _, r := range table {
-		is, given := on[r.name]
-		if r.alwaysOn || given && is || !given && r.onByDefault {
-			rows = append(rows, r)
+	var specs []collectorSpec
+	for _, c := range collectorTable {
+		enabled, overridden := overrides[c.name]
+		if c.alwaysOn || overridden && enabled || !overridden && c.onByDefault {
+			specs = append(specs, c)
 		}
 	}
-	return rows, nil
+	return specs, nil
 }
 
 // Names returns the names of all metrics, whether their collectors are on or
 // not.
 func Names() []string {
 	families := slices.Clone(selfFamilies)
-	for _, r := range table {
-		families = append(families, r.families...)
+	for _, c := range collectorTable {
+		families = append(families, c.families...)
 	}
 	names := make([]string, len(families))
 	for i, f := range families {

@@ -1,4 +1,4 @@
-// Package h2 is another name for package rpc/h2, for programs that import it here.
+// Package h2 is an alias for package rpc/h2, kept for backward compatibility.
 package h2
 
 import "github.com/etcd-monitor/etcd-monitor/benchmark/rpc/h2"

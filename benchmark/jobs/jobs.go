@@ -47,7 +47,7 @@ type Run struct {
 	Cluster  string            `json:"cluster"`
 	Type     string            `json:"type"`
 	State    string            `json:"state"`             // running, finished, failed, cancelled
-	Outcome  benchmark.Outcome `json:"outcome,omitempty"` // empty while it runs, and if version 1.2.0 or earlier stored it
+	Outcome  benchmark.Outcome `json:"outcome,omitempty"` // empty while running, and for runs stored by version 1.2.0 or earlier
 	By       string            `json:"by"`                // who started it: schedule, or the name of the user
 	Started  time.Time         `json:"started"`
 	Ended    *time.Time        `json:"ended"`
@@ -78,12 +78,12 @@ type Runner struct {
 	clusters func() []config.Cluster // as currently configured
 	run      func(context.Context, benchmark.Config) (benchmark.Report, error)
 
-	base   context.Context // of all runs
-	cancel context.CancelFunc
-	work   sync.WaitGroup // runs
+	baseCtx context.Context // parent context of all runs
+	cancel  context.CancelFunc
+	running sync.WaitGroup // tracks the runs in progress
 
 	mu      sync.Mutex   // guards the fields below
-	keeper  store.Keeper // nil for none
+	keeper  store.Keeper // stores the results; may be nil
 	stopped bool
 	plan    Plan
 	changed chan struct{} // closed and replaced when the interval changes
@@ -102,11 +102,11 @@ type job struct {
 // nil.
 func New(log *slog.Logger, events *store.Events, clusters func() []config.Cluster) *Runner {
 	b := &Runner{log: log, events: events, clusters: clusters, run: benchmark.Run, changed: make(chan struct{})}
-	b.base, b.cancel = context.WithCancel(context.Background())
+	b.baseCtx, b.cancel = context.WithCancel(context.Background())
 	return b
 }
 
-// Follow replaces the plan. A current run keeps its settings.
+// Follow replaces the plan. A run that is in progress keeps its settings.
 func (b *Runner) Follow(plan Plan) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -117,7 +117,7 @@ func (b *Runner) Follow(plan Plan) {
 	b.plan = plan
 }
 
-func (b *Runner) current() (Plan, <-chan struct{}) {
+func (b *Runner) currentPlan() (Plan, <-chan struct{}) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.plan, b.changed
@@ -130,7 +130,7 @@ func (b *Runner) Keep(ctx context.Context) {
 	defer b.stop()
 	defer context.AfterFunc(ctx, b.cancel)()
 	for ctx.Err() == nil {
-		plan, changed := b.current()
+		plan, changed := b.currentPlan()
 		var due <-chan time.Time
 		if plan.Interval > 0 {
 			due = time.After(plan.Interval)
@@ -140,7 +140,7 @@ func (b *Runner) Keep(ctx context.Context) {
 		case <-changed:
 		case <-due:
 			for _, c := range b.clusters() {
-				plan, _ = b.current()
+				plan, _ = b.currentPlan()
 				if plan.Interval > 0 && ctx.Err() == nil {
 					b.runScheduled(ctx, plan, c)
 				}
@@ -154,13 +154,13 @@ func (b *Runner) stop() {
 	b.stopped = true
 	b.mu.Unlock()
 	b.cancel()
-	b.work.Wait()
+	b.running.Wait()
 }
 
 // runScheduled runs a benchmark on a cluster, and pushes the result.
 func (b *Runner) runScheduled(ctx context.Context, plan Plan, c config.Cluster) {
 	cfg := plan.Config
-	// Nobody attends a scheduled run, so any problem with the cluster must end it.
+	// Scheduled runs are unattended, so stop at any sign of trouble in the cluster.
 	cfg.Fuse.Alarm, cfg.Fuse.LeaderChange = true, true
 
 	r, err := b.begin(c, "schedule", cfg)
@@ -190,12 +190,12 @@ func (b *Runner) runScheduled(ctx context.Context, plan Plan, c config.Cluster) 
 	b.log.Info("benchmark results pushed", "cluster", c.Name, "to", g.Destination(c.Name, cfg.Type))
 }
 
-var errNoOperations = errors.New("the cluster has no login for operations")
+var errNoOperationsCredentials = errors.New("the cluster has no login for operations")
 
 var errStopping = errors.New("etcd-monitor is stopping")
 
 // begin starts a run, unless one is already running on the cluster.
-func (b *Runner) begin(c config.Cluster, by string, cfg benchmark.Config) (*job, error) {
+func (b *Runner) begin(c config.Cluster, startedBy string, cfg benchmark.Config) (*job, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 
@@ -207,17 +207,17 @@ func (b *Runner) begin(c config.Cluster, by string, cfg benchmark.Config) (*job,
 	}
 
 	r := &job{Run: Run{
-		ID: strconv.FormatUint(rand.Uint64(), 36), Cluster: c.Name, Type: cfg.Type, State: "running", By: by,
+		ID: strconv.FormatUint(rand.Uint64(), 36), Cluster: c.Name, Type: cfg.Type, State: "running", By: startedBy,
 		Started: time.Now().UTC().Truncate(time.Millisecond),
 	}, ended: make(chan struct{})}
 	var ctx context.Context
-	ctx, r.cancel = context.WithCancel(b.base)
+	ctx, r.cancel = context.WithCancel(b.baseCtx)
 	b.runs = append(b.runs, r)
 	b.trimRuns()
 
 	cfg.Cluster, cfg.Logger = c, b.log.With("cluster", c.Name)
 	cfg.Progress = func(p benchmark.Progress) { b.setProgress(r, p) }
-	b.work.Go(func() {
+	b.running.Go(func() {
 		defer close(r.ended)
 		defer r.cancel()
 		report, err := b.run(ctx, cfg)
@@ -314,7 +314,8 @@ func (b *Runner) KeepIn(k store.Keeper) {
 	b.keeper = k
 }
 
-// Refill adds runs of earlier processes, oldest first, as long as there is room.
+// Refill restores runs that were stored before a restart. They must be ordered oldest first. The
+// oldest are dropped if the total would exceed Kept.
 func (b *Runner) Refill(runs []Run) {
 	ended := make(chan struct{})
 	close(ended)
@@ -335,25 +336,25 @@ func (b *Runner) snapshot(r *job) Run {
 
 // Defaults returns the default settings of a run.
 func (b *Runner) Defaults() benchmark.Config {
-	if plan, _ := b.current(); plan.Config.Type != "" {
+	if plan, _ := b.currentPlan(); plan.Config.Type != "" {
 		return plan.Config
 	}
 	return benchmark.Default()
 }
 
-// Start begins a run for a user, with the cluster's login for operations instead of that
-// for monitoring. Its errors are ErrRunning, fleet.ErrUnknownCluster and those of
-// benchmark.Config.Validate.
-func (b *Runner) Start(cluster, by string, cfg benchmark.Config) (Run, error) {
+// Start begins a run on behalf of a user. It uses the cluster's operations credentials rather than
+// the monitoring credentials. It returns ErrRunning if the cluster is already being benchmarked,
+// and fleet.ErrUnknownCluster if the cluster is not configured.
+func (b *Runner) Start(cluster, startedBy string, cfg benchmark.Config) (Run, error) {
 	for _, c := range b.clusters() {
 		if c.Name != cluster {
 			continue
 		}
 		c, ok := c.ForOperations()
 		if !ok {
-			return Run{}, errNoOperations
+			return Run{}, errNoOperationsCredentials
 		}
-		r, err := b.begin(c, by, cfg)
+		r, err := b.begin(c, startedBy, cfg)
 		if err != nil {
 			return Run{}, err
 		}
@@ -384,7 +385,7 @@ func (b *Runner) find(id string) *job {
 	return nil
 }
 
-// Cancel ends a run as soon as it has removed its keys. It returns false if no run with
+// Cancel asks a run to stop; the run still deletes its keys. Cancel returns false if no run with
 // this ID is in progress.
 func (b *Runner) Cancel(id string) bool {
 	r := b.find(id)

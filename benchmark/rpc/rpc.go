@@ -26,14 +26,12 @@ type Engine interface {
 type Target struct {
 	Endpoint string      // canonical URL, https for TLS
 	TLS      *tls.Config // for https; the engine adds the protocols to negotiate
-	// Token returns the metadata "token" of calls, empty for none. A nil Token
-	// means that no call has one. It is called when a call is flushed, so that
-	// a token renewed during a run is used immediately. It must neither block
-	// nor allocate.
+	// Token returns the auth token to send with a call, or "" for none. It may be nil. It is called
+	// whenever a call is flushed, so that a renewed token takes effect immediately. It must neither
+	// block nor allocate.
 	Token func() string
-	// Timeout applies to each call, from its Flush on. A call that reaches it
-	// is cancelled and ends with DeadlineExceeded, at most a tenth of the
-	// timeout late.
+	// Timeout applies to each call and starts when the call is flushed. A call that times out is
+	// cancelled and ends with DeadlineExceeded. Detection may be up to a tenth of the timeout late.
 	Timeout time.Duration
 	// InFlight is the maximum number of concurrent calls.
 	InFlight int
@@ -47,9 +45,9 @@ const MaxResponse = 64 << 20
 
 // Conn is one connection with many calls in flight.
 //
-// Send and Flush must be called by one goroutine at a time, and Receive by one. The
-// two may be the same goroutine or run concurrently. None of them waits for the
-// other. Close may be called from any goroutine and ends Receive.
+// Only one goroutine at a time may call Send and Flush, and only one may call Receive. Sending and
+// receiving may run concurrently and do not block each other. Close may be called from any
+// goroutine, and unblocks Receive.
 type Conn interface {
 	// Send queues a call for the next Flush. From then until Receive returns
 	// it, the call and everything it refers to belong to the connection.
@@ -83,10 +81,9 @@ type Call struct {
 	Code     codes.Code
 	Message  string    // error message from the server or the engine, unless Code is OK
 	Ended    time.Time // when the response was read
-	// Unsent means that the connection accepts no more calls, and that the
-	// server has certainly not processed this one, because it was never sent or
-	// the server said so. It is safe to send it again elsewhere. A call that
-	// timed out is over, whether it was sent or not.
+	// Unsent is true if the connection is closing and the server has definitely not processed this
+	// call, so the call can safely be retried on another connection. It is never true for a call that
+	// timed out.
 	Unsent bool
 }
 

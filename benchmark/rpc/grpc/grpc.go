@@ -42,7 +42,7 @@ type conn struct {
 	timeout time.Duration
 	token   func() string // may be nil
 
-	queued []*rpc.Call // calls from Send
+	queued []*rpc.Call // calls waiting for Flush
 	calls  chan *rpc.Call
 	ended  chan *rpc.Call
 	lost   chan struct{} // closed when the connection is lost
@@ -50,7 +50,7 @@ type conn struct {
 	running sync.WaitGroup // workers and awaitDisconnect; Close waits for them
 
 	mu          sync.Mutex // guards the fields below
-	reason      error      // why it is lost
+	reason      error      // why the connection was lost
 	outstanding int        // calls that Receive has not returned yet
 	workers     int
 }
@@ -120,7 +120,7 @@ func (c *conn) Flush() {
 	c.outstanding += len(c.queued)
 	for _, call := range c.queued {
 		if c.reason != nil {
-			c.refuse(call)
+			c.failUnsent(call)
 			continue
 		}
 		if c.workers < c.outstanding && c.workers < cap(c.calls) {
@@ -132,8 +132,8 @@ func (c *conn) Flush() {
 	c.queued = c.queued[:0]
 }
 
-// refuse ends a call that was never sent. The caller holds the lock.
-func (c *conn) refuse(call *rpc.Call) {
+// failUnsent ends a call that was never sent. The caller holds the lock.
+func (c *conn) failUnsent(call *rpc.Call) {
 	call.Code, call.Message, call.Unsent, call.Ended = codes.Unavailable, c.reason.Error(), true, time.Now()
 	c.ended <- call
 }
@@ -151,7 +151,7 @@ func (c *conn) work() {
 			for {
 				select {
 				case call := <-c.calls:
-					c.refuse(call)
+					c.failUnsent(call)
 				default:
 					return
 				}
@@ -184,7 +184,7 @@ func (c *conn) Receive(done []*rpc.Call) ([]*rpc.Call, error) {
 		case call := <-c.ended:
 			return c.collectEnded(done, call), nil
 		case <-lost:
-			if left, reason := c.pending(); left == 0 {
+			if remaining, reason := c.pending(); remaining == 0 {
 				return done, reason
 			}
 			lost = nil // wait for the remaining calls
@@ -194,20 +194,20 @@ func (c *conn) Receive(done []*rpc.Call) ([]*rpc.Call, error) {
 
 // collectEnded adds the first call, and those that have ended in the meantime.
 func (c *conn) collectEnded(done []*rpc.Call, first *rpc.Call) []*rpc.Call {
-	earlier := len(done)
+	initialLen := len(done)
 	done = append(done, first)
-	for len(c.ended) > 0 { // only Receive takes from it
+	for len(c.ended) > 0 { // cannot block, because Receive is the only reader
 		done = append(done, <-c.ended)
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.outstanding -= len(done) - earlier
+	c.outstanding -= len(done) - initialLen
 	return done
 }
 
 // pending returns how many calls Receive still has to return, and why the
 // connection was lost.
-func (c *conn) pending() (left int, reason error) {
+func (c *conn) pending() (remaining int, reason error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.outstanding, c.reason
@@ -234,10 +234,10 @@ type singleDialer struct {
 
 func (d *singleDialer) dial(ctx context.Context, address string) (net.Conn, error) {
 	d.mu.Lock()
-	again := d.dialed
+	alreadyDialed := d.dialed
 	d.dialed = true
 	d.mu.Unlock()
-	if again {
+	if alreadyDialed {
 		return nil, errConnectionLost
 	}
 	conn, err := socket.Dial(ctx, d.target, address)

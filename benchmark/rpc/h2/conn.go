@@ -17,57 +17,57 @@ import (
 // writes a backlog share the fields below mu. None of them holds the lock while
 // it blocks.
 type conn struct {
-	net     net.Conn // TLS over records over sock, or sock
-	sock    *socket
-	records *records // nil without TLS
-	timeout time.Duration
-	tick    time.Duration // interval between deadline checks
-	pings   Engine        // with defaults applied
+	net       net.Conn // either sock itself, or a TLS connection layered on records
+	sock      *socket
+	records   *tlsRecordReader // nil without TLS
+	timeout   time.Duration
+	tick      time.Duration // interval between deadline checks
+	keepalive Engine        // ping settings, with defaults applied
 
-	sent []*rpc.Call // not flushed yet; used by the sender only
-	buf  []byte      // read buffer, filled up to fill; used by the receiver only
-	fill int
+	unflushed []*rpc.Call // calls waiting for Flush; used only by the sender
+	buf       []byte      // read buffer holding bufLen bytes; used only by the receiver
+	bufLen    int
 
-	mu          sync.Mutex // guards the fields below
-	out         []byte     // frames for the next write
-	spare       []byte     // the other buffer
-	writing     bool       // a write is in progress
-	framer      *http2.Framer
-	encoder     encoder
-	decoder     decoder
-	peer        settings
-	window      int64  // flow-control window for sending
-	unacked     uint32 // bytes received since the last window update
-	urgent      bool   // out has frames that the peer may be waiting for
-	pendingAcks int    // bytes of responses to pings and settings since there was last no backlog
-	streams     map[uint32]*stream
-	next        int64     // stream ID of the next call
-	queue       []*stream // not opened yet, because of the peer's limit or a backlog
-	blocked     []*stream // waiting for a window to send the rest
-	free        []*stream
-	ended       []*rpc.Call
-	gotSettings bool  // the peer's settings have arrived
-	draining    error // why no more calls are accepted; those in flight may finish
-	err         error // why the connection has ended
-	health      health
+	mu           sync.Mutex // guards the fields below
+	out          []byte     // frames for the next write
+	spareBuf     []byte     // swapped with out during a write
+	writing      bool       // a write is in progress
+	framer       *http2.Framer
+	encoder      encoder
+	decoder      decoder
+	peer         settings
+	window       int64  // flow-control window for sending
+	unacked      uint32 // bytes received since the last window update
+	flushNeeded  bool   // out has frames that the peer may be waiting for
+	pendingAcks  int    // bytes of PING and SETTINGS acks queued since the backlog was last empty
+	streams      map[uint32]*stream
+	nextStreamID int64     // stream ID of the next call
+	queue        []*stream // streams waiting to open, because of the peer's stream limit or a backlog
+	blocked      []*stream // open streams that are blocked by flow control
+	free         []*stream
+	ended        []*rpc.Call
+	gotSettings  bool  // the peer's settings have arrived
+	draining     error // why no more calls are accepted; those in flight may finish
+	err          error // why the connection has ended
+	health       health
 }
 
-// lastStream is the highest stream ID.
-const lastStream = 1<<31 - 1
+// maxStreamID is the highest stream ID.
+const maxStreamID = 1<<31 - 1
 
 // aLongTimeAgo is a deadline in the past. It interrupts a blocked read.
 var aLongTimeAgo = time.Unix(1, 0)
 
 var (
-	errServerClosed = errors.New("the server closed the connection")
-	errExhausted    = errors.New("the connection has used up its stream IDs")
+	errServerClosed       = errors.New("the server closed the connection")
+	errStreamIDsExhausted = errors.New("the connection has used up its stream IDs")
 )
 
 func newConn(sock *socket, u *url.URL, t rpc.Target, e Engine) *conn {
 	c := &conn{
-		net: sock, sock: sock, timeout: t.Timeout, tick: tickFor(t.Timeout), pings: e.withDefaults(),
-		buf:  make([]byte, readBuffer),
-		peer: defaultSettings, window: initialWindow, next: 1,
+		net: sock, sock: sock, timeout: t.Timeout, tick: tickFor(t.Timeout), keepalive: e.withDefaults(),
+		buf:  make([]byte, readBufferSize),
+		peer: defaultSettings, window: initialWindow, nextStreamID: 1,
 		streams: make(map[uint32]*stream, t.InFlight),
 	}
 	c.framer = http2.NewFramer(appender{c}, nil)
@@ -86,7 +86,7 @@ func (a appender) Write(p []byte) (int, error) {
 }
 
 // Send implements rpc.Conn.
-func (c *conn) Send(call *rpc.Call) { c.sent = append(c.sent, call) }
+func (c *conn) Send(call *rpc.Call) { c.unflushed = append(c.unflushed, call) }
 
 // Flush implements rpc.Conn.
 func (c *conn) Flush() {
@@ -94,13 +94,13 @@ func (c *conn) Flush() {
 
 	c.mu.Lock()
 	before := len(c.ended)
-	for _, call := range c.sent {
+	for _, call := range c.unflushed {
 		call.Code, call.Message, call.Unsent = codes.OK, "", false
 		call.Response = call.Response[:0]
 		c.start(call, now)
 	}
-	clear(c.sent)
-	c.sent = c.sent[:0]
+	clear(c.unflushed)
+	c.unflushed = c.unflushed[:0]
 
 	c.flush()
 	wake := len(c.ended) > before
@@ -115,11 +115,11 @@ func (c *conn) Flush() {
 func (c *conn) flush() {
 	for len(c.out) > 0 && !c.writing && c.err == nil {
 		p := c.out
-		c.out, c.writing = c.spare[:0], true
+		c.out, c.writing = c.spareBuf[:0], true
 		c.mu.Unlock()
 		_, err := c.net.Write(p)
 		c.mu.Lock()
-		c.spare, c.writing = p, false
+		c.spareBuf, c.writing = p, false
 		if err != nil {
 			c.closeWithError(socketError(err))
 		}
@@ -129,8 +129,8 @@ func (c *conn) flush() {
 	}
 }
 
-// drained continues after a backlog was written, or ends the connection if that
-// failed. The socket calls it.
+// drained is called by the socket when it has finished writing its backlog. It resumes sending, or
+// closes the connection if the write failed.
 func (c *conn) drained(err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -147,7 +147,7 @@ func (c *conn) Receive(done []*rpc.Call) ([]*rpc.Call, error) {
 	for {
 		c.mu.Lock()
 		if len(c.ended)+len(c.streams) == 0 {
-			c.flush() // frames that were waiting for further calls
+			c.flush() // send control frames that were deferred until the next call
 		}
 		if n := len(c.ended); n > 0 {
 			done = append(done, c.ended...)
@@ -174,7 +174,7 @@ func (c *conn) Close() error {
 	}
 	c.closeWithError(net.ErrClosed)
 	c.mu.Unlock()
-	c.sock.wait.Wait()
+	c.sock.drainer.Wait()
 	return nil
 }
 
@@ -193,6 +193,6 @@ func (c *conn) closeWithError(reason error) {
 		c.deliver(s, outcome{code: codes.Unavailable, message: reason.Error()}, now)
 	}
 	clear(c.streams)
-	c.queue, c.blocked, c.out, c.spare = nil, nil, nil, nil
+	c.queue, c.blocked, c.out, c.spareBuf = nil, nil, nil, nil
 	_ = c.net.Close()
 }

@@ -14,7 +14,7 @@ import (
 // settings are the peer's HTTP/2 settings.
 type settings struct {
 	maxStreams uint32
-	window     int64 // of a new stream
+	window     int64 // initial flow-control window of a stream
 	maxFrame   int
 }
 
@@ -22,8 +22,7 @@ var defaultSettings = settings{maxStreams: math.MaxUint32, window: initialWindow
 
 const (
 	maxWindow = 1<<31 - 1
-	// maxPendingAcks is how many bytes of responses to pings and settings a peer may leave
-	// unread.
+	// maxPendingAcks is the maximum size in bytes of the PING and SETTINGS acks that a peer may leave unread.
 	maxPendingAcks = 64 << 10
 )
 
@@ -55,7 +54,7 @@ func (c *conn) onSettings(h http2.FrameHeader, p []byte) error {
 func (c *conn) applySetting(id http2.SettingID, v uint32) error {
 	switch id {
 	case http2.SettingHeaderTableSize:
-		c.encoder.limit(v)
+		c.encoder.setMaxTableSize(v)
 	case http2.SettingEnablePush:
 		if v != 0 {
 			return connError(errProtocol, "ENABLE_PUSH by a server")
@@ -67,10 +66,10 @@ func (c *conn) applySetting(id http2.SettingID, v uint32) error {
 			return connError(errFlow, "initial window of %d", v)
 		}
 
-		by := int64(v) - c.peer.window
+		delta := int64(v) - c.peer.window
 		c.peer.window = int64(v)
 		for _, s := range c.streams {
-			s.window += by
+			s.window += delta
 			if s.window > maxWindow {
 				return connError(errFlow, "initial window of %d overflows stream %d", v, s.id)
 			}
@@ -102,11 +101,11 @@ func (c *conn) onWindowUpdate(h http2.FrameHeader, p []byte, now time.Time) erro
 	if len(p) != 4 {
 		return connError(errFrameSize, "WINDOW_UPDATE frame of %d bytes", len(p))
 	}
-	by := int64(binary.BigEndian.Uint32(p) & maxWindow)
+	delta := int64(binary.BigEndian.Uint32(p) & maxWindow)
 	if h.StreamID == 0 {
-		c.window += by
-		if by == 0 || c.window > maxWindow {
-			return connError(errFlow, "connection window grows by %d to %d", by, c.window)
+		c.window += delta
+		if delta == 0 || c.window > maxWindow {
+			return connError(errFlow, "connection window grows by %d to %d", delta, c.window)
 		}
 		return nil
 	}
@@ -115,9 +114,9 @@ func (c *conn) onWindowUpdate(h http2.FrameHeader, p []byte, now time.Time) erro
 	if s == nil || err != nil {
 		return err
 	}
-	s.window += by
-	if by == 0 || s.window > maxWindow {
-		c.end(s, outcome{code: codes.Internal, message: fmt.Sprintf("invalid window update of %d for the stream", by)}, now, false)
+	s.window += delta
+	if delta == 0 || s.window > maxWindow {
+		c.end(s, outcome{code: codes.Internal, message: fmt.Sprintf("invalid window update of %d for the stream", delta)}, now, false)
 	}
 	return nil
 }
@@ -143,14 +142,14 @@ func (c *conn) onReset(h http2.FrameHeader, p []byte, now time.Time) error {
 	return nil
 }
 
-// retry queues a refused call once more. The peer refuses calls if it has not yet
-// processed the end of others, for example of those that timed out.
+// retry requeues a call whose stream was refused. The peer may refuse a new stream while it is
+// still closing earlier ones, for example after timeouts.
 func (c *conn) retry(s *stream) {
 	delete(c.streams, s.id)
 	c.blocked = slices.DeleteFunc(c.blocked, func(b *stream) bool { return b == s })
 	s.call.Response = s.call.Response[:0]
-	*s = stream{call: s.call, flushed: s.flushed, retried: true}
-	c.queue = append(c.queue, s) // reply sends it
+	*s = stream{call: s.call, flushedAt: s.flushedAt, retried: true}
+	c.queue = append(c.queue, s) // flushPending sends it
 }
 
 func (c *conn) onGoAway(h http2.FrameHeader, p []byte, now time.Time) error {
@@ -160,29 +159,29 @@ func (c *conn) onGoAway(h http2.FrameHeader, p []byte, now time.Time) error {
 	case len(p) < 8:
 		return connError(errFrameSize, "GOAWAY frame of %d bytes", len(p))
 	}
-	last, code := binary.BigEndian.Uint32(p)&lastStream, http2.ErrCode(binary.BigEndian.Uint32(p[4:]))
-	why := fmt.Errorf("the server is closing the connection: %s", code)
+	lastStreamID, code := binary.BigEndian.Uint32(p)&maxStreamID, http2.ErrCode(binary.BigEndian.Uint32(p[4:]))
+	reason := fmt.Errorf("the server is closing the connection: %s", code)
 	if debug := p[8:]; len(debug) > 0 {
-		why = fmt.Errorf("%w %.100q", why, debug)
+		reason = fmt.Errorf("%w %.100q", reason, debug)
 	}
-	c.startDraining(why, last, now)
+	c.startDraining(reason, lastStreamID, now)
 	return nil
 }
 
-// startDraining stops accepting calls, and ends those on streams after last, which the
-// peer has not processed. The others may finish.
-func (c *conn) startDraining(why error, last uint32, now time.Time) {
+// startDraining stops accepting calls. It fails queued calls and streams above lastStreamID, which
+// the peer has not processed, and lets the remaining streams finish.
+func (c *conn) startDraining(reason error, lastStreamID uint32, now time.Time) {
 	if c.draining == nil {
-		c.draining = why
+		c.draining = reason
 	}
-	o := outcome{code: codes.Unavailable, message: why.Error(), unsent: true}
+	o := outcome{code: codes.Unavailable, message: reason.Error(), unsent: true}
 	queue := c.queue
 	c.queue = nil
 	for _, s := range queue {
 		c.deliver(s, o, now)
 	}
 	for id, s := range c.streams {
-		if id > last {
+		if id > lastStreamID {
 			c.end(s, o, now, false)
 		}
 	}

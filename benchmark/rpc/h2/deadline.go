@@ -24,39 +24,39 @@ func tickFor(timeout time.Duration) time.Duration {
 	return min(max(timeout/16, minTick), maxTick)
 }
 
-// rearm sets the read deadline to the next tick.
-func (c *conn) rearm(now time.Time) error { return c.net.SetReadDeadline(now.Add(c.tick)) }
+// resetReadDeadline sets the read deadline to the next tick.
+func (c *conn) resetReadDeadline(now time.Time) error { return c.net.SetReadDeadline(now.Add(c.tick)) }
 
 // onTick ends calls that have timed out. The caller holds the lock.
 func (c *conn) onTick(now time.Time) {
 	for _, s := range c.streams {
 		if c.timedOut(s, now) {
-			c.end(s, c.expired(), now, false)
+			c.end(s, c.timeoutOutcome(), now, false)
 		}
 	}
 
 	c.queue = slices.DeleteFunc(c.queue, func(s *stream) bool {
-		late := c.timedOut(s, now)
-		if late {
-			c.deliver(s, c.expired(), now)
+		expired := c.timedOut(s, now)
+		if expired {
+			c.deliver(s, c.timeoutOutcome(), now)
 		}
-		return late
+		return expired
 	})
 
 	c.checkHealth(now)
-	c.urgent = true
-	c.reply()
+	c.flushNeeded = true
+	c.flushPending()
 	if c.err == nil {
-		_ = c.rearm(now) // the next read returns the error
+		_ = c.resetReadDeadline(now) // the next read returns the error
 	}
 }
 
 // timedOut reports whether the call has timed out.
 func (c *conn) timedOut(s *stream, now time.Time) bool {
-	return c.timeout > 0 && now.Sub(s.flushed) >= c.timeout
+	return c.timeout > 0 && now.Sub(s.flushedAt) >= c.timeout
 }
 
-func (c *conn) expired() outcome {
+func (c *conn) timeoutOutcome() outcome {
 	return outcome{code: codes.DeadlineExceeded, message: fmt.Sprintf("no response within %v", c.timeout)}
 }
 
@@ -84,10 +84,10 @@ func (c *conn) checkHealth(now time.Time) {
 	case h.gotData, len(c.streams) == 0:
 		*h = health{since: now}
 	case !h.pingSent.IsZero():
-		if now.Sub(h.pingSent) >= c.pings.PingTimeout {
+		if now.Sub(h.pingSent) >= c.keepalive.PingTimeout {
 			c.closeWithError(errPingTimeout)
 		}
-	case now.Sub(h.since) >= c.pings.PingAfter:
+	case now.Sub(h.since) >= c.keepalive.PingAfter:
 		_ = c.framer.WritePing(false, [8]byte{'a', 'l', 'i', 'v', 'e', '?'})
 		h.pingSent = now
 	}

@@ -6,8 +6,8 @@ import (
 	"golang.org/x/net/http2/hpack"
 )
 
-// maxHeaders is the maximum size of a header list, as defined by HTTP/2, and of
-// its encoded block. Only long error messages come close.
+// maxHeaders limits the size of a header list, both encoded and decoded. Only long error messages
+// come close to the limit.
 const maxHeaders = 64 << 10
 
 // headers are the response headers that we use.
@@ -21,17 +21,17 @@ type headers struct {
 // same headers and trailers, so the last two blocks are cached.
 type decoder struct {
 	hpack    *hpack.Decoder
-	list     headers // of the current block
+	list     headers // headers decoded from the current block
 	cache    [2]cachedBlock
-	nextSlot int // which of them is replaced next
+	nextSlot int // index of the cache entry to replace next
 
-	partial []byte // of a block that continues in the next frame
-	stream  uint32 // of that block, 0 for none
-	ends    bool   // that block ends the stream
+	partial    []byte // incomplete header block that continues in the next frame
+	stream     uint32 // stream ID of the incomplete block, or 0
+	endsStream bool   // whether the incomplete block ends its stream
 }
 
 type cachedBlock struct {
-	block []byte // empty: none
+	block []byte // empty if the entry is unused
 	list  headers
 }
 

@@ -74,8 +74,8 @@ func (e *encoder) field(name, value string) {
 	_ = e.hpack.WriteField(hpack.HeaderField{Name: name, Value: value})
 }
 
-// limit sets the maximum size of the peer's table. The next block announces it.
-func (e *encoder) limit(size uint32) {
+// setMaxTableSize sets the maximum size of the peer's table. The next block announces it.
+func (e *encoder) setMaxTableSize(size uint32) {
 	e.hpack.SetMaxDynamicTableSizeLimit(size)
 	clear(e.blocks)
 }
@@ -87,7 +87,7 @@ func onlyIndexed(block []byte) bool {
 		switch {
 		case block[i]&0x80 == 0: // a literal, or a change of the table's size
 			return false
-		case block[i]&0x7f == 0x7f: // the number continues
+		case block[i]&0x7f == 0x7f: // the index continues in the following bytes
 			for i++; i < len(block) && block[i]&0x80 != 0; i++ {
 			}
 		}
@@ -101,12 +101,12 @@ func grpcTimeout(d time.Duration) string {
 	if d <= 0 {
 		return ""
 	}
-	const digits = 1e8
+	const maxValue = 1e8
 	for _, u := range []struct {
 		name string
 		unit time.Duration
 	}{{"n", time.Nanosecond}, {"u", time.Microsecond}, {"m", time.Millisecond}, {"S", time.Second}, {"M", time.Minute}} {
-		if n := (d + u.unit - 1) / u.unit; n < digits {
+		if n := (d + u.unit - 1) / u.unit; n < maxValue {
 			return strconv.FormatInt(int64(n), 10) + u.name
 		}
 	}

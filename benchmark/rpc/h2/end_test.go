@@ -323,13 +323,13 @@ func TestPeersPings(t *testing.T) {
 // When all stream IDs are used up, the connection ends after its last call.
 func TestStreamIDsExhausted(t *testing.T) {
 	c := dial(t, scripted(t, (*peer).serve), nil)
-	c.next = lastStream - 2
+	c.nextStreamID = maxStreamID - 2
 	for _, got := range do(t, c, calls(3)...) {
 		if ok := got.Slot < 2; (got.Code == codes.OK) != ok || got.Unsent == ok {
 			t.Errorf("call %d: %s %q, unsent %v", got.Slot, got.Code, got.Message, got.Unsent)
 		}
 	}
-	if err := over(t, c); !errors.Is(err, errExhausted) {
+	if err := over(t, c); !errors.Is(err, errStreamIDsExhausted) {
 		t.Error(err)
 	}
 }

@@ -17,9 +17,8 @@ import (
 
 // Engine dials connections of this package. The zero value is ready to use.
 type Engine struct {
-	// PingAfter is how long the peer may be silent while calls are in flight before
-	// it gets a ping; 10 s if 0. etcd closes connections with more than one ping in
-	// 5 s.
+	// PingAfter is how long to wait before pinging a silent peer while calls are in flight. The default
+	// is 10 s. etcd closes connections that ping more than once every 5 s.
 	PingAfter time.Duration
 	// PingTimeout is how long the response to a ping may take; 5 s if 0.
 	PingTimeout time.Duration
@@ -66,7 +65,7 @@ func (c *conn) handshakeTLS(ctx context.Context, u *url.URL, config *tls.Config)
 	config = cmp.Or(config, &tls.Config{}).Clone()
 	config.NextProtos = []string{http2.NextProtoTLS}
 	config.ServerName = cmp.Or(config.ServerName, u.Hostname())
-	c.records = newRecords(c.sock)
+	c.records = newTLSRecordReader(c.sock)
 	conn := tls.Client(c.records, config)
 	if err := conn.HandshakeContext(ctx); err != nil {
 		return err
@@ -111,7 +110,7 @@ func (c *conn) handshakeHTTP2(ctx context.Context) error {
 			if !stop() {
 				return fmt.Errorf("no response to HTTP/2: %w", ctx.Err())
 			}
-			return c.rearm(time.Now())
+			return c.resetReadDeadline(time.Now())
 		}
 	}
 }

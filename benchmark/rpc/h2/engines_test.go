@@ -58,8 +58,8 @@ func script(t *testing.T, prefix string) []*rpc.Call {
 	return calls
 }
 
-// timeless returns a response without the fields that differ from run to run.
-func timeless(t *testing.T, c *rpc.Call) string {
+// normalisedResponse returns a response without the fields that differ from run to run.
+func normalisedResponse(t *testing.T, c *rpc.Call) string {
 	t.Helper()
 	if c.Code != codes.OK {
 		return ""
@@ -109,7 +109,7 @@ func TestEnginesAgreeOnResponses(t *testing.T) {
 	}
 	for i, ours := range answers[0] {
 		theirs := answers[1][i]
-		if ours.Code != theirs.Code || ours.Message != theirs.Message || timeless(t, ours) != timeless(t, theirs) {
+		if ours.Code != theirs.Code || ours.Message != theirs.Message || normalisedResponse(t, ours) != normalisedResponse(t, theirs) {
 			t.Errorf("call %d: h2 got %s %q (%d bytes), grpc %s %q (%d bytes)", i,
 				ours.Code, ours.Message, len(ours.Response), theirs.Code, theirs.Message, len(theirs.Response))
 		}

@@ -122,7 +122,7 @@ func TestTLSFailures(t *testing.T) {
 			if err == nil || !strings.Contains(err.Error(), test.text) {
 				t.Errorf("%v, want %q in it", err, test.text)
 			}
-			noneLeft(t)
+			awaitGoroutineExit(t)
 		})
 	}
 }

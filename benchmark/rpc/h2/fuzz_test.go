@@ -39,9 +39,9 @@ func (t *tape) Write(p []byte) (int, error)     { return len(p), nil }
 func (t *tape) Close() error                    { return nil }
 func (t *tape) SetReadDeadline(time.Time) error { return nil }
 
-// taped returns a connection to a tape with three calls: one sent, one waiting
+// newTapeConn returns a connection to a tape with three calls: one sent, one waiting
 // for a window, and one in the queue.
-func taped(data []byte, piece int) *conn {
+func newTapeConn(data []byte, piece int) *conn {
 	raw := &tape{data: data, piece: piece}
 	u := &url.URL{Scheme: "http", Host: "localhost:2379"}
 	c := newConn(newSocket(raw), u, rpc.Target{Timeout: time.Minute, InFlight: 3}, Engine{})
@@ -119,7 +119,7 @@ func FuzzPeer(f *testing.F) {
 		p.answer(1, "first")
 	}), 1)
 	f.Fuzz(func(t *testing.T, data []byte, piece int) {
-		c := taped(data, max(1, piece%1500))
+		c := newTapeConn(data, max(1, piece%1500))
 		ended, bytes := map[int]int{}, 0
 		for {
 			done, err := c.Receive(nil)

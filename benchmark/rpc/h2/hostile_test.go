@@ -193,7 +193,7 @@ func TestDialFails(t *testing.T) {
 func dialFails(t *testing.T, serve func(net.Conn), text string) {
 	t.Helper()
 	target := targetAt(t, fake.TCP(t, serve))
-	t.Cleanup(func() { noneLeft(t) })
+	t.Cleanup(func() { awaitGoroutineExit(t) })
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 

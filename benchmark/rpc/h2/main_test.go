@@ -69,13 +69,13 @@ func dialWith(t testing.TB, e Engine, target rpc.Target) *conn {
 	}
 	t.Cleanup(func() {
 		_ = c.Close()
-		noneLeft(t)
+		awaitGoroutineExit(t)
 	})
 	return c.(*conn)
 }
 
-// noneLeft waits until no goroutines of connections are left.
-func noneLeft(t testing.TB) {
+// awaitGoroutineExit waits until no goroutines of connections are left.
+func awaitGoroutineExit(t testing.TB) {
 	t.Helper()
 	var left string
 	for start := time.Now(); time.Since(start) < time.Minute; {

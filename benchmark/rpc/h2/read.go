@@ -14,10 +14,10 @@ import (
 const (
 	frameHeaderLen = 9
 	maxFrameSize   = 16 << 10 // HTTP/2's default
-	readBuffer     = 64 << 10 // space for several frames
+	readBufferSize = 64 << 10 // space for several frames
 
-	// maxWaiting is how many bytes may wait to be sent with the next calls.
-	maxWaiting = 4 << 10
+	// maxDeferredBytes is how many bytes may wait to be sent with the next calls.
+	maxDeferredBytes = 4 << 10
 )
 
 // Shorter names for HTTP/2 error codes.
@@ -41,7 +41,7 @@ func connError(code http2.ErrCode, format string, args ...any) error {
 	return &connectionError{code, fmt.Sprintf(format, args...)}
 }
 
-// socketError returns the reason for the end of a connection after an error of its socket.
+// socketError converts a socket error into the reason reported for closing the connection.
 func socketError(err error) error {
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
 		return errServerClosed
@@ -58,13 +58,13 @@ func (c *conn) read() {
 	defer c.mu.Unlock()
 	if n > 0 && c.err == nil {
 		c.health.gotData = true
-		used, err := c.consume(c.buf[:c.fill], now)
-		c.fill = copy(c.buf, c.buf[used:c.fill])
+		used, err := c.consume(c.buf[:c.bufLen], now)
+		c.bufLen = copy(c.buf, c.buf[used:c.bufLen])
 		if err != nil {
 			c.abort(err)
 			return
 		}
-		c.reply()
+		c.flushPending()
 	}
 
 	switch {
@@ -79,27 +79,27 @@ func (c *conn) read() {
 // receive waits for data and adds it to buf.
 func (c *conn) receive() (n int, err error) {
 	for {
-		k, err := c.net.Read(c.buf[c.fill:])
-		c.fill += k
+		k, err := c.net.Read(c.buf[c.bufLen:])
+		c.bufLen += k
 		n += k
-		if err != nil || c.records == nil || !c.records.hasRecord() || c.fill == len(c.buf) {
+		if err != nil || c.records == nil || !c.records.hasRecord() || c.bufLen == len(c.buf) {
 			return n, err
 		}
 	}
 }
 
-// reply sends frames that the peer may be waiting for. Responses to pings and
+// flushPending sends frames that the peer may be waiting for. Responses to pings and
 // settings can wait for the next calls, which usually follow soon. If there are
 // none, Receive sends them.
-func (c *conn) reply() {
+func (c *conn) flushPending() {
 	if len(c.queue) > 0 || len(c.blocked) > 0 {
 		c.resumeStreams()
-		c.urgent = true
+		c.flushNeeded = true
 	}
-	if !c.urgent && len(c.streams)+len(c.ended) > 0 && len(c.out) < maxWaiting {
+	if !c.flushNeeded && len(c.streams)+len(c.ended) > 0 && len(c.out) < maxDeferredBytes {
 		return
 	}
-	c.urgent = false
+	c.flushNeeded = false
 	c.flush()
 	if c.pendingAcks == 0 {
 		return
@@ -147,7 +147,7 @@ func parseFrameHeader(p []byte) http2.FrameHeader {
 	return http2.FrameHeader{
 		Length: uint32(p[0])<<16 | uint32(p[1])<<8 | uint32(p[2]),
 		Type:   http2.FrameType(p[3]), Flags: http2.Flags(p[4]),
-		StreamID: binary.BigEndian.Uint32(p[5:]) & lastStream,
+		StreamID: binary.BigEndian.Uint32(p[5:]) & maxStreamID,
 	}
 }
 

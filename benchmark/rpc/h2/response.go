@@ -33,7 +33,7 @@ func (s *stream) length() int { return int(binary.BigEndian.Uint32(s.prefix[1:])
 // stream was never opened.
 func (c *conn) streamOf(h http2.FrameHeader) (*stream, error) {
 	s := c.streams[h.StreamID]
-	if s == nil && (h.StreamID%2 == 0 || int64(h.StreamID) >= c.next) {
+	if s == nil && (h.StreamID%2 == 0 || int64(h.StreamID) >= c.nextStreamID) {
 		return nil, connError(errProtocol, "%s frame on stream %d, which was never opened", h.Type, h.StreamID)
 	}
 	return s, nil
@@ -52,16 +52,16 @@ func (c *conn) onHeaders(h http2.FrameHeader, p []byte, now time.Time) error {
 		p = p[5:]
 	}
 
-	ends := h.Flags&http2.FlagHeadersEndStream != 0
+	endsStream := h.Flags&http2.FlagHeadersEndStream != 0
 	if h.Flags&http2.FlagHeadersEndHeaders == 0 {
 		d := &c.decoder
-		d.partial, d.stream, d.ends = append(d.partial[:0], p...), h.StreamID, ends
+		d.partial, d.stream, d.endsStream = append(d.partial[:0], p...), h.StreamID, endsStream
 		if h.StreamID == 0 {
 			return connError(errProtocol, "HEADERS frame without a stream")
 		}
 		return nil
 	}
-	return c.onBlock(h, p, ends, now)
+	return c.onBlock(h, p, endsStream, now)
 }
 
 func (c *conn) onContinuation(h http2.FrameHeader, p []byte, now time.Time) error {
@@ -79,11 +79,11 @@ func (c *conn) onContinuation(h http2.FrameHeader, p []byte, now time.Time) erro
 		return nil
 	}
 	d.stream = 0
-	return c.onBlock(h, d.partial, d.ends, now)
+	return c.onBlock(h, d.partial, d.endsStream, now)
 }
 
 // onBlock handles a complete header block: the headers or the trailers of a response.
-func (c *conn) onBlock(h http2.FrameHeader, block []byte, ends bool, now time.Time) error {
+func (c *conn) onBlock(h http2.FrameHeader, block []byte, endsStream bool, now time.Time) error {
 	list, err := c.decoder.decode(block) // also for ended streams, because it may change the HPACK table
 	if err != nil {
 		return err
@@ -92,7 +92,7 @@ func (c *conn) onBlock(h http2.FrameHeader, block []byte, ends bool, now time.Ti
 	switch {
 	case s == nil || err != nil:
 		return err
-	case ends:
+	case endsStream:
 		c.end(s, outcomeOfTrailers(list, s.complete()), now, true)
 	case s.gotHeaders:
 		c.end(s, outcome{code: codes.Internal, message: "the server sent headers in the middle of a response"}, now, false)
@@ -114,7 +114,7 @@ func (c *conn) onData(h http2.FrameHeader, p []byte, now time.Time) error {
 	c.unacked += h.Length
 	if c.unacked >= connWindow/2 {
 		_ = c.framer.WriteWindowUpdate(0, c.unacked)
-		c.unacked, c.urgent = 0, true
+		c.unacked, c.flushNeeded = 0, true
 	}
 
 	s, err := c.streamOf(h)
@@ -131,7 +131,7 @@ func (c *conn) onData(h http2.FrameHeader, p []byte, now time.Time) error {
 		c.end(s, outcomeOfTrailers(&headers{}, false), now, true)
 	case s.unacked >= streamWindow/2:
 		_ = c.framer.WriteWindowUpdate(s.id, s.unacked)
-		s.unacked, c.urgent = 0, true
+		s.unacked, c.flushNeeded = 0, true
 	}
 	return nil
 }

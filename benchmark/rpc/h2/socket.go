@@ -16,12 +16,12 @@ type socket struct {
 	net.Conn
 	raw      syscall.RawConn // if nil, the goroutine writes everything
 	rawWrite func(fd uintptr) bool
-	wait     sync.WaitGroup
+	drainer  sync.WaitGroup
 	flushing atomic.Bool // whether the goroutine is running; changed only with the lock held
 
 	mu      sync.Mutex  // guards the fields below
 	drained func(error) // called when all buffered data was written, or with the error
-	p       []byte      // argument of rawWrite; n is its result
+	p       []byte      // input to rawWrite, which stores the number of bytes written in n
 	n       int
 	pending []byte // buffered data
 	writing int    // bytes that the goroutine is writing
@@ -40,7 +40,7 @@ func newSocket(c net.Conn) *socket {
 	return s
 }
 
-// Write implements net.Conn. It takes all of p.
+// Write implements net.Conn. It buffers whatever it cannot write immediately.
 func (s *socket) Write(p []byte) (int, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -54,7 +54,7 @@ func (s *socket) Write(p []byte) (int, error) {
 	if n < len(p) && s.err == nil {
 		s.pending = append(s.pending, p[n:]...)
 		if s.flushing.CompareAndSwap(false, true) {
-			s.wait.Go(s.drain)
+			s.drainer.Go(s.drain)
 		}
 	}
 	return len(p), s.err

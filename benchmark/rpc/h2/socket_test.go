@@ -59,7 +59,7 @@ func TestSocket(t *testing.T) {
 			if _, err := io.ReadFull(theirs, got); err != nil || !bytes.Equal(got, want) {
 				t.Fatalf("the peer got different data: %v", err)
 			}
-			s.wait.Wait()
+			s.drainer.Wait()
 			if backlog := s.backlog(); backlog != 0 || drained.Load() == 0 {
 				t.Errorf("afterwards a backlog of %d, drained %d times", backlog, drained.Load())
 			}
@@ -84,7 +84,7 @@ func TestSocketBreaks(t *testing.T) {
 		t.Error("a write to a broken socket succeeds")
 	}
 	etcdtest.OK(t, s.Close())
-	s.wait.Wait()
+	s.drainer.Wait()
 	closed, _ := connect(t)
 	s = newSocket(closed)
 	etcdtest.OK(t, s.Close())
@@ -127,7 +127,7 @@ func TestRecords(t *testing.T) {
 					rest = rest[n:]
 				}
 			}()
-			r := newRecords(newSocket(wrap(ours)))
+			r := newTLSRecordReader(newSocket(wrap(ours)))
 			client := tls.Client(r, &tls.Config{InsecureSkipVerify: true})
 			etcdtest.OK(t, client.Handshake())
 			<-written

@@ -14,8 +14,8 @@ import (
 // stream is a call in flight or in the queue.
 type stream struct {
 	call       *rpc.Call
-	id         uint32 // 0 in the queue
-	flushed    time.Time
+	id         uint32 // 0 until the stream is opened
+	flushedAt  time.Time
 	sent       int   // bytes of the request message, including the prefix
 	window     int64 // flow-control window for sending
 	retried    bool  // the peer has refused it once
@@ -61,26 +61,26 @@ func (c *conn) canSend() bool { return c.sock.backlog()+len(c.out) <= maxBacklog
 func (c *conn) newStream(call *rpc.Call, now time.Time) *stream {
 	n := len(c.free)
 	if n == 0 {
-		return &stream{call: call, flushed: now}
+		return &stream{call: call, flushedAt: now}
 	}
 	s := c.free[n-1]
 	c.free = c.free[:n-1]
-	*s = stream{call: call, flushed: now}
+	*s = stream{call: call, flushedAt: now}
 	return s
 }
 
 // open assigns a stream ID, and sends as much of the request as allowed.
 func (c *conn) open(s *stream) {
-	s.id, s.window = uint32(c.next), c.peer.window
-	c.next += 2
+	s.id, s.window = uint32(c.nextStreamID), c.peer.window
+	c.nextStreamID += 2
 	c.streams[s.id] = s
 	c.sendHeaders(s)
 	c.sendMessage(s)
 	if s.unsent() > 0 {
 		c.blocked = append(c.blocked, s)
 	}
-	if c.next > lastStream {
-		c.startDraining(errExhausted, lastStream, s.flushed)
+	if c.nextStreamID > maxStreamID {
+		c.startDraining(errStreamIDsExhausted, maxStreamID, s.flushedAt)
 	}
 }
 
@@ -120,9 +120,9 @@ func (c *conn) end(s *stream, o outcome, now time.Time, closed bool) {
 
 // deliver passes a call to Receive.
 func (c *conn) deliver(s *stream, o outcome, now time.Time) {
-	// A server that notices the timeout first ends the call in one of several ways, by chance.
+	// If the server notices the timeout first, it may return either code. Report both as the same timeout.
 	if (o.code == codes.Canceled || o.code == codes.DeadlineExceeded) && c.timedOut(s, now) {
-		o = c.expired()
+		o = c.timeoutOutcome()
 	}
 
 	call := s.call

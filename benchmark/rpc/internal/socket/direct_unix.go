@@ -11,8 +11,8 @@ import (
 	"syscall"
 )
 
-// Direct returns a connection that behaves like c, with the same deadlines and errors, and makes
-// its system calls past the scheduler. It returns c itself if that is not a socket.
+// Direct wraps c so that reads and writes bypass the Go scheduler's system call handling. Deadlines
+// and errors are unchanged. If c is not a socket, Direct returns c itself.
 func Direct(c net.Conn) net.Conn {
 	sc, ok := c.(syscall.Conn)
 	if !ok {
@@ -22,30 +22,30 @@ func Direct(c net.Conn) net.Conn {
 	if err != nil {
 		return c
 	}
-	d := &direct{Conn: c}
-	d.in = half{name: "read", syscall: read, await: raw.Read, try: d.in.call}
-	d.out = half{name: "write", syscall: write, await: raw.Write, try: d.out.call}
+	d := &directConn{Conn: c}
+	d.in = halfConn{name: "read", syscall: read, await: raw.Read, try: d.in.call}
+	d.out = halfConn{name: "write", syscall: write, await: raw.Write, try: d.out.call}
 	return d
 }
 
-// WriteNow writes as much as the non-blocking socket accepts, and returns how many bytes that are.
-// An error counts as 0: a later write gets one, too.
+// WriteNow writes as much as the non-blocking socket accepts and returns the number of bytes
+// written. On error it returns 0, and leaves the error for a later write to report.
 func WriteNow(fd uintptr, p []byte) int {
 	n, _ := write(int(fd), p)
 	return max(n, 0)
 }
 
-type direct struct {
+type directConn struct {
 	net.Conn
-	in, out half
+	in, out halfConn
 }
 
-// half is one direction of a connection.
-type half struct {
+// halfConn is one direction of a connection.
+type halfConn struct {
 	name    string
 	syscall func(fd int, p []byte) (int, error)
 	await   func(try func(fd uintptr) bool) error // repeats try whenever the socket is ready
-	try     func(fd uintptr) bool                 // call, bound once, so that it allocates nothing
+	try     func(fd uintptr) bool                 // the call method, bound once to avoid allocations
 
 	mu  sync.Mutex // held by a Read or Write; guards the argument and the results of call
 	p   []byte
@@ -54,7 +54,7 @@ type half struct {
 }
 
 // call makes the system call, and returns false if the socket is not ready.
-func (h *half) call(fd uintptr) bool {
+func (h *halfConn) call(fd uintptr) bool {
 	for h.err = syscall.EINTR; errors.Is(h.err, syscall.EINTR); {
 		h.n, h.err = h.syscall(int(fd), h.p)
 	}
@@ -62,12 +62,12 @@ func (h *half) call(fd uintptr) bool {
 }
 
 // transfer reads or writes some of p, which is not empty. The caller holds h.mu.
-func (d *direct) transfer(h *half, p []byte) (int, error) {
+func (d *directConn) transfer(h *halfConn, p []byte) (int, error) {
 	h.p = p
 	err := h.await(h.try)
 	h.p = nil
 	if op, ok := errors.AsType[*net.OpError](err); ok {
-		op.Op = h.name // instead of raw-read
+		op.Op = h.name // report "read" or "write" rather than "raw-read" or "raw-write"
 	}
 	if err == nil && h.err != nil {
 		remote := d.RemoteAddr()
@@ -80,7 +80,7 @@ func (d *direct) transfer(h *half, p []byte) (int, error) {
 }
 
 // Read implements net.Conn.
-func (d *direct) Read(p []byte) (int, error) {
+func (d *directConn) Read(p []byte) (int, error) {
 	if len(p) == 0 {
 		return 0, nil
 	}
@@ -94,7 +94,7 @@ func (d *direct) Read(p []byte) (int, error) {
 }
 
 // Write implements net.Conn.
-func (d *direct) Write(p []byte) (written int, err error) {
+func (d *directConn) Write(p []byte) (written int, err error) {
 	d.out.mu.Lock()
 	defer d.out.mu.Unlock()
 	for n := 0; written < len(p) && err == nil; written += n {

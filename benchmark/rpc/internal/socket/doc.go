@@ -1,7 +1,7 @@
-// Package socket reads and writes network connections at the least cost in CPU. It is for the
-// benchmark, whose own cost limits the load that it can generate. The monitor uses package net.
+// Package socket reads and writes network connections with minimal CPU overhead. It is used only by
+// the benchmark, where client CPU limits the load that can be generated.
 //
-// A system call on a non-blocking socket returns at once, so Go's scheduler need not be told of
-// it. Telling it wakes the runtime's monitor thread, which then polls every 20 µs: in a process
-// that makes many small calls with pauses between them, that costs as much as the calls.
+// A system call on a non-blocking socket returns immediately, so the Go scheduler does not need to
+// be notified. Notifying it wakes the runtime's sysmon thread, which then polls every 20 µs. With
+// many small, intermittent calls, that polling costs as much as the calls themselves.
 package socket

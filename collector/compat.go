@@ -10,17 +10,18 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 )
 
-// View is everything known about one cluster at one time. Programs outside this module
-// cannot import the packages that define it and what it holds.
+// View is a snapshot of everything known about one cluster. This alias makes the internal type
+// available to other modules.
 type View = fleet.View
 
-// What a View holds. See internal/fleet, internal/keep/store and internal/cluster.
+// These aliases expose the types used in a View. See internal/fleet, internal/keep/store and
+// internal/cluster.
 type (
 	// Advertised is a client URL that a member advertises.
 	Advertised = fleet.Advertised
-	// Certificate is a certificate that was seen.
+	// Certificate describes a TLS certificate and its expiry.
 	Certificate = cluster.Certificate
-	// Digest is a part of one member's own metrics.
+	// Digest is a selection of one member's own metrics.
 	Digest = fleet.Digest
 	// Discovery is the last lookup of the endpoints.
 	Discovery = fleet.Discovery
@@ -37,13 +38,13 @@ type (
 // Compressed is a response that is compressed if the client accepts that.
 type Compressed struct {
 	http.ResponseWriter
-	request *http.Request
-	body    io.WriteCloser // nil before the header, and if nothing is compressed
-	begun   bool
+	request     *http.Request
+	body        io.WriteCloser // nil until the header is written, or if the response is not compressed
+	wroteHeader bool
 }
 
-// Compress prepares a response to r. Close it when it is complete, and only then:
-// otherwise the client takes a partial response for the whole.
+// Compress wraps w to compress the response to r. Call Close only after writing the complete
+// response; otherwise the client would mistake a truncated response for a complete one.
 func Compress(w http.ResponseWriter, r *http.Request) *Compressed {
 	w.Header().Add("Vary", "Accept-Encoding")
 	return &Compressed{ResponseWriter: w, request: r}
@@ -52,17 +53,17 @@ func Compress(w http.ResponseWriter, r *http.Request) *Compressed {
 // WriteHeader implements http.ResponseWriter. Only responses with status 200 are
 // compressed.
 func (c *Compressed) WriteHeader(status int) {
-	if coding, writer := compress.Coding(c.request); !c.begun && coding != "" && status == http.StatusOK {
+	if coding, writer := compress.Coding(c.request); !c.wroteHeader && coding != "" && status == http.StatusOK {
 		c.Header().Set("Content-Encoding", coding)
 		c.body = writer(c.ResponseWriter)
 	}
-	c.begun = true
+	c.wroteHeader = true
 	c.ResponseWriter.WriteHeader(status)
 }
 
 // Write implements http.ResponseWriter.
 func (c *Compressed) Write(b []byte) (int, error) {
-	if !c.begun {
+	if !c.wroteHeader {
 		c.WriteHeader(http.StatusOK)
 	}
 	if c.body == nil {

@@ -2,12 +2,12 @@ package collector
 
 import "github.com/etcd-monitor/etcd-monitor/internal/fleet"
 
-var keysFell = gauge("etcd_monitor_cluster_keys_fell",
+var keyCountDrop = gauge("etcd_monitor_cluster_keys_fell",
 	"Number of keys lost in the latest sharp drop in the key count. Reported for 15 minutes after the drop; otherwise 0. "+
 		"Absent if the members' own metrics are not read.", "cluster")
 
-func collectKeyFall(s *sink, view *fleet.View) {
+func collectKeyCountDrop(s *sink, view *fleet.View) {
 	if lost, known := view.KeysLost.Get(); known {
-		s.add(keysFell, float64(lost))
+		s.add(keyCountDrop, float64(lost))
 	}
 }

@@ -7,10 +7,10 @@ import (
 	"unsafe"
 )
 
-func read(fd int, p []byte) (int, error)  { return raw(syscall.SYS_READ, fd, p) }
-func write(fd int, p []byte) (int, error) { return raw(syscall.SYS_WRITE, fd, p) }
+func read(fd int, p []byte) (int, error)  { return rawSyscall(syscall.SYS_READ, fd, p) }
+func write(fd int, p []byte) (int, error) { return rawSyscall(syscall.SYS_WRITE, fd, p) }
 
-func raw(trap uintptr, fd int, p []byte) (int, error) {
+func rawSyscall(trap uintptr, fd int, p []byte) (int, error) {
 	n, _, errno := syscall.RawSyscall(trap, uintptr(fd), uintptr(unsafe.Pointer(unsafe.SliceData(p))), uintptr(len(p)))
 	if errno != 0 {
 		return -1, errno

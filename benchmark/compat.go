@@ -8,15 +8,15 @@ type Engine = string
 // GRPC returns the engine that uses grpc-go, like other etcd clients.
 func GRPC() Engine { return EngineGRPC }
 
-// Connections of an engine, for programs that make calls of their own. See package rpc.
+// These aliases are for programs that use an engine's connections directly. See package rpc.
 type (
-	// Target is where to connect.
+	// Target is the endpoint and settings of a connection.
 	Target = rpc.Target
 	// Conn is a connection.
 	Conn = rpc.Conn
 	// Call is a call on a connection.
 	Call = rpc.Call
-	// Method is what a call does.
+	// Method is one of etcd's gRPC methods.
 	Method = rpc.Method
 )
 

@@ -14,9 +14,9 @@ import (
 // measured matches values that differ between expositions.
 var measured = regexp.MustCompile(`(?m)^(etcd_monitor_scrape_collector_duration_seconds\{.*\}) .*$`)
 
-// TestWrittenByCluster: text written one cluster at a time equals the text of
+// TestEncodedByCluster: text written one cluster at a time equals the text of
 // all series together, whatever the order of the clusters.
-func TestWrittenByCluster(t *testing.T) {
+func TestEncodedByCluster(t *testing.T) {
 	all := scenarios()
 	many := all[0]
 	many.name, many.views = "many", manyViews()
@@ -25,8 +25,8 @@ func TestWrittenByCluster(t *testing.T) {
 		e := sc.exporter(t)
 		for _, format := range []expfmt.Format{expfmt.FmtText, expfmt.FmtOpenMetrics_1_0_0} {
 			var want bytes.Buffer
-			encode(t, expfmt.NewEncoder(&want, format), e.clusters(sc.views))
-			got, err := e.expose(sc.views, false, format, slog.New(slog.DiscardHandler)).text("", nil)
+			encode(t, expfmt.NewEncoder(&want, format), e.gatherClusters(sc.views))
+			got, err := e.buildExposition(sc.views, false, format, slog.New(slog.DiscardHandler)).text("", nil)
 			if err != nil {
 				t.Fatal(err)
 			}
