@@ -53,7 +53,7 @@ func (d *driver) checkAccess(ctx context.Context, k keyspace, reads bool) error 
 		user = fmt.Sprintf("the etcd user %q", name)
 	}
 	prefix := strings.TrimRight(d.c.KeyPrefix, "/") + "/"
-	return fmt.Errorf("permission denied: %s may not %s keys below %q, so nothing was written; choose another --key-prefix, or as root, "+
-		"grant it to one of the user's roles: etcdctl role grant-permission ROLE --prefix=true readwrite %s",
+	return fmt.Errorf("permission denied: %s may not %s keys under %q, so nothing was written; choose another --key-prefix, or "+
+		"have root grant access to one of the user's roles: etcdctl role grant-permission ROLE --prefix=true readwrite %s",
 		user, strings.Join(missing, " and "), prefix, display.ShellQuote(prefix))
 }

@@ -57,7 +57,7 @@ type bottleneckCandidate struct {
 // bottleneck derives the bottleneck from the other parts of a report.
 func bottleneck(r Report) Bottleneck {
 	if r.Operations.Succeeded < minOperations || r.Duration < minRunSeconds {
-		evidence := fmt.Sprintf("%s in %s are too few measurements", display.Count(r.Operations.Succeeded, "successful operation"), display.PreciseSeconds(r.Duration))
+		evidence := fmt.Sprintf("too few measurements: only %s in %s", display.Count(r.Operations.Succeeded, "successful operation"), display.PreciseSeconds(r.Duration))
 		return Bottleneck{What: "unknown", Evidence: []string{evidence}}
 	}
 
@@ -138,7 +138,7 @@ func diskIsSlow(r Report, m MemberReport) (string, float64) {
 	if fsync < slowFsync || fsync < minLatencyFraction*write {
 		return "", 0
 	}
-	return fmt.Sprintf("a WAL fsync of %s takes %s on average", m.Member, display.PreciseSeconds(fsync)), fsync / max(write, fsync)
+	return fmt.Sprintf("a WAL fsync on %s takes %s on average", m.Member, display.PreciseSeconds(fsync)), fsync / max(write, fsync)
 }
 
 // noWriteWaitedForDisk reports whether the member's disk cannot have delayed any write. This is
@@ -181,7 +181,7 @@ func memberIsBusy(r Report, m MemberReport) (string, float64) {
 	if !cpuSaturated(r, m) {
 		return "", 0
 	}
-	return fmt.Sprintf("%s keeps %.1f of its %.0f cores busy", m.Member, *m.CPUCores, *m.CPULimit), *m.CPUCores / *m.CPULimit
+	return fmt.Sprintf("%s is using %.1f of its %.0f cores", m.Member, *m.CPUCores, *m.CPULimit), *m.CPUCores / *m.CPULimit
 }
 
 func clientIsBusy(r Report, _ MemberReport) (string, float64) {
@@ -189,7 +189,7 @@ func clientIsBusy(r Report, _ MemberReport) (string, float64) {
 	if clientCores <= cpuBusyThreshold*float64(cores) {
 		return "", 0
 	}
-	return fmt.Sprintf("this process keeps %.1f of its %d cores busy", clientCores, cores), clientCores / float64(cores)
+	return fmt.Sprintf("this process is using %.1f of its %d cores", clientCores, cores), clientCores / float64(cores)
 }
 
 // sharedHostIsBusy detects that this process and the members together saturate the CPU of the host
@@ -201,7 +201,8 @@ func sharedHostIsBusy(r Report, _ MemberReport) (string, float64) {
 	if !c.SameHost || hasIdleCPU || clientCores+members <= cpuBusyThreshold*float64(c.Cores) {
 		return "", 0
 	}
-	return fmt.Sprintf("this process (%.1f) and the members (%.1f) share %d cores", clientCores, members, c.Cores), (clientCores + members) / float64(c.Cores)
+	return fmt.Sprintf("this process (using %.1f) and the members (using %.1f) share %d cores",
+		clientCores, members, c.Cores), (clientCores + members) / float64(c.Cores)
 }
 
 func clientUsesMostCPU(r Report, _ MemberReport) bool { return r.clientCores() > r.memberCores() }

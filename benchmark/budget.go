@@ -196,8 +196,9 @@ func (b *quotaBudget) exhaustedError() error {
 			fullest = d
 		}
 	}
-	return fmt.Errorf("the database of member %s was %s in size %s ago; including later writes, it may reach %.0f %% of its quota of %s",
-		fullest.label, formatMiB(fullest.size), display.PreciseSeconds(time.Since(fullest.at).Seconds()), 100*b.maxFraction, formatMiB(fullest.quota))
+	return fmt.Errorf("the database of member %s could reach %s of its quota of %s with further writes (its size was %s when checked %s ago)",
+		fullest.label, formatPercent(100*b.maxFraction), formatMiB(fullest.quota),
+		formatMiB(fullest.size), display.PreciseSeconds(time.Since(fullest.at).Seconds()))
 }
 
 func formatMiB(bytes float64) string { return fmt.Sprintf("%.1f MiB", bytes/(1<<20)) }

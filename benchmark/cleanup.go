@@ -41,7 +41,7 @@ func (d *driver) clean(ctx context.Context, k keyspace, timeout time.Duration) e
 	}
 
 	if err != nil {
-		return fmt.Errorf("keys may be left below %q (etcdctl del --prefix %s): %w", k.prefix, display.ShellQuote(k.prefix), err)
+		return fmt.Errorf("cleanup failed, so keys may be left under %q (delete them with: etcdctl del --prefix %s): %w", k.prefix, display.ShellQuote(k.prefix), err)
 	}
 	return nil
 }
@@ -97,7 +97,7 @@ func (w *worker) revokeLeases(c *caller) error {
 		if id := w.ops[i].lease; id != 0 {
 			_, err := c.do(rpc.LeaseRevoke, &pb.LeaseRevokeRequest{ID: id})
 			if err != nil && c.call.Code != codes.NotFound { // NotFound means that the lease has expired
-				return fmt.Errorf("revoke lease %x: %w", id, err)
+				return fmt.Errorf("cannot revoke lease %x: %w", id, err)
 			}
 			w.ops[i].lease = 0
 		}

@@ -47,7 +47,7 @@ func Compare(before, after Report, allowed float64) (Comparison, error) {
 		return Comparison{}, err
 	}
 	if before.Type != after.Type {
-		return Comparison{}, fmt.Errorf("a run of %s cannot be compared with one of %s", before.Type, after.Type)
+		return Comparison{}, fmt.Errorf("a %s benchmark cannot be compared with a %s benchmark", before.Type, after.Type)
 	}
 
 	stalls, stalled := compareStalls(before, after, allowed)
@@ -117,13 +117,14 @@ func compareErrors(before, after Report, allowed float64) FigureChange {
 }
 
 func checkLengths(before, after Report) error {
-	a, b, width := withoutLast(before.Series), withoutLast(after.Series), "a second"
+	a, b, width := withoutLast(before.Series), withoutLast(after.Series), "seconds"
 	if before.isShort() || after.isShort() {
-		a, b, width = withoutLast(before.Tenths), withoutLast(after.Tenths), "a tenth of a second"
+		a, b, width = withoutLast(before.Tenths), withoutLast(after.Tenths), "tenths of a second"
 	}
 
 	if len(a) < minSlices || len(b) < minSlices {
-		return fmt.Errorf("the runs are too short to compare: %d and %d slices of %s, %d are needed", len(a), len(b), width, minSlices)
+		return fmt.Errorf("the runs are too short to compare: they lasted %d and %d full %s, but each needs at least %d; use a longer --duration",
+			len(a), len(b), width, minSlices)
 	}
 	return nil
 }

@@ -28,7 +28,7 @@ func settingsDiff(a, b Report) []string {
 
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		if fmt.Sprint(x[name]) != fmt.Sprint(y[name]) {
-			out = append(out, fmt.Sprintf("%s: %v, then %v", name, cmp.Or(x[name], "none"), cmp.Or(y[name], "none")))
+			out = append(out, fmt.Sprintf("%s: %s, then %s", name, formatSetting(x[name]), formatSetting(y[name])))
 		}
 	}
 	return out

@@ -138,9 +138,11 @@ func (c Config) Validate() error {
 	requireOneOf := func(name, value string, allowed ...string) {
 		require(slices.Contains(allowed, value), "%s: %q is not one of %s", name, value, strings.Join(allowed, ", "))
 	}
-	requireFraction := func(name string, v float64) { require(v >= 0 && v <= 1, "%s: %g is not between 0 and 1", name, v) }
+	requireFraction := func(name string, v float64) {
+		require(v >= 0 && v <= 1, "%s: %s is not between 0 and 1", name, formatSetting(v))
+	}
 	requireTarget := func(name string, v float64) {
-		require(v >= 0 && v < math.Inf(1), "%s: %g is not a valid target", name, v)
+		require(v >= 0 && v < math.Inf(1), "%s: %s is not a valid target; it must be finite and not negative", name, formatSetting(v))
 	}
 
 	requireOneOf("type", c.Type, Types()...)
@@ -152,14 +154,14 @@ func (c Config) Validate() error {
 	}
 	requireOneOf("endpoint mode", c.EndpointMode, AllEndpoints, LeaderOnly, Followers)
 
-	require(c.Connections > 0 && c.Clients > 0, "connections and clients: %d and %d: both must be positive", c.Connections, c.Clients)
+	require(c.Connections > 0 && c.Clients > 0, "connections and clients: both must be positive, got %d and %d", c.Connections, c.Clients)
 	require(c.Connections <= maxInFlight && c.Clients <= maxInFlight && int64(c.Connections)*int64(c.Clients) <= maxInFlight,
-		"connections and clients: more than %d concurrent calls", maxInFlight)
+		"connections and clients: their product must not exceed %d concurrent calls", maxInFlight)
 	require(c.ValueSize >= 0 && c.ValueSize <= 10<<20, "value size: %d is not between 0 and 10 MiB", c.ValueSize)
 
 	require((c.Ops > 0) != (c.Duration > 0), "ops and duration: set exactly one of them")
 	require(c.Ops >= 0 && c.Duration >= 0, "ops and duration: must not be negative")
-	require(c.Rate >= 0 && c.Rate <= 1e7, "rate: %g is not between 0 and 10 000 000", c.Rate)
+	require(c.Rate >= 0 && c.Rate <= 1e7, "rate: %s is not between 0 and 10,000,000", formatSetting(c.Rate))
 	require(c.Warmup >= 0 && c.Ramp >= 0, "warmup and ramp: must not be negative")
 
 	requireFraction("read ratio", c.ReadRatio)
@@ -169,12 +171,12 @@ func (c Config) Validate() error {
 	require(c.CleanupTimeout > 0, "cleanup timeout: must be positive")
 	require(c.KeySpace >= 0, "key space: must not be negative")
 	require(c.RangeSize > 0, "range size: must be positive")
-	require(c.TxnOps > 0 && c.TxnOps <= 128, "txn ops: %d is not between 1 and 128, etcd's limit", c.TxnOps)
+	require(c.TxnOps > 0 && c.TxnOps <= 128, "txn ops: %d is not between 1 and 128 (etcd's limit)", c.TxnOps)
 	require(c.Watchers > 0, "watchers: must be positive")
 
-	require(c.Type != Watch || c.ValueSize >= opNumberSize, "value size: watchers need at least %d bytes", opNumberSize)
-	require(c.Type != Ranges || c.RangeSize <= c.keyCount(), "range size: %d is more than the %d keys", c.RangeSize, c.keyCount())
-	require(c.Type != Txns || int64(c.TxnOps) <= c.keyCount(), "txn ops: %d is more than the %d keys", c.TxnOps, c.keyCount())
+	require(c.Type != Watch || c.ValueSize >= opNumberSize, "value size: the watch benchmark needs at least %d bytes", opNumberSize)
+	require(c.Type != Ranges || c.RangeSize <= c.keyCount(), "range size: %d exceeds the key space of %d keys", c.RangeSize, c.keyCount())
+	require(c.Type != Txns || int64(c.TxnOps) <= c.keyCount(), "txn ops: %d exceeds the key space of %d keys", c.TxnOps, c.keyCount())
 
 	require(!slices.ContainsFunc(c.Cluster.Endpoints, func(e string) bool { return config.Socket(e) != "" }),
 		"endpoints: benchmarks need TCP; use host:port instead of a Unix socket")
@@ -196,7 +198,7 @@ func (c Config) checkKeys() error {
 	}
 	minSize := len(c.prefix(strings.Repeat("0", runIDLength))) + max(minDigits, digits(c.maxKeyNumber()))
 	if c.KeySize < minSize || c.KeySize > 4096 {
-		return fmt.Errorf("key size: %d is not between %d and 4096; the prefix %q, the run ID and the numbers of %d keys need that much",
+		return fmt.Errorf("key size: %d is not between %d and 4096; each key must hold the prefix %q, the run ID and a number up to %d",
 			c.KeySize, minSize, c.KeyPrefix, c.maxKeyNumber())
 	}
 	return nil

@@ -181,7 +181,7 @@ func (d *driver) followLeader() {
 			continue
 		}
 		if err := d.open(d.ctx, w); err != nil {
-			d.c.Logger.Warn("cannot move a connection to the new leader", "err", err)
+			d.c.Logger.Warn("cannot move a connection after a leader change", "err", err)
 			continue
 		}
 		d.movedConns.Add(1)
@@ -292,7 +292,7 @@ func (d *driver) renewLogin(endpoint string, o *op) {
 	d.running.Go(func() {
 		defer l.renewing.Store(false)
 		if err := d.renew(d.ctx, endpoint, l); err != nil {
-			d.c.Logger.Warn("cannot renew the login", "endpoint", endpoint, "err", err)
+			d.c.Logger.Warn("cannot renew the auth token", "endpoint", endpoint, "err", err)
 		}
 	})
 }

@@ -88,7 +88,7 @@ func (d *driver) compareEngines(ctx context.Context, endpoint string, k keyspace
 		case ctx.Err() != nil:
 			return context.Cause(ctx)
 		case err != nil:
-			return fmt.Errorf("endpoint %s: write and read keys below %s: %w", endpoint, k.prefix, err)
+			return fmt.Errorf("endpoint %s: cannot write and read keys under %s: %w", endpoint, k.prefix, err)
 		}
 
 		if errors.As(checkErr, new(fuseError)) {
@@ -130,43 +130,43 @@ func (d *driver) tryEngine(ctx context.Context, endpoint string, k keyspace, ref
 		}
 	}
 	if err := d.exchangePaced(ctx, c, calls); err != nil {
-		return fmt.Errorf("writes: %w", err)
+		return fmt.Errorf("cannot write the test keys: %w", err)
 	}
 
 	for i, call := range calls {
 		response := new(pb.PutResponse)
 		if err := proto.Unmarshal(call.Response, response); err != nil {
-			return wrongResponseError{fmt.Errorf("response to a write: %w", err)}
+			return wrongResponseError{fmt.Errorf("cannot decode a write response: %w", err)}
 		}
 		expected[i].ModRevision = response.GetHeader().GetRevision()
 	}
 
 	stored, err := reference.do(rpc.Range, k.rangeAll())
 	if err != nil {
-		return fmt.Errorf("read with grpc: %w", err)
+		return fmt.Errorf("cannot read the test keys with grpc-go: %w", err)
 	}
 	if err := compareStored(stored, expected); err != nil {
-		return wrongResponseError{fmt.Errorf("data it wrote: %w", err)}
+		return wrongResponseError{fmt.Errorf("the engine wrote incorrect data: %w", err)}
 	}
 
 	for i := range calls {
 		calls[i] = &rpc.Call{Slot: i, Method: rpc.Range, Request: encode(&pb.RangeRequest{Key: expected[i].Key})}
 	}
 	if err := d.exchangePaced(ctx, c, calls); err != nil {
-		return fmt.Errorf("reads: %w", err)
+		return fmt.Errorf("cannot read the test keys: %w", err)
 	}
 	for i, call := range calls {
 		if err := compareStored(call.Response, expected[i:i+1]); err != nil {
-			return wrongResponseError{fmt.Errorf("data it read: %w", err)}
+			return wrongResponseError{fmt.Errorf("the engine read incorrect data: %w", err)}
 		}
 	}
 
 	response, err := c.do(rpc.DeleteRange, &pb.DeleteRangeRequest{Key: []byte(k.prefix), RangeEnd: k.end()})
 	if err != nil {
-		return fmt.Errorf("delete: %w", err)
+		return fmt.Errorf("cannot delete the test keys: %w", err)
 	}
 	if n := varintField(response, deletedCountField); n != selfCheckKeys {
-		return wrongResponseError{fmt.Errorf("%d keys deleted, want %d", n, selfCheckKeys)}
+		return wrongResponseError{fmt.Errorf("%d keys deleted, expected %d", n, selfCheckKeys)}
 	}
 	return nil
 }
@@ -194,10 +194,10 @@ func (d *driver) exchangePaced(ctx context.Context, c *caller, calls []*rpc.Call
 func compareStored(response []byte, expected []*mvccpb.KeyValue) error {
 	got := new(pb.RangeResponse)
 	if err := proto.Unmarshal(response, got); err != nil {
-		return fmt.Errorf("decode: %w", err)
+		return fmt.Errorf("cannot decode the range response: %w", err)
 	}
 	if len(got.GetKvs()) != len(expected) || got.GetCount() != int64(len(expected)) {
-		return fmt.Errorf("%d keys and a count of %d, want %d", len(got.GetKvs()), got.GetCount(), len(expected))
+		return fmt.Errorf("the response has %d keys and a count of %d, but both should be %d", len(got.GetKvs()), got.GetCount(), len(expected))
 	}
 	for i, kv := range got.GetKvs() {
 		want := expected[i]
@@ -238,7 +238,7 @@ func (c *caller) exchange(calls []*rpc.Call) error {
 			case call.Code != codes.OK:
 				return errors.New(etcd.Plain(call.Method.Path(), call.Message))
 			case ended[call.Slot]:
-				return errors.New("a call ended twice")
+				return errors.New("the engine completed the same call twice")
 			}
 			ended[call.Slot] = true
 			n++

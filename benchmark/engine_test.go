@@ -71,9 +71,9 @@ func TestSelfCheck(t *testing.T) {
 				c.Code, c.Message = codes.Unavailable, "no leader"
 			}
 		}, ""},
-		{"empty responses to reads", cut(rpc.Range), "data it read: 0 keys and a count of 0, want 1"},
+		{"empty responses to reads", cut(rpc.Range), "read incorrect data: the response has 0 keys and a count of 0, but both should be 1"},
 		{"no revision of writes", cut(rpc.Put), "its write returned 0"},
-		{"no count of deletes", cut(rpc.DeleteRange), "0 keys deleted, want 32"},
+		{"no count of deletes", cut(rpc.DeleteRange), "0 keys deleted, expected 32"},
 		{"responses for another key", func() func(*rpc.Call) {
 			var last []byte
 			return func(c *rpc.Call) {
@@ -81,8 +81,8 @@ func TestSelfCheck(t *testing.T) {
 					last, c.Response = c.Response, last
 				}
 			}
-		}(), "data it read"},
-		{"failing", func(c *rpc.Call) { c.Code, c.Message = codes.Internal, "broken" }, "writes: broken"},
+		}(), "read incorrect data"},
+		{"failing", func(c *rpc.Call) { c.Code, c.Message = codes.Internal, "broken" }, "cannot write the test keys: broken"},
 	} {
 		r, err := execute(t.Context(), cfg, faulty{test.change}, true)
 		switch {

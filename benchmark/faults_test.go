@@ -166,14 +166,14 @@ func testFuse(t *testing.T, binary string) {
 	cfg.Type, cfg.Ops, cfg.Duration, cfg.ValueSize = Write, 0, time.Minute, 8192
 	cfg.Fuse.QuotaShare, cfg.Rate = 0.4, 400
 	r, err := Run(t.Context(), cfg)
-	if err == nil || !strings.Contains(err.Error(), "stopped by the fuse") || !strings.Contains(err.Error(), "of its quota") {
+	if err == nil || !strings.Contains(err.Error(), "stopped to protect the cluster") || !strings.Contains(err.Error(), "of its quota") {
 		t.Fatalf("%v after %+v", err, r.Operations)
 	}
 	if r.Operations.Succeeded == 0 || r.Operations.Failed > 0 {
 		t.Errorf("%+v: %+v", r.Operations, r.Errors)
 	}
 	cfg.Fuse.QuotaShare = 0.1
-	if r, err := Run(t.Context(), cfg); err == nil || r.Schema != "" || !strings.Contains(err.Error(), "the fuse does not allow this run") {
+	if r, err := Run(t.Context(), cfg); err == nil || r.Schema != "" || !strings.Contains(err.Error(), "refusing to start the benchmark") {
 		t.Errorf("a run on a database that is full: %v", err)
 	}
 }
@@ -213,7 +213,7 @@ func TestNeverFull(t *testing.T) {
 				cfg.TxnOps = 100 // otherwise it takes minutes to fill the database
 			}
 			r, err := Run(t.Context(), cfg)
-			if err == nil || !strings.Contains(err.Error(), "stopped by the fuse") {
+			if err == nil || !strings.Contains(err.Error(), "stopped to protect the cluster") {
 				t.Errorf("%v after %+v: %+v", err, r.Operations, r.Errors)
 			}
 			var largest int64

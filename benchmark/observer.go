@@ -137,9 +137,9 @@ func (o *observer) endpointFor(index int) (string, error) {
 	case LeaderOnly:
 		return "", errors.New("no leader is known")
 	case Followers:
-		return "", errors.New("no follower responds")
+		return "", errors.New("no follower is responding")
 	}
-	return "", errors.New("no voting member responds at the endpoints")
+	return "", errors.New("no voting member is responding at the configured endpoints")
 }
 
 // monitor observes the cluster until ctx ends. It moves connections after a leader change, and

@@ -2,7 +2,6 @@ package benchmark
 
 import (
 	"context"
-	"fmt"
 	"slices"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
@@ -54,7 +53,7 @@ func (r Report) decide(ctx context.Context, failure error) (outcome Outcome, rea
 	case failure != nil:
 		return OutcomeFailed, failure.Error()
 	case r.TooManyErrors():
-		format := func(percent float64) string { return fmt.Sprintf("%.3g%%", percent) }
+		format := func(percent float64) string { return formatNumber(percent) + "%" }
 		failed, allowed := display.Contrast(100*r.Operations.ErrorRate(), 100*r.MaxErrors, format, "%")
 		return OutcomeTooManyErrors, failed + " of the operations failed or were never sent, more than the allowed " + allowed
 	case slices.ContainsFunc(r.SLOs, definitelyMissed):

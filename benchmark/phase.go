@@ -206,7 +206,7 @@ func (d *driver) await(p *phase, limit time.Duration) error {
 		return context.Cause(d.ctx)
 	}
 	if remaining := p.started() - p.ended.Load(); remaining > 0 {
-		return fmt.Errorf("%d operations did not end", remaining)
+		return fmt.Errorf("%d operations were still in flight after their timeout", remaining)
 	}
 	return nil
 }

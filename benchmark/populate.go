@@ -54,7 +54,7 @@ func (r *run) populate() (Preparation, error) {
 
 	start := time.Now()
 	if err := write(); err != nil {
-		return Preparation{}, fmt.Errorf("populate: %w", err)
+		return Preparation{}, fmt.Errorf("cannot populate the keys: %w", err)
 	}
 
 	keys := r.c.keyCount()
@@ -76,7 +76,7 @@ func (r *run) populatePaced() error {
 	size := r.c.batchSize()
 	err := r.writeBatches(size, []int64{0})
 	if err != nil && size > 1 && !r.ended() {
-		r.c.Logger.Warn("transactions keep failing, so the keys are written one by one", "err", err)
+		r.c.Logger.Warn("transactions keep failing; writing the keys one by one", "err", err)
 		size = 1
 		err = r.writeBatches(size, []int64{0})
 	}

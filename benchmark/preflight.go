@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
@@ -45,7 +46,7 @@ func noEndpointsError(c config.Cluster) error {
 	case c.DNSSRV != "":
 		return fmt.Errorf("no endpoints were found at %s (dns_srv)", c.DNSSRV)
 	}
-	return errors.New("there are no endpoints")
+	return errors.New("no endpoints are configured")
 }
 
 // checkQuorum fails unless all configured endpoints respond and the cluster has
@@ -75,11 +76,11 @@ func (o *observer) checkFuse(ctx context.Context, check sizeCheck, v cluster.Ver
 	}
 	quotas := o.reader.Quotas(v.Members, o.c.Cluster.QuotaBytes)
 	if err := o.c.Fuse.check(v, quotas); err != nil {
-		return fmt.Errorf("the fuse does not allow this run: %w", err)
+		return fmt.Errorf("refusing to start the benchmark: %w", err)
 	}
 	o.budget.update(check, v, quotas)
 	if labels := membersWithUnknownQuota(v, quotas); o.c.Fuse.QuotaShare > 0 && len(labels) > 0 {
-		o.c.Logger.Warn("the quota of some members is unknown, so the fuse cannot protect them; set db_quota_bytes (--db-quota-bytes)",
+		o.c.Logger.Warn("the quota of some members is unknown, so the benchmark could fill their databases; set db_quota_bytes (--db-quota-bytes)",
 			"members", strings.Join(labels, ","))
 	}
 	return nil
@@ -92,11 +93,11 @@ func (f Fuse) check(v cluster.Verdict, quotas map[cluster.ID]cluster.Quota) erro
 		switch {
 		case !f.Alarm:
 		case alarm.Member == cluster.NoMember:
-			return fmt.Errorf("alarm %s", alarm.Type)
+			return fmt.Errorf("alarm %s is active", alarm.Type)
 		case alarm.Type == cluster.NoSpace:
-			return fmt.Errorf("alarm %s on member %s: the cluster rejects writes until you run `etcd-monitor ctl repair nospace` for it", alarm.Type, member)
+			return fmt.Errorf("alarm %s is active on member %s: the cluster rejects writes until you run `etcd-monitor ctl repair nospace`", alarm.Type, member)
 		default:
-			return fmt.Errorf("alarm %s on member %s", alarm.Type, member)
+			return fmt.Errorf("alarm %s is active on member %s", alarm.Type, member)
 		}
 	}
 
@@ -107,8 +108,9 @@ func (f Fuse) check(v cluster.Verdict, quotas map[cluster.ID]cluster.Quota) erro
 			continue
 		}
 		if used := float64(size) / quota; used > f.QuotaShare {
-			return fmt.Errorf("the database of member %s has used %.0f %% of its quota; the limit is %.0f %%",
-				m.Label, 100*used, 100*f.QuotaShare)
+			actual, limit := display.Contrast(100*used, 100*f.QuotaShare, formatPercent, " %")
+			return fmt.Errorf("the database of member %s has used %s of its quota; the limit is %s (--fuse-quota-share)",
+				m.Label, actual, limit)
 		}
 	}
 	return nil
@@ -117,7 +119,7 @@ func (f Fuse) check(v cluster.Verdict, quotas map[cluster.ID]cluster.Quota) erro
 // fuseError is the error of a run that was stopped to protect the cluster.
 type fuseError struct{ error }
 
-func (e fuseError) Error() string { return "stopped by the fuse: " + e.error.Error() }
+func (e fuseError) Error() string { return "stopped to protect the cluster: " + e.error.Error() }
 
 func (e fuseError) Unwrap() error { return e.error }
 

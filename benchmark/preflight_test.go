@@ -80,7 +80,7 @@ func TestNoEndpoints(t *testing.T) {
 	for want, c := range map[string]config.Cluster{
 		"no endpoints were found in t.yml (file)":          {TargetsFile: "t.yml"},
 		"no endpoints were found at example.com (dns_srv)": {DNSSRV: "example.com"},
-		"there are no endpoints":                           {},
+		"no endpoints are configured":                      {},
 	} {
 		cfg := Default()
 		cfg.Cluster, cfg.Engine = c, EngineGRPC

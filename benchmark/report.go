@@ -67,13 +67,13 @@ func ReadReport(from io.Reader) (Report, error) {
 	var r Report
 	decoder := json.NewDecoder(from)
 	if err := decoder.Decode(&r); err != nil {
-		return r, fmt.Errorf("not a report: %w", err)
+		return r, fmt.Errorf("not a JSON benchmark report: %w", err)
 	}
 
 	// Text may follow, if standard error went to the same file.
 	var second Report
 	if decoder.Decode(&second) == nil && second.Schema != "" {
-		return r, errors.New("more than one report: give each its own file")
+		return r, errors.New("found more than one report; save each in a separate file")
 	}
 	if r.Schema != Schema {
 		return r, fmt.Errorf("unsupported report: its schema is %q, not %q", r.Schema, Schema)

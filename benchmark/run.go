@@ -187,7 +187,7 @@ func (r *run) warmUp() error {
 	}
 	r.c.progress(Progress{Phase: "warm up", P99: math.NaN(), Left: total.Seconds()})
 	if _, err := r.runPhase(p, total); err != nil {
-		return fmt.Errorf("warm up: %w", err)
+		return fmt.Errorf("warm-up failed: %w", err)
 	}
 	return nil
 }

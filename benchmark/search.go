@@ -38,10 +38,11 @@ func (s Search) run(ctx context.Context, c Config) (Report, error) {
 	case slo.P99Seconds == 0 && !slo.AskErrorRate:
 		return Report{}, errors.New("a search needs an SLO for the p99 latency or the error rate")
 	case !(s.From > 0 && s.Most >= s.From), s.Step < time.Second:
-		return Report{}, fmt.Errorf("the first rate (%g) must be above 0 and at most the maximum (%g), and each step (%v) must last at least 1s",
-			s.From, s.Most, s.Step)
+		return Report{}, fmt.Errorf("the first rate (%s) must be above 0 and at most the maximum (%s), and each step (%v) must last at least 1s",
+			formatSetting(s.From), formatSetting(s.Most), s.Step)
 	case s.From*s.Step.Seconds() < minOpsForP99:
-		return Report{}, fmt.Errorf("cannot search from %g operations per second, %v each: a p99 needs %d operations", s.From, s.Step, minOpsForP99)
+		return Report{}, fmt.Errorf("the first step (%s operations per second for %v) is too small: a p99 needs %d operations; "+
+			"increase the starting rate or the step duration", formatSetting(s.From), s.Step, minOpsForP99)
 	}
 
 	c.Ops, c.Duration = 0, s.Step
@@ -56,7 +57,7 @@ func (s Search) run(ctx context.Context, c Config) (Report, error) {
 		c.Rate = rate
 		r, err := Run(ctx, c)
 		if err != nil {
-			return best, fmt.Errorf("at %.0f operations per second: %w", rate, err)
+			return best, fmt.Errorf("the search stopped at %s operations per second: %w", formatNumber(rate), err)
 		}
 
 		achieved := r.keptUp() || r.Schedule.Achieved >= minAchievedFraction*rate

@@ -119,7 +119,7 @@ func TestWithoutPermission(t *testing.T) {
 			cfg.CleanupTimeout = 5 * time.Second
 			_, err := Run(t.Context(), cfg)
 
-			want := fmt.Sprintf(`the etcd user %q may not %s keys below "/benchmark-test/"`, user, missing)
+			want := fmt.Sprintf(`the etcd user %q may not %s keys under "/benchmark-test/"`, user, missing)
 			if text := fmt.Sprint(err); !strings.Contains(text, want) || strings.Contains(text, "may be left") {
 				t.Errorf("%s, %s: %v", user, engine, err)
 			}

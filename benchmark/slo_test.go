@@ -59,7 +59,7 @@ func TestTargetEqualsRate(t *testing.T) {
 	}{
 		"nearby":            {25 * time.Millisecond, 5, 100, "PASS: etcd kept up"},
 		"distant":           {600 * time.Millisecond, 50, 100, "PASS: etcd kept up"},
-		"above the rate":    {25 * time.Millisecond, 5, 100.01, "FAIL: 99.5/s, the target is at least 100.0/s"},
+		"above the rate":    {25 * time.Millisecond, 5, 100.01, "FAIL: 99.5/s, the target is at least 100/s"},
 		"a growing backlog": {110 * time.Millisecond, 5, 100, "FAIL"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -71,14 +71,15 @@ func (t *textWriter) heading(r Report) {
 		t.line("  so the throughput is at most the number of clients divided by the latency.")
 		t.line("  A server that stalls gets fewer requests in the meantime: for realistic latencies, set a rate.")
 	} else {
-		t.line("  open loop: %g operations/s on a fixed schedule, over %d connections with up to %d concurrent calls each.", s.Rate, s.Connections, s.Clients)
+		t.line("  open loop: %s operations/s on a fixed schedule, over %d connections with up to %d concurrent calls each.",
+			formatNumber(s.Rate), s.Connections, s.Clients)
 		t.line("  Latency is measured from the time an operation was due.")
 	}
 
 	details := fmt.Sprintf("keys %d B, values %d B, %d keys %s, endpoints %s", s.KeySize, s.ValueSize, s.KeySpace, s.Distribution, s.EndpointMode)
 	switch r.Type {
 	case Mixed:
-		details += fmt.Sprintf(", %g %% reads", 100*s.ReadRatio)
+		details += fmt.Sprintf(", %s reads", formatPercent(100*s.ReadRatio))
 	case Ranges:
 		details += fmt.Sprintf(", %d keys per range", s.RangeSize)
 	case Txns:
@@ -92,15 +93,15 @@ func (t *textWriter) heading(r Report) {
 
 	t.line("  %s", details)
 	if p := r.Preparation; p.Keys > 0 {
-		t.line("  written beforehand: %s, %d bytes, in %s", display.Count(p.Keys, "key"), p.Bytes, display.PreciseSeconds(p.Seconds))
+		t.line("  written beforehand: %s, %s, in %s", display.Count(p.Keys, "key"), formatBytes(p.Bytes), display.PreciseSeconds(p.Seconds))
 	}
 }
 
 func (t *textWriter) counts(r Report) {
 	o := r.Operations
 	t.line("")
-	t.line("  %d operations in %s: %.0f/s succeeded, %d failed; error rate %.3g %%",
-		o.Total(), display.PreciseSeconds(r.Duration), r.Throughput, o.Failed, 100*o.ErrorRate())
+	t.line("  %d operations in %s: %s/s succeeded, %d failed; error rate %s",
+		o.Total(), display.PreciseSeconds(r.Duration), formatNumber(r.Throughput), o.Failed, formatPercent(100*o.ErrorRate()))
 	if o.Unfinished > 0 {
 		t.line("  %d more were still in flight when the run ended", o.Unfinished)
 	}
@@ -108,8 +109,8 @@ func (t *textWriter) counts(r Report) {
 		t.line("  %d more were due but never sent: all clients were still waiting for responses", o.NeverSent)
 	}
 	if s := r.Schedule; s != nil {
-		t.line("  offered %.6g/s, achieved %.6g/s; start delay p50 %s, p99 %s, max %s",
-			s.Offered, s.Achieved, secondsOrDash(s.Slip.P50), secondsOrDash(s.Slip.P99), secondsOrDash(s.Slip.Max))
+		t.line("  offered %s/s, achieved %s/s; start delay p50 %s, p99 %s, max %s",
+			formatNumber(s.Offered), formatNumber(s.Achieved), secondsOrDash(s.Slip.P50), secondsOrDash(s.Slip.P99), secondsOrDash(s.Slip.Max))
 	}
 	if d := r.Deliveries; d != nil {
 		t.line("  %d events delivered, %d too late to measure, %d missing; latency is from when the write was due until the event arrived",
@@ -260,7 +261,7 @@ func (t *textWriter) slos(r Report) {
 func (r Report) sloVerdict(s SLOResult) string {
 	switch {
 	case r.tooFewSamples(s):
-		return fmt.Sprintf("UNKNOWN: %d operations are too few, it takes %d", r.Latency.Count, minOpsForP99)
+		return fmt.Sprintf("UNKNOWN: %d operations are too few; a p99 needs %d", r.Latency.Count, minOpsForP99)
 	case !s.Asked:
 		return "info: " + s.summary()
 	case s.Met && strings.HasSuffix(s.Name, "_throughput") && valueOrZero(s.Actual) < s.Target:
@@ -272,7 +273,7 @@ func (r Report) sloVerdict(s SLOResult) string {
 	case r.Outcome == OutcomeTooManyErrors:
 		return "FAIL: too many operations failed; " + s.summary()
 	case s.Name == "p99_latency" && r.tailLatencyMissing():
-		return "FAIL: more than 1 % failed or came too late to measure; the rest: " + s.summary()
+		return "FAIL: more than 1 % failed or came too late to measure; p99 of the rest: " + s.summary()
 	}
 	return "FAIL: " + s.summary()
 }
@@ -326,11 +327,11 @@ func formatDistinct(name string, a, b float64) (textA, textB string) {
 func formatValue(name string, v float64) string {
 	switch name {
 	case "throughput", "read_throughput", "write_throughput":
-		return fmt.Sprintf("%.0f/s", v)
+		return formatNumber(v) + "/s"
 	case "stalled":
 		return fmt.Sprintf("%.1f %%", 100*v)
 	case "errors", "error_rate":
-		return fmt.Sprintf("%.3g %%", 100*v)
+		return formatPercent(100 * v)
 	}
 	return display.PreciseSeconds(v)
 }

@@ -19,7 +19,7 @@ type preciseTimer struct {
 func newPreciseTimer() (*preciseTimer, error) {
 	fd, err := unix.TimerfdCreate(unix.CLOCK_MONOTONIC, unix.TFD_NONBLOCK|unix.TFD_CLOEXEC)
 	if err != nil {
-		return nil, fmt.Errorf("create timer: %w", err)
+		return nil, fmt.Errorf("cannot create a timer: %w", err)
 	}
 	return &preciseTimer{os.NewFile(uintptr(fd), "timer"), fd}, nil
 }

@@ -204,7 +204,7 @@ func TestFuseBlowsAtTheNextObservation(t *testing.T) {
 				if !errors.As(err, new(fuseError)) || r.Operations != (Operations{Succeeded: 5}) {
 					t.Errorf("%v, %+v", err, r.Operations)
 				}
-				assertPrints(t, r, "INCOMPLETE: stopped by the fuse", reason)
+				assertPrints(t, r, "INCOMPLETE: stopped to protect the cluster", reason)
 			})
 		})
 	}

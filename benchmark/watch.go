@@ -82,7 +82,7 @@ func newWatchers(d *driver, w *watchedWrites, k keyspace) (*watchers, error) {
 	for i := range d.c.Watchers {
 		if err := ws.add(ctx, i, k); err != nil {
 			ws.close()
-			return nil, fmt.Errorf("watch: %w", err)
+			return nil, fmt.Errorf("cannot start a watch: %w", err)
 		}
 	}
 	return ws, nil
@@ -127,7 +127,7 @@ func (ws *watchers) add(ctx context.Context, i int, k keyspace) error {
 		return fmt.Errorf("endpoint %s: %s", endpoint, watchFailure(err.Error()))
 	}
 	if response.GetCanceled() {
-		return fmt.Errorf("endpoint %s: rejected: %s", endpoint, watchFailure(response.GetCancelReason()))
+		return fmt.Errorf("endpoint %s rejected the request: %s", endpoint, watchFailure(response.GetCancelReason()))
 	}
 
 	owner := ws.driver.workers[i%len(ws.driver.workers)]
@@ -173,10 +173,10 @@ func (ws *watchers) receive(ctx context.Context, stream pb.Watch_WatchClient, w 
 		case ctx.Err() != nil:
 			return
 		case err != nil:
-			ws.driver.fail(fmt.Errorf("watch: endpoint %s: %s", endpoint, watchFailure(err.Error())))
+			ws.driver.fail(fmt.Errorf("the watch on endpoint %s failed: %s", endpoint, watchFailure(err.Error())))
 			return
 		case response.GetCanceled():
-			ws.driver.fail(fmt.Errorf("watch: endpoint %s: cancelled: %s", endpoint, watchFailure(response.GetCancelReason())))
+			ws.driver.fail(fmt.Errorf("the watch on endpoint %s was cancelled: %s", endpoint, watchFailure(response.GetCancelReason())))
 			return
 		}
 

@@ -192,7 +192,7 @@ func (b *workloadBuilder) txns() *singleCall {
 		},
 		check: func(response []byte) string {
 			if varintField(response, txnSucceededField) != 1 {
-				return "a comparison failed that is always true"
+				return "the transaction's comparison failed, although it should always succeed"
 			}
 			return ""
 		},
@@ -240,7 +240,7 @@ func (c *cas) end(o *op) (bool, string) {
 	if o.step == 0 {
 		kvs = new(pb.RangeResponse)
 		if err := proto.Unmarshal(o.Response, kvs); err != nil {
-			return false, fmt.Sprintf("decode the answer to a read: %v", err)
+			return false, fmt.Sprintf("cannot decode the read response: %v", err)
 		}
 	} else {
 		if varintField(o.Response, txnSucceededField) == 1 {
@@ -249,7 +249,7 @@ func (c *cas) end(o *op) (bool, string) {
 		c.conflicts.Add(1)
 		response := new(pb.TxnResponse)
 		if err := proto.Unmarshal(o.Response, response); err != nil {
-			return false, fmt.Sprintf("decode the answer to a transaction: %v", err)
+			return false, fmt.Sprintf("cannot decode the transaction response: %v", err)
 		}
 		if len(response.GetResponses()) == 1 {
 			kvs = response.GetResponses()[0].GetResponseRange()
@@ -299,7 +299,7 @@ func (leases) end(o *op) (bool, string) {
 	if o.kind == 0 {
 		o.lease = int64(varintField(o.Response, leaseIDField))
 		if o.lease == 0 {
-			return false, "a lease without an ID"
+			return false, "etcd granted a lease without an ID"
 		}
 	}
 	return false, ""

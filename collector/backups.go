@@ -33,7 +33,10 @@ var (
 		"When the newest backup that passed a test restore was taken, as Unix time.", "cluster")
 )
 
-var backupFamilies = []*family{snapshotsReadable, snapshots, snapshotLastSuccess, snapshotSize, snapshotsIgnored, snapshotsUnread, snapshotsRestoreTested, snapshotLastRestoreTested}
+var backupFamilies = []*family{
+	snapshotsReadable, snapshots, snapshotLastSuccess, snapshotSize, snapshotsIgnored, snapshotsUnread,
+	snapshotsRestoreTested, snapshotLastRestoreTested,
+}
 
 func collectBackups(s *sink, view *fleet.View) {
 	b := view.Backups

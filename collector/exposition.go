@@ -42,7 +42,7 @@ func (e *Exporter) buildExposition(views []fleet.View, includeSelf bool, format 
 		wg.Go(func() { // reading process metrics takes a while
 			var err error
 			if self, err = e.gatherSelf(views); err != nil {
-				log.Error("some metrics are missing", "err", err)
+				log.Error("cannot gather some of the exporter's own metrics", "err", err)
 			}
 		})
 	}
@@ -63,7 +63,7 @@ func (e *Exporter) buildExposition(views []fleet.View, includeSelf bool, format 
 	var end bytes.Buffer
 	if c, ok := expfmt.NewEncoder(&end, format).(expfmt.Closer); ok {
 		if err := c.Close(); err != nil {
-			log.Error("exposition cannot be encoded", "err", err)
+			log.Error("cannot finish encoding the metrics", "err", err)
 		}
 	}
 	x.eofMarker = end.Bytes()
@@ -96,7 +96,7 @@ func encodeFamilies(families []*dto.MetricFamily, format expfmt.Format, log *slo
 	ends := make([]int, 0, len(families)) // store offsets, because the buffer may be reallocated
 	for _, f := range families {
 		if err := enc.Encode(f); err != nil {
-			log.Error("metric cannot be encoded", "metric", f.GetName(), "err", err)
+			log.Error("cannot encode metric", "metric", f.GetName(), "err", err)
 		}
 		out, ends = append(out, encodedFamily{name: f.GetName()}), append(ends, buf.Len())
 	}
@@ -206,7 +206,7 @@ func (x *exposition) text(encoding string, compress func(io.Writer) io.WriteClos
 		z := compress(&buf)
 		x.copyTo(z)
 		if err := z.Close(); err != nil {
-			return nil, fmt.Errorf("compress the exposition: %w", err)
+			return nil, fmt.Errorf("cannot compress the metrics: %w", err)
 		}
 	}
 

@@ -190,7 +190,7 @@ func (b *Runner) runScheduled(ctx context.Context, plan Plan, c config.Cluster) 
 	b.log.Info("benchmark results pushed", "cluster", c.Name, "to", g.Destination(c.Name, cfg.Type))
 }
 
-var errNoOperationsCredentials = errors.New("the cluster has no login for operations")
+var errNoOperationsCredentials = errors.New("operations are not enabled for this cluster; configure its operations credentials")
 
 var errStopping = errors.New("etcd-monitor is stopping")
 

@@ -10,7 +10,7 @@ import (
 func volumeOf(string) volume { return volume{} }
 
 func findMembers(string) neighbours {
-	return neighbours{unchecked: []string{"that is only possible on Linux"}}
+	return neighbours{unchecked: []string{"this check is supported only on Linux"}}
 }
 
 func createUnnamed(string) (*os.File, error) { return nil, errors.ErrUnsupported }

@@ -81,7 +81,8 @@ func (h host) findMembers(target mount) neighbours {
 	}
 	for _, device := range slices.Sorted(maps.Keys(hidden)) {
 		if hidden[device] >= minWALLocks {
-			s.compare("self", device, fmt.Sprintf("a process of another user or container has locked %d files on device %s as etcd locks its log", hidden[device], device))
+			s.compare("self", device, fmt.Sprintf("another user or container holds %d file locks on device %s that look like etcd's WAL locks",
+				hidden[device], device))
 		}
 	}
 
@@ -117,7 +118,7 @@ func (s *search) compare(pid, device, description string) bool {
 	case shared:
 		s.members = append(s.members, description)
 	case len(disks) == 0 || len(s.targetDisks) == 0:
-		s.unchecked = append(s.unchecked, description+", and the disk below one of the two file systems is unknown")
+		s.unchecked = append(s.unchecked, description+", but it is unknown whether the two file systems share a disk")
 	default:
 		s.elsewhere = append(s.elsewhere, description)
 	}

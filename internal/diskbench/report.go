@@ -80,10 +80,10 @@ func (r *Report) judge(p99 time.Duration) {
 		r.Reason = fmt.Sprintf("a call to %s had not returned after %s", r.Unfinished.Call, seconds(&r.Unfinished.Seconds))
 	case r.Sync.P99 != nil && !fast:
 		actual, target := display.Contrast(*r.Sync.P99, limit, display.PreciseSeconds, " s")
-		r.Reason = fmt.Sprintf("the p99 of syncs is %s, the target is at most %s", actual, target)
+		r.Reason = fmt.Sprintf("the p99 sync latency is %s, the target is at most %s", actual, target)
 	case r.Sync.P50 != nil && *r.Sync.P50 > limit:
 		actual, target := display.Contrast(*r.Sync.P50, limit, display.PreciseSeconds, " s")
-		r.Reason = fmt.Sprintf("the median of syncs is %s, the target for the p99 is at most %s", actual, target)
+		r.Reason = fmt.Sprintf("the median sync latency is %s, the target for the p99 is at most %s", actual, target)
 	case longest > stall:
 		r.Reason = fmt.Sprintf("the disk stalled for %s, long enough to cause an election", seconds(&longest))
 	case r.Stopped != "":
@@ -91,9 +91,9 @@ func (r *Report) judge(p99 time.Duration) {
 	case !fast:
 		r.Verdict, r.Reason = Unknown, fmt.Sprintf("a p99 needs 100 syncs, but there were %d: increase --duration", r.Sync.Count)
 	case r.InMemory:
-		r.Verdict, r.Reason = PassInMemory, "the targets were met, but in memory: no disk was measured"
+		r.Verdict, r.Reason = PassInMemory, "the targets were met, but the directory is in memory, so no disk was measured"
 	default:
-		r.Verdict, r.Reason = Pass, fmt.Sprintf("the p99 of syncs is %s, the target is at most %s", seconds(r.Sync.P99), seconds(&limit))
+		r.Verdict, r.Reason = Pass, fmt.Sprintf("the p99 sync latency is %s, the target is at most %s", seconds(r.Sync.P99), seconds(&limit))
 	}
 }
 

@@ -111,11 +111,11 @@ func inspect(dir string) (volume, error) {
 	info, err := os.Stat(dir)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return volume{}, fmt.Errorf("%q does not exist: name a directory on the disk that you want to measure", dir)
+		return volume{}, fmt.Errorf("%q does not exist: specify a directory on the disk that you want to measure", dir)
 	case err != nil:
 		return volume{}, err
 	case !info.IsDir():
-		return volume{}, fmt.Errorf("%q is not a directory: name a directory on the disk that you want to measure", dir)
+		return volume{}, fmt.Errorf("%q is not a directory: specify a directory on the disk that you want to measure", dir)
 	}
 
 	// A user who cannot write there should not first be advised to add --force.
@@ -134,8 +134,8 @@ type neighbours struct {
 
 // admit returns the warnings about a run, or an error if it could harm a member.
 func (c Config) admit(target volume, found neighbours) ([]string, error) {
-	const risk = "The benchmark would slow it down and could cause elections. " +
-		"Stop the member first, or add --force if it does not lead and the other members are healthy"
+	const risk = "The benchmark would slow the member down and could cause elections. " +
+		"Stop the member first, or add --force if it is not the leader and the other members are healthy"
 	warnings := []string{}
 
 	if len(found.members) > 0 {
@@ -143,23 +143,24 @@ func (c Config) admit(target volume, found neighbours) ([]string, error) {
 		if !c.Force {
 			return nil, fmt.Errorf("%s\n%s", text, risk)
 		}
-		warnings = append(warnings, text+"; each slows down the other")
+		warnings = append(warnings, text+"; the member and the benchmark will slow each other down")
 	}
 
 	if len(found.members) == 0 && len(found.elsewhere) > 0 {
-		warnings = append(warnings, fmt.Sprintf("a running etcd member does not use the disk of %q, so the result is not about its disk: %s", c.Dir, summary(found.elsewhere)))
+		warnings = append(warnings, fmt.Sprintf("%q is not on the disk that the running etcd member uses, so the result does not apply to that member: %s",
+			c.Dir, summary(found.elsewhere)))
 	}
 	if len(found.members) == 0 && len(found.unchecked) > 0 {
 		text := fmt.Sprintf("could not check whether a running etcd member uses the disk of %q: %s", c.Dir, summary(found.unchecked))
 		if wal := walAround(c.Dir); wal != "" && !c.Force {
-			return nil, fmt.Errorf("%s\n%q is the log of a member, which may be running. %s", text, wal, risk)
+			return nil, fmt.Errorf("%s\n%q is the WAL of a member that may be running. %s", text, wal, risk)
 		}
 		warnings = append(warnings, text)
 	}
 
 	switch {
 	case target.inMemory:
-		warnings = append(warnings, fmt.Sprintf("%q is in memory (%s): its syncs reach no disk, and etcd would lose its data in a crash", c.Dir, target.fileSystem))
+		warnings = append(warnings, fmt.Sprintf("%q is in memory (%s): syncs never reach a disk, and etcd would lose its data in a crash", c.Dir, target.fileSystem))
 	case target.fileSystem == "":
 		warnings = append(warnings, fmt.Sprintf("could not check whether %q is in memory: its file system is unknown", c.Dir))
 	}

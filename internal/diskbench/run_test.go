@@ -36,8 +36,8 @@ func TestVerdict(t *testing.T) {
 		verdict, reason string
 	}{
 		"fast":           {syncs: map[time.Duration]int{ms: 995, 50 * ms: 5}, verdict: Pass, reason: "is 1 ms"},
-		"slow tail":      {syncs: map[time.Duration]int{ms: 980, 50 * ms: 20}, verdict: Fail, reason: "p99 of syncs is 50 ms"},
-		"few and slow":   {syncs: map[time.Duration]int{300 * ms: 30}, verdict: Fail, reason: "median of syncs is 300 ms"},
+		"slow tail":      {syncs: map[time.Duration]int{ms: 980, 50 * ms: 20}, verdict: Fail, reason: "p99 sync latency is 50 ms"},
+		"few and slow":   {syncs: map[time.Duration]int{300 * ms: 30}, verdict: Fail, reason: "median sync latency is 300 ms"},
 		"few and fast":   {syncs: map[time.Duration]int{ms: 99}, verdict: Unknown, reason: "there were 99"},
 		"none":           {verdict: Unknown, reason: "there were 0"},
 		"one stall":      {syncs: map[time.Duration]int{ms: 5000, 2 * time.Second: 1}, verdict: Fail, reason: "stalled for 2 s"},

@@ -41,7 +41,7 @@ func newSegments(dir string, target volume) (s *segments, warning string) {
 		return s, ""
 	}
 	if err := s.startCleaner(); err != nil {
-		return s, fmt.Sprintf("if this process is killed, %q stays until the next run: %v", s.path, err)
+		return s, fmt.Sprintf("if this process is killed, %q will remain until the next run, because the cleanup process could not start: %v", s.path, err)
 	}
 	return s, ""
 }

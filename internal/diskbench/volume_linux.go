@@ -84,14 +84,14 @@ func (h host) mountOf(path string) (mount, error) {
 	info, infoErr := os.ReadFile(filepath.Join(h.proc, "self", "fdinfo", strconv.Itoa(int(file.Fd()))))
 	all, mountsErr := h.mounts("self")
 	if err := errors.Join(infoErr, mountsErr); err != nil {
-		return mount{}, fmt.Errorf("%s cannot be read", h.proc)
+		return mount{}, fmt.Errorf("cannot read mount information from %s", h.proc)
 	}
 	for _, m := range all {
 		if strings.Contains(string(info), "\nmnt_id:\t"+m.id+"\n") {
 			return m, nil
 		}
 	}
-	return mount{}, fmt.Errorf("its mount is not listed in %s", h.proc)
+	return mount{}, fmt.Errorf("the directory's mount is not listed in %s", h.proc)
 }
 
 // disks returns names for what finally stores the data of a mount; none if that is unknown.

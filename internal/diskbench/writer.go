@@ -145,9 +145,9 @@ func (w *writer) fill(ctx context.Context, segment *os.File) error {
 func checkSpace(space disk.Space, known bool) error {
 	switch {
 	case !known:
-		return errors.New("the free space is unknown")
+		return errors.New("the free disk space is unknown")
 	case space.Free < segmentSize+space.Reserve():
-		return fmt.Errorf("not enough space: %s are free, but the benchmark needs %s and leaves %s for other programs",
+		return fmt.Errorf("not enough space: %s is free, but the benchmark needs %s and must leave %s for other programs",
 			display.Bytes(float64(space.Free)), display.Bytes(segmentSize), display.Bytes(float64(space.Reserve())))
 	}
 	return nil

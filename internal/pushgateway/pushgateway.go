@@ -103,7 +103,7 @@ func (g Gateway) Gauges(ctx context.Context, group Group, names ...string) (map[
 		defer func() { _ = response.Body.Close() }()
 
 		if response.StatusCode != http.StatusOK {
-			return fmt.Errorf("list of groups: %s", response.Status)
+			return fmt.Errorf("cannot list the metric groups: HTTP status %s", response.Status)
 		}
 		return json.NewDecoder(response.Body).Decode(&list)
 	})
@@ -117,7 +117,7 @@ func (g Gateway) Gauges(ctx context.Context, group Group, names ...string) (map[
 	for _, pushed := range list.Data {
 		var labels map[string]string
 		if err := json.Unmarshal(pushed["labels"], &labels); err != nil {
-			return nil, fmt.Errorf("pushgateway: list of groups: %w", err)
+			return nil, fmt.Errorf("pushgateway: cannot decode the list of metric groups: %w", err)
 		}
 		if !maps.Equal(labels, key) {
 			continue
@@ -131,7 +131,7 @@ func (g Gateway) Gauges(ctx context.Context, group Group, names ...string) (map[
 				Metrics []Sample `json:"metrics"`
 			}
 			if err := json.Unmarshal(pushed[name], &family); err != nil {
-				return nil, fmt.Errorf("pushgateway: %s: %w", name, err)
+				return nil, fmt.Errorf("pushgateway: cannot decode metric %s: %w", name, err)
 			}
 			gauges[name] = family.Metrics
 		}
@@ -204,7 +204,7 @@ func (g Gateway) client() (*http.Client, error) {
 	if g.Username != "" {
 		c.BasicAuth = &promconfig.BasicAuth{Username: g.Username, PasswordFile: g.PasswordFile}
 	} else if g.PasswordFile != "" {
-		return nil, errors.New("a password file needs a user name")
+		return nil, errors.New("a password file is set without a user name")
 	}
 	c.TLSConfig = promconfig.TLSConfig{
 		CAFile: g.CAFile, CertFile: g.CertFile, KeyFile: g.KeyFile, InsecureSkipVerify: g.InsecureSkipVerify,

@@ -263,7 +263,7 @@ func (d *singleDialer) failure(ctx context.Context) error {
 	case ctx.Err() != nil:
 		return fmt.Errorf("no response: %w", ctx.Err())
 	}
-	return errors.New("the server closed the connection before it spoke HTTP/2")
+	return errors.New("the server closed the connection before the HTTP/2 handshake completed")
 }
 
 // recordingCredentials tells the dialer why a handshake failed.
@@ -293,7 +293,7 @@ func (bytesCodec) Name() string { return "proto" }
 func (bytesCodec) Marshal(v any) (mem.BufferSlice, error) {
 	m, ok := v.(*[]byte)
 	if !ok {
-		return nil, fmt.Errorf("encode %T: not a message", v)
+		return nil, fmt.Errorf("cannot encode %T: expected *[]byte", v)
 	}
 	return mem.BufferSlice{mem.Copy(*m, mem.DefaultBufferPool())}, nil
 }
@@ -301,7 +301,7 @@ func (bytesCodec) Marshal(v any) (mem.BufferSlice, error) {
 func (bytesCodec) Unmarshal(data mem.BufferSlice, v any) error {
 	m, ok := v.(*[]byte)
 	if !ok {
-		return fmt.Errorf("decode %T: not a message", v)
+		return fmt.Errorf("cannot decode into %T: expected *[]byte", v)
 	}
 	size := data.Len()
 	*m = slices.Grow((*m)[:0], size)[:size]

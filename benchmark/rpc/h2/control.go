@@ -30,11 +30,11 @@ func (c *conn) onSettings(h http2.FrameHeader, p []byte) error {
 	ack := h.Flags&http2.FlagSettingsAck != 0
 	switch {
 	case h.StreamID != 0:
-		return connError(errProtocol, "SETTINGS frame on a stream")
+		return connError(errProtocol, "SETTINGS frame with a non-zero stream ID")
 	case len(p)%6 != 0, ack && len(p) > 0:
-		return connError(errFrameSize, "SETTINGS frame of %d bytes", len(p))
+		return connError(errFrameSize, "SETTINGS frame has an invalid length of %d bytes", len(p))
 	case ack && !c.gotSettings:
-		return connError(errProtocol, "SETTINGS acknowledged before any were sent")
+		return connError(errProtocol, "SETTINGS acknowledged before the server sent its own")
 	case ack:
 		return nil
 	}
@@ -57,13 +57,13 @@ func (c *conn) applySetting(id http2.SettingID, v uint32) error {
 		c.encoder.setMaxTableSize(v)
 	case http2.SettingEnablePush:
 		if v != 0 {
-			return connError(errProtocol, "ENABLE_PUSH by a server")
+			return connError(errProtocol, "a server must not set ENABLE_PUSH")
 		}
 	case http2.SettingMaxConcurrentStreams:
 		c.peer.maxStreams = v
 	case http2.SettingInitialWindowSize:
 		if v > maxWindow {
-			return connError(errFlow, "initial window of %d", v)
+			return connError(errFlow, "initial window of %d bytes is too large", v)
 		}
 
 		delta := int64(v) - c.peer.window
@@ -76,7 +76,7 @@ func (c *conn) applySetting(id http2.SettingID, v uint32) error {
 		}
 	case http2.SettingMaxFrameSize:
 		if v < maxFrameSize || v > 1<<24-1 {
-			return connError(errProtocol, "frame size of %d", v)
+			return connError(errProtocol, "maximum frame size of %d is out of range", v)
 		}
 		c.peer.maxFrame = int(v)
 	}
@@ -86,9 +86,9 @@ func (c *conn) applySetting(id http2.SettingID, v uint32) error {
 func (c *conn) onPing(h http2.FrameHeader, p []byte) error {
 	switch {
 	case h.StreamID != 0:
-		return connError(errProtocol, "PING frame on a stream")
+		return connError(errProtocol, "PING frame with a non-zero stream ID")
 	case len(p) != 8:
-		return connError(errFrameSize, "PING frame of %d bytes", len(p))
+		return connError(errFrameSize, "PING frame has an invalid length of %d bytes", len(p))
 	case h.Flags&http2.FlagPingAck != 0:
 		return nil // any frame shows that the peer is alive
 	}
@@ -99,13 +99,13 @@ func (c *conn) onPing(h http2.FrameHeader, p []byte) error {
 
 func (c *conn) onWindowUpdate(h http2.FrameHeader, p []byte, now time.Time) error {
 	if len(p) != 4 {
-		return connError(errFrameSize, "WINDOW_UPDATE frame of %d bytes", len(p))
+		return connError(errFrameSize, "WINDOW_UPDATE frame has an invalid length of %d bytes", len(p))
 	}
 	delta := int64(binary.BigEndian.Uint32(p) & maxWindow)
 	if h.StreamID == 0 {
 		c.window += delta
 		if delta == 0 || c.window > maxWindow {
-			return connError(errFlow, "connection window grows by %d to %d", delta, c.window)
+			return connError(errFlow, "invalid connection window update of %d (new size %d)", delta, c.window)
 		}
 		return nil
 	}
@@ -155,9 +155,9 @@ func (c *conn) retry(s *stream) {
 func (c *conn) onGoAway(h http2.FrameHeader, p []byte, now time.Time) error {
 	switch {
 	case h.StreamID != 0:
-		return connError(errProtocol, "GOAWAY frame on a stream")
+		return connError(errProtocol, "GOAWAY frame with a non-zero stream ID")
 	case len(p) < 8:
-		return connError(errFrameSize, "GOAWAY frame of %d bytes", len(p))
+		return connError(errFrameSize, "GOAWAY frame has an invalid length of %d bytes", len(p))
 	}
 	lastStreamID, code := binary.BigEndian.Uint32(p)&maxStreamID, http2.ErrCode(binary.BigEndian.Uint32(p[4:]))
 	reason := fmt.Errorf("the server is closing the connection: %s", code)

@@ -67,7 +67,7 @@ type health struct {
 	pingSent time.Time // when a ping was sent, zero if none is pending
 }
 
-var errPingTimeout = errors.New("the server does not answer pings")
+var errPingTimeout = errors.New("the server is not responding to pings")
 
 // withDefaults replaces zero values by defaults.
 func (e Engine) withDefaults() Engine {

@@ -65,13 +65,13 @@ func (d *decoder) decode(block []byte) (*headers, error) {
 
 	d.list = headers{}
 	if _, err := d.hpack.Write(block); err != nil {
-		return nil, connError(errCompression, "header block: %v", err)
+		return nil, connError(errCompression, "cannot decode the header block: %v", err)
 	}
 	if err := d.hpack.Close(); err != nil {
-		return nil, connError(errCompression, "header block: %v", err)
+		return nil, connError(errCompression, "cannot decode the header block: %v", err)
 	}
 	if d.list.size > maxHeaders {
-		return nil, connError(errEnhanceYourCalm, "headers of %d bytes", d.list.size)
+		return nil, connError(errEnhanceYourCalm, "headers of %d bytes exceed the size limit", d.list.size)
 	}
 
 	d.updateCache(block)

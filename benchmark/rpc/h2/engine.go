@@ -31,7 +31,7 @@ func (Engine) Name() string { return "h2" }
 
 var (
 	errNotH2     = errors.New("the server did not negotiate HTTP/2 in the TLS handshake")
-	errNoPreface = errors.New("the server closed the connection before it spoke HTTP/2")
+	errNoPreface = errors.New("the server closed the connection before the HTTP/2 handshake completed")
 )
 
 // Dial implements rpc.Engine.
@@ -101,14 +101,14 @@ func (c *conn) handshakeHTTP2(ctx context.Context) error {
 		c.mu.Unlock()
 		switch {
 		case ctx.Err() != nil:
-			return fmt.Errorf("no response to HTTP/2: %w", ctx.Err())
+			return fmt.Errorf("no response to the HTTP/2 handshake: %w", ctx.Err())
 		case errors.Is(err, errServerClosed):
 			return errNoPreface
 		case err != nil:
 			return err
 		case gotSettings:
 			if !stop() {
-				return fmt.Errorf("no response to HTTP/2: %w", ctx.Err())
+				return fmt.Errorf("no response to the HTTP/2 handshake: %w", ctx.Err())
 			}
 			return c.resetReadDeadline(time.Now())
 		}

@@ -33,7 +33,7 @@ var violations = map[string]struct {
 		p.must(p.WriteHeaders(http2.HeadersFrameParam{StreamID: id, BlockFragment: []byte{0x88}}))
 		for p.WriteContinuation(id, false, make([]byte, 1<<14)) == nil {
 		}
-	}, http2.ErrCodeEnhanceYourCalm, "headers of more than 65536 bytes"},
+	}, http2.ErrCodeEnhanceYourCalm, "headers exceed the limit of 65536 bytes"},
 	"headers with endless empty frames": {func(p *peer, id uint32) {
 		p.must(p.WriteHeaders(http2.HeadersFrameParam{StreamID: id, BlockFragment: []byte{0x88}}))
 		for p.WriteContinuation(id, false, nil) == nil {
@@ -46,7 +46,7 @@ var violations = map[string]struct {
 			p.must(p.WriteContinuation(id, false, block[:16000]))
 		}
 		p.must(p.WriteContinuation(id, true, block))
-	}, http2.ErrCodeEnhanceYourCalm, "headers of more than"},
+	}, http2.ErrCodeEnhanceYourCalm, "headers exceed the limit of"},
 	"a small block of many headers": {func(p *peer, id uint32) {
 		block := p.block("a", strings.Repeat("a", 4000))
 		for range 15000 {
@@ -72,7 +72,7 @@ var violations = map[string]struct {
 		p.must(p.WriteHeaders(http2.HeadersFrameParam{StreamID: id, BlockFragment: []byte{0x88}}))
 		p.must(p.WriteContinuation(id+2, true, nil))
 	}, http2.ErrCodeProtocol, "CONTINUATION frame on stream 3 inside the headers of stream 1"},
-	"a continuation without headers": {func(p *peer, id uint32) { p.must(p.WriteContinuation(id, true, nil)) }, http2.ErrCodeProtocol, "without headers before"},
+	"a continuation without headers": {func(p *peer, id uint32) { p.must(p.WriteContinuation(id, true, nil)) }, http2.ErrCodeProtocol, "without a preceding HEADERS"},
 
 	"data without a stream":                  {raw(http2.FrameData, 0, 0, 1), http2.ErrCodeProtocol, "stream 0"},
 	"data on an unopened stream":             {raw(http2.FrameData, 0, 3, 1), http2.ErrCodeProtocol, "never opened"},
@@ -87,18 +87,18 @@ var violations = map[string]struct {
 	"a reset without a stream":               {raw(http2.FrameRSTStream, 0, 0, 4), http2.ErrCodeProtocol, "without a stream"},
 	"a reset of an unopened stream":          {raw(http2.FrameRSTStream, 0, 9, 4), http2.ErrCodeProtocol, "never opened"},
 	"a reset of 5 bytes":                     {raw(http2.FrameRSTStream, 0, 1, 5), http2.ErrCodeFrameSize, "5 bytes"},
-	"settings on a stream":                   {raw(http2.FrameSettings, 0, 1, 0), http2.ErrCodeProtocol, "on a stream"},
+	"settings on a stream":                   {raw(http2.FrameSettings, 0, 1, 0), http2.ErrCodeProtocol, "non-zero stream ID"},
 	"settings of 5 bytes":                    {raw(http2.FrameSettings, 0, 0, 5), http2.ErrCodeFrameSize, "5 bytes"},
 	"settings acknowledged with content":     {raw(http2.FrameSettings, 1, 0, 6), http2.ErrCodeFrameSize, "6 bytes"},
 	"server push":                            {raw(http2.FramePushPromise, 4, 1, 4), http2.ErrCodeProtocol, "push is disabled"},
-	"a ping on a stream":                     {raw(http2.FramePing, 0, 1, 8), http2.ErrCodeProtocol, "on a stream"},
+	"a ping on a stream":                     {raw(http2.FramePing, 0, 1, 8), http2.ErrCodeProtocol, "non-zero stream ID"},
 	"a ping of 7 bytes":                      {raw(http2.FramePing, 0, 0, 7), http2.ErrCodeFrameSize, "7 bytes"},
-	"GOAWAY on a stream":                     {raw(http2.FrameGoAway, 0, 1, 8), http2.ErrCodeProtocol, "on a stream"},
+	"GOAWAY on a stream":                     {raw(http2.FrameGoAway, 0, 1, 8), http2.ErrCodeProtocol, "non-zero stream ID"},
 	"GOAWAY of 7 bytes":                      {raw(http2.FrameGoAway, 0, 0, 7), http2.ErrCodeFrameSize, "7 bytes"},
 	"a window update of 3 bytes":             {raw(http2.FrameWindowUpdate, 0, 0, 3), http2.ErrCodeFrameSize, "3 bytes"},
-	"a window update of 0":                   {raw(http2.FrameWindowUpdate, 0, 0, 4), http2.ErrCodeFlowControl, "grows by 0"},
+	"a window update of 0":                   {raw(http2.FrameWindowUpdate, 0, 0, 4), http2.ErrCodeFlowControl, "connection window update of 0"},
 	"a window update for an unopened stream": {raw(http2.FrameWindowUpdate, 0, 5, 4), http2.ErrCodeProtocol, "never opened"},
-	"a window that overflows":                {func(p *peer, _ uint32) { p.must(p.WriteWindowUpdate(0, maxWindow)) }, http2.ErrCodeFlowControl, "grows by 2147483647"},
+	"a window that overflows":                {func(p *peer, _ uint32) { p.must(p.WriteWindowUpdate(0, maxWindow)) }, http2.ErrCodeFlowControl, "connection window update of 2147483647"},
 	"an initial window of 4 GiB":             {setting(http2.SettingInitialWindowSize, 1<<32-1), http2.ErrCodeFlowControl, "initial window"},
 	"an initial window that overflows a stream": {func(p *peer, id uint32) {
 		p.must(p.WriteWindowUpdate(id, 1<<20))
@@ -174,7 +174,7 @@ func TestDialFails(t *testing.T) {
 		"another frame first":      {answer("\x00\x00\x08\x06\x00\x00\x00\x00\x00pingping"), "does not speak HTTP/2"},
 		"an acknowledgement first": {answer("\x00\x00\x00\x04\x01\x00\x00\x00\x00"), "acknowledged before"},
 		"settings that are wrong":  {answer("\x00\x00\x05\x04\x00\x00\x00\x00\x00settings"), "5 bytes"},
-		"closes":                   {closing(""), "closed the connection before it spoke"},
+		"closes":                   {closing(""), "closed the connection before the HTTP/2 handshake"},
 		"resets":                   {func(c net.Conn) { _ = c.(*net.TCPConn).SetLinger(0) }, "connection"},
 		"half a frame":             {closing(string(fake.Preface[:5])), "closed the connection before"},
 		"GOAWAY":                   {answer(string(fake.Preface) + string(fake.GoAway)), "is closing the connection"},
@@ -184,7 +184,9 @@ func TestDialFails(t *testing.T) {
 
 	for name, sent := range map[string][]byte{"hangs": nil, "hangs after half a frame": fake.Preface[:5]} {
 		runSimulated(t, name, func(t *testing.T) {
-			takes(t, time.Minute, func() { dialFails(t, answer(string(sent)), "no response to HTTP/2: context deadline exceeded") })
+			takes(t, time.Minute, func() {
+				dialFails(t, answer(string(sent)), "no response to the HTTP/2 handshake: context deadline exceeded")
+			})
 		})
 	}
 }
@@ -262,7 +264,7 @@ func TestPeerFloods(t *testing.T) {
 
 			// Filling the buffers takes as long as the processor needs. The message shows that no timeout ended the call.
 			got := do(t, c, call())[0]
-			if got.Code != codes.Unavailable || !strings.Contains(got.Message, "does not read the responses") {
+			if got.Code != codes.Unavailable || !strings.Contains(got.Message, "acknowledgements are unread") {
 				t.Errorf("%s %s", got.Code, got.Message)
 			}
 		})

@@ -35,7 +35,7 @@ type connectionError struct {
 	text string
 }
 
-func (e *connectionError) Error() string { return "the server violates HTTP/2: " + e.text }
+func (e *connectionError) Error() string { return "the server violated the HTTP/2 protocol: " + e.text }
 
 func connError(code http2.ErrCode, format string, args ...any) error {
 	return &connectionError{code, fmt.Sprintf(format, args...)}
@@ -107,7 +107,7 @@ func (c *conn) flushPending() {
 	if c.sock.backlog() == 0 {
 		c.pendingAcks = 0
 	} else if c.pendingAcks > maxPendingAcks {
-		c.abort(connError(errEnhanceYourCalm, "it does not read the responses to its pings and settings"))
+		c.abort(connError(errEnhanceYourCalm, "too many PING and SETTINGS acknowledgements are unread"))
 	}
 }
 
@@ -129,7 +129,7 @@ func (c *conn) consume(p []byte, now time.Time) (used int, err error) {
 	for len(p)-used >= frameHeaderLen && c.err == nil {
 		h := parseFrameHeader(p[used:])
 		if h.Length > maxFrameSize {
-			return used, connError(errFrameSize, "%s frame of %d bytes", h.Type, h.Length)
+			return used, connError(errFrameSize, "%s frame of %d bytes exceeds the maximum frame size", h.Type, h.Length)
 		}
 		end := used + frameHeaderLen + int(h.Length)
 		if end > len(p) {
@@ -185,9 +185,9 @@ func (c *conn) onFrame(h http2.FrameHeader, p []byte, now time.Time) error {
 func checkFixedFrame(h http2.FrameHeader, length uint32) error {
 	switch {
 	case h.StreamID == 0:
-		return connError(errProtocol, "%s frame without a stream", h.Type)
+		return connError(errProtocol, "%s frame without a stream ID", h.Type)
 	case h.Length != length:
-		return connError(errFrameSize, "%s frame of %d bytes", h.Type, h.Length)
+		return connError(errFrameSize, "%s frame has an invalid length of %d bytes", h.Type, h.Length)
 	}
 	return nil
 }

@@ -57,7 +57,7 @@ func (c *conn) onHeaders(h http2.FrameHeader, p []byte, now time.Time) error {
 		d := &c.decoder
 		d.partial, d.stream, d.endsStream = append(d.partial[:0], p...), h.StreamID, endsStream
 		if h.StreamID == 0 {
-			return connError(errProtocol, "HEADERS frame without a stream")
+			return connError(errProtocol, "HEADERS frame without a stream ID")
 		}
 		return nil
 	}
@@ -68,9 +68,9 @@ func (c *conn) onContinuation(h http2.FrameHeader, p []byte, now time.Time) erro
 	d := &c.decoder
 	switch {
 	case d.stream == 0:
-		return connError(errProtocol, "CONTINUATION frame without headers before it")
+		return connError(errProtocol, "CONTINUATION frame without a preceding HEADERS frame")
 	case len(d.partial)+len(p) > maxHeaders:
-		return connError(errEnhanceYourCalm, "headers of more than %d bytes", maxHeaders)
+		return connError(errEnhanceYourCalm, "headers exceed the limit of %d bytes", maxHeaders)
 	case len(p) == 0 && h.Flags&http2.FlagContinuationEndHeaders == 0:
 		return connError(errEnhanceYourCalm, "empty CONTINUATION frame")
 	}
@@ -151,7 +151,7 @@ func (s *stream) appendData(p []byte) outcome {
 		}
 		switch {
 		case s.prefix[0] != 0:
-			return outcome{code: codes.Internal, message: "the server compressed its response, which we do not support"}
+			return outcome{code: codes.Internal, message: "the server compressed its response, which the h2 engine does not support"}
 		case s.length() > rpc.MaxResponse:
 			return outcome{code: codes.ResourceExhausted, message: fmt.Sprintf("the response is larger than %d bytes", rpc.MaxResponse)}
 		}

@@ -81,12 +81,12 @@ var answers = map[string]struct {
 	"a status that is not a number": {func(p *peer, id uint32) { p.headers(id, true, append(opening, "grpc-status", "OK")...) }, codes.Unknown, `grpc-status "OK"`},
 	"OK and no message": {func(p *peer, id uint32) {
 		p.headers(id, true, append(opening, "grpc-status", "0")...)
-	}, codes.Internal, "without a whole message"},
+	}, codes.Internal, "without a complete message"},
 	"OK and half a message": {func(p *peer, id uint32) {
 		p.headers(id, false, opening...)
 		p.must(p.WriteData(id, false, message("hello")[:7]))
 		p.headers(id, true, "grpc-status", "0")
-	}, codes.Internal, "without a whole message"},
+	}, codes.Internal, "without a complete message"},
 	"end of stream without trailers": {func(p *peer, id uint32) {
 		p.headers(id, false, opening...)
 		p.must(p.WriteData(id, true, message("hello")))

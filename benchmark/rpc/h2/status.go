@@ -25,7 +25,7 @@ func outcomeOfTrailers(h *headers, complete bool) outcome {
 	case n != uint64(codes.OK):
 		return outcome{code: codes.Code(n), message: percentDecode(h.grpcMessage)}
 	case !complete:
-		return outcome{code: codes.Internal, message: "the server responded OK without a whole message"}
+		return outcome{code: codes.Internal, message: "the server responded OK without a complete message"}
 	}
 	return outcome{}
 }
