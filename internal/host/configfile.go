@@ -63,7 +63,7 @@ func Keys(file string, text []byte) (keys []Setting, err error) {
 		name := strings.ToLower(key.Value)
 		prefix, isTLS := tlsSections[name]
 		if spellings[name]++; spellings[name] > 1 && (isTLS || KindOf(name) != "") {
-			return nil, fmt.Errorf("%w: %s appears in two spellings", ErrUnread, name)
+			return nil, fmt.Errorf("%w: %s is set twice, with different spellings", ErrUnread, name)
 		}
 
 		if !isTLS {

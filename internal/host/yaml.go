@@ -15,7 +15,7 @@ import (
 // keys, and version 2 decides what is invalid, and which type a value has.
 
 // ErrUnread marks YAML that may be valid, and whose meaning we do not know.
-var ErrUnread = errors.New("its YAML is too unusual to be checked")
+var ErrUnread = errors.New("the file uses YAML features that etcd-monitor cannot check")
 
 // ParseYAML returns the top of the first document in a file, without aliases, merges and replaced keys. Its errors
 // never quote the content.

@@ -97,10 +97,10 @@ func TestCensus(t *testing.T) {
 	}
 
 	for want, args := range map[string][]string{
-		"is not an earlier census: it ends at revision 3": {before, "--since=" + filepath.Join(dir, "after.json")},
-		"after.db.json: it is not a census, as":           {after, "--since=" + after + ".json"},
-		"contains no etcd database":                       {filepath.Join(dir, "before.json")},
-		"belongs to a running member":                     {filepath.Join(c.Dir(), "m0", "member", "snap", "db")},
+		"must be the older one, but it is at revision 3": {before, "--since=" + filepath.Join(dir, "after.json")},
+		"after.db.json: not a census: expected":          {after, "--since=" + after + ".json"},
+		"contains no etcd database":                      {filepath.Join(dir, "before.json")},
+		"belongs to a running member":                    {filepath.Join(c.Dir(), "m0", "member", "snap", "db")},
 	} {
 		if strings.HasSuffix(args[1%len(args)], "after.json") {
 			etcdtest.OK(t, os.WriteFile(filepath.Join(dir, "after.json"), []byte(run(cli.ExitOK, "census", after, "-w", "json")), 0o600))

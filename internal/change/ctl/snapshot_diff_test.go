@@ -64,9 +64,9 @@ func TestSnapshotDiff(t *testing.T) {
 		stdout, stderr string
 	}{
 		{"old.db new.db --keys", cli.ExitOK, "added - 21 B - - /jobs/new.db", ""},
-		{"old.db old.db", cli.ExitOK, "No key differs.", ""},
+		{"old.db old.db", cli.ExitOK, "No keys differ.", ""},
 		{"old.db s3://etcd/new.db --config.file=east.yml --work-dir=work", cli.ExitOK, "NEW s3://etcd/new.db east (ID ", ""},
-		{"old.db new.db.gz", cli.ExitOK, "/jobs/ 1 0 0 0 0 +21 B", "it is unknown whether the backups are of the same cluster"},
+		{"old.db new.db.gz", cli.ExitOK, "/jobs/ 1 0 0 0 0 +21 B", "it is unknown whether the backups are from the same cluster"},
 		{"old.db new.db --work-dir=work", cli.ExitOK, "added 1 ", "--work-dir: has no effect"},
 		{"old.db new.db --prefix=/job/", cli.ExitOK, "Only keys with the prefix /job/", "neither backup has a key with the prefix /job/"},
 		{"new.db old.db", cli.ExitOK, "deleted 1 ", "OLD is newer than NEW"},

@@ -103,21 +103,24 @@ func (k *Kubernetes) advice() []string {
 		}
 	}
 	if n := len(notes) - manyRows; n > 0 {
-		notes = append(notes[:manyRows], fmt.Sprintf("-w json has %s about smaller control planes.", display.Count(n, "more finding")))
+		notes = append(notes[:manyRows], fmt.Sprintf("Use -w json to see %s about smaller control planes.", display.Count(n, "more finding")))
 	}
 	if len(notes) > 0 {
-		notes = append(notes, "kubectl reaches one control plane. CONTEXT is the context of the one whose API servers have that prefix in --etcd-prefix.")
+		notes = append(notes, "kubectl connects to one control plane at a time. "+
+			"Replace CONTEXT with the context of the control plane whose --etcd-prefix is the prefix shown.")
 	}
 	return notes
 }
 
 func (o *Objects) advice(kubectl string) (notes []string) {
 	if r := o.OldReleases; r.Secrets > 0 {
-		notes = append(notes, fmt.Sprintf("Old Helm releases use %s with %s. helm upgrade --history-max keeps fewer. Only helm rollback needs them: %s delete secrets -A -l owner=helm,status=superseded",
+		notes = append(notes, fmt.Sprintf("Old Helm releases use %s in %s. Use helm upgrade --history-max to keep fewer. "+
+			"Only helm rollback needs them. To delete them: %s delete secrets -A -l owner=helm,status=superseded",
 			size(r.Bytes), display.Count(r.Secrets, "Secret"), kubectl))
 	}
 	if n := o.Events.Endless; n > 0 {
-		notes = append(notes, fmt.Sprintf("Without a lease, %s will never expire. Set --event-ttl of the API servers to 1h, and delete all events: %s delete events -A --all", display.Count(n, "event"), kubectl))
+		notes = append(notes, fmt.Sprintf("Without a lease, %s will never expire. "+
+			"Set --event-ttl to 1h on the API servers and delete all events: %s delete events -A --all", display.Count(n, "event"), kubectl))
 	}
 	if n := o.Events.Overdue; n > 0 {
 		notes = append(notes, display.Count(n, "event")+" should have expired long ago. A new leader renews all leases: if the leader changes often, events never expire.")

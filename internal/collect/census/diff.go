@@ -287,20 +287,23 @@ func (r *Diff) compareOrigins(diverged bool) {
 	switch {
 	case recorded && before.ClusterID != after.ClusterID:
 		r.Clusters = clustersDifferent
-		r.warn("the backups are of different clusters, or of one before and after a restore: OLD is of %s, NEW of %s; %s", before.origin(), after.origin(), valuesOnly)
+		r.warn("the backups are from different clusters, or the cluster was restored between them: OLD is from %s and NEW is from %s; %s",
+			before.origin(), after.origin(), valuesOnly)
 	case diverged:
-		r.warn("the backups have different histories, so they are of different clusters, or the cluster was restored or lost data between them; %s", valuesOnly)
+		r.warn("the backups have different histories: either they are from different clusters, or the cluster was restored or lost data between them; %s",
+			valuesOnly)
 	case !recorded:
-		r.warn("it is unknown whether the backups are of the same cluster, because only those of ctl snapshot save have a record with its ID")
+		r.warn("it is unknown whether the backups are from the same cluster, because only ctl snapshot save records the cluster ID")
 	case before.Cluster != after.Cluster:
-		r.warn("it is unknown whether the backups are of the same cluster: they have the same ID, but OLD is of %s, NEW of %s", before.origin(), after.origin())
+		r.warn("it is unknown whether the backups are from the same cluster: the cluster IDs match, but OLD is from %s and NEW is from %s",
+			before.origin(), after.origin())
 	default:
 		r.Clusters = clustersSame
 	}
 	r.ValuesOnly = diverged || r.Clusters == clustersDifferent
 
 	// Without an ID, the date may be that of a copy. In different histories, only dates give an order.
-	const swapped = "if they are swapped, what is shown as added was deleted"
+	const swapped = "if the arguments are swapped, the keys shown as added were actually deleted"
 	higher := before.Revision > after.Revision
 	switch {
 	case higher && !r.ValuesOnly:

@@ -89,7 +89,8 @@ func (r *Diff) group(directories []directory, changes map[uint32]*Changes) {
 	}
 	r.Prefixes = others.byPrefix().groups()
 	if merged {
-		r.warn("the keys are in more than %d directories: those in further ones are counted for a shorter prefix, and may be missing from resources and namespaces", maxDirectories)
+		r.warn("the keys span more than %d directories: "+
+			"keys in the remaining directories are counted under a shorter prefix and may be missing from the resource and namespace totals", maxDirectories)
 	}
 }
 

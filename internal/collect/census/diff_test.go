@@ -258,8 +258,8 @@ func TestDiffOrigins(t *testing.T) {
 		{of(east[1], "e", "1", 1), of(east[2], "e", "1", 2), "same", 1, nil},
 		{of(east[2], "e", "1", 2), of(east[2], "e", "1", 1), "same", 0, []string{"newer than NEW by its date"}},
 		{of(east[1], "", "", 2), of(east[2], "e", "1", 1), "unknown", 1, []string{"it is unknown whether"}},
-		{of(east[1], "e", "1", 1), of(east[2], "w", "1", 2), "unknown", 1, []string{"the same ID, but"}},
-		{of(east[2], "e", "1", 1), of(west[1], "w\x1b", "2", 2), "different", 0, []string{`OLD is of e (ID 1), NEW of "w\x1b" (ID 2)`}},
+		{of(east[1], "e", "1", 1), of(east[2], "w", "1", 2), "unknown", 1, []string{"the cluster IDs match, but"}},
+		{of(east[2], "e", "1", 1), of(west[1], "w\x1b", "2", 2), "different", 0, []string{`OLD is from e (ID 1) and NEW is from "w\x1b" (ID 2)`}},
 		{of(east[1], "e", "1", 1), of(west[1], "e", "1", 2), "unknown", 0, []string{"different histories"}},
 		{of(east[2], "", "", 1), of(west[1], "", "", 2), "unknown", 0, []string{"different histories", "OLD may be newer"}},
 	} {

@@ -15,7 +15,7 @@ import (
 
 // changeMeanings explain the kinds of change in the text.
 var changeMeanings = map[string]string{
-	keyChanged:   "another value",
+	keyChanged:   "the value differs",
 	keyRecreated: "deleted and created again",
 	keyRewritten: "written, but the value is the same",
 }
@@ -32,7 +32,7 @@ func (r *Diff) WriteText(w io.Writer) error {
 	}
 
 	if r.total().Keys == 0 {
-		t.line("\nNo key differs.")
+		t.line("\nNo keys differ.")
 	} else {
 		t.diffTotals(r)
 		t.diffGroups(r)
@@ -93,7 +93,7 @@ func (t *text) diffGroups(r *Diff) {
 		t.diffTable("NAMESPACE", r.kinds(), p.Namespaces, rows)
 	}
 	if n := len(r.ControlPlanes) - fewRows; n > 0 {
-		t.line("\n-w json has the resources of %s.", display.Count(n, "more control plane"))
+		t.line("\nUse -w json to see the resources of %s.", display.Count(n, "more control plane"))
 	}
 
 	t.diffTable("PREFIX", r.kinds(), r.Prefixes, manyRows)

@@ -16,10 +16,11 @@ const rateHeadings = "WRITES/S\tDELETIONS/S\tBYTES/S"
 func (l *Live) WriteText(w io.Writer) error {
 	t := &text{}
 	if l.Incomplete != "" {
-		t.line("Incomplete: %s. This is what was counted until then.\n", plain(l.Incomplete))
+		t.line("Incomplete: %s. The figures cover only the time before that.\n", plain(l.Incomplete))
 	}
 	if l.changes() == 0 {
-		t.line("No write or deletion arrived in %.1f s on %s, at revision %d. A watch shows no reads and no rejected writes.", l.Seconds, plain(l.Member), l.To)
+		t.line("No write or deletion arrived in %.1f s on %s, at revision %d. Reads and rejected writes are not counted, because a watch cannot see them.",
+			l.Seconds, plain(l.Member), l.To)
 	} else {
 		t.line("%s and %s with %s in %.1f s on %s, after revision %d up to %d",
 			display.Count(int(l.Writes), "write"), display.Count(int(l.Deletions), "deletion"), size(l.Bytes), l.Seconds, plain(l.Member), l.From, l.To)
@@ -113,19 +114,19 @@ func (t *text) hotKeys(heading string, keys []HotKey) {
 // notes returns the limits of the figures.
 func (l *Live) notes() (notes []string) {
 	if len(l.Writers) > 0 {
-		notes = append(notes, "The probable writer is the manager with the latest time in the object's managedFields. "+
-			"A write that only removes fields is attributed to an earlier writer, and a deletion to none.")
+		notes = append(notes, "The probable writer is the most recent manager in the object's managedFields. "+
+			"A write that only removes fields is attributed to an earlier writer. Deletions are not attributed.")
 	}
 	if l.Encrypted > 0 {
 		notes = append(notes, fmt.Sprintf("The writer of %s is unknown, because of encryption.", display.Count(int(l.Encrypted), "value")))
 	}
 	if l.KeysEstimated {
-		notes = append(notes, fmt.Sprintf("More than %d keys changed, so the figures of single keys are estimates: "+
+		notes = append(notes, fmt.Sprintf("More than %d keys changed, so the per-key figures are estimates: "+
 			"those marked \"at least\" may be too low, and keys with few changes may be missing. The total is exact.", maxHotKeys))
 	}
 	if l.Truncated {
-		notes = append(notes, "There were too many directories or writers to tell all apart. "+
-			"Further changes are counted for a shorter prefix, and may be missing from resources, namespaces and writers.")
+		notes = append(notes, "There were too many directories or writers to track separately. "+
+			"The remaining changes are counted under a shorter prefix and may be missing from the resource, namespace and writer totals.")
 	}
 	return notes
 }
@@ -149,8 +150,8 @@ func (f Forecast) notes() (notes []string) {
 	}
 
 	if len(f.Unknown) > 0 {
-		notes = append(notes, fmt.Sprintf("When the quota is reached on %s is unknown, because the quota or the size of the database could not be read. "+
-			"db_quota_bytes in the configuration of the cluster supplies the quota.", plain(strings.Join(f.Unknown, ", "))))
+		notes = append(notes, fmt.Sprintf("The time to quota is unknown for %s, because the quota or the database size could not be read. "+
+			"To supply the quota, set db_quota_bytes in the cluster's configuration.", plain(strings.Join(f.Unknown, ", "))))
 	}
 	return notes
 }

@@ -72,7 +72,7 @@ func openDatabase(file io.ReaderAt, size int64) (*database, error) {
 		d.pages = int64(binary.NativeEndian.Uint64(head[56:]))
 	}
 	if d.pages < 2 || d.pages > size/d.pageSize {
-		return nil, fmt.Errorf("%w: it has %d pages of %d bytes, but the file only %d bytes", errDamaged, d.pages, d.pageSize, size)
+		return nil, fmt.Errorf("%w: its header lists %d pages of %d bytes, but the file has only %d bytes", errDamaged, d.pages, d.pageSize, size)
 	}
 
 	if freelist != noFreelist { // members of etcd do not store one

@@ -47,7 +47,7 @@ func (r *Reader) open() error {
 	}
 
 	if _, ok := r.buckets["key"]; !ok {
-		return errors.New("it is not a database of etcd")
+		return errors.New("the file is not an etcd database")
 	}
 	return nil
 }
@@ -166,7 +166,7 @@ func (v StoredValue) Value() ([]byte, error) {
 		return nil, fmt.Errorf("read a value from the database: %w", err)
 	}
 	if crc32.ChecksumIEEE(value) != v.checksum {
-		return nil, errors.New("the file with the database has changed since it was opened")
+		return nil, errors.New("the database file has changed since it was opened")
 	}
 	return value, nil
 }

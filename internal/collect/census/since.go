@@ -55,20 +55,21 @@ func Parse(text []byte) (*Census, error) {
 	var c Census
 	decoder := json.NewDecoder(bytes.NewReader(text))
 	if err := decoder.Decode(&c); err != nil {
-		return nil, fmt.Errorf("it is not a census in JSON, as ctl census -w json prints it: %w", err)
+		return nil, fmt.Errorf("not a census in JSON format (expected the output of ctl census -w json): %w", err)
 	}
 
 	switch {
 	case c.Format <= 0:
-		return nil, errors.New("it is not a census, as ctl census -w json prints it")
+		return nil, errors.New("not a census: expected the output of ctl census -w json")
 	case c.Format > format:
-		return nil, fmt.Errorf("it has format %d of a newer version of etcd-monitor, and this one reads formats up to %d: use the newer version", c.Format, format)
+		return nil, fmt.Errorf("the census was written in format %d by a newer version of etcd-monitor, "+
+			"but this version only reads formats up to %d: use the newer version", c.Format, format)
 	case decoder.More():
-		return nil, errors.New("it has more text after the census: a file must contain one census only")
+		return nil, errors.New("unexpected text after the census: the file must contain one census only")
 	case c.Prefixes == nil:
-		return nil, errors.New("it is not a whole census: the field prefixes is missing")
+		return nil, errors.New("incomplete census: the prefixes field is missing")
 	case c.Format > 1 && c.Kubernetes != nil && c.Kubernetes.ControlPlanes == nil:
-		return nil, errors.New("it is not a whole census: the field kubernetes.control_planes is missing")
+		return nil, errors.New("incomplete census: the kubernetes.control_planes field is missing")
 	}
 	return &c, nil
 }
@@ -82,7 +83,7 @@ func (c *Census) Compare(earlier *Census) error {
 	g := &Growth{Since: earlier.TakenAt, Writes: c.Revision - earlier.Revision, Database: c.Database.Total - earlier.Database.Total, Size: c.Size}
 	g.subtract(earlier.Size)
 	if c.ClusterID == "" || earlier.ClusterID == "" {
-		g.caveat("It is unknown whether both censuses are of the same cluster, because one of them has no cluster ID.")
+		g.caveat("It is unknown whether both censuses are from the same cluster, because one of them has no cluster ID.")
 	}
 	if earlier.TakenAt.After(c.TakenAt) {
 		g.caveat("The earlier census has the later date, although it ends at a lower revision.")
@@ -101,13 +102,16 @@ func (c *Census) follows(earlier *Census) error {
 
 	switch {
 	case c.Cluster != "" && earlier.Cluster != "" && c.Cluster != earlier.Cluster:
-		return fmt.Errorf("it is a census of cluster %s, not of %s", plain(earlier.Cluster), plain(c.Cluster))
+		return fmt.Errorf("the saved census is from cluster %s, not %s", plain(earlier.Cluster), plain(c.Cluster))
 	case recorded && c.ClusterID != earlier.ClusterID:
-		return fmt.Errorf("it is a census of the cluster with ID %s, not %s: another cluster, or this one before a restore", plain(earlier.ClusterID), plain(c.ClusterID))
+		return fmt.Errorf("the saved census has cluster ID %s, not %s: it is from another cluster, or from before a restore",
+			plain(earlier.ClusterID), plain(c.ClusterID))
 	case earlier.Revision > c.Revision:
-		return fmt.Errorf("it is not an earlier census: it ends at revision %d, and this one at %d", earlier.Revision, c.Revision)
+		return fmt.Errorf("the saved census must be the older one, but it is at revision %d and the current census is at revision %d",
+			earlier.Revision, c.Revision)
 	case earlier.TakenAt.After(c.TakenAt) && (recorded || earlier.Revision == c.Revision):
-		return fmt.Errorf("it is not an earlier census: its database is from %s, and this one from %s", earlier.TakenAt.Format(time.RFC3339), c.TakenAt.Format(time.RFC3339))
+		return fmt.Errorf("the saved census must be the older one, but its data is from %s and the current data is from %s",
+			earlier.TakenAt.Format(time.RFC3339), c.TakenAt.Format(time.RFC3339))
 	}
 	return nil
 }
@@ -129,7 +133,7 @@ func (g *Growth) comparePrefixes(earlier, now *Census) {
 	names = slices.Compact(names)
 	readable := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !survivesJSON(name) })
 	if len(readable) < len(names) {
-		g.caveat("Prefixes that are not valid UTF-8 are not compared, because JSON does not keep their names.")
+		g.caveat("Prefixes that are not valid UTF-8 are not compared, because JSON does not preserve their names.")
 	}
 
 	for _, name := range readable {
@@ -157,7 +161,8 @@ func (g *Growth) compareKubernetes(earlier, now *Census) {
 	case len(was.Prefixes)+len(is.Prefixes) == 0:
 		return
 	case earlier.Format < format:
-		g.caveat("Resources and namespaces are not compared, because the earlier census has format %d, which groups them differently. Count the earlier backup again.", earlier.Format)
+		g.caveat("Resources and namespaces are not compared, because the earlier census has format %d, "+
+			"which groups them differently. Run a new census of the earlier backup.", earlier.Format)
 		return
 	case earlier.Truncated || now.Truncated:
 		g.caveat("Resources and namespaces are not compared, because one of the databases has too many directories to count them exactly.")
@@ -195,7 +200,8 @@ func (g *Growth) compareKubernetes(earlier, now *Census) {
 
 	if len(skipped) > 0 {
 		slices.Sort(skipped)
-		g.caveat("Resources and namespaces of %s are not compared, because the two censuses found different prefixes of API servers there.", strings.Join(skipped, ", "))
+		g.caveat("Resources and namespaces of %s are not compared, because the two censuses found different API server prefixes there.",
+			strings.Join(skipped, ", "))
 		return
 	}
 	g.Resources, g.Namespaces = difference(nil, resources), difference(nil, namespaces)

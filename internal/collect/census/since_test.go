@@ -152,7 +152,7 @@ func TestSinceAfterRegrouping(t *testing.T) {
 			values{"/r/quiet/a/2": object("x.io/v1", "Quiet", "a", "2")},
 			"\nquiet.x.io  +",
 		},
-		"the prefix is learned": {values{"/t.1/x/quiet/a/1": encrypted}, values{"/t.1/x/pods/a/p": pod}, "different prefixes"},
+		"the prefix is learned": {values{"/t.1/x/quiet/a/1": encrypted}, values{"/t.1/x/pods/a/p": pod}, "different API server prefixes"},
 		"a new tenant":          {values{"/quiet/pods/a/p": pod, "compact_rev_key": "1"}, values{"/new/pods/a/p": pod}, "Changes in control plane /new/"},
 		"too many directories":  {values{"/quiet/pods/a/p": pod}, crowd, "too many directories"},
 	} {
@@ -191,10 +191,10 @@ func TestSinceFormat1(t *testing.T) {
 func TestSinceRejects(t *testing.T) {
 	day := time.Unix(now, 0)
 	for want, earlier := range map[string]*Census{
-		"of cluster b":         {Cluster: "b"},
-		"with ID 2":            {Cluster: "a", ClusterID: "2"},
-		"ends at revision 6":   {Revision: 6},
-		"its database is from": {Revision: 5, TakenAt: day.Add(time.Hour)},
+		"from cluster b":      {Cluster: "b"},
+		"cluster ID 2":        {Cluster: "a", ClusterID: "2"},
+		"it is at revision 6": {Revision: 6},
+		"its data is from":    {Revision: 5, TakenAt: day.Add(time.Hour)},
 	} {
 		c := &Census{Cluster: "a", ClusterID: "1", Revision: 5, TakenAt: day}
 		if err := c.Compare(earlier); err == nil || !strings.Contains(err.Error(), want) {
@@ -204,9 +204,9 @@ func TestSinceRejects(t *testing.T) {
 
 	for text, want := range map[string]string{
 		`{"census_format":3}`:                               "newer version",
-		`{"census_format":2}`:                               "prefixes is missing",
+		`{"census_format":2}`:                               "prefixes field is missing",
 		`{"census_format":2,"prefixes":[]} {}`:              "one census only",
-		`{"census_format":2,"prefixes":[],"kubernetes":{}}`: "control_planes is missing",
+		`{"census_format":2,"prefixes":[],"kubernetes":{}}`: "control_planes field is missing",
 	} {
 		if _, err := Parse([]byte(text)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %q", text, err, want)

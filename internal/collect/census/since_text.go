@@ -88,10 +88,10 @@ func (t *text) bounds(list []Bounds) {
 		return
 	}
 
-	t.line("\nPREFIX THAT ONE CENSUS DOES NOT LIST\tCHANGE")
+	t.line("\nPREFIX LISTED IN ONLY ONE CENSUS\tCHANGE")
 	for _, b := range list[:min(len(list), fewRows)] {
 		if b.AtLeast <= 0 && b.AtMost >= 0 {
-			t.line("%s\tunknown, perhaps none", plain(b.Name))
+			t.line("%s\tunknown, possibly unchanged", plain(b.Name))
 		} else {
 			t.line("%s\tbetween %s and %s", plain(b.Name), signed(b.AtLeast), signed(b.AtMost))
 		}
@@ -101,6 +101,6 @@ func (t *text) bounds(list []Bounds) {
 
 func (t *text) more(rows int) {
 	if rows > 0 {
-		t.line("-w json has %d more.", rows)
+		t.line("Use -w json to see %d more.", rows)
 	}
 }

@@ -29,7 +29,8 @@ func (c *Census) WriteText(w io.Writer) error {
 	t.line("old revisions\t%s", t.share(c.OldBytes))
 	t.line("free pages\t%s", t.share(d.Free))
 	t.line("the rest of the file\t%s", t.share(d.Other))
-	t.line("\nA defragmentation (ctl defrag) would shrink it to %s, and after a compaction (ctl compact) to %s.", size(d.Defragmented), size(d.Compacted))
+	t.line("\nA defragmentation (ctl defrag) would shrink the file to %s, or to %s after a compaction (ctl compact).",
+		size(d.Defragmented), size(d.Compacted))
 	t.growth(c.Growth)
 	t.kubernetes(c.Kubernetes)
 	if others := c.Heavy(); len(others) > 0 { // the keys that are not of Kubernetes
@@ -81,7 +82,7 @@ func (t *text) kubernetes(k *Kubernetes) {
 		t.controlPlane(p, fewRows)
 	}
 	if n := len(k.ControlPlanes) - fewRows; n > 0 {
-		t.line("\n-w json has the resources of %s.", display.Count(n, "more control plane"))
+		t.line("\nUse -w json to see the resources of %s.", display.Count(n, "more control plane"))
 	}
 }
 
@@ -132,10 +133,10 @@ func (t *text) notes(c *Census) {
 	if k := c.Kubernetes; k != nil {
 		notes = k.advice()
 		if k.Managed > 0 {
-			notes = append(notes, fmt.Sprintf("%s of the objects (%d %%) are managed fields, in which Kubernetes notes who has set which field.",
+			notes = append(notes, fmt.Sprintf("%s of the object data (%d %%) is managed fields, in which Kubernetes records which client set each field.",
 				size(k.Managed), display.Percent(float64(k.Managed)/float64(k.Bytes))))
 		}
-		add(int(k.Encrypted), "object", "Only the key and size are known of %s, because of encryption.")
+		add(int(k.Encrypted), "object", "Because of encryption, only the key and size are known for %s.")
 	}
 
 	if c.OldBytes*2 > c.Database.Total {
@@ -146,11 +147,11 @@ func (t *text) notes(c *Census) {
 		notes = append(notes, "Old revisions take more than half of the file. "+remedy)
 	}
 	if c.Leases.Unused*2 > c.Leases.Count {
-		add(c.Leases.Unused, "lease", "%s of %d without a key: a client grants more than it uses.", c.Leases.Count)
+		add(c.Leases.Unused, "lease", "No keys are attached to %s out of %d: a client is granting more leases than it uses.", c.Leases.Count)
 	}
 	if c.Truncated {
-		notes = append(notes, fmt.Sprintf("The keys are in more than %d directories. "+
-			"Those in further ones are counted for a shorter prefix, and may be missing from resources and namespaces.", maxDirectories))
+		notes = append(notes, fmt.Sprintf("The keys span more than %d directories. "+
+			"Keys in the remaining directories are counted under a shorter prefix and may be missing from the resource and namespace totals.", maxDirectories))
 	}
 
 	if len(notes) > 0 {

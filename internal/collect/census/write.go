@@ -27,7 +27,7 @@ const (
 	deletionMark = 't'
 )
 
-var errNoRevision = errors.New("it has an entry that is no revision of etcd")
+var errNoRevision = errors.New("the database contains an entry that is not a valid etcd revision")
 
 // hasKey reports whether a client has written the entry. etcdutl snapshot restore --bump-revision
 // adds an empty one, which only sets the revision.

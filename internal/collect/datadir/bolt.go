@@ -17,8 +17,8 @@ import (
 )
 
 var (
-	errLocked = errors.New("a running member has locked it, so use a copy")
-	errEmpty  = errors.New("it is empty")
+	errLocked = errors.New("the database is locked by a running member: use a copy of the file")
+	errEmpty  = errors.New("the file is empty")
 )
 
 // Unreadable reports whether an error is that of a system call. It is then about this machine, and
@@ -57,7 +57,7 @@ func view(file string, read func(tx *bbolt.Tx) error) (err error) {
 
 	return db.View(func(tx *bbolt.Tx) error {
 		if tx.Size() > info.Size() {
-			return fmt.Errorf("it was truncated: %d bytes are left of %d", info.Size(), tx.Size())
+			return fmt.Errorf("the file is truncated: it has only %d of %d bytes", info.Size(), tx.Size())
 		}
 		return read(tx)
 	})
@@ -74,7 +74,7 @@ func each(tx *bbolt.Tx, bucket string, visit func(key, value []byte) error) erro
 	var previous []byte
 	return b.ForEach(func(key, value []byte) error {
 		if bytes.Compare(previous, key) >= 0 {
-			return fmt.Errorf("the bucket %q is out of order", bucket)
+			return fmt.Errorf("the keys in bucket %q are out of order", bucket)
 		}
 		previous = key
 		return visit(key, value)

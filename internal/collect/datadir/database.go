@@ -49,7 +49,7 @@ func ReadDatabase(file, work string) (Database, error) {
 
 	if errors.Is(err, errLocked) {
 		if d.File, err = copyTo(work, file); err != nil {
-			return Database{}, fmt.Errorf("copy it, because a running member has locked it: %w", err)
+			return Database{}, fmt.Errorf("the database is locked by a running member, and copying it failed: %w", err)
 		}
 		err = view(d.File, d.read)
 	}
@@ -88,7 +88,7 @@ func (d *Database) note(bucket string, key, value []byte) error {
 
 func (d *Database) noteChange(place, change []byte) error {
 	if len(place) < revisionSize {
-		return fmt.Errorf("%x is not a revision", place)
+		return fmt.Errorf("key %x is not a valid revision", place)
 	}
 
 	revision := revisionOf(place)

@@ -17,7 +17,7 @@ import (
 )
 
 // errNoLog is returned for a directory without a log, or with an empty one.
-var errNoLog = errors.New("it contains no etcd write-ahead log")
+var errNoLog = errors.New("no etcd write-ahead log found")
 
 // Directory is what a data directory holds.
 type Directory struct {
@@ -120,7 +120,7 @@ func memberDirectory(dir string) (string, error) {
 	}
 	onlyDatabase := func(name string) error {
 		file := display.ShellQuote(filepath.Join(dir, name))
-		return fmt.Errorf("%w. To restore a database alone, use --snapshot=%s", errNoLog, file)
+		return fmt.Errorf("%w; to restore from the database file alone, use --snapshot=%s", errNoLog, file)
 	}
 
 	switch {

@@ -85,7 +85,7 @@ func TestDamagedDataDir(t *testing.T) {
 		"purged":         {map[string][]byte{newer: whole, snapAtFive: snap}, "", true},
 		"changed byte":   {map[string][]byte{oldest: slices.Concat(whole[:len(whole)-1], []byte{99})}, "crc mismatch", true},
 		"torn too soon":  {map[string][]byte{oldest: torn, newer: whole}, "incomplete", true},
-		"huge record":    {map[string][]byte{oldest: bytes.Repeat([]byte{1}, 8)}, "a record of", true},
+		"huge record":    {map[string][]byte{oldest: bytes.Repeat([]byte{1}, 8)}, "record too large", true},
 		"no .snap":       {map[string][]byte{newer: whole}, ".snap file", true},
 		"no log":         {nil, "no write-ahead log", true},
 		"empty database": {map[string][]byte{newer: whole, snapAtFive: snap, "snap/db": nil}, "db is missing or empty", false},

@@ -82,7 +82,7 @@ func readUnlocked(ctx context.Context, file string, depth Depth) (d Database, re
 		return d, nil, err
 	}
 	if !info.Mode().IsRegular() {
-		return d, nil, errors.New("it is not a file")
+		return d, nil, errors.New("not a regular file")
 	}
 
 	f, err := os.Open(file)

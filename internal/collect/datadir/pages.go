@@ -62,9 +62,9 @@ func openPages(file io.ReaderAt, size int64) (*pages, error) {
 
 	switch {
 	case newest == nil:
-		return nil, errors.New("neither of its first two pages is that of a database")
+		return nil, errors.New("no valid database header in the first two pages")
 	case newest.end > uint64(size)/newest.pageSize:
-		return nil, fmt.Errorf("it was truncated: %d bytes are left of %d", size, newest.end*newest.pageSize)
+		return nil, fmt.Errorf("the file is truncated: it has only %d of %d bytes", size, newest.end*newest.pageSize)
 	}
 	return newest, nil
 }
@@ -84,7 +84,7 @@ func (p *pages) each(ctx context.Context, wanted func(bucket string) bool, visit
 		var previous []byte
 		inOrder := func(key, value []byte) error {
 			if bytes.Compare(previous, key) >= 0 {
-				return fmt.Errorf("the bucket %q is out of order", bucket)
+				return fmt.Errorf("the keys in bucket %q are out of order", bucket)
 			}
 			previous = append(previous[:0], key...)
 			return visit(bucket, key, value)
@@ -99,7 +99,7 @@ func (p *pages) each(ctx context.Context, wanted func(bucket string) bool, visit
 
 func (p *pages) walk(ctx context.Context, id uint64, depth int, visit func(key, value []byte) error) error {
 	if p.visited++; id < 2 || id >= p.end || p.visited > p.end || depth%maxTreeDepth == maxTreeDepth-1 {
-		return fmt.Errorf("a page refers to page %d, which cannot belong to it", id)
+		return fmt.Errorf("invalid reference to page %d", id)
 	}
 	if err := ctx.Err(); err != nil {
 		return err
@@ -111,7 +111,7 @@ func (p *pages) walk(ctx context.Context, id uint64, depth int, visit func(key, 
 	}
 	overflow := uint64(native.Uint32(page[12:]))
 	if native.Uint64(page) != id || id+overflow >= p.end || overflow*p.pageSize > maxPageRun {
-		return fmt.Errorf("page %d is overwritten", id)
+		return fmt.Errorf("page %d is corrupt", id)
 	}
 
 	if overflow > 0 {
@@ -133,7 +133,7 @@ func (p *pages) read(id, count uint64, depth int) ([]byte, error) {
 	return page, err
 }
 
-var errPageLayout = errors.New("a page is overwritten")
+var errPageLayout = errors.New("a database page is corrupt")
 
 func (p *pages) elements(ctx context.Context, page []byte, depth int, visit func(key, value []byte) error) error {
 	if len(page) < pageHeader {

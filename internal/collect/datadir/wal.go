@@ -37,7 +37,7 @@ var (
 
 	errChecksum = errors.New("crc mismatch")
 	// errTorn is what a crash leaves at the end of the log. etcd repairs it there.
-	errTorn = errors.New("an incomplete record")
+	errTorn = errors.New("incomplete record")
 )
 
 // Log is what a member's write-ahead log holds, up to the first damage.
@@ -155,7 +155,7 @@ func (w *wal) read(r io.Reader) error {
 			padding = n >> lengthBits & 7
 		}
 		if size > maxRecord {
-			return fmt.Errorf("a record of %d bytes", size)
+			return fmt.Errorf("record too large: %d bytes", size)
 		}
 
 		record := make([]byte, size+padding)
@@ -198,7 +198,7 @@ func (w *wal) apply(record []byte) error {
 	fields, data := numbers(record)
 	kind, checksum := fields[1], uint32(fields[2])
 	if kind < recordMetadata || kind > recordSnapshot {
-		return errors.New("a record of unknown type")
+		return errors.New("unknown record type")
 	}
 
 	oldest := kind == recordChecksum && w.checksum == 0 // etcd has removed the files before

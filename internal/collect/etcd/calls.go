@@ -58,7 +58,7 @@ func (c *Conn) StatusUntil(ctx context.Context) (*cluster.Status, *cluster.Failu
 
 	// A member that has just rejected a call and checked a password is not down, however little time that has left.
 	if err != nil && reasonOf(err) == cluster.ReasonTimeout && wantsLogin(reasonOf(rejection), "") && !has[unansweredLogin](err) {
-		err = unansweredLogin{rejection: rejection, why: "it has used up the time for the request"}
+		err = unansweredLogin{rejection: rejection, why: "it used up the request's timeout"}
 	}
 	if err != nil {
 		return nil, c.explain(c.Failure(err, start))

@@ -69,7 +69,7 @@ func headerProblem(h *pb.ResponseHeader, term uint64) string {
 	case h.GetClusterId() == 0, h.GetMemberId() == 0:
 		return cluster.NoIdentity
 	case term > maxIndex:
-		return "the response has an impossible term"
+		return "the response has an invalid raft term"
 	}
 	return ""
 }

@@ -10,10 +10,10 @@ import (
 
 // meanings explains the errors of etcd whose texts do not say what is wrong, or what to do.
 var meanings = []struct{ text, meaning string }{
-	{"user name is empty", "etcd requires a login, so a user and a password are needed"},
+	{"user name is empty", "etcd requires a login: provide a user name and password"},
 	{"too many requests", "the member is overloaded, and applies changes more slowly than they arrive; try again later"},
 	{"database space exceeded", "the database has reached its quota; `ctl repair nospace` frees space"},
-	{"request is too large", "the maximum is the --max-request-bytes of the members"},
+	{"request is too large", "the limit is set by --max-request-bytes on the members"},
 	{"request timed out", "the members did not agree in time; they are overloaded, or have lost their quorum"},
 	{"no leader", "the members cannot elect one without a quorum"},
 }
@@ -39,9 +39,9 @@ func permission(method string) string {
 	_, call, _ := strings.Cut(method, "etcdserverpb.")
 	service, name, _ := strings.Cut(call, "/")
 	if (service == "KV" || service == "Lease" || service == "Watch") && name != "Compact" {
-		return "no role of this user allows it for these keys"
+		return "the user has no role that allows this request on these keys"
 	}
-	return "this user needs the role root"
+	return "this user needs the root role"
 }
 
 // serverError is an error that etcd returned, in plain words. errors.Is finds the errors of

@@ -15,10 +15,10 @@ func TestPlain(t *testing.T) {
 	for _, tt := range []struct {
 		method, text, want string
 	}{
-		{"Maintenance/Snapshot", "etcdserver: permission denied", "permission denied: this user needs the role root"},
-		{"Cluster/MemberAdd", "etcdserver: permission denied", "permission denied: this user needs the role root"},
-		{"KV/Compact", "etcdserver: permission denied", "permission denied: this user needs the role root"},
-		{"KV/Put", "etcdserver: permission denied", "permission denied: no role of this user allows it for these keys"},
+		{"Maintenance/Snapshot", "etcdserver: permission denied", "permission denied: this user needs the root role"},
+		{"Cluster/MemberAdd", "etcdserver: permission denied", "permission denied: this user needs the root role"},
+		{"KV/Compact", "etcdserver: permission denied", "permission denied: this user needs the root role"},
+		{"KV/Put", "etcdserver: permission denied", "permission denied: the user has no role that allows this request on these keys"},
 		{"KV/Put", "etcdserver: too many requests", "too many requests: the member is overloaded"},
 		{"KV/Put", "etcdserver: mvcc: database space exceeded", "database space exceeded: the database has reached its quota"},
 		{"KV/Put", "etcdserver: key is not provided", "key is not provided"},

@@ -13,7 +13,7 @@ import (
 // applyPause is how long a learner may need to hear of a login at a voting member.
 const applyPause = 100 * time.Millisecond
 
-var errNoVoter = errors.New("a learner accepts no login, and no voting member could issue a token for it")
+var errNoVoter = errors.New("cannot log in to a learner directly, and no voting member could issue a token")
 
 // logins are the logins of all connections of a Dialer. They all belong to one user, and may
 // all be sent wherever the password may.

@@ -19,12 +19,12 @@ import (
 
 var (
 	// errAddressRefused: a member advertises an address that we do not dial.
-	errAddressRefused = errors.New("advertised address is not dialled: link-local, loopback, multicast or unspecified")
-	errHTTP1          = errors.New("the server uses HTTP/1, not gRPC as etcd does")
+	errAddressRefused = errors.New("refusing to dial an advertised address that is link-local, loopback, multicast or unspecified")
+	errHTTP1          = errors.New("the server uses HTTP/1, but etcd's gRPC API requires HTTP/2")
 	errTLSPort        = errors.New("the port expects TLS, but the endpoint is http")
 	errPlainPort      = errors.New("the port does not use TLS, but the endpoint is https")
 	errUnusable       = errors.New("the connection was closed before it was usable")
-	errResolving      = errors.New("the name server does not answer")
+	errResolving      = errors.New("the name server is not responding")
 	errClosed         = errors.New("the connection was closed")
 )
 

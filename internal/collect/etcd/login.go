@@ -26,7 +26,7 @@ const (
 	renewPause = time.Second
 )
 
-var errPasswordFile = errors.New("password file")
+var errPasswordFile = errors.New("cannot read the password file")
 
 // login keeps the token of one endpoint. A member forgets one of etcd's simple
 // tokens if it is not used there for five minutes, and logging in needs a quorum.

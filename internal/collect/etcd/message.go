@@ -36,7 +36,7 @@ const (
 
 var (
 	// errCompressed: we never ask for compression.
-	errCompressed = status.Error(codes.Internal, "the response is compressed, which was not requested")
+	errCompressed = status.Error(codes.Internal, "the server sent a compressed response, although compression was not requested")
 	errNoResponse = status.Error(codes.Internal, "the server ended the call without a response")
 )
 

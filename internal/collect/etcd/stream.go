@@ -96,7 +96,7 @@ func (s *stream) RecvMsg(message any) error {
 
 // Header implements grpc.ClientStream.
 func (s *stream) Header() (metadata.MD, error) {
-	return nil, errors.New("headers are not kept")
+	return nil, errors.New("response headers are not available on this stream")
 }
 
 // Trailer implements grpc.ClientStream.

@@ -95,9 +95,9 @@ func (t *trust) report(file string, err error) {
 	case why == before:
 		return
 	case err != nil:
-		t.log.Error("TLS file cannot be used, its last good content stays in use", "err", err)
+		t.log.Error("cannot load TLS file, keeping the last valid version", "err", err)
 	default:
-		t.log.Info("TLS file can be used again", "file", file)
+		t.log.Info("TLS file is valid again", "file", file)
 	}
 	t.problems[file] = why
 }

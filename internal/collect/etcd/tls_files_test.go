@@ -44,7 +44,7 @@ func TestBrokenFilesAreLogged(t *testing.T) {
 				t.Errorf("certificate %v, %v", own, err)
 			}
 		}
-		broken, again := strings.Count(log.String(), "level=ERROR"), strings.Count(log.String(), "can be used again")
+		broken, again := strings.Count(log.String(), "level=ERROR"), strings.Count(log.String(), "is valid again")
 		if broken != wantBroken || again != wantAgain {
 			t.Errorf("logged %d failures and %d recoveries, want %d and %d:\n%s", broken, again, wantBroken, wantAgain, log.String())
 		}

@@ -20,10 +20,10 @@ var unreadable = []struct {
 }{
 	{magic: "\xfd7zXZ\x00", advice: "xz is not supported: pipe the output of xz -dc into this command"},
 	{magic: "\x04\x22\x4d\x18", advice: "lz4 is not supported: pipe the output of lz4 -dc into this command"},
-	{magic: "PK\x03\x04", advice: "this is a zip archive: unpack it, and name the logs in it"},
+	{magic: "PK\x03\x04", advice: "this is a zip archive: unpack it and pass the log files to this command"},
 	{magic: "LPKSHHRH", advice: "this is a binary journal: pipe the output of journalctl --file into this command"},
-	{offset: 257, magic: "ustar\x00", advice: "this is a tar archive: unpack it, and name the logs in it"},
-	{offset: 257, magic: "ustar  \x00", advice: "this is a tar archive: unpack it, and name the logs in it"},
+	{offset: 257, magic: "ustar\x00", advice: "this is a tar archive: unpack it and pass the log files to this command"},
+	{offset: 257, magic: "ustar  \x00", advice: "this is a tar archive: unpack it and pass the log files to this command"},
 }
 
 // decompress recognises compression by the first bytes, because standard input has no name. The

@@ -109,7 +109,7 @@ func inspect(ctx context.Context, d *host.Data, depth datadir.Depth) error {
 	before := lastWritten()
 	stored, err := datadir.Inspect(ctx, d.OnHost, d.WALDir, depth)
 	if err == nil && !slices.Equal(before, lastWritten()) {
-		err = errors.New("etcd wrote to it in the meantime")
+		err = errors.New("etcd modified the data directory while it was being read")
 	}
 	if err == nil {
 		d.Stored = cluster.Known(withoutEarlyList(stored))
@@ -138,7 +138,7 @@ func Scan(ctx context.Context, m *host.Member) error {
 	copied := m.Data
 	scanned, err := within(ctx, scanLimit, func() (*host.Data, error) { return &copied, inspect(ctx, &copied, datadir.Everything) })
 	if err != nil {
-		return fmt.Errorf("%s was not searched for damage: %w", m.Data.OnHost, err)
+		return fmt.Errorf("%s could not be scanned for damage: %w", m.Data.OnHost, err)
 	}
 	m.Data = *scanned
 	return nil

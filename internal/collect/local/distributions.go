@@ -173,7 +173,7 @@ func (m *machine) findRancher(name platform.Name) {
 		m.NoEtcd = site.Title() + " has disable-etcd set on this server, so etcd runs only on other servers."
 	case exists(db + "/etcd/member/wal"), joins && r.options["datastore-endpoint"] == "":
 	case r.options["datastore-endpoint"] != "":
-		m.NoEtcd = site.Title() + " keeps its data in the database of its datastore-endpoint, so there is no etcd on this host."
+		m.NoEtcd = site.Title() + " keeps its data in an external database (datastore-endpoint), so there is no etcd on this host."
 	case exists(db + "/state.db"):
 		m.NoEtcd = site.Title() + " keeps its data in SQLite (" + db + "/state.db), so there is no etcd on this host."
 	}

@@ -18,7 +18,7 @@ import (
 // maxFile is far above the size of any unit, manifest or chain of certificates.
 const maxFile = 1 << 20
 
-var errNotRegular = errors.New("it is not a regular file")
+var errNotRegular = errors.New("not a regular file")
 
 // open opens a regular file for reading. It looks first, because to open a device can change it, and it
 // starts no goroutine, which would not have the identity of the caller.
@@ -51,7 +51,7 @@ func readAtMost(path string, limit int64) ([]byte, error) {
 
 	text, err := io.ReadAll(io.LimitReader(f, limit+1))
 	if int64(len(text)) > limit {
-		return nil, fmt.Errorf("it is larger than %d MiB", limit>>20)
+		return nil, fmt.Errorf("the file is larger than %d MiB", limit>>20)
 	}
 	return text, err
 }

@@ -39,7 +39,7 @@ func asUser(user host.User, root, dir string, do func()) error {
 }
 
 // errNotRoot is why one user cannot look through the eyes of another.
-var errNotRoot = fmt.Errorf("only root can do that: %w", fs.ErrPermission)
+var errNotRoot = fmt.Errorf("only root can check file access as another user: %w", fs.ErrPermission)
 
 func become(user host.User, root, dir string) error {
 	if os.Geteuid() != 0 {

@@ -203,7 +203,7 @@ func (m *machine) findProcesses() {
 		c := bareProcess(p)
 		if c.confined() {
 			if strangers++; strangers > maxStrangers {
-				m.note("Only %d processes of containers and other users were inspected.", maxStrangers)
+				m.note("Only %d of the processes that run in containers or as other users were inspected.", maxStrangers)
 				continue
 			}
 		}

@@ -34,7 +34,7 @@ func (a accounts) influenceOn(path string, own host.User) (in influence) {
 		info, err := os.Lstat(at)
 		if err != nil {
 			if !errors.Is(err, fs.ErrPermission) { // Otherwise, it has not been read either.
-				in.doubt = cmp.Or(in.doubt, at+" has vanished") // and with it, who had written it
+				in.doubt = cmp.Or(in.doubt, at+" no longer exists") // and with it, who had written it
 			}
 			return in
 		}
@@ -171,7 +171,7 @@ func (m *machine) withheld(authors []host.User, needed ...need) (why string) {
 				continue
 			}
 			if refused, err := m.refusal(user, "/", []need{n}); refused != nil || err != nil {
-				return fmt.Sprintf("the user %s can choose this path but may not use it", user.Name)
+				return fmt.Sprintf("the user %s controls this path but does not have permission to access it", user.Name)
 			}
 		}
 	}

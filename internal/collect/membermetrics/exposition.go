@@ -64,7 +64,7 @@ func parse(r io.Reader, members ...cluster.ID) (exposition, error) {
 	buf := buffers.Get().(*[]byte)
 	defer buffers.Put(buf)
 	if _, err := io.CopyBuffer(p, r, *buf); err != nil {
-		return exposition{}, fmt.Errorf("exposition: %w", err)
+		return exposition{}, fmt.Errorf("read the metrics: %w", err)
 	}
 	return p.finish()
 }
@@ -91,12 +91,12 @@ func (p *parser) Write(b []byte) (int, error) {
 // finish parses the last line and returns the result.
 func (p *parser) finish() (exposition, error) {
 	if len(p.partial) > maxLine {
-		return exposition{}, fmt.Errorf("exposition: it ends within a line of more than %d bytes", maxLine)
+		return exposition{}, fmt.Errorf("the metrics response ends in the middle of a line longer than %d bytes", maxLine)
 	}
 
 	p.line(p.partial)
 	if len(p.values) == 0 && len(p.histograms) == 0 {
-		return exposition{}, errors.New("exposition: it contains no etcd metrics")
+		return exposition{}, errors.New("the response contains no etcd metrics")
 	}
 	return exposition{member: p.member, digest: p.digest(), quota: p.quota}, nil
 }

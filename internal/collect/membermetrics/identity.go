@@ -35,7 +35,7 @@ func (r *Reader) Expire() {
 func (r *Reader) accept(s *source, e exposition, at time.Time) error {
 	if e.member != 0 && e.member != s.member && r.unidentified(s) {
 		s.member = e.member
-		r.opts.Logger.Info("found the metrics of a member", "cluster", r.opts.Cluster, "endpoint", s.url, "member_id", e.member)
+		r.opts.Logger.Info("found member metrics endpoint", "cluster", r.opts.Cluster, "endpoint", s.url, "member_id", e.member)
 	}
 	s.expired = false
 	if e.member != 0 && e.member != s.member {

@@ -29,8 +29,8 @@ const (
 )
 
 var (
-	errTooLong     = fmt.Errorf("the metrics are larger than %d bytes", maxExposition)
-	errNoSource    = errors.New("it is not known where the member serves its metrics")
+	errTooLong     = fmt.Errorf("the metrics response is larger than %d bytes", maxExposition)
+	errNoSource    = errors.New("the member's metrics URL is unknown")
 	errOtherMember = errors.New("the URL serves the metrics of a different member")
 )
 

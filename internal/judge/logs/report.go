@@ -182,7 +182,7 @@ func (a *Analysis) nothingRead() error {
 	for _, in := range a.inputs {
 		switch {
 		case in.Error != "":
-			all = append(all, fmt.Errorf("%s: no etcd log lines before this error: %s", in.Name, in.Error))
+			all = append(all, fmt.Errorf("%s: reading failed before any etcd log lines were found: %s", in.Name, in.Error))
 		case in.Lines.Total() == 0:
 			all = append(all, fmt.Errorf("%s is empty", in.Name))
 		default:

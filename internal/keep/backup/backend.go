@@ -9,7 +9,7 @@ import (
 
 // ErrArchived means that an object is in an archive class of its store, and cannot be read until
 // it is restored from there.
-var ErrArchived = errors.New("it is in an archive class")
+var ErrArchived = errors.New("the object is in an archive storage class")
 
 // Backend is where backups are kept: a [Directory], or a part of an object store.
 type Backend interface {

@@ -168,7 +168,7 @@ func TestMissingMount(t *testing.T) {
 	for _, c := range []struct{ mounts, place, want string }{
 		{"unmounted", point, "nothing is mounted on " + point},
 		{"unmounted", point + "/east/*.db", "nothing is mounted on " + point},
-		{"mounted", point + "/east", "no backup was saved there yet"},
+		{"mounted", point + "/east", "no backup has been saved there yet"},
 		{"mounted", point, "<nil>"},
 	} {
 		presentMounts = filepath.Join(dir, c.mounts)

@@ -35,7 +35,7 @@ const (
 )
 
 // ErrNoDatabase means that a file contains no database of etcd.
-var ErrNoDatabase = errors.New("it contains no etcd database")
+var ErrNoDatabase = errors.New("the file contains no etcd database")
 
 // A SealedError means that a file can only be read with a key or another program.
 type SealedError struct {
@@ -43,7 +43,9 @@ type SealedError struct {
 	Remedy string // a command without the file's name
 }
 
-func (e *SealedError) Error() string { return fmt.Sprintf("it is %s: first run %s", e.Form, e.Remedy) }
+func (e *SealedError) Error() string {
+	return fmt.Sprintf("the file is %s: first run %s", e.Form, e.Remedy)
+}
 
 // Database is the database in a backup, from its first byte.
 type Database struct {
@@ -91,7 +93,7 @@ func (d *Database) CheckOnly() error {
 	}
 
 	i := slices.IndexFunc(d.Packing, func(l Layer) bool { return l.Path != "" })
-	return fmt.Errorf("it contains several backups, such as %q and %q: unpack it, and name one", d.Packing[i].Path, other)
+	return fmt.Errorf("the archive contains several backups, such as %q and %q: unpack it and specify one of them", d.Packing[i].Path, other)
 }
 
 // isFurtherBackup reports whether a file of an archive has a database. The temporary files
@@ -127,7 +129,7 @@ func FindDatabase(c io.ReaderAt, size int64) (*Database, error) {
 		err = fmt.Errorf("%w: the limit is %d MiB; unpack it first with zstd -d --long=31", err, maxWindow>>20)
 	}
 	if err == nil && len(d.Packing) == 0 && !ofEtcd(c, d.Size) {
-		err = fmt.Errorf("%w, but that of another program", ErrNoDatabase)
+		err = fmt.Errorf("%w: the database in it belongs to another program", ErrNoDatabase)
 	}
 	if err != nil {
 		d.Close()
@@ -252,7 +254,7 @@ func (d *Database) noteSealedZip(f *zip.File, encrypted bool) {
 	switch {
 	case notBackupReason(File{Name: f.Name, Size: int64(f.UncompressedSize64)}) != "":
 	case encrypted:
-		d.sealed = &SealedError{"a zip archive with a password", "unzip"}
+		d.sealed = &SealedError{"a password-protected zip archive", "unzip"}
 	default:
 		d.sealed = &SealedError{"a zip archive that is damaged, or compressed in an unusual way", "7z x"}
 	}
@@ -283,7 +285,7 @@ func (d *Database) inArchive(r io.Reader, name string, size int64, layers int, c
 		d.copied, err = true, ErrNoDatabase
 	}
 	if sealed, is := errors.AsType[*SealedError](err); is && notBackupReason(File{Name: name, Size: size}) == "" {
-		d.sealed = &SealedError{"an archive with a file that is " + sealed.Form, sealed.Remedy + " on the file " + strconv.Quote(name) + " from it"}
+		d.sealed = &SealedError{"an archive with a file that is " + sealed.Form, sealed.Remedy + " on the file " + strconv.Quote(name) + " after extracting it"}
 	}
 
 	if err != nil {

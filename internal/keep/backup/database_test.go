@@ -231,9 +231,9 @@ func TestNestedBombs(t *testing.T) {
 	binary.NativeEndian.PutUint64(endless[56:], 1<<39) // This is the number of its pages.
 
 	for want, file := range map[string][]byte{
-		"limit of 512 MiB":  zipped("a", archive),
-		"exceeds the limit": zipped("a", archive, "b", archive, "c", archive, "d", archive, "e", archive),
-		"limit of 2 GiB":    zstandard(padded(endless, 3000)),
+		"first 512 MiB":          zipped("a", archive),
+		"exceeds the size limit": zipped("a", archive, "b", archive, "c", archive, "d", archive, "e", archive),
+		"limit (2 GiB":           zstandard(padded(endless, 3000)),
 	} {
 		d, err := FindDatabase(bytes.NewReader(file), int64(len(file)))
 		if err == nil {

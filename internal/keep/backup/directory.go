@@ -84,11 +84,11 @@ func (d Directory) walk(ctx context.Context) ([]File, []Note, error) {
 	entries, err := os.ReadDir(d.root) // Glob would ignore an error
 	if len(entries) == 0 {
 		if point := missingMount(d.root); point != "" {
-			return nil, nil, fmt.Errorf("nothing is mounted on %s, although %s has it", point, wantedMounts)
+			return nil, nil, fmt.Errorf("nothing is mounted on %s, although it is listed in %s", point, wantedMounts)
 		}
 	}
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil, fmt.Errorf("%w: its volume is not mounted, its name is wrong, or no backup was saved there yet", err)
+		return nil, nil, fmt.Errorf("%w: the volume is not mounted, the path is wrong, or no backup has been saved there yet", err)
 	}
 	if err != nil {
 		return nil, nil, err
@@ -172,7 +172,7 @@ func (d Directory) Put(_ context.Context, name string, r io.Reader, size int64) 
 		return err
 	}
 	if n != size {
-		return fmt.Errorf("%s: %d bytes instead of %d: %w", d.Path(name), n, size, io.ErrUnexpectedEOF)
+		return fmt.Errorf("%s: wrote %d bytes instead of %d: %w", d.Path(name), n, size, io.ErrUnexpectedEOF)
 	}
 
 	if strings.HasSuffix(name, RecordSuffix) { // serve may run as another user than the one that takes backups
@@ -280,7 +280,7 @@ func (l *listing) add(path string, depth int, linked, named bool) {
 // files returns the files by name, each only once, and what was skipped.
 func (l *listing) files() ([]File, []Note, error) {
 	if len(l.found)+len(l.skipped) > maxFiles {
-		return nil, nil, fmt.Errorf("%s has more than %d files: name the directory of the backups, or give a pattern", l.root, maxFiles)
+		return nil, nil, fmt.Errorf("%s has more than %d files: specify the backup directory itself, or a file name pattern", l.root, maxFiles)
 	}
 
 	type sizeAndTime struct {

@@ -129,7 +129,7 @@ func (h Hazard) Move(ctx context.Context, backend Backend) (moved int, err error
 	for _, record := range h.Records {
 		name, _ := Described(record)
 		if err := move(ctx, backend, name, safeLocation(backend, name, h.tool)); err != nil {
-			errs = append(errs, fmt.Errorf("cannot move %s, remove it yourself: %w", backend.Path(record), err))
+			errs = append(errs, fmt.Errorf("cannot move %s (remove it manually): %w", backend.Path(record), err))
 			continue
 		}
 		moved++
@@ -144,7 +144,7 @@ func move(ctx context.Context, backend Backend, name string, to location) error 
 		return err
 	}
 	if !r.ours() {
-		return errors.New("it is not a record of etcd-monitor")
+		return errors.New("the file is not an etcd-monitor backup record")
 	}
 
 	// A record that is there already is the newer one, unless an earlier version has tested the

@@ -30,7 +30,7 @@ func leftOut(f File, reason Reason, text string) verdict {
 func judgeByName(f File) (v verdict, obvious bool) {
 	switch {
 	case strings.HasSuffix(f.Name, RecordSuffix):
-		return leftOut(f, NoBackup, "its name is that of a record, but there is no backup for it"), true
+		return leftOut(f, NoBackup, "it is named like a backup record, but has no matching backup"), true
 	case strings.Contains("/"+f.Name, "/."):
 		return leftOut(f, NotSearched, "it is hidden"), true
 	case f.Size == 0:
@@ -43,7 +43,7 @@ func judgeByName(f File) (v verdict, obvious bool) {
 // The error is one of reading, and says nothing about the file.
 func judgeContent(ctx context.Context, backend Backend, f File) (verdict, error) {
 	if temporary(f.Name) {
-		return leftOut(f, Incomplete, "its name is that of a file that is still being written"), nil
+		return leftOut(f, Incomplete, "it has a temporary name, which marks a file that is still being written"), nil
 	}
 	c, err := backend.Open(ctx, f.Name)
 	if err != nil {
@@ -59,7 +59,7 @@ func judgeContent(ctx context.Context, backend Backend, f File) (verdict, error)
 	defer d.Close()
 
 	if _, local := c.(*os.File); !d.complete(r, f.Size, local) {
-		return leftOut(f, Incomplete, "it ends too early: it is still being written, or its disk was full"), r.err
+		return leftOut(f, Incomplete, "it is truncated: either it is still being written or the disk was full"), r.err
 	}
 	return verdict{}, r.err
 }
@@ -67,13 +67,13 @@ func judgeContent(ctx context.Context, backend Backend, f File) (verdict, error)
 // judgeWithoutDatabase judges a file in which no database was found. One that needs a key or
 // another program counts unless something shows that it is no backup.
 func judgeWithoutDatabase(f File, content io.ReaderAt, why error) verdict {
-	form := "encrypted, or packed in a way that etcd-monitor does not know"
+	form := "encrypted, or packed in a format that etcd-monitor does not recognise"
 	sealed, isSealed := errors.AsType[*SealedError](why)
 	switch {
 	case isSealed:
 		form = sealed.Form
 	case !errors.Is(why, ErrNoDatabase):
-		return leftOut(f, Incomplete, "it is damaged or ends too early: "+why.Error())
+		return leftOut(f, Incomplete, "it is damaged or truncated: "+why.Error())
 	case !sealedByName(f.Name) || recognisable(content):
 		return leftOut(f, NoBackup, why.Error())
 	}
@@ -81,7 +81,7 @@ func judgeWithoutDatabase(f File, content io.ReaderAt, why error) verdict {
 	if against := notBackupReason(f); against != "" {
 		return leftOut(f, NoBackup, "it is "+form+", and "+against)
 	}
-	return verdict{unread: Note{File: f.Name, Reason: Sealed, Text: "it is " + form + ", and counts although its content is unknown"}}
+	return verdict{unread: Note{File: f.Name, Reason: Sealed, Text: "it is " + form + ", and counts as a backup although its content is unknown"}}
 }
 
 // recognisable reports whether a file begins with something that is not encrypted: a form that

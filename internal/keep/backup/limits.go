@@ -17,11 +17,11 @@ const (
 )
 
 var (
-	errTooLong     = errors.New("it is longer than it should be: the file is damaged")
-	errSearchLimit = fmt.Errorf("%w within the limit of %d MiB for the search in an archive: unpack it first",
+	errTooLong     = errors.New("the file is damaged: its content is longer than expected")
+	errSearchLimit = fmt.Errorf("%w in its first %d MiB, the search limit for archives: unpack it first",
 		ErrNoDatabase, maxSearch>>20)
-	errUnpackedLimit = fmt.Errorf("unpacked, it exceeds the limit of %d GiB, plus %d times its size for a database: "+
-		"if you trust it, unpack it first", unpackedBase>>30, maxRatio)
+	errUnpackedLimit = fmt.Errorf("the unpacked data exceeds the size limit (%d GiB, "+
+		"plus %d times the file size for the database): if you trust the file, unpack it first", unpackedBase>>30, maxRatio)
 )
 
 // limits are those of a whole file, because nested archives multiply what each of them may read.

@@ -32,9 +32,9 @@ func notBackupReason(f File) string {
 	case f.Named:
 		return ""
 	case otherContent.MatchString(strings.ToLower(path.Base(f.Name))):
-		return "its name is that of something else; if it is a backup, name it with a pattern"
+		return "its name suggests another kind of file; if it is a backup, select it with a pattern"
 	case f.Size < minSealed:
-		return "it is too small for a database"
+		return "it is too small to be a database"
 	}
 	return ""
 }

@@ -63,20 +63,20 @@ func (o Owner) partition(all []Found) (own []Found, others []Note) {
 // whose revisions never fall, or "".
 func (o Owner) foreignReason(r Record, first *Record, last Found) (Reason, string) {
 	if differ(o.ID, r.ClusterID) {
-		return OtherCluster, fmt.Sprintf("it is from the cluster with the ID %s, not %s: another cluster, or this one before it was restored",
+		return OtherCluster, fmt.Sprintf("its cluster ID is %s, not %s: it is from another cluster, or from before a restore",
 			r.ClusterID, o.ID)
 	}
 	if why := o.notRenamed(r, first); why != "" {
 		return OtherName, fmt.Sprintf("its record has the cluster name %q, not %q, and %s", r.Cluster, o.Name, why)
 	}
 
-	const meaning = "it is from another cluster with the same ID, or a restore lies between them"
+	const meaning = "either it is from another cluster with the same ID, or the cluster was restored in between"
 	switch {
 	case r.Revision == 0: // unknown
 	case o.ahead(r):
 		return OtherHistory, fmt.Sprintf("it ends at revision %d, which the cluster has not reached: %s", r.Revision, meaning)
 	case r.Revision < last.Record.Revision:
-		return OtherHistory, fmt.Sprintf("it ends at revision %d, but the older %s at %d: %s", r.Revision, last.Name, last.Record.Revision, meaning)
+		return OtherHistory, fmt.Sprintf("it ends at revision %d, but the older backup %s ends at %d: %s", r.Revision, last.Name, last.Record.Revision, meaning)
 	}
 	return "", ""
 }
@@ -90,13 +90,13 @@ func (o Owner) notRenamed(r Record, first *Record) string {
 	case !differ(o.Name, r.Cluster), sameID && (o.Name == unnamed || r.Cluster == unnamed):
 		return ""
 	case slices.Contains(o.Configured, r.Cluster):
-		return "that is another cluster of the configuration"
+		return "the recorded name belongs to another configured cluster"
 	case first == nil:
 		return ""
 	case Compare(r, *first) >= 0:
-		return "it is not older than the first backup under the present name"
+		return "it is not older than the first backup taken under the current name"
 	case differ(r.ClusterID, first.ClusterID) || first.Revision > 0 && r.Revision > first.Revision:
-		return "the backups under the present name do not continue it"
+		return "the backups taken under the current name have a different history"
 	}
 	return ""
 }

@@ -92,13 +92,14 @@ func readAt(ctx context.Context, l location) (Record, error) {
 
 	var r Record
 	if len(text) > maxRecord {
-		return r, contentError{fmt.Errorf("%s: not a record of a backup", l)}
+		return r, contentError{fmt.Errorf("%s: not a backup record", l)}
 	}
 	if err := json.Unmarshal(text, &r); err != nil {
 		return Record{}, contentError{fmt.Errorf("%s: %w", l, err)}
 	}
 	if r.Format > recordFormat {
-		return Record{}, contentError{fmt.Errorf("%s has format %d of a newer version of etcd-monitor, and this one reads formats up to %d: use the newer version",
+		return Record{}, contentError{fmt.Errorf("%s was written in format %d by a newer version of etcd-monitor, "+
+			"but this version only reads formats up to %d: use the newer version",
 			l, r.Format, recordFormat)}
 	}
 	return r, nil
@@ -129,7 +130,7 @@ func Store(ctx context.Context, backend Backend, name string, r Record, put func
 		err = from.backend.Remove(ctx, from.name)
 	}
 	if err != nil {
-		return fmt.Errorf("the backup was written, but not its record: %w", err)
+		return fmt.Errorf("the backup was saved, but its record file could not be written: %w", err)
 	}
 	return nil
 }
@@ -213,7 +214,7 @@ func (r Record) describing(file File, tail string) (Record, error) {
 			return found, nil
 		}
 	}
-	return Record{}, fmt.Errorf("the record of %s describes another file: %w", file.Name, fs.ErrNotExist)
+	return Record{}, fmt.Errorf("the backup record for %s describes a different file: %w", file.Name, fs.ErrNotExist)
 }
 
 // readTail returns the tail of a file, or "" and an error.

@@ -95,7 +95,7 @@ func (f *Finder) Scan(ctx context.Context, backend Backend, of Owner) (State, er
 	s := summarize(findings, skipped, of)
 	s.Hazards = Hazards(ctx, backend, files)
 	if i := slices.IndexFunc(s.LeftOut, func(n Note) bool { return n.Reason == Unreadable }); s.Count == 0 && i >= 0 {
-		return State{}, fmt.Errorf("no backup was found, but there may be some in what cannot be read: %s", s.LeftOut[i].Text)
+		return State{}, fmt.Errorf("no backup was found, but some paths could not be read and may contain backups: %s", s.LeftOut[i].Text)
 	}
 	return s, ctx.Err()
 }

@@ -134,7 +134,7 @@ func (s Sum) AppendTo(b []byte) []byte {
 	return b
 }
 
-var errSum = errors.New("the bytes are not a valid sum")
+var errSum = errors.New("invalid encoding of downsampled history data")
 
 // skip returns what follows after n numbers. The last byte of each is below 0x80.
 func skip(b []byte, n uint64) ([]byte, error) {

@@ -79,7 +79,7 @@ func TestManyClusters(t *testing.T) {
 		}{
 			{"/probe", "parameter target is missing", 400},
 			{"/probe?target=live&target=live", "parameter target is given 2 times", 400},
-			{"/probe?target=live&cluster=live", "mean the same", 400},
+			{"/probe?target=live&cluster=live", "are synonyms", 400},
 			{"/probe?cluster=dead", `cluster_up{cluster="dead"} 0`, 200},
 			{"/probe?target=" + host + ":" + port, "there is no cluster with this name; configured clusters: dead, live", 404},
 			{"/probe?target=%5B::ffff:" + host + "%5D:" + port, "configured clusters: dead, live", 404},

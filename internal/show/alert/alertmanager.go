@@ -133,7 +133,7 @@ func fetch[From, To any](a *Alertmanager, last *cachedResponse[[]To], path strin
 		}
 
 		if last.err != nil {
-			a.log.Info("alertmanager answers again", "path", path)
+			a.log.Info("alertmanager is responding again", "path", path)
 		}
 		last.value, last.err, last.at = make([]To, len(list)), nil, time.Now()
 		for i := range list {

@@ -70,7 +70,7 @@ func (r *Receiver) receive(w http.ResponseWriter, req *http.Request) (result str
 	body, err := io.ReadAll(http.MaxBytesReader(w, req.Body, maxBody))
 	if err != nil {
 		if _, large := errors.AsType[*http.MaxBytesError](err); large {
-			return tooLarge, http.StatusRequestEntityTooLarge, "larger than 5 MiB"
+			return tooLarge, http.StatusRequestEntityTooLarge, "the request body is larger than 5 MiB"
 		}
 		return malformed, http.StatusBadRequest, "the request body is incomplete"
 	}

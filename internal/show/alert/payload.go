@@ -88,7 +88,7 @@ func parse(body []byte, naming *config.Naming, now time.Time) (alerts []Alert, m
 		return nil, 0, fmt.Errorf("not a notification from Alertmanager: %w", err)
 	}
 	if n.Alerts == nil {
-		return nil, 0, errors.New("not a notification from Alertmanager: the field alerts is missing")
+		return nil, 0, errors.New("not a notification from Alertmanager: the alerts field is missing")
 	}
 
 	missing = min(n.TruncatedAlerts, maxTruncated)

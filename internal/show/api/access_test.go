@@ -301,7 +301,7 @@ func TestChangeConditions(t *testing.T) {
 		{"all conditions are met", "operator", `"running"`, func(*Options) {}, 202},
 		{"no --web.enable-admin-api", "operator", "writes_disabled", func(o *Options) { o.Settings.Admin = false }, 403},
 		{"no credentials", "", "unauthenticated", func(*Options) {}, 401},
-		{"no binding", "viewer", "role operator", func(*Options) {}, 403},
+		{"no binding", "viewer", "operator role", func(*Options) {}, 403},
 		{"no login for operations", "operator", "no_operations", func(o *Options) { o.Fleet = noOperations{o.Fleet} }, 403},
 	} {
 		h, _ := closed(t, c.alter)
@@ -397,7 +397,7 @@ func TestAudit(t *testing.T) {
 	all := answerAs(t, h, "admin", "/api/v1/audit")
 	for _, want := range []string{
 		`"user":"operator","auth":"token","action":"POST /api/v1/performance/benchmark","cluster":"hidden","from":"192.0.2.1","outcome":"done","status":202`,
-		`"user":"viewer","auth":"token","action":"DELETE /api/v1/performance/benchmark/{id}","cluster":"","from":"192.0.2.1","outcome":"refused","status":403,"reason":"changing a cluster requires the role operator`,
+		`"user":"viewer","auth":"token","action":"DELETE /api/v1/performance/benchmark/{id}","cluster":"","from":"192.0.2.1","outcome":"refused","status":403,"reason":"changing a cluster requires the operator role`,
 		`"user":"","auth":"","action":"POST /-/reload"`, `cross-origin requests are not allowed from this page`, `"count":5`,
 	} {
 		if !strings.Contains(all, want) {

@@ -73,8 +73,8 @@ func (a *api) firing(ctx context.Context) (list []alertJSON, sources []source, a
 			}
 			return list, []source{{Name: "alertmanager", OK: true}}, true
 		}
-		a.Logger.DebugContext(ctx, "alertmanager", "err", err)
-		sources = append(sources, source{Name: "alertmanager", Error: "no usable response; the reason is in the log of etcd-monitor"})
+		a.Logger.DebugContext(ctx, "cannot read alerts from alertmanager", "err", err)
+		sources = append(sources, source{Name: "alertmanager", Error: "no usable response; see the etcd-monitor log for the reason"})
 	}
 
 	hook := source{Name: "webhook", OK: a.Alerts.Heard()}
@@ -185,7 +185,7 @@ func (a *api) silences(q *apiRequest) (any, error) {
 
 	all, err := a.Alertmanager.Silences()
 	if err != nil {
-		return nil, refuse(http.StatusBadGateway, "", "Alertmanager does not respond").because(err)
+		return nil, refuse(http.StatusBadGateway, "", "Alertmanager is not responding").because(err)
 	}
 
 	list := []silence{}

@@ -205,7 +205,7 @@ func TestProbeServesOneCluster(t *testing.T) {
 		{"/probe?cluster=dead", `etcd_monitor_cluster_up{cluster="dead"} 0`, 200},
 		{"/probe", "parameter target is missing", 400},
 		{"/probe?target=live&target=live", "parameter target is given 2 times", 400},
-		{"/probe?target=live&cluster=live", "mean the same", 400},
+		{"/probe?target=live&cluster=live", "are synonyms", 400},
 		{"/probe?target=live&cluster=de%ad%", "malformed", 400},
 		{"/probe?target=169.254.169.254:80", "there is no cluster with this name; configured clusters: dead, live", 404},
 	} {
@@ -236,8 +236,8 @@ func TestProxyFailures(t *testing.T) {
 		{"/proxy?cluster=live&member=xyz", "not a hexadecimal member ID", nil, 400},
 		{"/proxy?cluster=none&member=1", "configured clusters: live", nil, 404},
 		{"/proxy?cluster=live&member=2", "no such member", nil, 404},
-		{"/proxy?cluster=live&member=1", "cannot read the metrics of the member", errors.New("refused"), 502},
-		{"/proxy?cluster=live&member=1", "cannot read the metrics of the member", context.DeadlineExceeded, 504},
+		{"/proxy?cluster=live&member=1", "cannot read the member's metrics", errors.New("refused"), 502},
+		{"/proxy?cluster=live&member=1", "cannot read the member's metrics", context.DeadlineExceeded, 504},
 	} {
 		s := &stub{views: []fleet.View{named("live")}, metrics: io.NopCloser(strings.NewReader("etcd_server_has_leader 1\n")), err: c.err}
 		code, body, _ := get(serve(t, s), c.path)
@@ -327,7 +327,7 @@ func TestWhoMayReload(t *testing.T) {
 	for _, c := range []struct {
 		from, says string
 		code       int
-	}{{there, "only from this host", 403}, {here, "loaded", 200}, {here, "no such key", 500}} {
+	}{{there, "must come from this host", 403}, {here, "loaded", 200}, {here, "no such key", 500}} {
 		if got := ask(h, http.MethodPost, "/-/reload", c.from, ""); got.Code != c.code || !strings.Contains(got.Body.String(), c.says) {
 			t.Errorf("from %s: %d %s, want %d %s", c.from, got.Code, got.Body, c.code, c.says)
 		}

@@ -78,7 +78,8 @@ func (a *api) readNewest(q *apiRequest, span store.Span, points []store.Point) (
 // unavailable is the error for an archive that fails. The cause is only logged, because
 // it names hosts.
 func unavailable(err error) error {
-	return refuse(http.StatusBadGateway, "storage_unavailable", "the storage does not respond, and the requested data is no longer in memory").because(err)
+	return refuse(http.StatusBadGateway, "storage_unavailable", "the history storage is not responding, "+
+		"and the requested data is no longer in memory").because(err)
 }
 
 // series returns the history of a metric, one series for each member with values. Removed
@@ -148,7 +149,7 @@ func scanArchive[T any](q *apiRequest, f store.RecordFilter, required bool, inMe
 		return nil
 	}
 	return refuse(http.StatusBadRequest, "too_broad",
-		"%d stored records were searched and there are more; limit the search to a shorter time or fewer clusters", pages*f.Limit)
+		"the search stopped after %d stored records; limit it to a shorter period or fewer clusters", pages*f.Limit)
 }
 
 // scopedArchive is an Archive limited to the visible clusters.

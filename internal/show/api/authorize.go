@@ -119,16 +119,16 @@ func (a *api) authorize(r *http.Request, n permission) error {
 	case permChange:
 		return a.mayChange(may)
 	case permAudit:
-		return may.require(may.hasRoleOnAny(config.Admin), "this requires the role admin (api.auth.bindings)")
+		return may.require(may.hasRoleOnAny(config.Admin), "this request requires the admin role (api.auth.bindings)")
 	case permProfile:
 		if may.hasBindings {
-			return may.require(may.hasRoleOnAll(config.Admin), "profiling requires the role admin on all clusters (api.auth.bindings)")
+			return may.require(may.hasRoleOnAll(config.Admin), "profiling requires the admin role on all clusters (api.auth.bindings)")
 		}
 		return httpserver.Authorize(r.Context())
 	case permReload:
 		return may.requireRoleOrTrusted(r.Context(), config.Admin)
 	}
-	return may.require(may.readsAll, "this shows all clusters, and requires read access to all of them (api.auth)") // permReadAll
+	return may.require(may.readsAll, "this path shows all clusters, so it requires read access to all of them (api.auth)") // permReadAll
 }
 
 // requireRoleOrTrusted allows callers with the role, and callers that httpserver.Authorize allows.
@@ -141,7 +141,7 @@ func (may *rights) requireRoleOrTrusted(ctx context.Context, role config.Role) e
 		return err
 	}
 	if may.hasBindings && may.caller.Method != httpserver.Anonymous && !may.caller.ForPath {
-		return refuse(http.StatusForbidden, "", "this requires the role %s on all clusters (api.auth.bindings)", role)
+		return refuse(http.StatusForbidden, "", "this request requires the %s role on all clusters (api.auth.bindings)", role)
 	}
 	return nil
 }
@@ -152,7 +152,7 @@ func (a *api) mayChange(may *rights) error {
 	if !a.Settings.Admin {
 		return refuse(http.StatusForbidden, "writes_disabled", "changes and benchmarks are disabled; start etcd-monitor with --web.enable-admin-api to enable them")
 	}
-	return may.require(may.hasRoleOnAny(config.Operator), "changing a cluster requires the role operator (api.auth.bindings)")
+	return may.require(may.hasRoleOnAny(config.Operator), "changing a cluster requires the operator role (api.auth.bindings)")
 }
 
 // authorizeChange is mayChangeCluster for the caller of r. It also adds the cluster to the
@@ -173,11 +173,12 @@ func (a *api) mayChangeCluster(may *rights, name string) error {
 	if !ok {
 		return nil // the handler reports that the cluster does not exist
 	}
-	if err := may.require(may.hasRole(name, c.Labels, config.Operator), "changing this cluster requires the role operator (api.auth.bindings)"); err != nil {
+	if err := may.require(may.hasRole(name, c.Labels, config.Operator), "changing this cluster requires the operator role (api.auth.bindings)"); err != nil {
 		return err
 	}
 	if _, ok := c.ForOperations(); !ok {
-		return refuse(http.StatusForbidden, "no_operations", "the configuration has no login for operations on this cluster (operations)")
+		return refuse(http.StatusForbidden, "no_operations", "operations are not enabled for this cluster; "+
+			"see the operations section of its configuration")
 	}
 	return nil
 }
@@ -190,7 +191,7 @@ func (a *api) withAuthorization(rt *route) http.Handler {
 			// Handlers that use URL.Query would ignore the malformed part, such as the
 			// name of a cluster, and use the default.
 			if _, malformed := url.ParseQuery(r.URL.RawQuery); malformed != nil && rt.permission != permNone {
-				return refuse(http.StatusBadRequest, "invalid_parameter", "the query of the URL is malformed: escape %% and ; in values")
+				return refuse(http.StatusBadRequest, "invalid_parameter", "the query string is malformed: percent-encode any '%%' or ';' in parameter values")
 			}
 			rt.handler.ServeHTTP(w, r)
 			return nil
@@ -228,5 +229,5 @@ func MayNotify(r *http.Request) (code int, why string) {
 		return refused.Status, refused.Message
 	}
 	return http.StatusForbidden, "without a token (alertmanager.webhook_token_file) or authentication (--web.config.file), " +
-		"this is allowed only from this host, as localhost and not through a proxy"
+		"this request must come from this host, be addressed to localhost and not pass through a proxy"
 }

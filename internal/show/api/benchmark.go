@@ -86,7 +86,7 @@ func (b *benchmarkRequest) config(c benchmark.Config, maxOps int64) (benchmark.C
 			"operations is %d, but benchmark.max_api_operations allows at most %d", c.Ops, maxOps).with("param", "operations")
 	case int64(c.Connections)*int64(c.Clients) > maxBenchmarkClients:
 		return c, refuse(http.StatusBadRequest, "invalid_parameter",
-			"connections times clients must be at most %d concurrent requests", maxBenchmarkClients).with("param", "clients")
+			"connections multiplied by clients must be at most %d concurrent requests", maxBenchmarkClients).with("param", "clients")
 	case c.ValueSize > maxBenchmarkValue:
 		return c, refuse(http.StatusBadRequest, "invalid_parameter", "value_size must be at most %d bytes", maxBenchmarkValue).with("param", "value_size")
 	}

@@ -34,11 +34,11 @@ type metricSpec struct {
 func add(a, b float64) float64 { return a + b }
 
 const (
-	ownMetrics = "the member's own metrics are not collected, or do not include it"
-	tooEarly   = "the member's own metrics have not been collected twice yet, or do not include it"
-	tooFew     = "too few samples yet, or these requests fail now"
-	noDisk     = "the member's own metrics are not collected, or have too few samples yet"
-	noWrites   = "the write probe is disabled (--probe.write), fails, or has too few samples yet"
+	ownMetrics = "the member's own metrics are not collected, or do not include this value"
+	tooEarly   = "the member's own metrics have not been collected twice yet, or do not include this value"
+	tooFew     = "there are too few samples so far, or these requests are failing"
+	noDisk     = "the member's own metrics are not collected, or have too few samples so far"
+	noWrites   = "the write probe is disabled (--probe.write), is failing, or has too few samples so far"
 	noStatus   = "the member does not report it"
 	noQuota    = "the quota is unknown"
 	tooShort   = "less than a minute of history"
@@ -175,7 +175,7 @@ func (a *api) current(_ *apiRequest, view *fleet.View) (any, error) {
 		for _, f := range currentMetrics {
 			value, why := f.value(s), f.whyUnknown
 			if cluster.IsFalse(s.Up) { // what is left is from before
-				value, why = cluster.Opt[float64]{}, "the member does not respond"
+				value, why = cluster.Opt[float64]{}, "the member is not responding"
 			}
 			line[f.name] = finite(&g, f.name, value, why)
 
@@ -265,7 +265,7 @@ func (a *api) latencies(_ *apiRequest, view *fleet.View) (any, error) {
 	unavailable := unknownFields{}
 	for i := range view.Verdict.Members {
 		s := memberDataOf(view, &view.Verdict.Members[i])
-		network[s.Label] = nullable(&unavailable, "network_latency."+s.Label, s.rtt, "the member does not respond")
+		network[s.Label] = nullable(&unavailable, "network_latency."+s.Label, s.rtt, "the member is not responding")
 	}
 	return struct {
 		Cluster      string              `json:"cluster"`

@@ -23,7 +23,7 @@ func (a *api) dashboard(w http.ResponseWriter, r *http.Request) {
 	case !isJSON || errors.Is(err, fs.ErrNotExist):
 		http.NotFound(w, r)
 	case err != nil:
-		a.Logger.Error("dashboard", "name", name, "err", err)
+		a.Logger.Error("cannot load dashboard", "name", name, "err", err)
 		http.Error(w, "cannot load the dashboard; see the log", http.StatusInternalServerError)
 	default:
 		w.Header().Set("Content-Type", "application/json")

@@ -70,7 +70,7 @@ func eventTypes() []string {
 func (q *apiRequest) eventID(name, id string) uint64 {
 	n, err := strconv.ParseUint(id, 10, 64)
 	if err != nil && id != "" {
-		q.invalid(name, "is not the ID of an event")
+		q.invalid(name, "is not a valid event ID")
 	}
 	return n
 }

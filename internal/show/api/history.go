@@ -59,7 +59,7 @@ func (q *apiRequest) period() (from, to time.Time) {
 		from = to.Add(-length)
 	}
 	if !from.Before(to) {
-		q.invalid("from", "must be before to")
+		q.invalid("from", "must be earlier than parameter \"to\"")
 	}
 	return from, to
 }

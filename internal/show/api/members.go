@@ -98,7 +98,7 @@ func memberOf(view *fleet.View, m *cluster.Member) member {
 	a.RaftIndex, a.RaftApplied = nullable(g, "raft_index", st.RaftIndex, why), nullable(g, "raft_applied_index", st.Applied, why)
 	a.Revision = nullable(g, "revision", st.Revision, why)
 	a.DataDiffers = nullable(g, "data_differs", view.Mark.Differs(m.ID), "only known if this voting member and another one return their revisions")
-	a.Quota = finite(g, "quota_bytes", s.quota, "neither the member nor the configuration has a quota")
+	a.Quota = finite(g, "quota_bytes", s.quota, "the member does not report a quota, and none is configured")
 	a.CertExpires = nullable(g, "cert_expires_at", certificateOf(view, a.ClientURLs), "the member presented no certificate")
 	return a
 }

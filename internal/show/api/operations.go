@@ -71,7 +71,7 @@ func (a *api) clusterToChange(r *http.Request, name string, membership bool) (co
 		return c, a.newRequest(r).mapError(fleet.ErrUnknownCluster)
 	}
 	may := rightsOf(r)
-	return c, may.require(!membership || may.hasRole(name, c.Labels, config.Admin), "changing the members of a cluster requires the role admin (api.auth.bindings)")
+	return c, may.require(!membership || may.hasRole(name, c.Labels, config.Admin), "changing cluster membership requires the admin role (api.auth.bindings)")
 }
 
 // configOf returns the configuration of a cluster; ok is false if there is none.

@@ -38,7 +38,7 @@ func checkSeconds(next http.Handler) http.Handler {
 		query := r.URL.Query()
 		seconds, err := strconv.ParseInt(query.Get("seconds"), 10, 32)
 		if query.Has("seconds") && (err != nil || seconds <= 0) {
-			http.Error(w, "The parameter seconds must be a positive whole number.", http.StatusBadRequest)
+			http.Error(w, "The seconds parameter must be a positive whole number.", http.StatusBadRequest)
 			return
 		}
 

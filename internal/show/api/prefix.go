@@ -36,6 +36,6 @@ func (a *api) moved(w http.ResponseWriter, r *http.Request) error {
 		return nil
 	}
 
-	return refuse(http.StatusNotFound, "", "all paths begin with %s/, the path of api.external_url: use %s; a proxy must not remove this prefix",
+	return refuse(http.StatusNotFound, "", "all paths begin with %s/ (set by api.external_url): use %s, and make sure that no proxy strips the prefix",
 		a.Prefix, a.Prefix+r.URL.EscapedPath())
 }

@@ -32,7 +32,7 @@ func (a *api) probe(w http.ResponseWriter, r *http.Request) {
 	name, err := parameter(q, "target")
 	if len(q["cluster"]) > 0 {
 		if len(q["target"]) > 0 {
-			http.Error(w, "parameters target and cluster mean the same: use only one of them", http.StatusBadRequest)
+			http.Error(w, "the target and cluster parameters are synonyms: use only one of them", http.StatusBadRequest)
 			return
 		}
 		name, err = parameter(q, "cluster")

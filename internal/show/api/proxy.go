@@ -47,15 +47,15 @@ func (a *api) proxy(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Retry-After", "1")
 		http.Error(w, err.Error(), http.StatusServiceUnavailable)
 	case err != nil:
-		a.Logger.Debug("member's metrics", "cluster", name, "member_id", id, "err", err)
-		http.Error(w, "cannot read the metrics of the member", proxyStatus(err))
+		a.Logger.Debug("cannot proxy member metrics", "cluster", name, "member_id", id, "err", err)
+		http.Error(w, "cannot read the member's metrics", proxyStatus(err))
 	default:
 		w.Header().Set("Content-Type", "text/plain; version=0.0.4; charset=utf-8")
 		body.Send(w)
 	}
 }
 
-var errBusy = errors.New("too many concurrent requests for metrics of members")
+var errBusy = errors.New("too many concurrent requests for member metrics")
 
 // memberMetrics reads the metrics of a member, up to a maximum size, as soon as a slot is
 // free. A slow client does not occupy the slot.

@@ -71,7 +71,7 @@ func TestRemedies(t *testing.T) {
 		{"lab-viewer", http.MethodGet, "/clusters/lab", 200, "<code>etcd-monitor ctl unlock</code>"},
 		{"lab-viewer", http.MethodGet, "/clusters/lab", 200, "Not checked: whether the members have the same data"},
 		{"lab-operator", http.MethodGet, "/clusters/lab", 200, `data-approve="fragmentation?cluster=lab"`},
-		{"lab-viewer", http.MethodPost, path + "/fragmentation", 403, "requires the role operator"},
+		{"lab-viewer", http.MethodPost, path + "/fragmentation", 403, "requires the operator role"},
 		{"lab-operator", http.MethodPost, path + "/nospace", 409, "nothing proposed"},
 		{"lab-operator", http.MethodPost, "/api/v1/remedies/fragmentation?cluster=lab", 202, "running"},
 	} {

@@ -286,7 +286,7 @@ func strictJSON(body []byte, into any) error {
 	d = json.NewDecoder(bytes.NewReader(body))
 	d.DisallowUnknownFields()
 	if err := d.Decode(into); err != nil {
-		return fmt.Errorf("the body: %w", err)
+		return fmt.Errorf("invalid request body: %w", err)
 	}
 	if _, err := d.Token(); !errors.Is(err, io.EOF) {
 		return errors.New("unexpected data after the JSON object")

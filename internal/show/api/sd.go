@@ -45,7 +45,7 @@ func (a *api) discovery(w http.ResponseWriter, r *http.Request) {
 
 	w.Header().Set("Content-Type", "application/json")
 	if err := json.NewEncoder(w).Encode(groups); err != nil {
-		a.Logger.Debug("service discovery", "err", err)
+		a.Logger.Debug("cannot write service discovery response", "err", err)
 	}
 }
 

@@ -124,7 +124,7 @@ func warningSection(warnings []logs.Warning) display.Section {
 	s := display.Section{Title: "Other warnings and errors"}
 	for _, w := range warnings {
 		quoted := display.Count(w.Count, "line") + " like: " + strings.TrimSuffix(w.Text, ".") + ". "
-		s.Items = append(s.Items, display.Item{Text: quoted + cmp.Or(w.Meaning, "There is no rule for this.") + tag(w.ID)})
+		s.Items = append(s.Items, display.Item{Text: quoted + cmp.Or(w.Meaning, "etcd-monitor does not recognise this message.") + tag(w.ID)})
 	}
 	return s
 }

@@ -153,7 +153,7 @@ func (m *member) rke2(hardened bool) (start string) {
 
 const killAll = "rm " + rke2Data + "/agent/pod-manifests/etcd.yaml"
 
-const dataOfRoot = dataDir + " was not checked: the user etcd can choose this path but may not use it."
+const dataOfRoot = dataDir + " was not checked: the user etcd controls this path but does not have permission to access it."
 
 var installers = []installer{
 	{name: "kubeadm", platform: platform.Kubeadm, stage: (*member).kubeadm},

@@ -166,7 +166,7 @@ func TestAnAuthorBorrowsNothingFromRoot(t *testing.T) {
 					m.set(s.name, s.value)
 				}
 				m.write()
-				m.expectNothingOf(private, "the user "+author+" can choose this path")
+				m.expectNothingOf(private, "the user "+author+" controls this path")
 			}
 		})
 	}
@@ -196,7 +196,7 @@ func TestALinkBorrowsNothingFromRoot(t *testing.T) {
 
 	for file, target := range map[string]string{dataDir + "/member": "member", pki + "server.key": "pki/server.key", "/etc/etcd.yml": "secret.yml"} {
 		m.Run("mv " + file + " /run/aside; ln -s /run/private/" + target + " " + file + "; chown -h etcd " + file)
-		m.expectNothingOf("/run/private", "the user etcd can choose this path")
+		m.expectNothingOf("/run/private", "the user etcd controls this path")
 		m.Run("rm " + file + "; mv /run/aside " + file)
 	}
 }

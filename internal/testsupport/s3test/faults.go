@@ -20,7 +20,7 @@ type fault struct {
 
 const (
 	brokeReason   = `connection broke|connection reset|broken pipe|closed (idle|network) connection`
-	stalledReason = `neither sent nor accepted anything`
+	stalledReason = `not sent or accepted any data`
 )
 
 var faults = []fault{

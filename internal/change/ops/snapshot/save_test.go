@@ -212,8 +212,8 @@ func packed(t *testing.T, good string) {
 		"damaged.db.gz":  {text: compress(damaged), err: "the hash at its end does not match"},
 		"half.db.gz":     {text: compress(whole)[:2000], err: "damaged or incomplete"},
 		"half-copied.db": {text: whole[:len(whole)/2/4096*4096], err: "it was truncated"},
-		"log.gz":         {text: compress([]byte("no backup")), err: "it contains no etcd database"},
-		"a.db.age":       {text: []byte("age-encryption.org/v1\n"), err: "it is encrypted with age: first run age -d"},
+		"log.gz":         {text: compress([]byte("no backup")), err: "the file contains no etcd database"},
+		"a.db.age":       {text: []byte("age-encryption.org/v1\n"), err: "the file is encrypted with age: first run age -d"},
 	} {
 		file := filepath.Join(t.TempDir(), name)
 		etcdtest.OK(t, os.WriteFile(file, c.text, 0o600))

@@ -37,10 +37,10 @@ func CheckTarget(address string) error {
 
 	directory, _ := path.Split(key)
 	if strings.ContainsAny(directory, "*?") {
-		return fmt.Errorf("%s contains a pattern: name the directory for the backup", config.Quote(address))
+		return fmt.Errorf("%s contains a pattern: specify the exact directory to save the backup in", config.Quote(address))
 	}
 	if slices.ContainsFunc(strings.Split(directory, "/"), func(name string) bool { return name == "." || name == ".." }) {
-		return fmt.Errorf("%s contains . or .. as a directory, which some stores resolve and others keep: leave it out", config.Quote(address))
+		return fmt.Errorf("%s contains a \".\" or \"..\" path segment, which object stores handle inconsistently: remove the segment", config.Quote(address))
 	}
 	return nil
 }

@@ -49,7 +49,7 @@ func transport(caFile string) (*http.Transport, error) {
 	}
 	pool, err := textfile.ReadPool(caFile)
 	if err != nil {
-		return nil, fmt.Errorf("CA certificates of the object store: %w", err)
+		return nil, fmt.Errorf("load the object store's CA certificates: %w", err)
 	}
 	t.TLSClientConfig.RootCAs = pool
 	return t, nil

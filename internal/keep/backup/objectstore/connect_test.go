@@ -41,9 +41,9 @@ func TestReasons(t *testing.T) {
 	defer anHourAgo.Close()
 	for _, c := range []struct{ address, endpoint, id, secret, want string }{
 		{"s3://etcd", server.URL, s3test.AccessKey, "other", "secret access key is wrong"},
-		{"s3://etcd", server.URL, "other", "other", "does not know the access key"},
+		{"s3://etcd", server.URL, "other", "other", "does not recognise the access key"},
 		{"s3://nowhere", server.URL, s3test.AccessKey, s3test.SecretKey, "bucket does not exist"},
-		{"s3://etcd", anHourAgo.URL, s3test.AccessKey, s3test.SecretKey, "clock of this machine differs"},
+		{"s3://etcd", anHourAgo.URL, s3test.AccessKey, s3test.SecretKey, "clock skew between this machine"},
 	} {
 		t.Setenv("AWS_ACCESS_KEY_ID", c.id)
 		t.Setenv("AWS_SECRET_ACCESS_KEY", c.secret)

@@ -62,7 +62,7 @@ func (b *Backend) Stat(ctx context.Context, name string) (backup.File, error) {
 		}
 		o.size = info.Size
 		if o.size < 0 {
-			return backup.File{}, b.explain("read", name, errors.New("the store does not say how large the object is"))
+			return backup.File{}, b.explain("read", name, errors.New("the object store did not report the object's size"))
 		}
 	}
 	return backup.File{Name: name, Size: o.size, Time: o.modified}, nil
@@ -127,7 +127,7 @@ func (c *content) receive(position, limit int64) (int, error) {
 
 func (c *content) ReadAt(p []byte, at int64) (int, error) {
 	if at < 0 {
-		return 0, fmt.Errorf("read %s at position %d", c.backend.Path(c.name), at)
+		return 0, fmt.Errorf("read %s: negative offset %d", c.backend.Path(c.name), at)
 	}
 
 	n := 0

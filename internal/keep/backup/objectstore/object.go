@@ -17,7 +17,7 @@ import (
 // unknown is a size or position that the store has not told.
 const unknown = -1
 
-var errChanged = errors.New("the object was replaced while it was read: try again")
+var errChanged = errors.New("the object was replaced while it was being read: try again")
 
 // object asks for ranges of one version of an object. It relies on what an answer says about
 // itself, because a store may send another range than was asked for, or everything.
@@ -113,7 +113,7 @@ func (o *object) accept(info minio.ObjectInfo, position int64) error {
 		n, _ := fmt.Sscanf(text, "bytes %d-%d/%d", &o.from, &last, &size)
 		o.end = last + 1
 		if n < 2 || o.from < 0 || o.from > position || o.end <= position || size != unknown && size < o.end {
-			return fmt.Errorf("the store was asked for the bytes from %d, and has answered with the range %q", position, text)
+			return fmt.Errorf("requested data from offset %d, but the object store returned the range %q", position, text)
 		}
 	}
 

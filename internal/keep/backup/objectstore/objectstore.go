@@ -114,7 +114,7 @@ func (b *Backend) list(ctx context.Context, literal string, tags map[string]stri
 			files = append(files, backup.File{Name: name, Size: o.Size, Time: o.LastModified.UTC(), Named: named})
 		}
 		if len(files) > maxObjects {
-			return nil, fmt.Errorf("%s has more than %d objects: name the directory of the backups, or give a pattern", b.Path(""), maxObjects)
+			return nil, fmt.Errorf("%s has more than %d objects: specify the backup directory itself, or a file name pattern", b.Path(""), maxObjects)
 		}
 	}
 	return files, ctx.Err()

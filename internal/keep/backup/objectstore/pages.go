@@ -25,11 +25,11 @@ func pages() observer {
 		token := query.Get("continuation-token")
 		switch {
 		case !strings.HasPrefix(rootElement(body), "List"):
-			return errors.New("the answer is not a list of objects: is the endpoint that of an S3-compatible store?")
+			return errors.New("the response is not a list of objects: check that the endpoint is an S3-compatible store")
 		case seen[token]:
-			return errors.New("the list does not end, because the store repeats a continuation token")
+			return errors.New("cannot finish listing objects, because the object store repeats a continuation token")
 		case len(seen) == maxPages:
-			return fmt.Errorf("the list does not end after %d pages: name the directory of the backups", maxPages)
+			return fmt.Errorf("the object listing is longer than %d pages: specify the backup directory itself", maxPages)
 		}
 		seen[token] = true
 		return nil

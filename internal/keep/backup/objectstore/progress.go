@@ -32,7 +32,7 @@ func (e brokenError) Error() string { return e.reason }
 func (e brokenError) Timeout() bool { return e.stalled }
 func (brokenError) Temporary() bool { return true }
 
-var errCutOff = brokenError{reason: "the connection broke before the store had answered completely"}
+var errCutOff = brokenError{reason: "the connection broke before the object store's response was complete"}
 
 // broken gives the end of a connection a name, and returns other errors as they are.
 func broken(err error) error {
@@ -87,7 +87,7 @@ func (t stallTransport) exchange(request *http.Request) (*http.Response, error) 
 		return nil, err
 	}
 	if len(body) > maxResponse {
-		return nil, brokenError{reason: fmt.Sprintf("the answer of the store does not end after %d MiB", maxResponse>>20)}
+		return nil, brokenError{reason: fmt.Sprintf("the object store's response is larger than %d MiB", maxResponse>>20)}
 	}
 
 	if see, ok := request.Context().Value(observerKey{}).(observer); ok {
@@ -108,7 +108,7 @@ func (t stallTransport) send(request *http.Request) (*http.Response, error) {
 	ctx, cancel := context.WithCancelCause(request.Context())
 	d := &deadline{ctx: ctx, cancel: cancel, limit: limit}
 	d.timer = time.AfterFunc(limit, func() {
-		cancel(brokenError{reason: fmt.Sprintf("the store has neither sent nor accepted anything for %s", limit), stalled: true})
+		cancel(brokenError{reason: fmt.Sprintf("the object store has not sent or accepted any data for %s", limit), stalled: true})
 	})
 
 	request = request.WithContext(ctx)

@@ -17,14 +17,15 @@ import (
 
 // explanations say what an error code of S3 means for the user.
 var explanations = map[string]string{
-	"NoSuchBucket":                 "the bucket does not exist",
-	"InvalidAccessKeyId":           "the store does not know the access key ID",
-	"SignatureDoesNotMatch":        "the secret access key is wrong",
-	"ExpiredToken":                 "the session has expired: renew the access keys",
-	"ExpiredTokenException":        "the session has expired: renew the access keys",
-	"InvalidToken":                 "the session token is not valid: renew the access keys, or remove AWS_SESSION_TOKEN if they need none",
-	"InvalidTokenId":               "the session token is not valid: renew the access keys, or remove AWS_SESSION_TOKEN if they need none",
-	"RequestTimeTooSkewed":         "the clock of this machine differs from that of the store by more than the store allows, usually 15 minutes: correct it",
+	"NoSuchBucket":          "the bucket does not exist",
+	"InvalidAccessKeyId":    "the object store does not recognise the access key ID",
+	"SignatureDoesNotMatch": "the secret access key is wrong",
+	"ExpiredToken":          "the session has expired: renew the access keys",
+	"ExpiredTokenException": "the session has expired: renew the access keys",
+	"InvalidToken":          "the session token is not valid: renew the access keys, or unset AWS_SESSION_TOKEN if they do not need a token",
+	"InvalidTokenId":        "the session token is not valid: renew the access keys, or unset AWS_SESSION_TOKEN if they do not need a token",
+	"RequestTimeTooSkewed": "the clock skew between this machine and the object store exceeds the limit, " +
+		"usually 15 minutes: correct this machine's clock",
 	"AuthorizationHeaderMalformed": "the region is wrong: correct backup.s3.region or AWS_REGION",
 	"InvalidRegion":                "the region is wrong: correct backup.s3.region or AWS_REGION",
 	"PermanentRedirect":            "the bucket is at another endpoint: correct the region or the endpoint",
@@ -53,18 +54,18 @@ func (b *Backend) explain(action, name string, err error) error {
 			err = request.Err
 		}
 		if _, syntax := errors.AsType[*xml.SyntaxError](err); syntax || errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
-			err = brokenError{reason: "the answer of the store is incomplete, or is not XML"}
+			err = brokenError{reason: "the object store's response is incomplete or is not XML"}
 		}
 		return fmt.Errorf("%s: %w", at, err)
 	case r.Code == "NoSuchKey":
 		return fmt.Errorf("%s: %w", at, fs.ErrNotExist)
 	case r.Code == "InvalidObjectState":
-		return fmt.Errorf("%s: %w: have the store restore it, with aws s3api restore-object for example, and try again when that has finished",
+		return fmt.Errorf("%s: %w: restore the object (for example with aws s3api restore-object) and try again when the restore has finished",
 			at, backup.ErrArchived)
 	case action != "read" && action != "list" && locked.MatchString(r.Code+" "+r.Message):
-		return fmt.Errorf("%s: the bucket locks the object, so it stays and nothing was freed (%s: %s): %w", at, r.Code, r.Message, fs.ErrPermission)
+		return fmt.Errorf("%s: the object is locked, so it was kept and no space was freed (%s: %s): %w", at, r.Code, r.Message, fs.ErrPermission)
 	case r.StatusCode > 0 && r.StatusCode < http.StatusMultipleChoices && !isCode.MatchString(r.Code): // the client has put the status there
-		return fmt.Errorf("%s: %w", at, brokenError{reason: "the answer of the store is incomplete, or is not that of S3 (" + r.Code + ")"})
+		return fmt.Errorf("%s: %w", at, brokenError{reason: "the object store's response is incomplete or is not valid for S3 (" + r.Code + ")"})
 	case r.Code == "AccessDenied":
 		return fmt.Errorf("%s: the access keys do not allow this: %w", at, fs.ErrPermission)
 	case explanations[r.Code] != "":

@@ -178,7 +178,7 @@ func TestWrongRange(t *testing.T) {
 			r.Header.Set("Range", always)
 			store.ServeHTTP(w, r)
 		})
-		if _, err := readAll(t.Context(), p, "a.db"); err == nil || !strings.Contains(err.Error(), "has answered with the range") {
+		if _, err := readAll(t.Context(), p, "a.db"); err == nil || !strings.Contains(err.Error(), "returned the range") {
 			t.Errorf("%s: %v", always, err)
 		}
 	}
@@ -230,8 +230,8 @@ func TestListsThatDoNotEnd(t *testing.T) {
 	}{
 		{"repeats a continuation token", func(int64) string { return page("a", "") }},
 		{"repeats a continuation token", func(n int64) string { return page(strconv.FormatInt(n%3, 10), "<Contents><Key>.a</Key></Contents>") }},
-		{"does not end after 10000 pages", func(n int64) string { return page(strconv.FormatInt(n, 10), "") }},
-		{"does not end after 16 MiB", func(int64) string { return "<ListBucketResult>" + strings.Repeat(" ", maxResponse) }},
+		{"is longer than 10000 pages", func(n int64) string { return page(strconv.FormatInt(n, 10), "") }},
+		{"is larger than 16 MiB", func(int64) string { return "<ListBucketResult>" + strings.Repeat(" ", maxResponse) }},
 		{"not a list of objects", func(int64) string { return "<html><body>Log in</body></html>" }},
 	} {
 		var requests atomic.Int64
@@ -276,7 +276,7 @@ func TestKeysAreLiteral(t *testing.T) {
 func TestCheckTarget(t *testing.T) {
 	for key, want := range map[string]string{
 		"[east]/a b+%.db": "<nil>", "a..b/c*.db": "<nil>", "east-*/a.db": "pattern", "eas?/a.db": "pattern",
-		"east/../a.db": "leave it out", "./a.db": "leave it out", "east//a.db": "empty directory", "/a.db": "empty directory",
+		"east/../a.db": "remove the segment", "./a.db": "remove the segment", "east//a.db": "empty directory", "/a.db": "empty directory",
 	} {
 		if err := CheckTarget("s3://etcd/" + key); !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("%s: %v, want %s", key, err, want)
@@ -298,8 +298,8 @@ func TestArchivedAndLocked(t *testing.T) {
 	}
 
 	for answer, want := range map[string]string{
-		"AccessDenied:protected by object lock": "nothing was freed", "InvalidRequest:it is WORM protected": "nothing was freed",
-		"RetentionPolicyNotMet:": "nothing was freed", "AccessDenied:no": "do not allow this",
+		"AccessDenied:protected by object lock": "no space was freed", "InvalidRequest:it is WORM protected": "no space was freed",
+		"RetentionPolicyNotMet:": "no space was freed", "AccessDenied:no": "do not allow this",
 	} {
 		if err := p.Remove(t.Context(), answer); !errors.Is(err, fs.ErrPermission) || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", answer, err)

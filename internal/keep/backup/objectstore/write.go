@@ -40,7 +40,7 @@ func (b *Backend) Put(ctx context.Context, name string, r io.Reader, size int64)
 	case (vanished || minio.ToErrorResponse(err).Code == minio.NoSuchUpload) && b.has(ctx, name, r, size):
 		return nil // the store has completed the upload, and only its answer was lost
 	case unfinished:
-		return fmt.Errorf("%w; the parts that were uploaded could not be removed, and take up space until a lifecycle rule for incomplete uploads removes them",
+		return fmt.Errorf("%w; the uploaded parts could not be removed and will take up space until a lifecycle rule for incomplete uploads deletes them",
 			b.explain("write", name, err))
 	}
 	return b.explain("write", name, err)

@@ -45,7 +45,7 @@ const (
 	oneScrape, twoScrapes = 130 * time.Second, 5 * time.Minute
 )
 
-var errResultType = errors.New("the response has another type of result than the query")
+var errResultType = errors.New("the query returned an unexpected result type")
 
 // Reader queries the metrics for a store.Past. It is safe for concurrent use.
 type Reader struct {
@@ -160,7 +160,7 @@ func (r *Reader) Past(ctx context.Context, s store.Span) (store.Past, error) {
 	case errors.Is(ctx.Err(), context.Canceled): // the caller has left
 	case err == nil:
 		if wasFailing := r.failing.Swap(false); wasFailing {
-			r.log.Info("history is read from Prometheus again")
+			r.log.Info("history queries to Prometheus are succeeding again")
 		}
 	default:
 		if wasFailing := r.failing.Swap(true); !wasFailing {
@@ -221,7 +221,7 @@ func (r *Reader) read(ctx context.Context, s store.Span, step time.Duration) (st
 	past.Rows, past.Partial = ordered(rows), server.missing != ""
 	if past.Partial {
 		r.partial.Do(func() {
-			r.log.Warn("only part of the history was returned by Prometheus", "cluster", s.Cluster, "reason", server.missing)
+			r.log.Warn("received incomplete history from Prometheus", "cluster", s.Cluster, "reason", server.missing)
 		})
 	}
 	return past, nil

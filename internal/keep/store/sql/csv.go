@@ -101,7 +101,7 @@ func readTable(r *bufio.Reader, head []byte) (next func() (*line, int, error), e
 		return func() (*line, int, error) { return nil, 0, io.EOF }, nil
 	}
 	if err != nil {
-		return nil, fmt.Errorf("line 1: neither JSON nor CSV: %w", err)
+		return nil, fmt.Errorf("line 1: the file is neither JSON nor CSV: %w", err)
 	}
 
 	names := slices.Clone(first)
@@ -113,7 +113,7 @@ func readTable(r *bufio.Reader, head []byte) (next func() (*line, int, error), e
 			if row, err := in.Read(); err == nil && checkFormat(formatOf(names, row)) != nil {
 				return nil, checkFormat(formatOf(names, row))
 			}
-			return nil, fmt.Errorf("line 1: neither JSON nor the header of an export as CSV: the column %q is unknown or repeated; the columns are %s",
+			return nil, fmt.Errorf("line 1: expected JSON or a CSV export header, but the column %q is unknown or repeated; the valid columns are %s",
 				name, strings.Join(header, ","))
 		}
 	}

@@ -109,7 +109,7 @@ func migrate(ctx context.Context, db *sql.DB, e engine, levels []rollupLevel) er
 		for ; version < len(steps); version++ {
 			for _, statement := range steps[version] {
 				if _, err := tx.ExecContext(ctx, statement); err != nil {
-					return fmt.Errorf("schema %d: %w", version+1, err)
+					return fmt.Errorf("migrate to schema %d: %w", version+1, err)
 				}
 			}
 			if _, err := tx.ExecContext(ctx, `INSERT INTO etcd_schema (version) VALUES ($1)`, version+1); err != nil {

@@ -92,29 +92,29 @@ func TestInvalidImport(t *testing.T) {
 	h := open(t, settings(filepath.Join(t.TempDir(), "history.db"), nil))
 	const good = `{"time":"2026-01-01T00:00:00Z","kind":"event","id":"1","body":{}}` + "\n"
 	for text, want := range map[string]string{
-		"{}\n":                                  "line 1: no time",
-		good + "\n{}\n":                         "line 3: no time",
+		"{}\n":                                  "line 1: the time field is missing",
+		good + "\n{}\n":                         "line 3: the time field is missing",
 		`{"time":"2026-01-01T00:00:00Z"` + "\n": "line 1: unexpected",
 		good + `{"time":"2026-01-01T00:00:00Z","kind":"event","idd":"1"}`:                            `line 2: json: unknown field "idd"`,
 		`{"time":"1969-01-01T00:00:00Z","kind":"point","cluster":"a"}`:                               "before 1970",
-		`{"time":"2026-01-01T00:00:00Z","kind":"x"}`:                                                 `line 1: "x" is not a kind`,
+		`{"time":"2026-01-01T00:00:00Z","kind":"x"}`:                                                 `line 1: unknown kind "x"`,
 		`{"time":"2026-01-01T00:00:00Z","kind":"event","body":{}}`:                                   "has no id",
 		`{"time":"2026-01-01T00:00:00Z","kind":"event","id":"1"}`:                                    "the body of the event is missing",
-		`{"time":"2026-01-01T00:00:00Z","kind":"point"}`:                                             "no cluster",
+		`{"time":"2026-01-01T00:00:00Z","kind":"point"}`:                                             "the cluster field is missing",
 		`{"time":"2026-01-01T00:00:00Z","kind":"point","cluster":"a","member":"12z"}`:                "not a member ID",
-		`{"time":"2026-01-01T00:00:00Z","kind":"point","cluster":"a","values":{"sise":1}}`:           `"sise" is not a value`,
+		`{"time":"2026-01-01T00:00:00Z","kind":"point","cluster":"a","values":{"sise":1}}`:           `unknown value name "sise"`,
 		`{"time":"2026-01-01T00:00:00Z","kind":"point","cluster":"a","values":{"size":-1}}`:          "line 1: size must be at least 0",
-		`{"time":"2026-01-01T00:00:00Z","kind":"sum","cluster":"a","step_seconds":60,"sums":"/w=="}`: "not a valid sum",
-		`{"time":"2026-01-01T00:00:01Z","kind":"sum","cluster":"a","step_seconds":60}`:               "a sum needs a positive step_seconds (60)",
-		good + good[:len(good)-1] + good:                                                             "line 2: there is something after",
-		"time|kind\n":                                                                                "line 1: neither JSON nor the header",
+		`{"time":"2026-01-01T00:00:00Z","kind":"sum","cluster":"a","step_seconds":60,"sums":"/w=="}`: "invalid encoding of downsampled",
+		`{"time":"2026-01-01T00:00:01Z","kind":"sum","cluster":"a","step_seconds":60}`:               "in a row of kind sum, step_seconds (60)",
+		good + good[:len(good)-1] + good:                                                             "line 2: unexpected data after",
+		"time|kind\n":                                                                                "line 1: expected JSON or a CSV export header",
 		"time,kind,time\n":                                                                           `the column "time" is unknown or repeated`,
 		"kind,time,id,body\nevent,2026-01-01T00:00:00Z,1,\"a\nb\"\n":                                 "line 2: the body of the event",
 		"kind,time,id,body\nevent,2026-01-01T00:00:00Z,1,\"1\n\"\nevent,yesterday,,\n":               "line 4: time: parsing",
 		"kind,time,id,body\nevent,2026-01-01T00:00:00Z\n":                                            "line 2: wrong number of fields",
 		"kind,time,cluster,size\npoint,2026-01-01T00:00:00Z,a,Inf\n":                                 "line 2: size must be at least 0",
 		`{"time":"2026-01-01T00:00:00Z","kind":"event","id":"1","body":null}`:                        "the body of the event is missing",
-		`{"time":"2026-01-01T00:00:00Z","kind":"sum","cluster":"a","step_seconds":60,"sums":null}`:   "a sum needs the field sums",
+		`{"time":"2026-01-01T00:00:00Z","kind":"sum","cluster":"a","step_seconds":60,"sums":null}`:   "requires the sums field",
 	} {
 		if _, err := h.Import(t.Context(), strings.NewReader(text)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %s", text, err, want)
@@ -165,7 +165,7 @@ func TestTablesOfSpreadsheets(t *testing.T) {
 		}
 	}
 	for text, want := range map[string]string{
-		"{}\r{}\r": "old Macs", "```\n{}\n```\n": "code fence", "[{}]": "JSON array", "Title\nkind,time\npoint,x\n": "line 3: time: ",
+		"{}\r{}\r": "classic Mac OS", "```\n{}\n```\n": "code fence", "[{}]": "JSON array", "Title\nkind,time\npoint,x\n": "line 3: time: ",
 	} {
 		next, err := newRowReader(bufio.NewReader(strings.NewReader(text)))
 		if err == nil {

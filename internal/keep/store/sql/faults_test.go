@@ -477,7 +477,7 @@ func TestFileIsDeleted(t *testing.T) {
 		ok(t, os.Remove(f))
 	}
 	err = new(maintenance).run(t.Context(), h)
-	if err == nil || !strings.Contains(err.Error(), "the file was deleted") {
+	if err == nil || !strings.Contains(err.Error(), "the database file was deleted") {
 		t.Fatalf("after the file was deleted: %v", err)
 	}
 	h.resetAfterFailure(err)

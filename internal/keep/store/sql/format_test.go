@@ -74,7 +74,7 @@ func TestNewerFormat(t *testing.T) {
 		"kind,time,mood,format\nevent,2026-01-01T00:00:00Z,good,9\n",
 		"kind,time,id,body,format\nevent,2026-01-01T00:00:00Z,2,{},9\n",
 	} {
-		if _, err := h.Import(t.Context(), strings.NewReader(text)); err == nil || !strings.Contains(err.Error(), "format 9 of a newer version") {
+		if _, err := h.Import(t.Context(), strings.NewReader(text)); err == nil || !strings.Contains(err.Error(), "format 9 by a newer version") {
 			t.Errorf("%s: %v", text, err)
 		}
 	}

@@ -213,7 +213,7 @@ func (h *History) Commit(ctx context.Context, records ...store.Record) error {
 	defer h.mu.Unlock()
 	for _, r := range records { // it may have been another one of that kind
 		if h.stats.Dropped[string(r.Kind)] > dropped[string(r.Kind)] {
-			return fmt.Errorf("the database has rejected a record, or there was no room for it: %s", r.Kind)
+			return fmt.Errorf("a record of kind %s was dropped: the database rejected it or the write queue was full", r.Kind)
 		}
 	}
 	return nil
@@ -322,7 +322,7 @@ func (h *History) flushOnShutdown(ctx context.Context) {
 	if err := h.write(ctx); err != nil {
 		h.mu.Lock()
 		defer h.mu.Unlock()
-		h.log.Warn("the rest of the history was not written", "rows", len(h.points.items)+len(h.records.items), "err", err)
+		h.log.Warn("could not write remaining history before shutdown", "rows", len(h.points.items)+len(h.records.items), "err", err)
 	}
 }
 
@@ -338,9 +338,9 @@ func (h *History) report(err error) {
 	}
 	switch {
 	case err != nil && (was.Up || was.Errors == 0):
-		h.log.Warn("history cannot be written, it is kept in memory", "err", err)
+		h.log.Warn("history cannot be written, buffering it in memory", "err", err)
 	case err == nil && !was.Up && was.Errors > 0:
-		h.log.Info("history is written again")
+		h.log.Info("history writes have resumed")
 	}
 	if h.unloggedDrops > 0 && time.Since(h.dropsLoggedAt) >= time.Minute {
 		h.log.Error("history was dropped because the queue is full", "rows", h.unloggedDrops)

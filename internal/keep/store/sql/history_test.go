@@ -359,7 +359,7 @@ func TestOneStepFails(t *testing.T) {
 	}
 	_, err := h.db.ExecContext(t.Context(), `UPDATE etcd_sums_60 SET sums = x'ff' WHERE at < $1`, now.Add((3-100*24)*time.Hour).Unix())
 	ok(t, err)
-	if err := new(maintenance).run(t.Context(), h); err == nil || !strings.Contains(err.Error(), "not a valid sum") {
+	if err := new(maintenance).run(t.Context(), h); err == nil || !strings.Contains(err.Error(), "invalid encoding of downsampled") {
 		t.Errorf("the failure is not reported: %v", err)
 	}
 	if n := number(t, h.db, `SELECT count(*) FROM etcd_unsummed WHERE step = 3600`); n != 3 {

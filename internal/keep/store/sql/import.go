@@ -90,11 +90,11 @@ func newRowReader(r *bufio.Reader) (next func() (*line, int, error), err error) 
 	head, _ := r.Peek(r.Size()) // the next Read returns the error
 	switch text := bytes.TrimSpace(head); {
 	case bytes.IndexByte(head, '\n') < 0 && bytes.IndexByte(text, '\r') >= 0:
-		return nil, errors.New("line 1: the lines end as on old Macs: save the file with the line ends of Unix or Windows")
+		return nil, errors.New("line 1: the file has CR (classic Mac OS) line endings: save it with Unix or Windows line endings")
 	case bytes.HasPrefix(text, []byte("```")):
-		return nil, errors.New("line 1: the code fence ``` was copied along with the text: remove it, and the one at the end")
+		return nil, errors.New("line 1: the file starts with a Markdown code fence (```): remove the opening and closing fences")
 	case bytes.HasPrefix(text, []byte("[")):
-		return nil, errors.New("line 1: this is a JSON array: write one object per line, as jq -c '.[]' does")
+		return nil, errors.New("line 1: the file is a JSON array: convert it to one object per line, for example with jq -c '.[]'")
 	case len(text) > 0 && text[0] != '{':
 		return readTable(r, head)
 	}
@@ -123,7 +123,7 @@ func newRowReader(r *bufio.Reader) (next func() (*line, int, error), err error) 
 				return nil, at, cmp.Or(checkFormat(versioned.Format), err)
 			}
 			if _, err := d.Token(); !errors.Is(err, io.EOF) {
-				return nil, at, errors.New("there is something after the JSON object")
+				return nil, at, errors.New("unexpected data after the JSON object")
 			}
 			return l, at, nil
 		}
@@ -135,7 +135,8 @@ func newRowReader(r *bufio.Reader) (next func() (*line, int, error), err error) 
 func checkFormat(version int) error {
 	if version > formatVersion {
 		return fmt.Errorf(
-			"the export has format %d of a newer version of etcd-monitor, and this one reads formats up to %d: import it with the newer version",
+			"the export was written in format %d by a newer version of etcd-monitor, "+
+				"but this version only reads formats up to %d: import it with the newer version",
 			version, formatVersion)
 	}
 	return nil
@@ -151,13 +152,13 @@ func (in *importer) add(l *line) error {
 
 	switch {
 	case l.Time.IsZero():
-		return errors.New("no time")
+		return errors.New("the time field is missing")
 	case l.Time.Unix() < 0:
-		return fmt.Errorf("%s is before 1970", l.Time.Format(time.RFC3339))
+		return fmt.Errorf("the time %s is before 1970", l.Time.Format(time.RFC3339))
 	case l.Kind == store.PointKind, l.Kind == sumKind:
 		return in.addValues(l)
 	case !slices.Contains(store.Kinds, l.Kind):
-		return fmt.Errorf("%q is not a kind of history: one of %s, %s, %s", l.Kind, store.PointKind, sumKind, joined(store.Kinds))
+		return fmt.Errorf("unknown kind %q: must be one of %s, %s, %s", l.Kind, store.PointKind, sumKind, joined(store.Kinds))
 	case l.ID == "":
 		return fmt.Errorf("the %s has no id", l.Kind)
 	case !json.Valid(l.Body) || string(l.Body) == "null":
@@ -180,7 +181,7 @@ func joined[T ~string](list []T) string {
 // addValues takes a point or a sum.
 func (in *importer) addValues(l *line) error {
 	if l.Cluster == "" {
-		return errors.New("no cluster")
+		return errors.New("the cluster field is missing")
 	}
 
 	m := pointRow{member: member{cluster: l.Cluster}, label: l.Name, at: l.Time.Unix()}
@@ -195,7 +196,7 @@ func (in *importer) addValues(l *line) error {
 	for name, v := range l.Values {
 		i := slices.Index(columns, name)
 		if i < 0 {
-			return fmt.Errorf("%q is not a value: one of %s", name, joined(columns))
+			return fmt.Errorf("unknown value name %q: must be one of %s", name, joined(columns))
 		}
 		if v == nil {
 			continue
@@ -212,10 +213,11 @@ func (in *importer) addValues(l *line) error {
 	}
 
 	if l.Step <= 0 || stepStart(m.at, l.Step) != m.at {
-		return fmt.Errorf("a sum needs a positive step_seconds (%d) and a time that is a multiple of it (%s)", l.Step, l.Time.Format(time.RFC3339))
+		return fmt.Errorf("in a row of kind sum, step_seconds (%d) must be positive and the time (%s) must be a multiple of it",
+			l.Step, l.Time.Format(time.RFC3339))
 	}
 	if len(l.Encoded) == 0 {
-		return errors.New("a sum needs the field sums: its values are only the means")
+		return errors.New("a row of kind sum requires the sums field, because the values field contains only averages")
 	}
 	var r store.Row
 	if err := r.Decode(l.Encoded, true); err != nil {

@@ -51,7 +51,7 @@ func openPostgres(c *config.PostgreSQL) (*sql.DB, error) {
 		if c.DSNFile != "" && !errors.Is(err, textfile.ErrBlocked) {
 			return nil, fmt.Errorf("%s: not a valid PostgreSQL connection string", c.DSNFile) // the original error could reveal a secret
 		}
-		return nil, fmt.Errorf("connection to PostgreSQL: %w", err)
+		return nil, fmt.Errorf("invalid PostgreSQL connection settings: %w", err)
 	}
 
 	parsed.ConnectTimeout = cmp.Or(parsed.ConnectTimeout, 10*time.Second)
@@ -96,7 +96,8 @@ func connection(c *config.PostgreSQL) string {
 }
 
 // errEdition is returned if TimescaleDB is required, but lacks what we use it for.
-var errEdition = errors.New("storage.type is timescaledb, but the server has only its Apache edition, which cannot compress: use storage.type postgresql")
+var errEdition = errors.New("storage.type is timescaledb, but the server has the Apache edition of TimescaleDB, " +
+	"which does not support compression: set storage.type to postgresql")
 
 // postgresOf returns the engine that matches the existing tables. If there are
 // none, it returns TimescaleDB if the extension is installed, otherwise
@@ -105,7 +106,7 @@ var errEdition = errors.New("storage.type is timescaledb, but the server has onl
 func postgresOf(ctx context.Context, db *sql.DB, timescale bool) (engine, error) {
 	if timescale {
 		if _, err := db.ExecContext(ctx, `CREATE EXTENSION IF NOT EXISTS timescaledb`); err != nil {
-			return nil, fmt.Errorf("storage.type is timescaledb: %w", err)
+			return nil, fmt.Errorf("storage.type is timescaledb, but the extension could not be created: %w", err)
 		}
 	}
 	var kind sql.NullString // p means partitioned

@@ -13,7 +13,7 @@ import (
 )
 
 // errNotYet is returned while there has been no connection to the database.
-var errNotYet = errors.New("the database has not answered yet")
+var errNotYet = errors.New("not connected to the history database yet")
 
 const (
 	// maxSeries bounds the members of a cluster in one result. The newest ones are

@@ -118,7 +118,7 @@ func (sqliteFile) expire(ctx context.Context, db *sql.DB, l *rollupLevel, before
 
 func (f sqliteFile) space(ctx context.Context, db *sql.DB) (used, free int64, err error) {
 	if _, err := os.Stat(f.path); errors.Is(err, os.ErrNotExist) { // open connections would write to the deleted file
-		return 0, -1, fmt.Errorf("the file was deleted: %w", err)
+		return 0, -1, fmt.Errorf("the database file was deleted: %w", err)
 	}
 	err = db.QueryRowContext(ctx, `SELECT page_count * page_size FROM pragma_page_count(), pragma_page_size()`).Scan(&used)
 	if err != nil {

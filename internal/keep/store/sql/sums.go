@@ -38,7 +38,7 @@ func (u *maintenance) run(ctx context.Context, h *History) error {
 	var errs []error
 
 	if err := u.sumUp(ctx, h, now); err != nil {
-		errs = append(errs, fmt.Errorf("sum up: %w", err))
+		errs = append(errs, fmt.Errorf("downsample history: %w", err))
 	}
 
 	if now.Sub(u.sized) >= sizeInterval {
@@ -76,7 +76,7 @@ func (h *History) expire(ctx context.Context, now time.Time) error {
 		store.BackupKind: h.c.Backups, store.MarkKind: markRetention,
 	} {
 		if _, err := h.db.ExecContext(ctx, `DELETE FROM etcd_records WHERE kind = $1 AND at < $2`, string(kind), now.Add(-keep).UnixMilli()); err != nil {
-			errs = append(errs, fmt.Errorf("%ss: %w", kind, err))
+			errs = append(errs, fmt.Errorf("%s records: %w", kind, err))
 		}
 	}
 	clear(h.ids) // labels may have changed
@@ -250,7 +250,7 @@ func rowsOf(ctx context.Context, q querier, l *rollupLevel, ids []int64, from, t
 		r := store.Row{At: time.Unix(at, 0).UTC()}
 		if l.step > 0 {
 			if err := r.Decode(sums, percentiles); err != nil {
-				return fmt.Errorf("%s of series %d at %d: %w", l.table, id, at, err)
+				return fmt.Errorf("decode the row in %s for series %d at time %d: %w", l.table, id, at, err)
 			}
 		}
 		for i, v := range values {

@@ -52,7 +52,7 @@ func drain[T any](ctx context.Context, h *History, q *queue[T], write func(conte
 			batch = (len(rows) + 7) / 8
 			continue
 		case refused:
-			h.log.Error("the database rejects a row of history, which is dropped", "err", err)
+			h.log.Error("dropping rejected history row", "err", err)
 		case err != nil:
 			return err
 		}

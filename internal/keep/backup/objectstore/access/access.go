@@ -85,7 +85,7 @@ func load(c config.ObjectStore) (*profiles, error) {
 	var found bool
 	p.chosen, found = p.profile(cmp.Or(name.value, "default"))
 	if !found && p.chosen.name != "default" {
-		return nil, name.errorf("names the profile %s, which is not in %s", config.Quote(name.value), p.paths())
+		return nil, name.errorf("refers to the profile %s, which is not in %s", config.Quote(name.value), p.paths())
 	}
 	return p, nil
 }

@@ -47,7 +47,7 @@ func (p *profiles) store() (Store, error) {
 	store.CAFile = expandHome(ca.value)
 	if ca.at != "" && ca.value != "" {
 		if _, err := textfile.ReadPool(store.CAFile); err != nil {
-			return Store{}, ca.errorf("names a file that cannot be used: %w", textfile.Reason(err))
+			return Store{}, ca.errorf("refers to a file that cannot be used: %w", textfile.Reason(err))
 		}
 	}
 	return store, nil
@@ -105,7 +105,7 @@ func (p *profiles) endpoint(service string) (setting, error) {
 
 	// The user may have meant another endpoint than Amazon's.
 	if s := cmp.Or(settings["endpoint"], settings["endpoint-url"], settings["aws_endpoint_url"]); s.given() {
-		return setting{}, s.errorf("is not a setting: write endpoint_url")
+		return setting{}, s.errorf("is not a valid setting: use endpoint_url")
 	}
 	return setting{}, cmp.Or(p.config.absent, p.credentials.absent, p.refuseFIPS(service))
 }
@@ -124,9 +124,9 @@ func (p *profiles) services() (section, error) {
 	services := merge(p.config.section(title), p.credentials.section(title))
 	switch {
 	case len(services) == 0:
-		return nil, name.errorf("names a section [services NAME] that is empty or not in %s", p.config.path)
+		return nil, name.errorf("refers to a [services NAME] section that is empty or missing in %s", p.config.path)
 	case services["endpoint_url"].given():
-		return nil, services["endpoint_url"].errorf("must be indented below the name of a service, such as s3 =")
+		return nil, services["endpoint_url"].errorf("must be indented under a service line, such as \"s3 =\"")
 	}
 	return services, nil
 }

@@ -84,7 +84,7 @@ func readFile(named setting, name string) (*file, error) {
 	text, err := textfile.ReadRegular(f.path, maxFile)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		f.absent = named.errorf("names %s, which does not exist: create the file, or remove the setting", f.path)
+		f.absent = named.errorf("refers to %s, which does not exist: create the file or remove the setting", f.path)
 		return f, nil
 	case err != nil:
 		return nil, err
@@ -166,7 +166,7 @@ func (p *parser) line(line, at string) error {
 	m := assignment.FindStringSubmatch(text)
 	switch {
 	case m == nil || text[0] == '[':
-		return errors.New("expected [section] or name = value, with the whole value on the line of its name")
+		return errors.New("expected [section] or name = value, with the name and the whole value on one line")
 	case p.current == nil:
 		return errors.New("expected a section such as [default] before the first setting")
 	}
@@ -195,7 +195,7 @@ func (p *parser) begin(title string) {
 // set adds a setting to the current section.
 func (p *parser) set(s setting) error {
 	if before := p.current[s.name]; before.given() && before.value != s.value {
-		return fmt.Errorf("this setting has another value at %sremove one of them", before.at)
+		return fmt.Errorf("this setting is already defined with a different value at %s: remove one of the two", strings.TrimSuffix(before.at, ": "))
 	}
 	p.current[s.name] = s
 	return nil

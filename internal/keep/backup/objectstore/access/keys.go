@@ -44,7 +44,7 @@ func (k *Keys) Retrieve() (credentials.Value, error) { return k.RetrieveWithCred
 // with the transport of the store, and so with its CAs.
 func (k *Keys) RetrieveWithCredContext(cc *credentials.CredContext) (credentials.Value, error) {
 	cc = cmp.Or(cc, &credentials.CredContext{})
-	ctx, cancel := context.WithTimeoutCause(cmp.Or(cc.Context, context.Background()), timeout, fmt.Errorf("no answer within %s", timeout))
+	ctx, cancel := context.WithTimeoutCause(cmp.Or(cc.Context, context.Background()), timeout, fmt.Errorf("no response within %s", timeout))
 	defer cancel()
 
 	client := webclient.New(cmp.Or(cmp.Or(cc.Client, http.DefaultClient).Transport, http.DefaultTransport), timeout, maxAnswer)

@@ -198,8 +198,8 @@ func TestFailingTokenService(t *testing.T) {
 		"Value '<ExternalId>' is wrong (ValidationError)": text(400, "<ErrorResponse><Error><Code>ValidationError</Code><Message>Value '"+secret+"' is wrong</Message></Error></ErrorResponse>"),
 		"no (NotImplemented)":                             text(501, "<Error><Code>NotImplemented</Code><Message>no</Message></Error>"),
 		"AccessKeyId or SecretAccessKey is missing":       text(200, "<AssumeRoleResponse><AssumeRoleResult><Credentials/></AssumeRoleResult></AssumeRoleResponse>"),
-		"did not answer as STS does":                      text(200, "<AssumeRoleResponse/>"),
-		"as STS does (HTTP status 200)":                   text(200, "<a><AssumeRoleResult><Credentials><Expiration>"+secret+"</Expiration></Credentials></AssumeRoleResult></a>"),
+		"did not return a valid STS response":             text(200, "<AssumeRoleResponse/>"),
+		"valid STS response (HTTP status 200)":            text(200, "<a><AssumeRoleResult><Credentials><Expiration>"+secret+"</Expiration></Credentials></AssumeRoleResult></a>"),
 		"the response has more than":                      text(200, strings.Repeat(" ", maxAnswer+1)),
 		"HTTP status 200":                                 text(200, secret),
 		"HTTP status 307":                                 http.RedirectHandler(elsewhere.url, http.StatusTemporaryRedirect).ServeHTTP,
@@ -208,7 +208,7 @@ func TestFailingTokenService(t *testing.T) {
 		store := setup{config: keeper + "source_profile = default\nexternal_id = " + secret + "\n" + pair("person"), variables: i.variables}.find(t)
 		_, err := store.Keys.Retrieve()
 		wantError(t, err, want)
-		wantError(t, err, "config:2: role_arn gave no access keys")
+		wantError(t, err, "config:2: role_arn provided no access keys")
 	}
 	if got := elsewhere.seen(); got != "" {
 		t.Errorf("a redirect was followed: %s", got)
@@ -239,15 +239,15 @@ func TestFailingPortal(t *testing.T) {
 	}{
 		{status: 401, body: `{"message": "` + secret + `"}`, want: "run aws sso login"},
 		{status: 403, body: `{"message": "` + secret + `"}`, want: "HTTP status 403"},
-		{status: 200, body: secret, want: "did not answer as the portal"},
-		{status: 200, body: "null", want: "did not answer as the portal"},
+		{status: 200, body: secret, want: "did not return a valid IAM Identity Center response"},
+		{status: 200, body: "null", want: "did not return a valid IAM Identity Center response"},
 		{status: 200, body: `{"roleCredentials": {}}`, want: "is missing"},
 		{status: 200, body: strings.Repeat(" ", maxAnswer+1), want: "the response has more than"},
 	} {
 		i.answer(func(w http.ResponseWriter, _ *http.Request) { http.Error(w, c.body, c.status) })
 		_, err := loggedIn(t, "a", i.variables).Keys.Retrieve()
 		wantError(t, err, c.want)
-		wantError(t, err, "config:4: sso_role_name gave no access keys")
+		wantError(t, err, "config:4: sso_role_name provided no access keys")
 	}
 }
 
@@ -305,7 +305,7 @@ func TestMetadataServiceIsOptIn(t *testing.T) {
 func TestMissingTokens(t *testing.T) {
 	i := startIssuer(t)
 	for text, want := range map[string]string{
-		keeper + "web_identity_token_file = " + secret:                                                   "config:4: web_identity_token_file gave no access keys",
+		keeper + "web_identity_token_file = " + secret:                                                   "config:4: web_identity_token_file provided no access keys",
 		"[default]\nsso_start_url = https://firm\nsso_region = a\nsso_account_id = 1\nsso_role_name = b": "run aws sso login",
 	} {
 		_, err := setup{config: text, variables: i.variables}.find(t).Keys.Retrieve()
@@ -341,7 +341,7 @@ func TestFailingProcess(t *testing.T) {
 		`echo '{"Version": 2}'`:                           "nothing but a JSON object",
 		`echo '{"Version": 1}'`:                           "is missing",
 		`exec yes "$2"`:                                   "printed more than",
-		keys + `, "Expiration": "` + secret + `"}'`:       "is not a time",
+		keys + `, "Expiration": "` + secret + `"}'`:       "must be a timestamp",
 		keys + `, "Expiration": "2001-01-01T00:00:00Z"}'`: "have expired",
 	} {
 		_, err := program(t, script).Keys.Retrieve()

@@ -33,7 +33,7 @@ func container() (source, error) {
 
 	// The library chooses by the variables, and would prefer this one.
 	if other := variable("AWS_WEB_IDENTITY_TOKEN_FILE"); other.given() {
-		return nil, other.errorf("is in the way of the role of the container: unset it, or use web_identity_token_file in the profile")
+		return nil, other.errorf("conflicts with the container's IAM role: unset it, or use web_identity_token_file in the profile")
 	}
 	return checked(address, platform("")), nil
 }
@@ -42,11 +42,11 @@ func container() (source, error) {
 func (p *profiles) metadataService() (source, error) {
 	// The library chooses by the variables, and would prefer these.
 	if other := cmp.Or(variable("AWS_WEB_IDENTITY_TOKEN_FILE"), containerVariable()); other.given() {
-		return nil, other.errorf("is in the way of the role of the machine: unset it, or change credential_source")
+		return nil, other.errorf("conflicts with the instance role: unset it or change credential_source")
 	}
 	off := variable("AWS_EC2_METADATA_DISABLED")
 	if disabled, err := off.enabled(); disabled || err != nil {
-		return nil, cmp.Or(err, off.errorf("forbids asking the metadata service for the role of the machine: unset it"))
+		return nil, cmp.Or(err, off.errorf("disables the metadata service, which the instance role requires: unset the variable"))
 	}
 
 	settings := p.chosen.section
@@ -57,7 +57,7 @@ func (p *profiles) metadataService() (source, error) {
 	}
 	if s := cmp.Or(variable("AWS_EC2_METADATA_SERVICE_ENDPOINT"), settings["ec2_metadata_service_endpoint"]); s.given() {
 		if u, err := url.Parse(s.value); err != nil || u.Host == "" {
-			return nil, s.errorf("is not a URL like %s", credentials.DefaultIAMRoleEndpoint)
+			return nil, s.errorf("must be a URL such as %s", credentials.DefaultIAMRoleEndpoint)
 		}
 		address = strings.TrimRight(s.value, "/")
 	}

@@ -26,7 +26,7 @@ func process(command setting) (source, error) {
 	words, closed := splitCommand(command.value, runtime.GOOS == "windows")
 	switch {
 	case !closed:
-		return nil, command.errorf("has a quote that is not closed, or ends with a backslash")
+		return nil, command.errorf("has an unclosed quote or ends with a backslash")
 	case len(words) == 0:
 		return nil, command.errorf("is empty")
 	}
@@ -98,7 +98,7 @@ func run(ctx context.Context, words []string) ([]byte, error) {
 	case ctx.Err() != nil:
 		return nil, fmt.Errorf("the program was stopped: %w", context.Cause(ctx))
 	}
-	return nil, fmt.Errorf("the program failed (%w): run it yourself to see why, as its output may contain secrets", err)
+	return nil, fmt.Errorf("the program failed (%w): run it manually to see why; its output is not shown because it may contain secrets", err)
 }
 
 // limitedOutput keeps at most maxAnswer bytes.
@@ -136,5 +136,5 @@ func keysInOutput(output []byte) (credentials.Value, error) {
 			return keys, nil
 		}
 	}
-	return credentials.Value{}, errors.New("its Expiration is not a time like 2030-01-31T12:00:00Z")
+	return credentials.Value{}, errors.New("the Expiration field must be a timestamp such as 2030-01-31T12:00:00Z")
 }

@@ -67,7 +67,7 @@ func (p *profiles) webIdentityInVariables() (source, error) {
 // webIdentity returns a role that is assumed with the token in a file.
 func (p *profiles) webIdentity(file, arn, session, duration setting) (source, error) {
 	if !arn.given() {
-		return nil, file.errorf("needs a role: set role_arn in a profile, or AWS_ROLE_ARN beside the variable")
+		return nil, file.errorf("requires a role: set role_arn in the profile or AWS_ROLE_ARN in the environment")
 	}
 	call, err := p.newCall(arn, session, duration)
 	if err != nil {
@@ -94,7 +94,7 @@ type call struct {
 // newCall prepares a request for the keys of a role.
 func (p *profiles) newCall(arn, session, duration setting) (*call, error) {
 	if arn.value == "" {
-		return nil, arn.errorf("is empty: the value belongs on the line of its name")
+		return nil, arn.errorf("is empty: put the value on the same line as the name")
 	}
 	input := sts.AssumeRoleInput{RoleArn: &arn.value, RoleSessionName: new(cmp.Or(session.value, fmt.Sprintf("etcd-monitor-%d", now().Unix())))}
 	if duration.given() {
@@ -123,7 +123,7 @@ func (p *profiles) tokenService(arn setting) (service, error) {
 	// The keys and tokens of another store are none of Amazon's business. A role in variables
 	// is the exception, because it is EKS that sets them.
 	if !configured.given() && !amazonHost.MatchString(store.Hostname()) && arn.at != "" {
-		return service{}, arn.errorf("needs the service that issues the keys of %s: set AWS_ENDPOINT_URL_STS, which is often the URL of the store", store.Host)
+		return service{}, arn.errorf("requires an STS endpoint for %s: set AWS_ENDPOINT_URL_STS (often the same URL as the object store)", store.Host)
 	}
 	return p.service("sts", p.region())
 }
@@ -176,7 +176,7 @@ func (c *call) failure(x *exchange, keys credentials.Value, token string) error 
 			return fmt.Errorf("%s rejected the request: %s (%s)", x.host, c.mask(e.Message, keys, token), e.Code)
 		}
 	}
-	return fmt.Errorf("%s did not answer as STS does (HTTP status %d): check AWS_ENDPOINT_URL_STS", x.host, x.status)
+	return fmt.Errorf("%s did not return a valid STS response (HTTP status %d): check AWS_ENDPOINT_URL_STS", x.host, x.status)
 }
 
 // mask returns the first line of a message of the service, with names instead of the values that

@@ -34,7 +34,7 @@ func (p *profiles) service(name string, region setting) (service, error) {
 		// The SDK rejects a region that cannot be part of a host, but other stores allow any name.
 		return service{url: new(strings.TrimRight(s.value, "/")), region: defaultRegion}, nil
 	case region.value != "" && !regionName.MatchString(region.value):
-		return service{}, region.errorf("is not the name of a region, such as eu-west-1")
+		return service{}, region.errorf("must be a region name such as eu-west-1")
 	}
 	return service{region: cmp.Or(region.value, "aws-global")}, nil
 }

@@ -97,22 +97,22 @@ func (p *profiles) sourceOfRole(of profile, via []string) (source, error) {
 	name, kind := of.section["source_profile"], of.section["credential_source"]
 	switch {
 	case name.given() && kind.given():
-		return nil, kind.errorf("and source_profile exclude each other: remove one of them")
+		return nil, kind.errorf("and source_profile are mutually exclusive: remove one of them")
 	case kind.given():
 		return p.credentialSource(kind)
 	case !name.given():
 		return nil, of.section["role_arn"].errorf("needs source_profile, credential_source or web_identity_token_file")
 	case slices.Contains(via, of.name) || slices.Contains(via, name.value):
-		return nil, name.errorf("leads in a circle: one of the profiles needs access keys")
+		return nil, name.errorf("creates a circular reference: one of the profiles needs access keys")
 	}
 
 	next, found := p.profile(name.value)
 	if !found {
-		return nil, name.errorf("names a profile that is not in %s", p.paths())
+		return nil, name.errorf("refers to a profile that is not in %s", p.paths())
 	}
 	s, err := p.inProfile(next, append(via, of.name))
 	if s == nil && err == nil {
-		return nil, name.errorf("names a profile without access keys")
+		return nil, name.errorf("refers to a profile without access keys")
 	}
 	return s, err
 }
@@ -146,7 +146,7 @@ func (p *profiles) unsupported(s setting) error {
 	}
 
 	// Keys in variables take precedence over AWS_PROFILE, whose endpoint still applies.
-	const advice = `let version 2 of the AWS CLI put keys into variables: eval "$(aws configure export-credentials --format env)"`
+	const advice = `export the access keys with AWS CLI version 2: eval "$(aws configure export-credentials --format env)"`
 	if p.own.CredentialsFile != "" || p.own.Profile != "" {
 		return s.errorf("is not supported: replace backup.s3.profile and backup.s3.credentials_file with AWS_PROFILE and AWS_SHARED_CREDENTIALS_FILE, and %s",
 			advice)
@@ -158,7 +158,7 @@ func (p *profiles) unsupported(s setting) error {
 func inVariables() (source, error) {
 	id, secret := variable("AWS_ACCESS_KEY_ID"), variable("AWS_SECRET_ACCESS_KEY")
 	if id.given() != secret.given() {
-		return nil, errors.New("AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY are needed together")
+		return nil, errors.New("AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY must be set together")
 	}
 	return fixed(id, secret, cmp.Or(variable("AWS_SESSION_TOKEN"), variable("AWS_SECURITY_TOKEN")))
 }
@@ -185,16 +185,16 @@ func fixed(id, secret, token setting) (source, error) {
 	}
 	for _, s := range []setting{id, secret} {
 		if s.value == "" {
-			return nil, s.errorf("is empty: the value belongs on the line of its name")
+			return nil, s.errorf("is empty: put the value on the same line as the name")
 		}
 	}
 	for _, s := range []setting{id, secret, token} {
 		if pasted.MatchString(s.value) {
-			return nil, s.errorf("has a curly quote or an invisible character: remove it")
+			return nil, s.errorf("contains a curly quote or an invisible character: remove it")
 		}
 	}
 	if strings.ContainsFunc(id.value, func(c rune) bool { return c > unicode.MaxASCII }) { // it is sent in a header
-		return nil, id.errorf("has a character that is not ASCII, such as a full-width letter")
+		return nil, id.errorf("contains a non-ASCII character, such as a full-width letter")
 	}
 
 	return func(context.Context, *http.Client) (credentials.Value, error) {
@@ -209,11 +209,11 @@ func checked(origin setting, obtain source) source {
 		keys, err := obtain(ctx, client)
 		switch {
 		case err != nil:
-			return credentials.Value{}, origin.errorf("gave no access keys: %w", err)
+			return credentials.Value{}, origin.errorf("provided no access keys: %w", err)
 		case keys.AccessKeyID == "" || keys.SecretAccessKey == "":
-			return credentials.Value{}, origin.errorf("gave no access keys: AccessKeyId or SecretAccessKey is missing")
+			return credentials.Value{}, origin.errorf("provided no access keys: AccessKeyId or SecretAccessKey is missing")
 		case expired(keys):
-			return credentials.Value{}, origin.errorf("gave access keys that have expired, by the clock of this machine")
+			return credentials.Value{}, origin.errorf("provided access keys that have expired according to this machine's clock")
 		}
 		return keys, nil
 	}

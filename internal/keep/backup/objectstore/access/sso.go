@@ -35,12 +35,13 @@ func (p *profiles) singleSignOn(of profile) (source, error) {
 		title := "sso-session " + name.value
 		session := merge(p.config.section(title), p.credentials.section(title))
 		if len(session) == 0 {
-			return nil, name.errorf("names a section [sso-session NAME] that is empty or not in %s", p.config.path)
+			return nil, name.errorf("refers to an [sso-session NAME] section that is empty or missing in %s", p.config.path)
 		}
 		login, region = name, cmp.Or(session["sso_region"], region)
 	}
 	if role.value == "" || account.value == "" || login.value == "" || region.value == "" {
-		return nil, origin.errorf("is one of four settings that are needed together: sso_role_name, sso_account_id, sso_region, and sso_session or sso_start_url")
+		return nil, origin.errorf("is part of an incomplete SSO configuration: " +
+			"set sso_role_name, sso_account_id, sso_region, and either sso_session or sso_start_url")
 	}
 
 	portal, err := p.service("sso", region)
@@ -85,7 +86,7 @@ func askPortal(ctx context.Context, x *exchange, portal service, input *sso.GetR
 	case x.status != http.StatusOK:
 		return credentials.Value{}, fmt.Errorf("%s rejected the request (HTTP status %d): check that you have this role in this account", x.host, x.status)
 	case err != nil || answer.RoleCredentials == nil:
-		return credentials.Value{}, fmt.Errorf("%s did not answer as the portal of IAM Identity Center does", x.host)
+		return credentials.Value{}, fmt.Errorf("%s did not return a valid IAM Identity Center response", x.host)
 	}
 
 	got := answer.RoleCredentials
