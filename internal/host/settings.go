@@ -9,9 +9,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// Origin is where something is written.
+// Origin is where a setting is defined.
 type Origin struct {
-	File string // or a process, in words
+	File string // a path, or a description such as "the arguments of process 42"
 	Line int    // 0 if it is unknown
 }
 
@@ -26,7 +26,7 @@ func (o Origin) String() string {
 type Word struct {
 	Text   string
 	Origin Origin
-	// Unresolved says that a part of it is only known when etcd is started.
+	// Unresolved is true if part of the text is only known when etcd starts.
 	Unresolved bool
 }
 

@@ -89,16 +89,23 @@ func (d *Directory) replay(w *wal, database *Database) (*Directory, *host.Replay
 	return &Directory{Path: d.Path, Log: w.Log, Database: database, Start: r.From}, r, nil
 }
 
-// continues reports whether the log goes on where a database of its cluster ends.
+// continues reports whether the log is a continuation of db, so that etcd could bring db up to
+// date by replaying it.
 func (w *wal) continues(db *Database) bool {
 	switch {
 	case w.Commit == 0, w.Last < max(w.Commit, db.Applied):
+		// Nothing is committed, or the log ends before the last committed or applied entry.
 		return false
 	case db.Applied > 0 && cluster.Listed(db.Members, w.Member).ID == 0:
+		// The database does not list the member that wrote the log.
 		return false
-	case w.First == 0 && w.floor == 0 && db.Revision > int64(db.Applied)+1: // It was restored, and the log was not.
+	case w.First == 0 && w.floor == 0 && db.Revision > int64(db.Applied)+1:
+		// The database has more revisions than its applied entries can account for. It was restored
+		// from a backup, whereas this log starts from an empty database.
 		return false
 	}
+
+	// A damaged log is only worth replaying if it has an unapplied write other than a membership change.
 	return w.Damage == "" || slices.ContainsFunc(w.Writes, func(write Write) bool { return write.Member == 0 })
 }
 

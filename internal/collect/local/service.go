@@ -93,10 +93,17 @@ func (m *machine) readEnvironmentFiles(u *unit, s *service) {
 				s.known.presumed = true
 				return
 			}
+
 			text, ok := m.readDefinition(file)
+			if !ok { // A file that was not read could set any variable.
+				s.known.presumed = true
+			}
+			size += len(text)
+
 			variables, flaws := parseEnvironment(file, text)
 			s.known.set(variables...)
-			s.flaws, s.files, s.known.presumed, size = append(s.flaws, flaws...), append(s.files, file), s.known.presumed || !ok, size+len(text)
+			s.flaws = append(s.flaws, flaws...)
+			s.files = append(s.files, file)
 		}
 	}
 }
