@@ -116,8 +116,8 @@ func TestLiveQuota(t *testing.T) {
 	used := cluster.Known[int64](gib)
 	for want, members := range map[string][]Space{
 		"b reaches its quota of 2.0 GiB in about 16 minutes": {{Member: "a", InUse: used, Quota: 8 * gib}, {Member: "b", InUse: used, Quota: 2 * gib}},
-		"reached on a is unknown":                            {{Member: "a", InUse: used}},
-		"reached on b is unknown":                            {{Member: "a", InUse: used, Quota: 2 * gib}, {Member: "b", Quota: 2 * gib}},
+		"time to quota is unknown for a,":                    {{Member: "a", InUse: used}},
+		"time to quota is unknown for b,":                    {{Member: "a", InUse: used, Quota: 2 * gib}, {Member: "b", Quota: 2 * gib}},
 		"have no quota":                                      {{Member: "a", InUse: used, Quota: math.Inf(1)}},
 		"already reached":                                    {{Member: "a", InUse: used, Quota: gib, Alarm: true}},
 	} {

@@ -327,7 +327,7 @@ func TestWhoMayReload(t *testing.T) {
 	for _, c := range []struct {
 		from, says string
 		code       int
-	}{{there, "must come from this host", 403}, {here, "loaded", 200}, {here, "no such key", 500}} {
+	}{{there, "only from this host", 403}, {here, "loaded", 200}, {here, "no such key", 500}} {
 		if got := ask(h, http.MethodPost, "/-/reload", c.from, ""); got.Code != c.code || !strings.Contains(got.Body.String(), c.says) {
 			t.Errorf("from %s: %d %s, want %d %s", c.from, got.Code, got.Body, c.code, c.says)
 		}
