@@ -28,7 +28,7 @@ var reasonHelp = map[Reason]struct{ short, sentence string }{
 	ReasonTLSExpired:            {"certificate expired", "The server's certificate or the client certificate has expired or is not yet valid."},
 	ReasonTLSClientCertRejected: {"etcd-monitor's client certificate was rejected", "The server rejected the client certificate, or requires one and did not receive it."},
 	ReasonTLS:                   {"TLS handshake failed", "The TLS handshake failed for another reason, for example because only one side uses TLS."},
-	ReasonAuth:                  {"our login was rejected", "Authentication failed: the credentials are missing or wrong, or etcd could not issue a token, for example because it has no quorum."},
+	ReasonAuth:                  {"etcd-monitor's login was rejected", "Authentication failed: the credentials are missing or wrong, or etcd could not issue a token, for example because it has no quorum."},
 	ReasonDenied:                {"permission denied", "The user is authenticated, but not permitted to make this call."},
 	ReasonNoLeader:              {"no leader", "The member reports that it has no leader."},
 	ReasonNoSpace:               {"database quota exceeded", "The space quota has been exceeded, and etcd is rejecting writes."},
@@ -41,7 +41,7 @@ var reasonHelp = map[Reason]struct{ short, sentence string }{
 }
 
 var loginHelp = map[MissingLogin]struct{ short, sentence string }{
-	LoginUnanswered: {"our login did not finish", "The login did not finish, so the password was neither accepted nor rejected."},
+	LoginUnanswered: {"etcd-monitor's login did not finish", "The login did not finish, so the password was neither accepted nor rejected."},
 	LoginWithheld:   {"no password was sent", "The member requires a login, but the password is never sent to a discovered address without TLS."},
 }
 

@@ -56,7 +56,7 @@ func (f RevisionFinding) Describe(member string) string {
 		return fmt.Sprintf("The revision went back from %d to %d on the members that could be read, which are a minority: "+
 			"the cluster was restored or wiped, or these members have lost data", f.Expected, f.Revision)
 	case f.Member == 0:
-		return fmt.Sprintf("The revision went back from %d to %d, as after a restore or a loss of all data", f.Expected, f.Revision)
+		return fmt.Sprintf("The revision went back from %d to %d, which suggests a restore or the loss of all data", f.Expected, f.Revision)
 	case f.Ahead():
 		return fmt.Sprintf("Member %s has different data from the majority: it returned revision %d, and the majority then returned %d",
 			member, f.Revision, f.Expected)

@@ -126,7 +126,7 @@ func (m *monitor) logBackups(place string, now *Backups) {
 
 	if len(now.Hazards) != len(last.Hazards) {
 		for _, h := range now.Hazards {
-			log.Warn("records endanger the backups of another tool", "detail", h.Text, "remedy", "etcd-monitor ctl snapshot check moves them")
+			log.Warn("etcd-monitor's record files put another tool's backups at risk", "detail", h.Text, "remedy", "etcd-monitor ctl snapshot check moves them")
 		}
 	}
 	for _, g := range newGroups(now.Unread, last.Unread) {
@@ -134,7 +134,7 @@ func (m *monitor) logBackups(place string, now *Backups) {
 		if g.First.Reason == backup.Sealed {
 			level = slog.LevelInfo
 		}
-		log.Log(context.Background(), level, "files among the backups cannot be read",
+		log.Log(context.Background(), level, "some files in the backup location cannot be read",
 			"reason", g.First.Reason, "count", g.Count, "first", g.First.File, "detail", g.First.Text)
 	}
 	for _, g := range newGroups(now.LeftOut, last.LeftOut) {
@@ -142,7 +142,7 @@ func (m *monitor) logBackups(place string, now *Backups) {
 		if now.Count == 0 || g.First.Reason.Foreign() {
 			level = slog.LevelWarn
 		}
-		log.Log(context.Background(), level, "files are not counted as backups",
+		log.Log(context.Background(), level, "some files are not counted as backups",
 			"reason", g.First.Reason, "count", g.Count, "first", g.First.File, "detail", g.First.Text)
 	}
 }

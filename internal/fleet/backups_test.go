@@ -51,7 +51,7 @@ func TestLogOfBackups(t *testing.T) {
 	}
 	for _, step := range []struct{ file, text, want string }{
 		{"", "", "not mounted"},
-		{"a.db", "Error: context deadline exceeded", `level=WARN msg="files are not counted as backups"`},
+		{"a.db", "Error: context deadline exceeded", `level=WARN msg="some files are not counted as backups"`},
 		{"a.db.json", `{"cluster_id": "b", "size_bytes": 32, "taken_at": "2026-05-01T03:00:00Z"}`, "reason=other_cluster"},
 		{"b.db.gpg", strings.Repeat("\xff", 999), "reason=sealed"},
 		{"etcd-snapshot-birch-1777604400.json", `{"sha256": "00", "taken_at": "2026-05-01T03:00:00Z"}`, "removes real snapshots"},

@@ -128,7 +128,7 @@ func (l *blindLog) update(log *slog.Logger, spots []cluster.BlindSpot) {
 
 	for _, b := range l.logged {
 		if !hasBlindSpot(spots, b) {
-			log.Info("blind spot is gone", "subject", b.Subject, "member", b.Member, "where", b.Where, "reason", b.Reason)
+			log.Info("blind spot resolved", "subject", b.Subject, "member", b.Member, "where", b.Where, "reason", b.Reason)
 		}
 	}
 	l.logged = spots

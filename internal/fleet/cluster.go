@@ -131,7 +131,7 @@ func (m *monitor) follow() *membermetrics.Reader {
 func (m *monitor) apply(cfg config.Cluster, s Settings) {
 	if m.discovery == nil {
 		if err := m.observer.SetEndpoints(cfg.Endpoints); err != nil {
-			m.log.Error("endpoints were not changed", "err", err) // cannot happen with canonical URLs
+			m.log.Error("failed to update endpoints", "err", err) // cannot happen with canonical URLs
 		}
 	}
 	m.store.Resize(s.History.Points, s.History.Changes)

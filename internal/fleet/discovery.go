@@ -89,7 +89,7 @@ func (d *discovery) found(r discover.Result) {
 		again.line = "endpoints found again"
 		d.publish(again)
 	default:
-		consequence := "the previous ones stay in use"
+		consequence := "so the previous ones stay in use"
 		if len(d.endpoints) == 0 {
 			consequence = "so the cluster is not monitored yet"
 		}

@@ -25,17 +25,17 @@ var eventTypes = map[store.EventType]struct {
 	line     string
 }{
 	store.ClusterConnected:   {store.Info, "connected"},
-	store.ClusterUnreachable: {store.Critical, "cluster does not answer"},
-	store.ClusterReachable:   {store.Info, "cluster answers again"},
+	store.ClusterUnreachable: {store.Critical, "cluster is not responding"},
+	store.ClusterReachable:   {store.Info, "cluster is responding again"},
 	store.QuorumLost:         {store.Critical, "quorum lost"},
 	store.QuorumRestored:     {store.Info, "quorum restored"},
-	store.ClusterReplaced:    {store.Warning, "another cluster answers"},
+	store.ClusterReplaced:    {store.Warning, "cluster ID changed"},
 	store.RevisionWentBack:   {store.Critical, "revision went back"},
-	store.MemberDataDiffers:  {store.Critical, "member has other data"},
+	store.MemberDataDiffers:  {store.Critical, "member data has diverged"},
 	store.LeaderChanged:      {store.Info, "leader changed"},
 	store.SplitBrainDetected: {store.Critical, "split brain"},
-	store.SplitBrainCleared:  {store.Info, "split brain is over"},
-	store.PartitionDetected:  {store.Warning, "member seems cut off from the others"},
+	store.SplitBrainCleared:  {store.Info, "split brain resolved"},
+	store.PartitionDetected:  {store.Warning, "member appears to be cut off from its peers"},
 	store.PartitionHealed:    {store.Info, "member is no longer cut off"},
 	store.MemberAdded:        {store.Info, "member added"},
 	store.MemberRemoved:      {store.Info, "member removed"},
@@ -47,11 +47,11 @@ var eventTypes = map[store.EventType]struct {
 	store.VersionChanged:     {store.Info, "version changed"},
 	store.AlarmRaised:        {store.Critical, "alarm raised"},
 	store.AlarmCleared:       {store.Info, "alarm cleared"},
-	store.EndpointFailed:     {store.Warning, "endpoint did not return its status"},
-	store.EndpointAnswers:    {store.Info, "endpoint returns its status again"},
+	store.EndpointFailed:     {store.Warning, "endpoint status request failed"},
+	store.EndpointAnswers:    {store.Info, "endpoint is returning its status again"},
 	store.EndpointsFound:     {store.Info, "endpoints found"},
 	store.KeysChanged:        {store.Info, "keys changed"},
-	store.KeysFell:           {store.Warning, "number of keys fell"},
+	store.KeysFell:           {store.Warning, "number of keys dropped"},
 	store.EndpointsNotFound:  {store.Warning, "endpoints not found"},
 }
 
@@ -167,7 +167,7 @@ func (t transition) first() []event {
 	leader, version := t.label(v.Leader.Leader), versionOf(v)
 	message := "Connected: " + display.Count(len(v.Members), "member")
 	if leader != "" {
-		message += ", " + leader + " leads"
+		message += ", leader " + leader
 	}
 	if version != "" {
 		message += ", version " + version
@@ -191,13 +191,13 @@ func leaderRevision(v *cluster.Verdict) cluster.Opt[int64] {
 }
 
 func (t transition) unreachable() event {
-	return newEvent(store.ClusterUnreachable, "", "No endpoint answers", slog.Int("endpoints", t.endpoints))
+	return newEvent(store.ClusterUnreachable, "", "No endpoint is responding", slog.Int("endpoints", t.endpoints))
 }
 
 func (t transition) clusterEvents() []event {
 	switch v := t.after; {
 	case v.Up && !t.before.Up:
-		return []event{newEvent(store.ClusterReachable, "", "The cluster answers again")}
+		return []event{newEvent(store.ClusterReachable, "", "The cluster is responding again")}
 	case !v.Up && t.before.Up:
 		return []event{t.unreachable()}
 	}
@@ -218,7 +218,7 @@ func (t transition) endpointEvents() []event {
 	}
 	for _, a := range t.answers { // an endpoint that is no longer asked has not recovered
 		if f, failed := was[a.Endpoint]; failed && a.Status != nil {
-			events = append(events, newEvent(store.EndpointAnswers, f.Member, a.Endpoint+" returns its status again", slog.String("endpoint", a.Endpoint)))
+			events = append(events, newEvent(store.EndpointAnswers, f.Member, a.Endpoint+" is returning its status again", slog.String("endpoint", a.Endpoint)))
 		}
 	}
 	return events
@@ -236,9 +236,9 @@ func (t transition) changeEvents() []event {
 		switch c.Kind {
 		case cluster.LeaderChanged:
 			from, to := t.label(c.From.Leader), t.label(c.To.Leader)
-			message := fmt.Sprintf("%s is the new leader, after %s", to, from)
+			message := fmt.Sprintf("%s is the new leader (previously %s)", to, from)
 			if from == to {
-				message = to + " was elected again"
+				message = to + " was re-elected"
 			}
 			events = append(events, newEvent(store.LeaderChanged, to, message,
 				slog.String("from", from), slog.String("to", to), slog.Uint64("term", c.To.Term)))
@@ -246,7 +246,7 @@ func (t transition) changeEvents() []event {
 			events = append(events, t.membershipEvents(c)...)
 		case cluster.ClusterReplaced:
 			events = append(events, newEvent(store.ClusterReplaced, "",
-				fmt.Sprintf("Another cluster answers at these endpoints, as after a restore from a snapshot: cluster ID %s, before %s", c.New, c.Old),
+				fmt.Sprintf("A different cluster is responding at these endpoints, possibly after a snapshot restore: cluster ID %s (previously %s)", c.New, c.Old),
 				slog.String("from", c.Old.String()), slog.String("to", c.New.String())))
 		}
 	}
@@ -271,7 +271,7 @@ func (t transition) membershipEvents(c cluster.Change) []event {
 		i := find(c.Before, m.ID)
 		switch {
 		case i < 0 && m.IsLearner:
-			events = append(events, newEvent(store.MemberAdded, label, label+" was added, as a learner", slog.Bool("learner", true)))
+			events = append(events, newEvent(store.MemberAdded, label, label+" was added as a learner", slog.Bool("learner", true)))
 		case i < 0:
 			events = append(events, newEvent(store.MemberAdded, label, label+" was added", slog.Bool("learner", false)))
 		case c.Before[i].IsLearner && !m.IsLearner:
@@ -290,7 +290,7 @@ func (t transition) quorumEvents() []event {
 	}
 	kind, message := store.QuorumLost, "The quorum is lost"
 	if has {
-		kind, message = store.QuorumRestored, "The quorum is back"
+		kind, message = store.QuorumRestored, "The quorum is restored"
 	}
 	up, upKnown := v.VotersUp.Get()
 	voters, votersKnown := v.Voters.Get()

@@ -98,30 +98,30 @@ func TestEvents(t *testing.T) {
 		want string
 	}{
 		{"the first round", transition{after: round(0, failing("http://b", cluster.ReasonRefused), isDown), endpoints: 2}, `
-			info connected members=2 voters=3 quorum=true leader=m1 version=3.6.16 revision=7: Connected: 2 members, m1 leads, version 3.6.16, revision 7
-			warning endpoint did not return its status member=m2 endpoint=http://b reason=refused err=it says so: http://b did not return its status: refused
+			info connected members=2 voters=3 quorum=true leader=m1 version=3.6.16 revision=7: Connected: 2 members, leader m1, version 3.6.16, revision 7
+			warning endpoint status request failed member=m2 endpoint=http://b reason=refused err=it says so: http://b did not return its status: refused
 			warning member is down member=m2 reason=refused: m2 is down: refused`},
 		{"etcd rejects the first round", transition{after: round(0, quorumUnknown, func(v *cluster.Verdict) { v.Members = nil }, failing("http://b", cluster.ReasonAuth)), endpoints: 1}, `
-			warning endpoint did not return its status member=m2 endpoint=http://b reason=auth err=it says so: http://b did not return its status: auth`},
+			warning endpoint status request failed member=m2 endpoint=http://b reason=auth err=it says so: http://b did not return its status: auth`},
 		{"no member answers the first round", transition{after: round(0, silent), endpoints: 2}, `
-			critical cluster does not answer endpoints=2: No endpoint answers`},
+			critical cluster is not responding endpoints=2: No endpoint is responding`},
 		{"the first round finds no quorum", transition{after: round(0, noQuorum)}, `
-			info connected members=2 voters=3 quorum=false leader=m1 version=3.6.16 revision=7: Connected: 2 members, m1 leads, version 3.6.16, revision 7
+			info connected members=2 voters=3 quorum=false leader=m1 version=3.6.16 revision=7: Connected: 2 members, leader m1, version 3.6.16, revision 7
 			critical quorum lost voters=3 voters_up=1: The quorum is lost: 1 of 3 voters up`},
 		{"nothing changed", transition{
 			before: round(0, failing("http://b", cluster.ReasonRefused)), quorum: round(0), lastState: seenBefore(round(0, isDown, isFull, isCutOff, splitByLeaders)),
 			after: round(1, failing("http://b", cluster.ReasonRefused), isDown, isFull, isCutOff, splitByLeaders),
 		}, ""},
 		{"all members stop answering", transition{before: round(0), quorum: round(0), after: round(1, silent)}, `
-			critical cluster does not answer endpoints=0: No endpoint answers`},
+			critical cluster is not responding endpoints=0: No endpoint is responding`},
 		{"and returns", transition{before: round(1, silent), quorum: round(0), after: round(2)}, `
-			info cluster answers again: The cluster answers again`},
+			info cluster is responding again: The cluster is responding again`},
 		{"the quorum is lost", transition{before: round(0), quorum: round(0), after: round(1, noQuorum)}, `
 			critical quorum lost voters=3 voters_up=1: The quorum is lost: 1 of 3 voters up`},
 		{"the quorum is restored after rounds that could not determine it", transition{
 			before: round(2, quorumUnknown), quorum: round(1, noQuorum), after: round(3),
 		}, `
-			info quorum restored voters=3 voters_up=3: The quorum is back: 3 of 3 voters up`},
+			info quorum restored voters=3 voters_up=3: The quorum is restored: 3 of 3 voters up`},
 		{"it turns out that there is a quorum", transition{before: round(0, quorumUnknown), after: round(1)}, ""},
 		{"a long round finds out, and a short one that began later has ended", transition{
 			before: round(2, quorumUnknown), quorum: round(0), after: round(1, noQuorum, failing("http://b", cluster.ReasonTimeout), isDown),
@@ -131,7 +131,7 @@ func TestEvents(t *testing.T) {
 		{"split brain", transition{before: round(0), quorum: round(0), after: round(1, splitByLeaders)}, `
 			critical split brain cluster_ids=1 leaders=true: Split brain: two leaders are confirmed at the same time`},
 		{"split brain is over", transition{before: round(0), quorum: round(0), lastState: seenBefore(round(0, splitByLeaders)), after: round(1, splitOver)}, `
-			info split brain is over: The split brain is over`},
+			info split brain resolved: The split brain is resolved`},
 		{"split brain, and a round that cannot determine it", transition{before: round(0), quorum: round(0), lastState: seenBefore(round(0, splitByLeaders)), after: round(1)}, ""},
 		{"a member that was in an unknown state is up again", transition{
 			before: round(1), quorum: round(0), lastState: seenBefore(round(0, isDown), round(1)), after: round(2, isUp),
@@ -139,14 +139,14 @@ func TestEvents(t *testing.T) {
 			info member is up again member=m2: m2 is up again`},
 		{"a member starts, is cut off and raises an alarm", transition{before: round(0), quorum: round(0), lastState: seenBefore(round(0)), after: round(2, isUp, isCutOff, isFull)}, `
 			info member started member=m2: m2 has started
-			warning member seems cut off from the others member=m2: m2 answers, but seems to be cut off from the other members
-			critical alarm raised member=m2 alarm=NOSPACE: m2 has raised the alarm NOSPACE`},
+			warning member appears to be cut off from its peers member=m2: m2 is responding, but appears to be cut off from the other members
+			critical alarm raised member=m2 alarm=NOSPACE: m2 raised the NOSPACE alarm`},
 		{"all of that is over, and it was upgraded", transition{
 			before: round(0), quorum: round(0), lastState: seenBefore(round(0, isOld, isCutOff, isFull)), after: round(2, isNew, isJoined, isEmpty),
 		}, `
 			info member is no longer cut off member=m2: m2 is no longer cut off
-			info version changed member=m2 from=3.6.16 to=3.7.0: m2 runs 3.7.0 now, after 3.6.16
-			info alarm cleared member=m2 alarm=NOSPACE: The alarm NOSPACE of m2 is cleared`},
+			info version changed member=m2 from=3.6.16 to=3.7.0: m2 is now running 3.7.0 (previously 3.6.16)
+			info alarm cleared member=m2 alarm=NOSPACE: The NOSPACE alarm on m2 was cleared`},
 		{"a member with an alarm is removed, and the alarm stays", transition{
 			before: round(0), quorum: round(0), lastState: seenBefore(round(0, isFull)), after: round(1, isRemovedFull),
 		}, ""},
@@ -154,14 +154,14 @@ func TestEvents(t *testing.T) {
 			before: round(0, failing("http://b", cluster.ReasonRefused)), quorum: round(0),
 			after: round(1, failing("http://b", cluster.ReasonTimeout)),
 		}, `
-			warning endpoint did not return its status member=m2 endpoint=http://b reason=timeout err=it says so: http://b did not return its status: timeout`},
+			warning endpoint status request failed member=m2 endpoint=http://b reason=timeout err=it says so: http://b did not return its status: timeout`},
 		// An endpoint that failed and was then removed by a reload has not
 		// recovered.
-		{"one endpoint answers again, one is no longer asked", transition{
+		{"one endpoint is responding again, one is no longer asked", transition{
 			before: round(0, failing("http://back", cluster.ReasonRefused), failing("http://gone", cluster.ReasonRefused), failing("http://dead", cluster.ReasonRefused)),
 			quorum: round(0), after: round(1, failing("http://dead", cluster.ReasonRefused)), answers: answering("http://back", "http://other"),
 		}, `
-			info endpoint returns its status again member=m2 endpoint=http://back: http://back returns its status again`},
+			info endpoint is returning its status again member=m2 endpoint=http://back: http://back is returning its status again`},
 		{"the leader changed, from one that was removed", transition{
 			before: round(0), quorum: round(0), lastState: lastState{members: map[cluster.ID]memberState{0xabc: {label: "m3"}}}, after: round(1),
 			changes: []cluster.Change{
@@ -171,15 +171,15 @@ func TestEvents(t *testing.T) {
 				{Kind: cluster.MembershipChanged, Before: []cluster.ListedMember{joined}, After: []cluster.ListedMember{voter}},
 			},
 		}, `
-			info leader changed member=m1 from=m3 to=m1 term=3: m1 is the new leader, after m3
-			info leader changed member=m1 from=m1 to=m1 term=5: m1 was elected again
+			info leader changed member=m1 from=m3 to=m1 term=3: m1 is the new leader (previously m3)
+			info leader changed member=m1 from=m1 to=m1 term=5: m1 was re-elected
 			info member removed member=m3: m3 was removed
-			info member added member=m2 learner=true: m2 was added, as a learner
+			info member added member=m2 learner=true: m2 was added as a learner
 			info member promoted member=m2: m2 was promoted to a voting member`},
 		{"restored from a snapshot", transition{
 			before: round(0), quorum: round(0), after: round(1), changes: []cluster.Change{{Kind: cluster.ClusterReplaced, Old: 0xabc, New: 0xdef}},
 		}, `
-			warning another cluster answers from=abc to=def: Another cluster answers at these endpoints, as after a restore from a snapshot: cluster ID def, before abc`},
+			warning cluster ID changed from=abc to=def: A different cluster is responding at these endpoints, possibly after a snapshot restore: cluster ID def (previously abc)`},
 		{"a list of lies", transition{before: round(0), quorum: round(0), after: round(1), changes: []cluster.Change{
 			{Kind: cluster.MembershipChanged, After: slices.Repeat([]cluster.ListedMember{{ID: 2}}, 200)},
 		}}, strings.Repeat(`

@@ -29,7 +29,7 @@ var (
 	ErrUnknownMember  = errors.New("the cluster has no such member")
 )
 
-var errStopped = errors.New("the fleet is stopped")
+var errStopped = errors.New("monitoring has been stopped")
 
 // Options of a Fleet.
 type Options struct {

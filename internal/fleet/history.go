@@ -47,7 +47,7 @@ func (m *monitor) refill(ctx context.Context, interval time.Duration) {
 			return
 		}
 
-		m.log.Debug("no history of earlier processes yet", "err", err)
+		m.log.Debug("stored history is not available yet", "err", err)
 		if !background.Sleep(ctx, archiveRetry) {
 			return
 		}

@@ -92,7 +92,7 @@ func (t transition) splitEvents() []event {
 	case split && !was:
 		return []event{newEvent(store.SplitBrainDetected, "", "Split brain: the endpoints belong to different clusters", attrs...)}
 	case was && !split:
-		return []event{newEvent(store.SplitBrainCleared, "", "The split brain is over")}
+		return []event{newEvent(store.SplitBrainCleared, "", "The split brain is resolved")}
 	}
 	return nil
 }
@@ -119,13 +119,13 @@ func (t transition) memberEvents() []event {
 
 		switch was := cluster.IsTrue(before.partition); {
 		case cluster.IsTrue(m.Partition) && !was:
-			add(store.PartitionDetected, m.Label+" answers, but seems to be cut off from the other members")
+			add(store.PartitionDetected, m.Label+" is responding, but appears to be cut off from the other members")
 		case cluster.IsFalse(m.Partition) && was:
 			add(store.PartitionHealed, m.Label+" is no longer cut off")
 		}
 
 		if m.Status != nil && m.Status.Version != "" && before.version != "" && m.Status.Version != before.version {
-			add(store.VersionChanged, m.Label+" runs "+m.Status.Version+" now, after "+before.version,
+			add(store.VersionChanged, m.Label+" is now running "+m.Status.Version+" (previously "+before.version+")",
 				slog.String("from", before.version), slog.String("to", m.Status.Version))
 		}
 	}
@@ -157,9 +157,9 @@ func (t transition) alarmEvents() []event {
 
 	for _, a := range sorted(now) {
 		if _, known := t.lastState.alarms[a]; !known {
-			text := now[a] + " has raised the alarm " + a.Type
+			text := now[a] + " raised the " + a.Type + " alarm"
 			if a.Member == cluster.NoMember {
-				text = "The alarm " + a.Type + " was raised, and names no member"
+				text = "The " + a.Type + " alarm was raised without naming a member"
 			}
 			events = append(events, newEvent(store.AlarmRaised, now[a], text, slog.String("alarm", a.Type)))
 		}
@@ -168,9 +168,9 @@ func (t transition) alarmEvents() []event {
 	for _, a := range sorted(t.lastState.alarms) {
 		if _, still := now[a]; !still {
 			label := t.lastState.alarms[a]
-			text := "The alarm " + a.Type + " of " + label + " is cleared"
+			text := "The " + a.Type + " alarm on " + label + " was cleared"
 			if a.Member == cluster.NoMember {
-				text = "The alarm " + a.Type + " is cleared"
+				text = "The " + a.Type + " alarm was cleared"
 			}
 			events = append(events, newEvent(store.AlarmCleared, label, text, slog.String("alarm", a.Type)))
 		}

@@ -67,13 +67,13 @@ func (m *monitor) loadMark(ctx context.Context) bool {
 
 	records, err := m.opts.Archive.Records(ctx, store.RecordFilter{Kind: store.MarkKind, ID: m.name})
 	if err != nil { // the storage reports its own failures
-		m.log.Debug("no revision mark of earlier processes yet", "err", err)
+		m.log.Debug("stored revision high-water mark is not available yet", "err", err)
 		return false
 	}
 
 	samples := store.ValuesOf[cluster.RevisionMark](records)
 	if len(samples) < len(records) {
-		m.log.Warn("the stored revision mark cannot be decoded, so a restore before this start is not noticed")
+		m.log.Warn("failed to decode the stored revision high-water mark; a restore from before startup will go undetected")
 	}
 	for _, mark := range samples {
 		m.observer.Resume(mark)

@@ -204,9 +204,9 @@ func (m *monitor) checkHashes(ctx context.Context, interval time.Duration) time.
 	switch err := m.compareHashes(ctx); {
 	case err == nil, ctx.Err() != nil:
 	case errors.Is(err, observe.ErrCompacted):
-		m.log.Debug("hashes are not compared", "err", err) // the result of the last comparison is more useful
+		m.log.Debug("skipping hash comparison", "err", err) // the result of the last comparison is more useful
 	default:
-		m.log.Warn("comparison of hashes is incomplete", "err", err)
+		m.log.Warn("hash comparison is incomplete", "err", err)
 	}
 	return time.Until(began.Add(interval))
 }

@@ -33,7 +33,7 @@ func holdWrite(v *cluster.Verdict, quotas map[cluster.ID]cluster.Quota, early bo
 		// A file that is far beyond etcd's default must have a larger quota.
 		nearDefault := d.Size > space.Full*cluster.DefaultQuota && space.Full*d.Size < cluster.DefaultQuota
 		if d.Full() || d.Quota == 0 && nearDefault {
-			return true, &cluster.Failure{Reason: cluster.ReasonNoSpace, Text: d.Usage() + ", so a write could raise the alarm NOSPACE"}
+			return true, &cluster.Failure{Reason: cluster.ReasonNoSpace, Text: d.Usage() + ", so a write could raise the NOSPACE alarm"}
 		}
 	}
 

@@ -23,9 +23,9 @@ const divergenceRounds = 3
 
 // ErrCompacted means that a member no longer has the revision at which the hashes
 // are compared. It was compacted while they were being read, or just before.
-var ErrCompacted = errors.New("the revision at which they are compared has been compacted: try again after the next write")
+var ErrCompacted = errors.New("the revision chosen for the hash comparison has been compacted: try again after the next write")
 
-var errOtherMember = errors.New("another member answers there")
+var errOtherMember = errors.New("a different member responded at this address")
 
 // Hashes returns the hash of each voting member's keyspace at one common
 // revision, the lowest current revision of any of them. It needs root if
@@ -49,7 +49,7 @@ func (c *Observer) Hashes(ctx context.Context, v cluster.Verdict) ([]cluster.Has
 		}
 	}
 	if revision == 0 {
-		return nil, errors.New("no member reports its revision")
+		return nil, errors.New("no voting member reported its revision")
 	}
 
 	var (
@@ -67,7 +67,7 @@ func (c *Observer) Hashes(ctx context.Context, v cluster.Verdict) ([]cluster.Has
 		h, slow, err := c.hash(ctx, t, revision)
 		switch {
 		case errors.Is(err, rpctypes.ErrCompacted) && c.diverged(ctx, v):
-			return nil, fmt.Errorf("the revisions of the members differ: %s has compacted revision %d, which another has not passed", label[t.Member], revision)
+			return nil, fmt.Errorf("the members' revisions differ: %s has already compacted revision %d, which is another member's latest", label[t.Member], revision)
 		case errors.Is(err, rpctypes.ErrCompacted):
 			return hashes, ErrCompacted
 		case err == nil && h.Member == t.Member:

@@ -43,7 +43,7 @@ func (c *Observer) WatchKeys(ctx context.Context, prefix string, handle func([]K
 			if ctx.Err() == nil {
 				c.misses.note(watch, e.Failure(err, time.Now()))
 			}
-			c.opts.Logger.Debug("watch of keys ended", "cluster", c.opts.Cluster.Name, "endpoint", e.URL, "prefix", prefix, "err", err)
+			c.opts.Logger.Debug("key watch ended", "cluster", c.opts.Cluster.Name, "endpoint", e.URL, "prefix", prefix, "err", err)
 		}
 		background.Sleep(ctx, watchPause)
 	}

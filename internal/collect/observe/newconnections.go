@@ -24,7 +24,7 @@ func (c *Observer) CheckNewConnections(ctx context.Context) time.Duration {
 		wg.Go(func() {
 			err := e.CheckNewConnection(ctx)
 			if err != nil && ctx.Err() == nil {
-				c.opts.Logger.Warn("new connections were not checked", "cluster", c.opts.Cluster.Name, "endpoint", e.URL, "err", err)
+				c.opts.Logger.Warn("failed to check whether the member accepts new connections", "cluster", c.opts.Cluster.Name, "endpoint", e.URL, "err", err)
 			}
 		})
 	}

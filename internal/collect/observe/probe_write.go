@@ -75,7 +75,7 @@ func (w *writer) cleanUp() {
 	}
 
 	if last != nil {
-		w.c.opts.Logger.Warn("the key of the write probe stays until its lease expires",
+		w.c.opts.Logger.Warn("failed to delete the write probe's key; it remains until its lease expires",
 			"cluster", w.c.opts.Cluster.Name, "key", w.key, "reason", last.Reason, "err", last.Text)
 	}
 }

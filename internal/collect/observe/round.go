@@ -256,7 +256,7 @@ func checkIdentity(a *cluster.Answer) {
 	if a.Wanted == 0 || id.Member == 0 || id.Member == a.Wanted {
 		return
 	}
-	f := cluster.Failure{Reason: cluster.ReasonWrongMember, Text: "member " + id.Member.String() + " of cluster " + id.Cluster.String() + " answers there"}
+	f := cluster.Failure{Reason: cluster.ReasonWrongMember, Text: "member " + id.Member.String() + " of cluster " + id.Cluster.String() + " responded at this address"}
 	a.Status, a.StatusFailure = nil, &f
 	a.Read = cluster.Read{Outcome: cluster.ReadFailed, Failure: f}
 }
@@ -286,12 +286,12 @@ func (r *round) observation() cluster.Observation {
 func (r *round) answerSoFar(q *question, now time.Time) cluster.Answer {
 	a := q.answer
 	if !q.statusAt.IsZero() {
-		a.StatusFailure = &cluster.Failure{Reason: cluster.ReasonTimeout, Text: "no answer yet", After: now.Sub(q.statusAt)}
+		a.StatusFailure = &cluster.Failure{Reason: cluster.ReasonTimeout, Text: "no response yet", After: now.Sub(q.statusAt)}
 		r.withoutOurPause(a.StatusFailure)
 	}
 	if !q.readAt.IsZero() {
 		a.Read = cluster.Read{Outcome: cluster.ReadFailed, Failure: cluster.Failure{
-			Reason: cluster.ReasonTimeout, Text: "no answer yet", After: now.Sub(q.readAt),
+			Reason: cluster.ReasonTimeout, Text: "no response yet", After: now.Sub(q.readAt),
 		}}
 		r.withoutOurPause(&a.Read.Failure)
 	}

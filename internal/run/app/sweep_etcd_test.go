@@ -58,7 +58,7 @@ func wireFaults(named func(reason string) sweepTexts) []sweepFault {
 
 func failingEndpoint(reason string) sweepTexts {
 	return sweepTexts{
-		"log":      `msg="endpoint did not return its status" .*reason=` + reason,
+		"log":      `msg="endpoint status request failed" .*reason=` + reason,
 		"metrics":  `etcd_monitor_member_unreachable\{.*reason="` + reason + `"\} 1`,
 		"api":      `"endpoint": ?"http[^}]*"reason": ?"` + reason + `"`,
 		"page":     `>Failing endpoints<`,
@@ -141,7 +141,7 @@ func sweepBackgroundRows() []sweepRow {
 		kind: "Lease/LeaseRevoke", sites: []string{"internal/collect/observe/probe_write.go Lease.LeaseRevoke"},
 		setUp: writing, act: stopAfterWrite, told: sweepTexts{"answer": "^the key is deleted"},
 		faults: rpcFaults(func(reason string) sweepTexts {
-			return sweepTexts{"answer": `level=WARN msg="the key of the write probe stays.* reason=` + reason}
+			return sweepTexts{"answer": `level=WARN msg="failed to delete the write probe's key.* reason=` + reason}
 		}),
 	}, {
 		kind: "Watch/Watch", sites: []string{"internal/collect/etcd/watch.go NewWatchClient"},
@@ -163,7 +163,7 @@ func stopAfterWrite(l *sweepLab) string {
 		return "nothing was written yet"
 	}
 	l.stop()
-	if log := l.face("log"); strings.Contains(log, "write probe stays") {
+	if log := l.face("log"); strings.Contains(log, "failed to delete the write probe's key") {
 		return log
 	}
 	return "the key is deleted"
