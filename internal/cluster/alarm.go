@@ -2,28 +2,28 @@ package cluster
 
 import "slices"
 
-// Alarm is an active alarm and the member that it names. It affects the whole cluster,
-// whichever member that is.
+// Alarm is an active etcd alarm. It affects the whole cluster, regardless of which member raised
+// it.
 type Alarm struct {
 	Member ID     // may be NoMember, a learner, or a member that was removed
 	Type   string // NoSpace, Corrupt, or a type added by a later etcd
 }
 
-// The types of alarms. With either, every member rejects writes.
+// The alarm types. While either alarm is active, every member rejects writes.
 const (
 	NoSpace = "NOSPACE"
 	Corrupt = "CORRUPT"
 )
 
-// NoMember is the member of an alarm that names none. The periodic corruption check of etcd 3.4
-// and 3.5 raises such an alarm, and the check after a compaction does so if no majority of the
+// NoMember is the member ID in an alarm that does not name a member. The periodic corruption check
+// of etcd 3.4 and 3.5 raises such alarms. So does the post-compaction check, if no majority of the
 // members has the same data.
 const NoMember ID = 0
 
 // Raised returns the types of the member's active alarms, sorted.
 func (m *Member) Raised() (kinds []string) {
-	for kind, is := range m.Alarms {
-		if is {
+	for kind, active := range m.Alarms {
+		if active {
 			kinds = append(kinds, kind)
 		}
 	}
@@ -31,8 +31,8 @@ func (m *Member) Raised() (kinds []string) {
 	return kinds
 }
 
-// ActiveAlarms yields the active alarms, each with the label of its member. Stray
-// alarms come last, and the label is empty if they name no member.
+// ActiveAlarms yields each active alarm with its member's label. StrayAlarms come last. The label
+// is empty for an alarm that does not name a member.
 func (v *Verdict) ActiveAlarms(yield func(Alarm, string) bool) {
 	for i := range v.Members {
 		for _, kind := range v.Members[i].Raised() {
@@ -48,8 +48,8 @@ func (v *Verdict) ActiveAlarms(yield func(Alarm, string) bool) {
 	}
 }
 
-// CorruptSomewhere reports whether the alarm CORRUPT is active without naming a member, so that
-// the data of each member is in doubt.
+// CorruptSomewhere reports whether there is an active CORRUPT alarm that does not name a member. In
+// that case, any member's data may be corrupt.
 func (v *Verdict) CorruptSomewhere() bool {
 	return slices.Contains(v.StrayAlarms, Alarm{NoMember, Corrupt})
 }

@@ -7,18 +7,19 @@ import (
 	"strings"
 )
 
-// BlindSpot is something that could not be checked, with the cause. It is a remark beside the
-// health: the cluster is not worse for it. If the health depends on it, that is unknown for a
-// reason of its own.
+// BlindSpot describes something that etcd-monitor could not check, and why. Blind spots are
+// informational and do not change the cluster's health. If the health cannot be determined without
+// the missing information, that is reported separately.
 type BlindSpot struct {
 	Subject Subject
-	Member  string // label of the member concerned; "" if there is none, or if it is not known
-	Where   string // the URL, file or key prefix that was tried; may be empty; remote input
+	Member  string // the affected member's label; empty if unknown or not applicable
+	Where   string // the URL, file or key prefix that was tried; may be empty; untrusted input
 	Reason  Reason // one of Reasons or of BlindReasons
-	Err     string // the error as it occurred; may be empty; remote input
+	Err     string // the original error text; may be empty; untrusted input
 }
 
-// Subject is what could not be checked. The set is fixed because these are label values.
+// Subject names the thing that could not be checked. Subjects are used as metric label values, so
+// the set is fixed.
 type Subject string
 
 // The subjects of blind spots.
@@ -44,29 +45,30 @@ var Subjects = []Subject{
 
 // Causes of blind spots other than a failed request.
 const (
-	ReasonProxy          Reason = "proxy"
-	ReasonNotEtcd        Reason = "not_etcd"
-	ReasonAuthDisabled   Reason = "auth_disabled"
-	ReasonAuthNotAsked   Reason = "auth_not_required"
-	ReasonNoURLForMember Reason = "not_configured"
-	ReasonTruncated      Reason = "truncated"
+	ReasonProxy           Reason = "proxy"
+	ReasonNotEtcd         Reason = "not_etcd"
+	ReasonAuthDisabled    Reason = "auth_disabled"
+	ReasonAuthNotRequired Reason = "auth_not_required"
+	ReasonNoURLForMember  Reason = "not_configured"
+	ReasonTruncated       Reason = "truncated"
 )
 
-// BlindReasons lists the causes that only blind spots have.
-var BlindReasons = []Reason{ReasonProxy, ReasonNotEtcd, ReasonAuthDisabled, ReasonAuthNotAsked, ReasonNoURLForMember, ReasonTruncated}
+// BlindReasons lists the reasons that apply only to blind spots, not to failed requests.
+var BlindReasons = []Reason{ReasonProxy, ReasonNotEtcd, ReasonAuthDisabled, ReasonAuthNotRequired, ReasonNoURLForMember, ReasonTruncated}
 
-// wording is how a blind spot is described.
-type wording struct {
+// blindSpotText holds the user-facing description of a blind spot.
+type blindSpotText struct {
 	text   string // what is unknown
-	advice string // for the operator of etcd-monitor
-	// summary names what a healthy cluster could have hidden. It is empty if that is nothing, or
-	// if the blind spot is usual, as with a firewall between clients and peer ports.
+	advice string // what the operator of etcd-monitor can do about it
+	// summary is listed under "Not fully checked" in the summary of a healthy cluster. It is empty if
+	// the blind spot cannot hide a problem, or if it is expected in many setups, such as a firewalled
+	// peer port.
 	summary string
 }
 
-const metricsOff = "If the members cannot expose their metrics, set member_metrics: false (--no-member-metrics)."
+const disableMetricsAdvice = "If the members cannot expose their metrics, set member_metrics: false (--no-member-metrics)."
 
-var subjectWording = map[Subject]wording{
+var subjectTexts = map[Subject]blindSpotText{
 	SubjectEndpoints: {
 		"The endpoints cannot be discovered, so changes to them go unnoticed.",
 		"Check the SRV records for dns_srv, or the endpoints file.", "endpoint changes",
@@ -87,7 +89,7 @@ var subjectWording = map[Subject]wording{
 	SubjectMemberMetrics: {
 		"A member's own metrics cannot be read, so its disk, requests and watchers are not checked.",
 		"Set metrics_urls (--metrics-urls) to the URLs in etcd's --listen-metrics-urls or --listen-client-http-urls, " +
-			"including http or https. " + metricsOff,
+			"including http or https. " + disableMetricsAdvice,
 		"disks, requests and watchers",
 	},
 	SubjectHash: {
@@ -112,8 +114,8 @@ var subjectWording = map[Subject]wording{
 	},
 }
 
-// reasonWording overrides the wording of the subject.
-var reasonWording = map[Reason]wording{
+// reasonTexts takes precedence over subjectTexts.
+var reasonTexts = map[Reason]blindSpotText{
 	ReasonProxy: {
 		text:   "A proxy is responding, such as etcd's grpc-proxy or a load balancer, so members behind it can fail unnoticed.",
 		advice: "Set endpoints (--endpoints) to the client URLs of the members themselves.",
@@ -131,7 +133,7 @@ var reasonWording = map[Reason]wording{
 		text:   "A login is configured, but authentication is off: etcd serves every client that can connect, and the password is not checked.",
 		advice: "Enable authentication in etcd, or remove the login from the configuration.",
 	},
-	ReasonAuthNotAsked: {
+	ReasonAuthNotRequired: {
 		text:   "A login is configured, but etcd does not ask for it: authentication is off, or etcd takes the user from the client certificate.",
 		advice: "If authentication is meant to be off, or the certificate names the right user, remove the login from the configuration.",
 	},
@@ -141,47 +143,49 @@ var reasonWording = map[Reason]wording{
 	},
 	ReasonNoURLForMember: {
 		text:   "No configured URL serves a member's own metrics, so its disk, requests and watchers are not checked.",
-		advice: "List one URL for each member in metrics_urls (--metrics-urls). " + metricsOff,
+		advice: "List one URL for each member in metrics_urls (--metrics-urls). " + disableMetricsAdvice,
 	},
 }
 
 // Help explains in one sentence what is unknown.
-func (s Subject) Help() string { return subjectWording[s].text }
+func (s Subject) Help() string { return subjectTexts[s].text }
 
-func (b BlindSpot) wording() wording {
-	if w, ok := reasonWording[b.Reason]; ok {
+func (b BlindSpot) description() blindSpotText {
+	if w, ok := reasonTexts[b.Reason]; ok {
 		return w
 	}
-	return subjectWording[b.Subject]
+	return subjectTexts[b.Subject]
 }
 
-// Text says in a sentence what is not checked. It suits every reader.
-func (b BlindSpot) Text() string { return b.wording().text }
+// Text describes in one sentence what is not checked. Unlike Advice, it is also meant for API
+// clients.
+func (b BlindSpot) Text() string { return b.description().text }
 
-// Advice says how to get rid of the blind spot. It is for those who can configure etcd-monitor,
-// which a caller of the API cannot.
+// Advice explains how to remove the blind spot. It is meant for operators who can configure
+// etcd-monitor, not for API clients.
 func (b BlindSpot) Advice() string {
-	// The other subjects have addresses of their own, at which a timeout is usually a firewall.
+	// These three subjects use separate connections, on which a timeout usually points to a firewall
+	// rather than a slow member.
 	onOpenConnection := !slices.Contains([]Subject{SubjectEndpoints, SubjectMemberMetrics, SubjectPeerCertificate}, b.Subject)
 	if b.Reason == ReasonTimeout && onOpenConnection {
 		return "The response did not arrive in time. Check the member's log, disk and load."
 	}
-	return b.wording().advice
+	return b.description().advice
 }
 
-// Detail names the member, the place, the reason and the error in one line.
+// Detail formats the member, location, reason and error as one line.
 func (b BlindSpot) Detail() string {
 	parts := []string{b.Member, b.Where, string(b.Reason), b.Err}
 	return strings.Join(slices.DeleteFunc(parts, func(s string) bool { return s == "" }), ": ")
 }
 
-// Failed returns the blind spot that a failed request leaves.
+// Failed returns the blind spot caused by a failed request.
 func (s Subject) Failed(member, where string, f Failure) BlindSpot {
 	return BlindSpot{Subject: s, Member: member, Where: where, Reason: f.Reason, Err: f.Text}
 }
 
-// SortedBlindSpots returns the blind spots in the order of Subjects, without duplicates, and with
-// remote input made safe.
+// SortedBlindSpots returns a sanitised copy of the blind spots, deduplicated and sorted in the
+// order of Subjects.
 func SortedBlindSpots(spots []BlindSpot) []BlindSpot {
 	spots = slices.Clone(spots)
 	for i := range spots {
@@ -195,11 +199,12 @@ func SortedBlindSpots(spots []BlindSpot) []BlindSpot {
 	return slices.Compact(spots)
 }
 
-// Unchecked returns a sentence to append to the summary of a healthy cluster, or "".
+// Unchecked returns a sentence listing what was not checked, to be appended to the summary of a
+// healthy cluster. It returns "" if there is nothing to list.
 func Unchecked(spots []BlindSpot) string {
 	var names []string
 	for _, b := range spots {
-		if name := subjectWording[b.Subject].summary; name != "" && !slices.Contains(names, name) {
+		if name := subjectTexts[b.Subject].summary; name != "" && !slices.Contains(names, name) {
 			names = append(names, name)
 		}
 	}
@@ -212,9 +217,10 @@ func Unchecked(spots []BlindSpot) string {
 // NoIdentity is the text of the Failure for a response that names no cluster or member.
 const NoIdentity = "the response has no cluster or member ID"
 
-// imitation reports whether the server speaks etcd's protocol, but is not etcd: it answers
-// without the IDs that every etcd has, or it serves reads and has no Status.
-func (a Answer) imitation() bool {
+// emulatesEtcd reports whether the server implements etcd's API without being etcd, as kine does.
+// Such a server either omits the cluster and member IDs, or serves reads but does not implement
+// Status.
+func (a Answer) emulatesEtcd() bool {
 	f := a.StatusFailure
 	if f == nil || a.Last.Member != 0 {
 		return false
@@ -226,15 +232,15 @@ func (a Answer) imitation() bool {
 	return f.Text == NoIdentity && a.Read.From.Member == 0
 }
 
-// blindSpots finds what the requests of a round could not show. It runs last in Judge.
-func (v *Verdict) blindSpots(o Observation, list trustedList) {
-	hidden := !list.ok || slices.ContainsFunc(v.Members, func(m Member) bool { return m.Started && !m.Up.OK })
+// findBlindSpots records what the round failed to check. It must be the last step of Judge.
+func (v *Verdict) findBlindSpots(o Observation, list chosenList) {
+	membersUnknown := !list.ok || slices.ContainsFunc(v.Members, func(m Member) bool { return m.Started && !m.Up.OK })
 	for _, a := range o.Answers {
 		answered := a.Status != nil
 		switch {
-		case a.imitation():
+		case a.emulatesEtcd():
 			v.addBlindSpot(SubjectMembers, "", a, Failure{Reason: ReasonNotEtcd, Text: withSyntheticName(o, a.Endpoint, a.StatusFailure.Text)})
-		case answered && hidden && a.unattributable(list):
+		case answered && membersUnknown && a.unattributable(list):
 			v.addBlindSpot(SubjectMembers, "", a, Failure{Reason: ReasonProxy, Text: withSyntheticName(o, a.Endpoint,
 				"the responses do not come from one known member")})
 		case answered && !list.ok && a.ListFailure != nil && !a.Status.IsLearner:
@@ -244,10 +250,10 @@ func (v *Verdict) blindSpots(o Observation, list trustedList) {
 		if f := a.StatusFailure; f != nil && a.Read.Confirmed() && (f.Reason != ReasonTimeout || f.After >= minStatusWait) {
 			v.addBlindSpot(SubjectStatus, v.memberAt(a.Endpoint), a, *f)
 		}
-		if answered && a.Read.Outcome == ReadFailed && !a.Read.Failure.Reason.lost() {
+		if answered && a.Read.Outcome == ReadFailed && !a.Read.Failure.Reason.suggestsQuorumLoss() {
 			v.addBlindSpot(SubjectRead, v.LabelOf(a.Status.MemberID), a, a.Read.Failure)
 		}
-		// A proxy may log in with a certificate of its own.
+		// Ignore proxies, which may authenticate with their own client certificate.
 		v.LoginUnused = v.LoginUnused || a.Read.LoginUnused && !a.unattributable(list)
 	}
 }
@@ -256,7 +262,8 @@ func (v *Verdict) addBlindSpot(s Subject, member string, a Answer, f Failure) {
 	v.BlindSpots = append(v.BlindSpots, s.Failed(member, a.Endpoint, f))
 }
 
-// memberAt returns the label of the member at an endpoint that failed, "" if it is not known.
+// memberAt returns the label of the member behind a failed endpoint, or "" if the member is
+// unknown.
 func (v *Verdict) memberAt(endpoint string) string {
 	for _, f := range v.Failed {
 		if f.Endpoint == endpoint {
@@ -266,8 +273,9 @@ func (v *Verdict) memberAt(endpoint string) string {
 	return ""
 }
 
-// withSyntheticName adds to a text the name in a member list that the server has made up. It is "kine" for
-// kine, and the name of the host for etcd's grpc-proxy.
+// withSyntheticName appends the member name to text if the endpoint returned a synthetic member
+// list. The name helps to identify the server: kine reports "kine", and etcd's grpc-proxy reports
+// its host name.
 func withSyntheticName(o Observation, endpoint, text string) string {
 	for _, l := range o.Lists {
 		if l.Endpoint == endpoint && l.From == 0 && len(l.Members) > 0 {
@@ -277,13 +285,14 @@ func withSyntheticName(o Observation, endpoint, text string) string {
 	return text
 }
 
-// Imitated reports whether only imitations of etcd answer at the endpoints that failed.
+// Imitated reports whether there are failed endpoints and all of them are etcd emulators, such as
+// kine.
 func (v *Verdict) Imitated() bool {
-	imitations := 0
+	emulators := 0
 	for _, b := range v.BlindSpots {
 		if b.Reason == ReasonNotEtcd {
-			imitations++
+			emulators++
 		}
 	}
-	return imitations > 0 && imitations == len(v.Failed)
+	return emulators > 0 && emulators == len(v.Failed)
 }

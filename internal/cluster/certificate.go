@@ -2,21 +2,23 @@ package cluster
 
 import "time"
 
-// Certificate is one that an endpoint presented in its last handshake, or one from
-// our own certificate files.
+// Certificate describes a TLS certificate that an endpoint presented in its last handshake, or that
+// was loaded from a configured file.
 type Certificate struct {
-	Endpoint string // empty for a file
-	File     string // empty for one that an endpoint presented
+	Endpoint string // empty if the certificate was loaded from a file
+	File     string // empty if an endpoint presented the certificate
 	Kind     string // server, server_chain, peer, peer_chain, client, ca
 	Subject  string
 	NotAfter time.Time
-	KeyID    string // the first bytes, in hexadecimal; empty if it has none
+	KeyID    string // the first bytes of the key ID in hexadecimal; may be empty
 
-	// The rest is known only for the kinds server and peer.
-	Names                        string // its subject alternative names, as a list for people
-	MissingName                  string // the host at which it was presented, if it is not valid for it
-	NotForServers, NotForClients bool   // its extended key usage excludes that
-	Issuer, IssuerKeyID          string // of the last certificate in its chain
+	// The remaining fields are set only for server and peer certificates.
+	Names                        string // the subject alternative names, formatted for display
+	MissingName                  string // the host that we dialled, if the certificate is not valid for it
+	NotForServers, NotForClients bool   // the extended key usage does not allow this role
+	Issuer, IssuerKeyID          string // taken from the last certificate in the chain
 	SelfSigned                   bool
-	Trusted, Foreign             bool // a CA in our file has issued it, or none has; neither if that is unknown
+	// Trusted is true if a CA in our CA file issued the certificate, and Foreign is true if none did.
+	// Both are false if that is unknown.
+	Trusted, Foreign bool
 }

@@ -6,28 +6,32 @@ import (
 )
 
 const (
-	// API servers of Kubernetes compact etcd every five minutes (--etcd-compaction-interval), and
-	// after a restart of all of them for the first time after ten.
-	compactionOverdue = 20 * time.Minute
-	// Until there were a few compactions since the members started, their interval is not known,
-	// and they may be up to etcd's own --auto-compaction-retention.
-	fewCompactions      = 3
-	fewCompactionsLimit = 2 * time.Hour
+	// maxCompactionAge is how long a cluster may go without a compaction, unless its usual interval
+	// calls for more. Kubernetes API servers compact every five minutes (--etcd-compaction-interval),
+	// but the first compaction after they have all restarted comes only after ten.
+	maxCompactionAge = 20 * time.Minute
+	// It takes minCompactionSamples compactions to estimate their interval. Until then, the more
+	// generous fallbackCompactionAge applies, because the cluster may rely on etcd's
+	// --auto-compaction-retention.
+	minCompactionSamples  = 3
+	fallbackCompactionAge = 2 * time.Hour
 )
 
-// Compaction is how a cluster has been compacted, according to the members' own metrics.
+// Compaction summarises a cluster's compaction activity, according to the members' metrics.
 type Compaction struct {
-	Last     time.Time     // by any member; zero if there was none since all of them started
-	Started  time.Time     // when the member that has run the longest started
-	Requests float64       // by clients, since the members started
+	Last     time.Time     // the latest compaction on any member; zero if none since startup
+	Started  time.Time     // the start time of the longest-running member
+	Requests float64       // Compact requests from clients since the members started
 	Interval time.Duration // average time between the requests; 0 if there were none
 }
 
-// CompactionOf returns the compactions that the digests show. It is unknown before etcd 3.5.
+// CompactionOf derives the compaction activity from the members' digests. The result is unknown
+// before etcd 3.5.
 func CompactionOf(digests []Digest) Opt[Compaction] {
 	var c Compaction
 	reported := false
-	perSecond := 0.0 // each request reaches one member, but all members compact
+	// Each Compact request is counted by only one member, so the members' rates are summed.
+	perSecond := 0.0
 	for _, d := range digests {
 		last, lastKnown := d.Value(DigestLastCompaction).Get()
 		start, startKnown := d.Value(DigestStartTime).Get()
@@ -64,16 +68,17 @@ func CompactionOf(digests []Digest) Opt[Compaction] {
 
 func fromUnix(unix float64) time.Time { return time.Unix(int64(unix), 0) }
 
-// Stopped reports whether the regular compactions by clients have stopped. If there are none, but
-// the cluster is compacted, etcd does it itself, at longer intervals.
+// Stopped reports whether clients have stopped compacting regularly. It returns false for a cluster
+// that is compacted without client requests, because etcd's auto-compaction runs at longer
+// intervals.
 func (c Compaction) Stopped(now time.Time) bool {
 	switch {
 	case c.Last.IsZero():
-		return now.Sub(c.Started) > fewCompactionsLimit
+		return now.Sub(c.Started) > fallbackCompactionAge
 	case c.Requests == 0:
 		return false
-	case c.Requests < fewCompactions:
-		return now.Sub(c.Last) > fewCompactionsLimit
+	case c.Requests < minCompactionSamples:
+		return now.Sub(c.Last) > fallbackCompactionAge
 	}
-	return now.Sub(c.Last) > max(compactionOverdue, 3*c.Interval)
+	return now.Sub(c.Last) > max(maxCompactionAge, 3*c.Interval)
 }

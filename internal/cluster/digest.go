@@ -5,23 +5,24 @@ import (
 	"time"
 )
 
-// Digest is a selection of the metrics that one member exposes itself, under our
-// names without their prefix: "proposals_pending". It outlives a round, so it
-// carries its own timestamp.
+// Digest is the subset of a member's /metrics that etcd-monitor keeps. Metrics are stored under
+// etcd-monitor's names without the prefix, such as "proposals_pending". Digests are fetched
+// independently of rounds, so each has its own timestamp.
 type Digest struct {
 	At         time.Time // when it was requested
 	Values     []DigestValue
 	Histograms []DigestHistogram
-	// Truncated: the member exposes more series than the limit; some are missing.
+	// Truncated is true if series were dropped because the member exposes too many.
 	Truncated bool
-	// OnlyHistogramsLost is set if the digest is truncated, but has all its Values.
+	// OnlyHistogramsLost is true if truncation dropped only histograms, so Values is complete.
 	OnlyHistogramsLost bool
 }
 
-// LacksValues reports whether some of the Values were left out, so that their sums may be too low.
+// LacksValues reports whether truncation dropped any Values. If so, sums over them may be too low.
 func (d Digest) LacksValues() bool { return d.Truncated && !d.OnlyHistogramsLost }
 
-// IsServerError reports whether a gRPC code counts as an error of etcd, as in the bundled rules.
+// IsServerError reports whether a gRPC status code counts as a server-side error. The bundled rules
+// use the same codes.
 func IsServerError(code string) bool {
 	return slices.Contains([]string{"Unknown", "ResourceExhausted", "Internal", "Unavailable", "DataLoss", "DeadlineExceeded"}, code)
 }
@@ -49,7 +50,7 @@ type DigestBucket struct {
 	Count uint64
 }
 
-// Value returns the metric with that name. It must be one without labels.
+// Value returns the value of the named metric, which must not have labels.
 func (d Digest) Value(name string) Opt[float64] {
 	for _, v := range d.Values {
 		if v.Name == name {
@@ -66,8 +67,8 @@ func (d Digest) Increase(since Digest, name string) Opt[float64] {
 	return CounterIncrease(since.Value(name), d.Value(name))
 }
 
-// CounterIncrease is how much a counter grew between two readings. It is unknown if
-// either of them is, or if the counter was reset.
+// CounterIncrease returns how much a counter grew between two readings. The result is unknown if
+// either reading is unknown or the counter was reset.
 func CounterIncrease(before, after Opt[float64]) Opt[float64] {
 	from, fromKnown := before.Get()
 	to, toKnown := after.Get()
@@ -86,7 +87,7 @@ type DigestIncrease struct {
 
 // HistogramIncrease is how much the histogram with that name grew since an earlier
 // digest of the same member, summed over its series. Series that were reset in
-// between are left out.
+// between are omitted.
 func (d Digest) HistogramIncrease(since Digest, name string) DigestIncrease {
 	var increase DigestIncrease
 	for _, after := range d.Histograms {
@@ -114,19 +115,18 @@ func (i *DigestIncrease) add(before, after DigestHistogram) {
 		}
 	}
 	for n := range min(len(i.Buckets), len(after.Buckets)) {
-		gained := after.Buckets[n].Count
+		delta := after.Buckets[n].Count
 		if n < len(before.Buckets) {
-			gained -= min(gained, before.Buckets[n].Count)
+			delta -= min(delta, before.Buckets[n].Count)
 		}
-		i.Buckets[n].Count += gained
+		i.Buckets[n].Count += delta
 	}
 	i.Count += after.Count - before.Count
 	i.Sum += after.Sum - before.Sum
 }
 
-// Quantile is the upper bound of the bucket that contains the quantile q; a
-// histogram cannot say more. It is unknown if there are too few observations (at
-// least one must lie above q), or if q falls into the +Inf bucket.
+// Quantile returns the upper bound of the bucket that contains quantile q. The result is unknown if
+// q falls in the +Inf bucket, or if there are too few observations for at least one to lie above q.
 func (i DigestIncrease) Quantile(q float64) Opt[float64] {
 	if float64(i.Count)*(1-q) < 1-1e-9 {
 		return Opt[float64]{}

@@ -1,11 +1,11 @@
-// Package cluster defines the product's terms (member, voter, learner, quorum,
-// claim) and decides what state a cluster is in.
+// Package cluster models an etcd cluster and determines its state from the members' responses.
 //
-// An [Observation] holds the results of one round of requests to the endpoints
-// of one logical etcd cluster: facts, durations and failures, no conclusions.
-// [Judge] turns it into a [Verdict] and is a pure function: no clock, no context,
-// no logger, no I/O. Every debatable question (is there a quorum, is this a split
-// brain, is that member partitioned) is answered here and nowhere else, so that
+// A round is one set of concurrent requests to all endpoints of an etcd cluster. An [Observation]
+// holds its raw results, with one [Answer] per endpoint. A member is "confirmed" if it served a
+// linearizable read in that round, which proves that it can reach a quorum.
+//
+// [Judge] turns an Observation into a [Verdict]. It is a pure function that uses no clock, context,
+// logger or I/O. Quorum loss, split brain and partitions are decided here and nowhere else, so
 // /metrics, the API and the status page cannot disagree.
 //
 // Three rules hold throughout:

@@ -18,19 +18,19 @@ func FuzzJudge(f *testing.F) {
 	f.Add([]byte{10, 12, 21, 13, 32, 14}, uint8(5))
 	f.Add([]byte{0, 13, 1, 5, 2, 5}, uint8(16))
 	f.Fuzz(func(t *testing.T, b []byte, how uint8) {
-		var said, again []reply
+		var replies, again []reply
 		for i := 0; i+1 < len(b) && i < 20; i += 2 {
 			s := replyOf(b[i], b[i+1])
-			if slices.ContainsFunc(said, func(other reply) bool { return other.Endpoint == s.Endpoint }) {
+			if slices.ContainsFunc(replies, func(other reply) bool { return other.Endpoint == s.Endpoint }) {
 				continue // endpoints are configured once
 			}
-			said = append(said, s)
+			replies = append(replies, s)
 			if how&4 != 0 {
 				again = append(again, replyOf(b[i], b[i+1]^how))
 			}
 		}
 		members := []list{noList, three, five, three.unstarted(m4).learners(m5)}[how&3]
-		r := members.round(said...)
+		r := members.round(replies...)
 		for _, s := range again {
 			r.Second = append(r.Second, s.Answer)
 		}
@@ -46,14 +46,14 @@ func FuzzJudge(f *testing.F) {
 
 // replyOf returns one of the possible answers: who selects the member and the
 // endpoint, what the content.
-func replyOf(who, what byte) reply {
-	m := m1 + ID(who%5)
+func replyOf(labelOrID, what byte) reply {
+	m := m1 + ID(labelOrID%5)
 	s := []reply{
 		up(m).leads(2), up(m).follows(m1, 2), up(m).follows(m2, 3), up(m).leaderless(2), up(m).hangsFor(MinReadWait / 2),
 		killed(m), frozen(m), down(m, ReasonTLS), down(m, ReasonAuth), learner(m), up(m).denied(), up(m).noStatus(ReasonDenied),
 		up(m).servedBy(m3), up(m).in(c2), up(m).read(ReasonAuth), up(m).alarm("NOSPACE", m, 0xdead), up(m).revision(int64(what)),
 	}[int(what)%17]
-	switch who / 5 % 5 {
+	switch labelOrID / 5 % 5 {
 	case 1:
 		s = s.unseen()
 	case 2:
@@ -74,7 +74,7 @@ func FuzzSafeLabel(f *testing.F) {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, s string) {
-		for made, most := range map[string]int{SafeLabel(s): maxLabel, SafeEndpoint(s): maxEndpoint} {
+		for made, most := range map[string]int{SafeLabel(s): maxLabelLen, SafeEndpoint(s): maxEndpointLen} {
 			if len(made) > most || !utf8.ValidString(made) || strings.ContainsFunc(made, unicode.IsControl) {
 				t.Errorf("%q gives %q", s, made)
 			}
@@ -92,10 +92,10 @@ func FuzzLabels(f *testing.F) {
 	f.Add(strings.Repeat("x", 64), strings.Repeat("x", 65), "", uint64(0xffffffffffffffff), uint64(0xfffffffffffffff0))
 	f.Fuzz(func(t *testing.T, one, two, three string, a, b uint64) {
 		members := []Member{{ID: ID(a), Listed: true}, {ID: ID(b)}, {ID: ID(b ^ 1), Listed: true}, {ID: ID(b)}}
-		members = labelled(members, map[ID]string{ID(a): one, ID(b): two, ID(b ^ 1): three})
+		members = assignLabels(members, map[ID]string{ID(a): one, ID(b): two, ID(b ^ 1): three})
 		seen := map[string]bool{}
 		for _, m := range members {
-			if seen[m.Label] || m.Label == "" || len(m.Label) > maxLabel || !utf8.ValidString(m.Label) {
+			if seen[m.Label] || m.Label == "" || len(m.Label) > maxLabelLen || !utf8.ValidString(m.Label) {
 				t.Errorf("%q, %q and %q give %+v", one, two, three, members)
 			}
 			seen[m.Label] = true

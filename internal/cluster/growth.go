@@ -18,25 +18,27 @@ type Growth struct {
 	Size  float64
 	InUse float64
 	Over  time.Duration // the period from which Size was calculated
-	Burst bool          // the file grew in only a part of that period, and has not done so regularly
+	Burst bool          // the growth was confined to part of that period and is not periodic
 }
 
 const (
-	// GrowthMinSpan is the shortest observation from which a rate is published.
+	// GrowthMinSpan is how long a member must be observed before its growth rate is published.
 	GrowthMinSpan = time.Minute
-	// growthWindow is the period that counts as the present.
+	// growthWindow is the period over which the current growth rate is measured.
 	growthWindow = 2 * time.Minute
-	// growthMinPoints is enough to tell a trend from one jump.
+	// growthMinPoints is the number of points needed to distinguish a trend from a single jump.
 	growthMinPoints = 3
-	// usualCycles is how many earlier steps or compactions show what is usual.
-	usualCycles = 4
+	// baselineCycles is the number of past steps or compaction cycles used to compute the typical
+	// rate.
+	baselineCycles = 4
 )
 
-// GrowthOf returns the current growth from the points since the last defragmentation, oldest first.
+// GrowthOf estimates the current growth rate from points, which must be sorted oldest first. It
+// ignores points from before the last defragmentation.
 //
-// That is the change in the last two minutes, so the past can neither hide a flood nor prolong it.
-// Two patterns repeat over a longer time, and are averaged for as long as they continue: growth in
-// steps, and the saw-tooth that compaction leaves in the space in use.
+// The rate normally covers only the last two minutes, so that a write spike shows up quickly and
+// disappears once it ends. Two periodic patterns need a longer window and are averaged for as long
+// as they last: stepwise growth, and the sawtooth that compactions cause in the space in use.
 func GrowthOf(points []SizePoint) Opt[Growth] {
 	points = sinceDefragmentation(points)
 	if len(points) < growthMinPoints || !points[len(points)-1].At.After(points[0].At) {
@@ -45,9 +47,9 @@ func GrowthOf(points []SizePoint) Opt[Growth] {
 
 	file := curveOf(points, func(p SizePoint) int64 { return p.Size })
 	recent := file.recent()
-	g := Growth{Size: recent.rate(), Over: recent.length(), Burst: recent.isBurst()}
-	if rate, over, regular := file.rateOfSteps(); regular {
-		g = Growth{Size: rate, Over: over}
+	g := Growth{Size: recent.rate(), Over: recent.duration(), Burst: recent.isBurst()}
+	if rate, period, regular := file.stepRate(); regular {
+		g = Growth{Size: rate, Over: period}
 	}
 
 	g.InUse = growthInUse(curveOf(points, func(p SizePoint) int64 { return p.InUse }))
@@ -64,23 +66,24 @@ func sinceDefragmentation(points []SizePoint) []SizePoint {
 }
 
 func growthInUse(c curve) float64 {
-	if rate, regular := c.rateOfSawTooth(); regular {
+	if rate, regular := c.sawtoothRate(); regular {
 		return rate
 	}
-	if rate, _, regular := c.rateOfSteps(); regular {
+	if rate, _, regular := c.stepRate(); regular {
 		return rate
 	}
 	return c.recent().rate()
 }
 
-// rateOfSteps returns the usual rate of a size that grows with pauses: a page every few minutes, a
-// periodic import, or the peak before each compaction. The last two minutes would alternate between
-// nothing and too much.
+// stepRate returns the typical growth rate of a size that grows in steps, for example by one page
+// every few minutes, with a periodic import, or just before each compaction. For such a curve, a
+// two-minute window would alternate between zero and a rate that is far too high.
 //
-// The pattern takes three steps. It ends when the next step is overdue, or while the current one is
-// much larger than the others or fills the whole window.
-func (c curve) rateOfSteps() (rate float64, over time.Duration, regular bool) {
-	steps := last(c.steps(), usualCycles+1)
+// The curve counts as regular after three steps. It stops being regular when the next step is
+// overdue, or while the current step is much larger than the others or spans the whole
+// growthWindow.
+func (c curve) stepRate() (rate float64, period time.Duration, regular bool) {
+	steps := lastN(c.steps(), baselineCycles+1)
 	if len(steps) < 3 {
 		return 0, 0, false
 	}
@@ -89,57 +92,59 @@ func (c curve) rateOfSteps() (rate float64, over time.Duration, regular bool) {
 	var longestCycle time.Duration
 	for i, step := range steps[:len(steps)-1] {
 		cycle := steps[i+1].start() - step.start()
-		rates = append(rates, step.change()/cycle.Seconds())
-		sizes = append(sizes, step.change())
+		rates = append(rates, step.delta()/cycle.Seconds())
+		sizes = append(sizes, step.delta())
 		longestCycle = max(longestCycle, cycle)
 	}
 
 	newest := steps[len(steps)-1]
 	pause := c.end() - newest.end()
-	unusual := newest.length() >= growthWindow || newest.change() > 4*lowerMedian(sizes)
-	flooding := unusual && pause < growthWindow
+	unusual := newest.duration() >= growthWindow || newest.delta() > 4*lowerMedian(sizes)
+	spiking := unusual && pause < growthWindow
 	overdue := pause > 2*longestCycle
-	return lowerMedian(rates), c.end() - steps[0].start(), !flooding && !overdue
+	return lowerMedian(rates), c.end() - steps[0].start(), !spiking && !overdue
 }
 
-// rateOfSawTooth returns the usual growth from one compaction to the next. The pattern takes three
-// compactions. It ends when the next one is overdue, or when the size rises much faster than before.
-func (c curve) rateOfSawTooth() (rate float64, regular bool) {
-	teeth := last(c.teeth(), usualCycles)
-	if len(teeth) < 2 {
+// sawtoothRate returns the typical net growth rate from one compaction to the next. The curve
+// counts as regular after three compactions. It stops being regular when the next compaction is
+// overdue, or when the size rises much faster than before.
+func (c curve) sawtoothRate() (rate float64, regular bool) {
+	cycles := lastN(c.compactionCycles(), baselineCycles)
+	if len(cycles) < 2 {
 		return 0, false
 	}
 
-	var rates, climbs []float64
-	for _, tooth := range teeth {
-		rates = append(rates, tooth.rate())
-		climbs = append(climbs, tooth.height()/tooth.length().Seconds())
+	var rates, riseRates []float64
+	for _, cycle := range cycles {
+		rates = append(rates, cycle.rate())
+		riseRates = append(riseRates, cycle.peakRise()/cycle.duration().Seconds())
 	}
 
-	newest := teeth[len(teeth)-1]
-	flooding := c.recent().rate() > 2*lowerMedian(climbs)
-	overdue := c.end()-newest.end() > 2*newest.length()
-	return lowerMedian(rates), !flooding && !overdue
+	newest := cycles[len(cycles)-1]
+	spiking := c.recent().rate() > 2*lowerMedian(riseRates)
+	overdue := c.end()-newest.end() > 2*newest.duration()
+	return lowerMedian(rates), !spiking && !overdue
 }
 
-// lowerMedian returns the smaller of two middle values, so that one flood does not become the norm.
+// lowerMedian returns the median. For an even number of values it picks the lower of the middle
+// two, so that a single spike cannot set the typical rate.
 func lowerMedian(values []float64) float64 {
 	slices.Sort(values)
 	return values[(len(values)-1)/2]
 }
 
-func last(curves []curve, n int) []curve { return curves[max(len(curves)-n, 0):] }
+func lastN(curves []curve, n int) []curve { return curves[max(len(curves)-n, 0):] }
 
-// SecondsToQuota is how long a database of that size takes to reach its quota at
-// that growth rate: +Inf if it is not growing or has no quota, 0 if it has reached
-// it already.
+// SecondsToQuota returns the time until a database of the given size reaches its quota at growth
+// rate g. It returns 0 if the quota is already reached, and +Inf if the database is not growing or
+// has no quota.
 func SecondsToQuota(size int64, quota float64, g Growth) float64 {
-	left := quota - float64(size)
+	remaining := quota - float64(size)
 	switch {
-	case left <= 0:
+	case remaining <= 0:
 		return 0
 	case g.Size <= 0 || math.IsInf(quota, 1):
 		return math.Inf(1)
 	}
-	return left / g.Size
+	return remaining / g.Size
 }

@@ -2,7 +2,8 @@ package cluster
 
 import "time"
 
-// curve is a size over time, oldest first. It has at least two points, and no two at the same time.
+// curve is a time series of sizes, oldest first. It has at least two points, and their timestamps
+// are strictly increasing.
 type curve []curvePoint
 
 type curvePoint struct {
@@ -10,7 +11,8 @@ type curvePoint struct {
 	bytes float64
 }
 
-// curveOf leaves out points that are not later than the one before, as after the clock was set back.
+// curveOf builds a curve from points. It skips points whose timestamp does not increase, which
+// happens if the clock is set back.
 func curveOf(points []SizePoint, size func(SizePoint) int64) curve {
 	c := make(curve, 0, len(points))
 	for _, p := range points {
@@ -21,30 +23,32 @@ func curveOf(points []SizePoint, size func(SizePoint) int64) curve {
 	return c
 }
 
-func (c curve) start() time.Duration  { return c[0].at }
-func (c curve) end() time.Duration    { return c[len(c)-1].at }
-func (c curve) length() time.Duration { return c.end() - c.start() }
-func (c curve) change() float64       { return c[len(c)-1].bytes - c[0].bytes }
-func (c curve) rate() float64         { return c.change() / c.length().Seconds() }
+func (c curve) start() time.Duration    { return c[0].at }
+func (c curve) end() time.Duration      { return c[len(c)-1].at }
+func (c curve) duration() time.Duration { return c.end() - c.start() }
+func (c curve) delta() float64          { return c[len(c)-1].bytes - c[0].bytes }
+func (c curve) rate() float64           { return c.delta() / c.duration().Seconds() }
 
-// height is how far the curve rises above its first point.
-func (c curve) height() (height float64) {
+// rise is how far the curve rises above its first point.
+func (c curve) peakRise() (rise float64) {
 	for _, p := range c {
-		height = max(height, p.bytes-c[0].bytes)
+		rise = max(rise, p.bytes-c[0].bytes)
 	}
-	return height
+	return rise
 }
 
-// recent returns the shortest end of the curve that covers growthWindow, or else the whole curve.
+// recent returns the shortest suffix of the curve that spans growthWindow, or the whole curve if it
+// is shorter than that.
 func (c curve) recent() curve {
 	first := len(c) - 2
-	for first > 0 && c[first:].length() < growthWindow {
+	for first > 0 && c[first:].duration() < growthWindow {
 		first--
 	}
 	return c[first:]
 }
 
-// isBurst reports whether one quarter of the curve has hardly any part in its growth.
+// isBurst reports whether the growth is uneven: some quarter of the curve grows at less than a
+// tenth of the overall rate.
 func (c curve) isBurst() bool {
 	intervals := len(c) - 1
 	parts := min(4, intervals)
@@ -57,7 +61,8 @@ func (c curve) isBurst() bool {
 	return false
 }
 
-// steps returns the parts in which the size changes. Between two, it rests for at least growthWindow.
+// steps returns the segments in which the size changes. Between two steps, the size is constant for
+// at least growthWindow.
 func (c curve) steps() (steps []curve) {
 	first := 0
 	for i := 1; i < len(c); i++ {
@@ -74,22 +79,23 @@ func (c curve) steps() (steps []curve) {
 	return steps
 }
 
-// teeth returns the parts from the end of one compaction to the end of the next. A compaction shows
-// as a fall that undoes a good part of the rise before it. Pages that come and go do not.
-func (c curve) teeth() (teeth []curve) {
+// cycles splits the curve into segments that run from the end of one compaction to the end of the
+// next. A drop counts as a compaction if it undoes more than a quarter of the preceding rise.
+// Smaller drops are ordinary page churn.
+func (c curve) compactionCycles() (cycles []curve) {
 	trough, peak := 0, c[0].bytes
 	for i := 1; i < len(c)-1; i++ {
 		peak = max(peak, c[i].bytes)
-		fallEnds := c[i].bytes < c[i-1].bytes && c[i].bytes <= c[i+1].bytes
-		deep := peak-c[i].bytes > (peak-c[trough].bytes)/4
-		if !fallEnds || !deep {
+		dropEnds := c[i].bytes < c[i-1].bytes && c[i].bytes <= c[i+1].bytes
+		significant := peak-c[i].bytes > (peak-c[trough].bytes)/4
+		if !dropEnds || !significant {
 			continue
 		}
 
-		if trough > 0 { // The history begins in the middle of a tooth.
-			teeth = append(teeth, c[trough:i+1])
+		if trough > 0 { // Skip the first cycle, which is incomplete.
+			cycles = append(cycles, c[trough:i+1])
 		}
 		trough, peak = i, c[i].bytes
 	}
-	return teeth
+	return cycles
 }

@@ -6,35 +6,35 @@ type Hash struct {
 	Label           string
 	Hash            uint32
 	Revision        int64 // keys up to this revision were hashed
-	CompactRevision int64 // the hash depends on it as well
+	CompactRevision int64 // hashes are comparable only if this matches too
 }
 
-// Comparable returns the largest number of hashes that can be compared with each other, or 0 if no
-// two can.
+// Comparable returns the size of the largest group of hashes that share a revision and a compact
+// revision. It returns 0 if no two hashes are comparable.
 func Comparable(hashes []Hash) int {
 	counts := map[[2]int64]int{}
-	most := 0
+	largest := 0
 	for _, h := range hashes {
-		at := [2]int64{h.Revision, h.CompactRevision}
-		counts[at]++
-		most = max(most, counts[at])
+		key := [2]int64{h.Revision, h.CompactRevision}
+		counts[key]++
+		largest = max(largest, counts[key])
 	}
 
-	if most < 2 {
+	if largest < 2 {
 		return 0
 	}
-	return most
+	return largest
 }
 
 // Diverged reports whether members hold different data at the same revision.
 // Hashes are comparable only if both the revision and the compact revision match.
 // The result is unknown if no two hashes are comparable.
 func Diverged(hashes []Hash) Opt[bool] {
-	type at struct{ revision, compact int64 }
-	first := map[at]uint32{}
+	type revisions struct{ revision, compact int64 }
+	first := map[revisions]uint32{}
 	var diverged Opt[bool]
 	for _, h := range hashes {
-		k := at{h.Revision, h.CompactRevision}
+		k := revisions{h.Revision, h.CompactRevision}
 		switch f, ok := first[k]; {
 		case !ok:
 			first[k] = h.Hash
@@ -47,16 +47,16 @@ func Diverged(hashes []Hash) Opt[bool] {
 	return diverged
 }
 
-// Fingerprint stands for the data of a member. Those of members with the same data are equal if
-// they were taken at the same point in the history, such as while the alarm CORRUPT is active,
-// which stops both writes and compactions.
+// Fingerprint identifies the contents of a member's database. Members with the same data have equal
+// fingerprints, provided that no write or compaction happens between the measurements. An active
+// CORRUPT alarm guarantees this, because it blocks both.
 type Fingerprint struct {
 	Sum                 uint32
 	Revision, Compacted int64
 }
 
-// Majority returns the fingerprint that most of the voting members have. If their number is
-// unknown, which is 0, there is none.
+// Majority returns the fingerprint shared by a majority of the voters, if there is one. If voters
+// is 0 (unknown), it finds no majority.
 func Majority(votes map[ID]Fingerprint, voters int) (common Fingerprint, exists bool) {
 	count := map[Fingerprint]int{}
 	for _, h := range votes {

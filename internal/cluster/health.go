@@ -33,7 +33,7 @@ const (
 	Info            Severity = "info" // nothing needs to be done now
 )
 
-// severities are in the order of worstFirst.
+// severities is parallel to worstFirst: each severity maps to the state at the same index.
 var severities = []Severity{Critical, SeverityUnknown, Warning, Info}
 
 // Compare sorts severities, worst first.
@@ -41,7 +41,7 @@ func (s Severity) Compare(other Severity) int {
 	return slices.Index(severities, s) - slices.Index(severities, other)
 }
 
-// State returns the health of a cluster whose worst reason has this severity.
+// State returns the health of a cluster whose worst finding has this severity.
 func (s Severity) State() HealthState {
 	if i := slices.Index(severities, s); i >= 0 {
 		return worstFirst[i]

@@ -3,19 +3,20 @@ package cluster
 import "cmp"
 
 // Help explains a reason to an operator in one sentence.
-func (r Reason) Help() string { return cmp.Or(reasonHelp[r].sentence, reasonWording[r].text) }
+func (r Reason) Help() string { return cmp.Or(reasonHelp[r].sentence, reasonTexts[r].text) }
 
-// Short says the same in a few words, for a table or a list.
+// Short describes the reason in a few words, for use in a table or list.
 func (r Reason) Short() string { return cmp.Or(reasonHelp[r].short, string(r)) }
 
-// Help is that of the reason, unless that would blame a password which was never checked.
+// Help explains the failure in one sentence. If etcd never checked the password, it explains why,
+// instead of suggesting that the password is wrong.
 func (f Failure) Help() string { return cmp.Or(loginHelp[f.Login].sentence, f.Reason.Help()) }
 
-// Short says the same in a few words.
+// Short describes the failure in a few words.
 func (f Failure) Short() string { return cmp.Or(loginHelp[f.Login].short, f.Reason.Short()) }
 
-// Help explains in one sentence why has_quorum is unknown. It gives no advice, because that differs
-// between a scrape and a request to the API.
+// Help explains in one sentence why has_quorum is unknown. It includes no advice, because scrapes
+// and API requests need different advice.
 func (u Unknown) Help() string { return unknownHelp[u] }
 
 var reasonHelp = map[Reason]struct{ short, sentence string }{

@@ -5,9 +5,10 @@ import (
 	"slices"
 )
 
-// identified sorts the answers by endpoint. If neither Status nor the read identifies the member
-// that answered (both can be forbidden), it uses the member list.
-func identified(o Observation) []Answer {
+// identifyAnswers returns the answers sorted by endpoint, with missing identities filled in. If
+// neither Status nor the read identified the member (etcd may deny both), the identity comes from
+// that endpoint's MemberList response.
+func identifyAnswers(o Observation) []Answer {
 	answers := slices.Clone(o.Answers)
 	slices.SortStableFunc(answers, func(a, b Answer) int { return cmp.Compare(a.Endpoint, b.Endpoint) })
 	for i := range answers {
@@ -20,20 +21,18 @@ func identified(o Observation) []Answer {
 	return answers
 }
 
-// mainCluster picks the cluster that most configured endpoints belong to (on a tie,
-// the one with the lowest ID), and lists the IDs of all clusters that answer. An
-// endpoint that does not answer still counts for the cluster that answered there
-// before. Discovered endpoints have no vote: they would only vote for the cluster
-// whose member list they came from.
+// mainCluster picks the cluster that most configured endpoints belong to, preferring the lowest ID
+// on a tie. It also returns the IDs of all responding clusters. An endpoint that is not responding
+// counts towards the cluster that last responded there. Discovered endpoints do not count, because
+// they would always favour the cluster whose member list they came from.
 //
-// If no member of a cluster answers any more, the cluster that does answer replaces
-// it: the old one may have been restored from a snapshot under a new ID. This does
-// not apply to a cluster that answered alongside the old one before. Otherwise a
-// single wrong endpoint would be taken for the cluster that went down. So after a restore
-// to a single member, while old ones still run, a split brain is reported until the
-// second member has joined.
-func mainCluster(answers []Answer, rivals []ID) (main ID, ids []ID) {
-	votes, remembered := map[ID]int{}, []ID{}
+// If a cluster stops responding entirely and another one responds, the new cluster takes over,
+// because a snapshot restore can change the cluster ID. The exception is a pair of clusters that
+// were once seen at the same time (conflictingIDs). Without this exception, one misconfigured
+// endpoint could hide an outage of the real cluster. As a side effect, restoring to a single member
+// while old members are still running is reported as a split brain until a second member joins.
+func mainCluster(answers []Answer, conflictingIDs []ID) (main ID, ids []ID) {
+	votes, previousIDs := map[ID]int{}, []ID{}
 	for _, a := range answers {
 		id := a.Identity().Cluster
 		switch {
@@ -41,16 +40,16 @@ func mainCluster(answers []Answer, rivals []ID) (main ID, ids []ID) {
 			ids = append(ids, id)
 		case a.Last.Cluster != 0:
 			id = a.Last.Cluster
-			remembered = append(remembered, id)
+			previousIDs = append(previousIDs, id)
 		}
 		if a.Configured {
 			votes[id]++
 		}
 	}
 
-	if slices.ContainsFunc(ids, func(id ID) bool { return slices.Contains(rivals, id) }) {
-		for _, id := range remembered {
-			if slices.Contains(rivals, id) && votes[id] > 0 && !superseded(answers, id, votes) {
+	if slices.ContainsFunc(ids, func(id ID) bool { return slices.Contains(conflictingIDs, id) }) {
+		for _, id := range previousIDs {
+			if slices.Contains(conflictingIDs, id) && votes[id] > 0 && !superseded(answers, id, votes) {
 				ids = append(ids, id)
 			}
 		}
@@ -60,8 +59,8 @@ func mainCluster(answers []Answer, rivals []ID) (main ID, ids []ID) {
 
 	candidates := ids
 	if len(ids) == 0 {
-		slices.Sort(remembered)
-		candidates = remembered
+		slices.Sort(previousIDs)
+		candidates = previousIDs
 	}
 	for _, id := range candidates {
 		if main == 0 || votes[id] > votes[main] {
@@ -71,17 +70,16 @@ func mainCluster(answers []Answer, rivals []ID) (main ID, ids []ID) {
 	return main, ids
 }
 
-// superseded reports whether another cluster has replaced a silent one: it answers at
-// an endpoint where the silent one used to answer, and it has more endpoints than
-// the silent one has left. This is how a restore from a snapshot ends if members of
-// the old cluster were still running when it began. A single endpoint that points to
-// the wrong cluster is not enough.
-func superseded(answers []Answer, silent ID, votes map[ID]int) bool {
+// superseded reports whether oldCluster, which is not responding, has been replaced. The
+// replacement must have taken over one of its endpoints and must now have more endpoints than
+// oldCluster, so a single misconfigured endpoint is not enough. This happens at the end of a
+// snapshot restore that started while old members were still running.
+func superseded(answers []Answer, oldCluster ID, votes map[ID]int) bool {
 	return slices.ContainsFunc(answers, func(a Answer) bool {
 		now, before := a.Identity().Cluster, a.Last.Cluster
 		if now == before {
 			before = a.Former
 		}
-		return a.Configured && now != 0 && now != silent && before == silent && votes[now] > votes[silent]
+		return a.Configured && now != 0 && now != oldCluster && before == oldCluster && votes[now] > votes[oldCluster]
 	})
 }

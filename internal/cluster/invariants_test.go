@@ -33,7 +33,7 @@ func checkArithmetic(t *testing.T, v Verdict) {
 	t.Helper()
 	if v.Voters.OK != v.QuorumSize.OK || v.Voters.OK != v.MembershipStale.OK ||
 		v.FailureTolerance.OK != v.VotersConfirmed.OK || (v.VotersUp.OK || v.VotersConfirmed.OK) && !v.Voters.OK {
-		t.Errorf("known and unknown counts are inconsistent: %s", arithmetic(v))
+		t.Errorf("known and unknown counts are inconsistent: %s", countsLine(v))
 	}
 	least := -v.QuorumSize.V
 	if v.HasQuorum.V {
@@ -42,7 +42,7 @@ func checkArithmetic(t *testing.T, v Verdict) {
 	if v.Voters.OK && v.QuorumSize.V != v.Voters.V/2+1 ||
 		v.VotersConfirmed.OK && v.FailureTolerance.V != max(v.VotersConfirmed.V-v.QuorumSize.V, least) ||
 		v.VotersUp.V > v.Voters.V || v.VotersConfirmed.V > v.Voters.V {
-		t.Errorf("the counts are inconsistent: %s", arithmetic(v))
+		t.Errorf("the counts are inconsistent: %s", countsLine(v))
 	}
 }
 
@@ -50,7 +50,7 @@ func checkMembers(t *testing.T, v Verdict) {
 	t.Helper()
 	labels := map[string]bool{}
 	for i, m := range v.Members {
-		if m.Label == "" || labels[m.Label] || len(m.Label) > maxLabel || !utf8.ValidString(m.Label) {
+		if m.Label == "" || labels[m.Label] || len(m.Label) > maxLabelLen || !utf8.ValidString(m.Label) {
 			t.Errorf("label %q", m.Label)
 		}
 		labels[m.Label] = true

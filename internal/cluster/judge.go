@@ -8,15 +8,15 @@ import (
 // Judge interprets an observation. It is pure: the same observation always gives the
 // same verdict, whatever the order of the configured endpoints.
 func Judge(o Observation) Verdict {
-	o.Answers = fromVantage(o)
-	o.Answers = identified(o)
+	o.Answers = applyVantage(o)
+	o.Answers = identifyAnswers(o)
 	main, ids := mainCluster(o.Answers, o.Rivals)
 	list := chooseList(o, main)
 	r := newRoster(o, main, list)
 
 	v := Verdict{
 		Cluster: o.Cluster, Start: o.Start, Took: o.End.Sub(o.Start),
-		Up:          len(ids) > 0 || slices.ContainsFunc(o.Answers, Answer.Answered) || rejected(o.Answers), // a rejected request shows no ID
+		Up:          len(ids) > 0 || slices.ContainsFunc(o.Answers, Answer.Answered) || clientCertRejected(o.Answers), // a rejected request returns no ID
 		ClusterIDs:  ids,
 		MainCluster: main,
 		List:        list.Members,
@@ -25,71 +25,70 @@ func Judge(o Observation) Verdict {
 	v.SplitBrain = splitBrain(o, main, ids)
 	v.HasQuorum, v.QuorumUnknown = quorum(o, main, r, list)
 	v.countMembers(r, list)
-	for _, s := range r.entries {
-		v.Members = append(v.Members, memberOf(s))
+	for _, e := range r.entries {
+		v.Members = append(v.Members, memberOf(e))
 	}
-	v.Members = labelled(v.Members, r.name)
-	v.leadership(o, main)
-	v.partitions(r)
-	v.lags()
-	v.alarms(o.Answers)
-	v.failures(o, r)
+	v.Members = assignLabels(v.Members, r.names)
+	v.determineLeader(o, main)
+	v.detectPartitions(r)
+	v.computeLags()
+	v.collectAlarms(o.Answers)
+	v.collectFailures(o, r)
 	v.recordResponders(o.Answers)
-	v.blindSpots(o, list)
+	v.findBlindSpots(o, list)
 	return v
 }
 
-// rejected reports whether the members reject our client certificate, rather than being
-// down: more endpoints do that than fail in other ways. If a server's own certificate were
-// wrong, we would end the handshake.
-func rejected(answers []Answer) bool {
-	alive := 0
+// clientCertRejected reports whether more endpoints reject our client certificate than are down or
+// have other TLS errors. A rejection shows that the member is running. It also shows that the
+// server's certificate is valid, because otherwise we would have aborted the handshake first.
+func clientCertRejected(answers []Answer) bool {
+	balance := 0
 	for _, a := range answers {
 		switch f := a.StatusFailure; {
 		case f == nil:
 		case f.Reason == ReasonTLSClientCertRejected:
-			alive++
+			balance++
 		case f.Reason.Down(), f.Reason.TLS():
-			alive--
+			balance--
 		}
 	}
-	return alive > 0
+	return balance > 0
 }
 
-// memberOf fills in what follows from the member's own answer.
-func memberOf(s rosterEntry) Member {
+// memberOf builds a Member with the fields that depend only on that member's responses.
+func memberOf(e rosterEntry) Member {
 	m := Member{
-		ID: s.id.Member, ClusterID: s.id.Cluster,
-		Listed: s.listed, Started: s.started, Learner: s.learner,
-		Configured: s.configured(), covered: s.covered(),
-		Unreached: !s.reached(),
-		Up:        s.up(),
-		Status:    s.best.Status,
-		Failure:   s.best.StatusFailure,
-		Read:      s.best.Read,
+		ID: e.id.Member, ClusterID: e.id.Cluster,
+		Listed: e.listed, Started: e.started, Learner: e.learner,
+		Configured: e.configured(), covered: e.covered(),
+		Unreached: !e.reached(),
+		Up:        e.up(),
+		Status:    e.best.Status,
+		Failure:   e.best.StatusFailure,
+		Read:      e.best.Read,
 	}
-	if st := s.best.Status; st != nil {
+	if st := e.best.Status; st != nil {
 		m.IsLeader = Known(st.Leader != 0 && st.Leader == st.MemberID)
-		if !s.learner { // a learner never notices that its leader is gone
+		if !e.learner { // a learner never notices that its leader is gone
 			m.HasLeader = Known(st.Leader != 0)
 		}
 	}
-	if !s.learner {
-		m.Confirmed, _ = s.confirmed()
+	if !e.learner {
+		m.Confirmed, _ = e.confirmed()
 	}
-	m.Permissions = permissions(s.best)
+	m.Permissions = permissions(e.best)
 	return m
 }
 
-// permissions lists the calls that etcd allows or denies us, as far as this answer
-// shows.
+// permissions lists the RPCs that etcd allowed or denied in this answer.
 func permissions(a Answer) []Permission {
 	var ps []Permission
 	add := func(rpc string, ok bool, f *Failure) {
 		switch {
 		case ok:
 			ps = append(ps, Permission{rpc, true})
-		case f != nil && f.Reason.refusal() && f.Login == 0:
+		case f != nil && f.Reason.isAuthError() && f.Login == 0:
 			ps = append(ps, Permission{rpc, false})
 		}
 	}
@@ -108,9 +107,9 @@ func permissions(a Answer) []Permission {
 	return ps
 }
 
-// countMembers counts the members by role and state. Counts that depend on a member
-// that no endpoint reaches are unknown.
-func (v *Verdict) countMembers(r roster, list trustedList) {
+// countMembers counts the members by role and state. A count stays unknown if it depends on a
+// member whose state is unknown.
+func (v *Verdict) countMembers(r roster, list chosenList) {
 	if !list.ok {
 		return
 	}
@@ -119,26 +118,26 @@ func (v *Verdict) countMembers(r roster, list trustedList) {
 	voters, learners, unstarted := list.DroppedVoters, list.DroppedLearners, list.DroppedUnstarted
 	up, confirmed := 0, 0
 	upKnown, confirmedKnown := list.DroppedVoters == 0, list.DroppedVoters == 0
-	for _, s := range r.entries {
-		if !s.listed || s.clone > 0 {
+	for _, e := range r.entries {
+		if !e.listed || e.cloneIndex > 0 {
 			continue
 		}
-		if !s.started {
+		if !e.started {
 			unstarted++
 		}
-		if s.learner {
+		if e.learner {
 			learners++
 			continue
 		}
 		voters++
-		if is := s.up(); IsTrue(is) {
+		if isUp := e.up(); IsTrue(isUp) {
 			up++
-		} else if !is.OK && s.started {
+		} else if !isUp.OK && e.started {
 			upKnown = false
 		}
-		if is, _ := s.confirmed(); IsTrue(is) {
+		if isConfirmed, _ := e.confirmed(); IsTrue(isConfirmed) {
 			confirmed++
-		} else if !is.OK {
+		} else if !isConfirmed.OK {
 			confirmedKnown = false
 		}
 	}
@@ -149,36 +148,39 @@ func (v *Verdict) countMembers(r roster, list trustedList) {
 		v.VotersUp = Known(up)
 	}
 
-	if confirmedKnown && v.HasQuorum.OK { // otherwise reads may have failed because of our own network
+	// If the quorum is unknown, the reads may have failed because of our own network.
+	if confirmedKnown && v.HasQuorum.OK {
 		v.VotersConfirmed = Known(confirmed)
 		tolerance := confirmed - QuorumSize(voters)
-		if IsTrue(v.HasQuorum) { // one read proved it, even if other reads of the round failed
+		if IsTrue(v.HasQuorum) { // One successful read proves a quorum, even if other reads failed.
 			tolerance = max(tolerance, 0)
 		}
 		v.FailureTolerance = Known(tolerance)
 	}
 }
 
-// snapshotCatchUpEntries is how many entries etcd keeps for members that are behind. One that is
-// further behind gets a snapshot instead.
+// snapshotCatchUpEntries is the number of raft entries that etcd retains for slow followers. A
+// follower that is further behind receives a snapshot instead.
 const snapshotCatchUpEntries = 5000
 
-// lags compares each member's applied index with the largest raft index of any
-// member. A member's own raft index would not do: it falls behind with the member.
-// One that caught up from a snapshot reports its old applied index until the next
-// write. That shows because it has the newest revision: index and lag are then unknown.
-func (v *Verdict) lags() {
-	var top uint64
-	var newest int64
+// computeLags sets each member's lag: the highest raft index in the cluster minus the member's
+// applied index. The member's own raft index is no use here, because it lags too.
+//
+// A member that has caught up from a snapshot keeps reporting its old applied index until the next
+// write. We recognise this by a large lag combined with the latest revision, and treat both the
+// applied index and the lag as unknown.
+func (v *Verdict) computeLags() {
+	var maxIndex uint64
+	var maxRevision int64
 	for _, m := range v.Members {
 		if m.Status != nil {
-			top, newest = max(top, m.Status.RaftIndex.Or(top)), max(newest, m.Status.Revision.Or(newest))
+			maxIndex, maxRevision = max(maxIndex, m.Status.RaftIndex.Or(maxIndex)), max(maxRevision, m.Status.Revision.Or(maxRevision))
 		}
 	}
 
 	for i := range v.Members {
 		m := &v.Members[i]
-		if m.Status == nil || top == 0 {
+		if m.Status == nil || maxIndex == 0 {
 			continue
 		}
 		applied, known := m.Status.Applied.Get()
@@ -186,9 +188,9 @@ func (v *Verdict) lags() {
 			continue
 		}
 
-		lag := top - min(top, applied)
-		if lag > snapshotCatchUpEntries && m.Status.Revision == Known(newest) {
-			st := *m.Status // the answer stays as it is
+		lag := maxIndex - min(maxIndex, applied)
+		if lag > snapshotCatchUpEntries && m.Status.Revision == Known(maxRevision) {
+			st := *m.Status // Copy the Status, because the Observation is immutable.
 			st.Applied = Opt[uint64]{}
 			m.Status = &st
 			continue
@@ -197,19 +199,18 @@ func (v *Verdict) lags() {
 	}
 }
 
-// alarms takes the alarms from confirmed answers. Every member reports all alarms,
-// even without a quorum, so it does not matter which one answers, but one that is cut
-// off does not learn that an alarm was disarmed. Unconfirmed answers are used only if
-// none is confirmed.
-func (v *Verdict) alarms(answers []Answer) {
-	if !slices.ContainsFunc(answers, v.reports) {
+// collectAlarms records the active alarms. Every member reports all of the cluster's alarms, even
+// without a quorum, but a partitioned member does not learn that an alarm was disarmed. Unconfirmed
+// members are therefore used only if no member is confirmed.
+func (v *Verdict) collectAlarms(answers []Answer) {
+	if !slices.ContainsFunc(answers, v.hasMainClusterStatus) {
 		return
 	}
 
 	raised := map[Alarm]bool{}
-	anyConfirmed := slices.ContainsFunc(answers, func(a Answer) bool { return v.reports(a) && a.confirmed() })
+	anyConfirmed := slices.ContainsFunc(answers, func(a Answer) bool { return v.hasMainClusterStatus(a) && a.confirmed() })
 	for _, a := range answers {
-		if !v.reports(a) || anyConfirmed && !a.confirmed() {
+		if !v.hasMainClusterStatus(a) || anyConfirmed && !a.confirmed() {
 			continue
 		}
 		for _, alarm := range a.Status.Alarms {
@@ -238,20 +239,20 @@ func (v *Verdict) alarms(answers []Answer) {
 	})
 }
 
-// reports reports whether a member of the main cluster returned its Status.
-func (v *Verdict) reports(a Answer) bool {
+// hasMainClusterStatus reports whether a member of the main cluster returned its Status.
+func (v *Verdict) hasMainClusterStatus(a Answer) bool {
 	return a.Status != nil && a.Status.ClusterID == v.MainCluster
 }
 
-// failures lists the endpoints whose Status call failed, with the member they belong
+// collectFailures lists the endpoints whose Status call failed, with the member they belong
 // to.
-func (v *Verdict) failures(o Observation, r roster) {
+func (v *Verdict) collectFailures(o Observation, r roster) {
 	for i, a := range o.Answers {
 		if a.StatusFailure == nil {
 			continue
 		}
 		f := EndpointFailure{Endpoint: a.Endpoint, Failure: *a.StatusFailure}
-		if j, ok := r.owner[i]; ok {
+		if j, ok := r.entryOfAnswer[i]; ok {
 			f.Member = v.Members[j].Label
 		}
 		v.Failed = append(v.Failed, f)

@@ -10,11 +10,11 @@ import (
 )
 
 const (
-	// maxLabel is the maximum length of a member's label, in bytes.
-	maxLabel = 64
-	// maxEndpoint is the maximum length of an endpoint. A host name alone may have 253
+	// maxLabelLen is the maximum length of a member's label, in bytes.
+	maxLabelLen = 64
+	// maxEndpointLen is the maximum length of an endpoint. A host name alone may have 253
 	// bytes, and shortening two endpoints must not make them equal.
-	maxEndpoint = 280
+	maxEndpointLen = 280
 )
 
 // MaxLabelValue is the maximum length of a label value that we compose, in bytes. Many sites set
@@ -30,18 +30,17 @@ func FitLabel(s string) string {
 
 	suffix := fmt.Sprintf("...%08x", crc32.ChecksumIEEE([]byte(s)))
 
-	return cut(s, MaxLabelValue-len(suffix)) + suffix
+	return truncate(s, MaxLabelValue-len(suffix)) + suffix
 }
 
 // SafeLabel makes untrusted text safe for a label value: valid UTF-8, no control
 // characters, at most 64 bytes. Real etcd accepts any bytes as a member's name.
-func SafeLabel(s string) string { return safe(s, maxLabel) }
+func SafeLabel(s string) string { return sanitise(s, maxLabelLen) }
 
-// SafeEndpoint does the same for an endpoint, with a limit that no valid endpoint
-// exceeds.
-func SafeEndpoint(s string) string { return safe(s, maxEndpoint) }
+// SafeEndpoint is like SafeLabel, but its length limit is high enough for any valid endpoint.
+func SafeEndpoint(s string) string { return sanitise(s, maxEndpointLen) }
 
-func safe(s string, n int) string {
+func sanitise(s string, n int) string {
 	s = s[:min(len(s), 4*n)] // do not process megabytes of text
 	s = strings.ToValidUTF8(s, "\uFFFD")
 	s = strings.Map(func(r rune) rune {
@@ -50,11 +49,11 @@ func safe(s string, n int) string {
 		}
 		return r
 	}, s)
-	return cut(s, n)
+	return truncate(s, n)
 }
 
-// cut shortens s to at most n bytes without splitting a character.
-func cut(s string, n int) string {
+// truncate shortens s to at most n bytes without splitting a character.
+func truncate(s string, n int) string {
 	for len(s) > n {
 		_, size := utf8.DecodeLastRuneInString(s)
 		s = s[:len(s)-size]
@@ -62,15 +61,15 @@ func cut(s string, n int) string {
 	return s
 }
 
-// labelled gives each member a label that is unique in its cluster: its name, its ID
-// if it has no name, or both if the name is taken. Listed members come first, so that
-// a replacement gets the name of the member that was removed.
-func labelled(members []Member, name map[ID]string) []Member {
+// assignLabels gives each member a label that is unique in its cluster. The label is the member's
+// name, or its ID if it has no name. A duplicate name gets the ID as a suffix. Listed members are
+// labelled first, so a replacement takes over the name of a removed member.
+func assignLabels(members []Member, names map[ID]string) []Member {
 	taken := map[string]bool{}
 	for _, listed := range []bool{true, false} {
 		for i := range members {
 			if m := &members[i]; m.Listed == listed {
-				m.Label = label(SafeLabel(name[m.ID]), m.ID.String(), taken)
+				m.Label = uniqueLabel(SafeLabel(names[m.ID]), m.ID.String(), taken)
 				taken[m.Label] = true
 			}
 		}
@@ -78,21 +77,21 @@ func labelled(members []Member, name map[ID]string) []Member {
 	return members
 }
 
-func label(name, id string, taken map[string]bool) string {
+func uniqueLabel(name, id string, taken map[string]bool) string {
 	name = cmp.Or(name, id)
-	free := name
-	for n := 1; taken[free]; n++ {
+	candidate := name
+	for n := 1; taken[candidate]; n++ {
 		suffix := "-" + id[:min(len(id), 8)]
 		if n > 1 {
 			suffix += fmt.Sprintf("-%d", n)
 		}
-		free = cut(name, maxLabel-len(suffix)) + suffix
+		candidate = truncate(name, maxLabelLen-len(suffix)) + suffix
 	}
-	return free
+	return candidate
 }
 
-// StrayLabel is the label of a member that is not in Members: its ID, with a suffix
-// if another member already uses that as its label. It is empty for NoMember.
+// StrayLabel returns a label for a member that is not in Members. The label is the member ID, with
+// a suffix if needed to make it unique. It is empty for NoMember.
 func (v *Verdict) StrayLabel(member ID) string {
 	if member == NoMember {
 		return ""
@@ -102,7 +101,7 @@ func (v *Verdict) StrayLabel(member ID) string {
 	for i := range v.Members {
 		taken[v.Members[i].Label] = true
 	}
-	return label(member.String(), member.String(), taken)
+	return uniqueLabel(member.String(), member.String(), taken)
 }
 
 // Member returns the member with that ID, or nil.

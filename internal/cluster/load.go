@@ -5,17 +5,17 @@ package cluster
 type Disk struct {
 	WALFsync, WALFsyncP95           Opt[float64] // fsync of the write-ahead log
 	BackendCommit, BackendCommitP95 Opt[float64] // commit to the database file
-	// The means of the same samples are exact, unlike the percentiles. They are 0 without samples.
+	// Unlike the percentiles, the means are exact. They are 0 if there are no samples.
 	WALFsyncMean, BackendCommitMean float64
-	// The floors are the lowest values that the 99th percentiles can have. They are unknown without samples.
+	// The floors are lower bounds for the 99th percentiles. They are unknown if there are no samples.
 	WALFsyncFloor, BackendCommitFloor Opt[float64]
 }
 
-// Rate is how often clients other than etcd-monitor requested something.
+// Rate is a request rate, excluding etcd-monitor's own requests.
 type Rate struct {
-	// Name is a method, such as KV/Range, or the version of the clients' etcd library, such as
-	// 3.6; "unknown" if they do not send it, "other" if it is not a version of etcd.
+	// Name is either a gRPC method, such as KV/Range, or a client library version, such as 3.6. The
+	// version is "unknown" if clients do not send one, and "other" if it is not an etcd version.
 	Name      string
 	PerSecond float64
-	Failed    float64 // requests per second that failed because of etcd; 0 for versions
+	Failed    float64 // server errors per second; always 0 if Name is a version
 }

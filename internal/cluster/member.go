@@ -25,19 +25,20 @@ type Claim struct {
 	Term   uint64
 }
 
-// CaughtUp is by how many raft entries a member may be behind, and still count as caught up. A busy
-// cluster commits a thousand during one round. With more that are not applied, etcd rejects requests.
+// CaughtUp is the maximum lag, in raft entries, at which a member counts as caught up. A busy
+// cluster can commit a thousand entries during one round. etcd itself starts rejecting requests
+// when more than 5000 entries are waiting to be applied.
 const CaughtUp = 5000
 
-// PeerPort is how our last connection to a peer URL ended.
+// PeerPort is the result of our last attempt to connect to a peer URL.
 type PeerPort struct {
 	Member  ID
-	URL     string   // remote input
-	Failure *Failure // nil if it was accepted
+	URL     string   // untrusted input
+	Failure *Failure // nil if the connection was accepted
 }
 
-// ListedMember is an entry of etcd's member list. Name and URLs are untrusted remote
-// input: any bytes, any length.
+// ListedMember is an entry in etcd's member list. The name and URLs are untrusted input and may
+// contain any bytes.
 type ListedMember struct {
 	ID         ID
 	Name       string
@@ -46,8 +47,8 @@ type ListedMember struct {
 	IsLearner  bool
 }
 
-// Started reports whether the member has ever joined: etcd lists a member that
-// was added but not yet started without a name and without client URLs.
+// Started reports whether the member has ever joined the cluster. Until a newly added member
+// starts, etcd lists it with no name and no client URLs.
 func (m ListedMember) Started() bool { return m.Name != "" || len(m.ClientURLs) > 0 }
 
 // Advertises reports whether the endpoint is one of the member's client URLs.
@@ -55,7 +56,7 @@ func (m ListedMember) Advertises(endpoint string) bool {
 	return slices.ContainsFunc(m.ClientURLs, func(u string) bool { return SameEndpoint(u, endpoint) })
 }
 
-// Listed returns the entry of a member; it is empty if there is none.
+// Listed returns the list entry with the given ID, or the zero value if there is none.
 func Listed(list []ListedMember, id ID) ListedMember {
 	for _, m := range list {
 		if m.ID == id {
@@ -69,10 +70,10 @@ func Listed(list []ListedMember, id ID) ListedMember {
 type MemberList struct {
 	Endpoint string // where the request was sent
 	Cluster  ID
-	From     ID // the member that answered
+	From     ID // the member that responded
 	Members  []ListedMember
-	// Dropped counts the entries beyond the limit. They get no series of their own,
-	// but still count as voters or learners.
+	// These fields count the members that were dropped because the list was too long. Dropped members
+	// get no time series, but still count as voters or learners.
 	DroppedVoters, DroppedLearners, DroppedUnstarted int
 }
 

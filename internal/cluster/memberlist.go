@@ -5,36 +5,39 @@ import (
 	"slices"
 )
 
-// trustedList is the member list that a verdict is based on.
-type trustedList struct {
+// chosenList is the member list that a verdict is based on.
+type chosenList struct {
 	MemberList
-	ok        bool     // there is one; otherwise MemberList is empty
-	confirmed bool     // returned by a member that has a quorum
-	proxy     bool     // some list does not contain the member that returned it
-	anonymous []string // endpoints whose list does not say which member returned it
+	ok                 bool     // a usable list was found; otherwise MemberList is empty
+	confirmed          bool     // returned by a member that has a quorum
+	proxy              bool     // at least one list appears to come from a proxy
+	anonymousEndpoints []string // endpoints whose list does not say which member returned it
 }
 
-func (l trustedList) dropped() int {
+func (l chosenList) dropped() int {
 	return l.DroppedVoters + l.DroppedLearners
 }
 
-// lacks reports that the ID does not belong to a member. An unconfirmed list counts too: without a
-// quorum there is no other, and a removed member would be reported as down.
-func (l trustedList) lacks(id ID) bool {
+// excludes reports whether the list shows that id is not a member. An unconfirmed list is accepted
+// too, because it is all we have without a quorum. Ignoring it would make a removed member appear
+// to be down.
+func (l chosenList) excludes(id ID) bool {
 	return l.ok && l.dropped() == 0 && !l.Contains(id)
 }
 
-// chooseList prefers the list of a confirmed member, then that of the member with the
-// highest applied index. It ignores a list that does not say which member returned
-// it, or that does not contain that member: it comes from a proxy (etcd's grpc-proxy
-// makes up a list of one member with ID 0) or from a member that was removed.
-func chooseList(o Observation, main ID) trustedList {
-	var chosen trustedList
+// chooseList picks the most reliable member list. It prefers lists from confirmed members, then the
+// highest applied index.
+//
+// A list is ignored if its sender is unknown or is not in the list. Such a list comes from a
+// removed member or from a proxy. For example, etcd's grpc-proxy returns a synthetic list with a
+// single member whose ID is 0.
+func chooseList(o Observation, main ID) chosenList {
+	var chosen chosenList
 	var applied uint64
 	for _, l := range o.Lists {
 		switch {
 		case l.From == 0:
-			chosen.proxy, chosen.anonymous = true, append(chosen.anonymous, l.Endpoint)
+			chosen.proxy, chosen.anonymousEndpoints = true, append(chosen.anonymousEndpoints, l.Endpoint)
 			continue
 		case l.Cluster == main && !l.Contains(l.From):
 			chosen.proxy = true
@@ -43,13 +46,13 @@ func chooseList(o Observation, main ID) trustedList {
 			continue
 		}
 
-		confirmed, at := progressOf(o.Answers, Identity{l.Cluster, l.From})
-		better := !chosen.ok || confirmed && !chosen.confirmed || confirmed == chosen.confirmed && at > applied
+		confirmed, index := progressOf(o.Answers, Identity{l.Cluster, l.From})
+		better := !chosen.ok || confirmed && !chosen.confirmed || confirmed == chosen.confirmed && index > applied
 		if !better {
 			continue
 		}
-		chosen = trustedList{MemberList: l, ok: true, confirmed: confirmed, proxy: chosen.proxy, anonymous: chosen.anonymous}
-		applied = at
+		chosen = chosenList{MemberList: l, ok: true, confirmed: confirmed, proxy: chosen.proxy, anonymousEndpoints: chosen.anonymousEndpoints}
+		applied = index
 	}
 
 	chosen.Members = slices.Clone(chosen.Members)
@@ -57,25 +60,23 @@ func chooseList(o Observation, main ID) trustedList {
 	return chosen
 }
 
-// started reports whether the member has ever run. A cluster restored from a snapshot
-// lists the names of all its members from the beginning, and each member adds its
-// client URLs once it has a quorum. An unconfirmed list may predate that, so missing
-// URLs count only in a confirmed one.
-func (l trustedList) started(m ListedMember) bool {
+// started reports whether the member has ever run. After a snapshot restore, all members are listed
+// by name from the start, but each publishes its client URLs only once it has a quorum. Missing
+// URLs therefore mean "not started", unless the list is unconfirmed and so may be outdated.
+func (l chosenList) started(m ListedMember) bool {
 	return m.Started() && (!l.confirmed || len(m.ClientURLs) > 0)
 }
 
-// unattributable reports that the answer cannot be attributed to a member, because
-// the next one may come from a different member: a proxy balances connections or
-// individual calls, or etcd's grpc-proxy answers and there is no list to identify the
-// members by. Such an answer says something about the cluster, but not about any
-// member: its time series would come and go.
-func (a Answer) unattributable(l trustedList) bool {
-	return a.Balanced || a.Scattered || !l.ok && slices.Contains(l.anonymous, a.Endpoint)
+// unattributable reports whether the answer came through a proxy and so cannot be attributed to one
+// member. This applies to load balancers, and to etcd's grpc-proxy if there is no usable member
+// list. Such an answer is used only for cluster-level results, because per-member time series would
+// appear and disappear as the backend changes.
+func (a Answer) unattributable(l chosenList) bool {
+	return a.Balanced || a.Scattered || !l.ok && slices.Contains(l.anonymousEndpoints, a.Endpoint)
 }
 
-// progressOf returns whether any answer of the member was confirmed, and its highest
-// applied index.
+// progressOf returns whether the member was confirmed at any endpoint, and the highest applied
+// index that it reported.
 func progressOf(answers []Answer, id Identity) (confirmed bool, applied uint64) {
 	for _, a := range answers {
 		if a.Identity() != id {

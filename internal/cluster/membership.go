@@ -2,12 +2,12 @@ package cluster
 
 import "slices"
 
-// Membership lists the members of a cluster, as far as the answers of a round show.
-// A round needs it to decide where to send its next requests.
+// Membership is the cluster's membership according to the responses received so far. A round uses
+// it to decide where to send follow-up requests.
 type Membership struct {
 	Main ID             // the cluster that most endpoints belong to
 	List []ListedMember // the member list in use
-	// Confirmed: the list was returned by a member that has a quorum.
+	// Confirmed is true if the list came from a member that has a quorum.
 	Confirmed bool
 
 	covered, configured []ID
@@ -27,32 +27,34 @@ func (v Verdict) Membership() Membership {
 	return m
 }
 
-// Covers reports whether a configured endpoint leads to this member alone. An endpoint
-// of a load balancer does not count, as it may lead to another member next time; nor
-// does one that is dead, as the member may have moved to another address.
+// Covers reports whether a working configured endpoint leads directly to the member. A load
+// balancer does not count, because it may pick another member next time. An endpoint that is down
+// does not count either, because the member may have moved.
 func (m Membership) Covers(id ID) bool { return slices.Contains(m.covered, id) }
 
-// Lost reports whether a configured endpoint belongs to this member alone, but is dead.
+// Lost reports whether the member has direct configured endpoints, but all of them are down.
 func (m Membership) Lost(id ID) bool {
 	return slices.Contains(m.configured, id) && !m.Covers(id)
 }
 
-// reached reports whether some endpoint belongs to this member alone, or did until it
-// stopped answering.
-func (s rosterEntry) reached() bool {
-	return slices.ContainsFunc(s.answers, func(a Answer) bool {
+// reached reports whether the member has a direct endpoint that is either configured or has
+// responded at some point.
+func (e rosterEntry) reached() bool {
+	return slices.ContainsFunc(e.answers, func(a Answer) bool {
 		return !a.Balanced && (a.Configured || a.Reached || a.Answered())
 	})
 }
 
-// covered is described at [Membership.Covers].
-func (s rosterEntry) covered() bool {
-	return slices.ContainsFunc(s.answers, func(a Answer) bool {
+// covered reports whether a working configured endpoint leads directly to the member. See
+// [Membership.Covers].
+func (e rosterEntry) covered() bool {
+	return slices.ContainsFunc(e.answers, func(a Answer) bool {
 		return a.Configured && !a.Balanced && (a.StatusFailure == nil || !a.StatusFailure.Reason.Down())
 	})
 }
 
-// configured reports whether a configured endpoint belongs to this member alone.
-func (s rosterEntry) configured() bool {
-	return slices.ContainsFunc(s.answers, func(a Answer) bool { return a.Configured && !a.Balanced })
+// configured reports whether a configured endpoint leads directly to the member, without a load
+// balancer.
+func (e rosterEntry) configured() bool {
+	return slices.ContainsFunc(e.answers, func(a Answer) bool { return a.Configured && !a.Balanced })
 }

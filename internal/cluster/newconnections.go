@@ -1,14 +1,15 @@
 package cluster
 
-// NewConnections has, by member, why new connections fail although an older one has worked. The value
-// is nil for a member that accepts them. A member is missing if it is down, or if that is unknown.
+// NewConnections records whether each member accepts new connections. The value is nil if it does,
+// and the failure if it does not. Members that are down, or for which the result is unknown, have
+// no entry.
 type NewConnections = map[ID]*EndpointFailure
 
 // AcceptsConnections reports whether a new client can connect to any voter, as seen from here.
 //
-// One voter that accepts connections proves it. The opposite takes at least one voter that refuses
-// them, while all others are known to be down or to refuse them too. Learners do not count, because
-// their clients cannot write.
+// The result is true if any voter accepts connections. It is false if at least one voter refuses
+// them and all other voters are down or refuse them too. Otherwise it is unknown. Learners are
+// ignored, because clients cannot write through them.
 func AcceptsConnections(v *Verdict, connections NewConnections) Opt[bool] {
 	refusing, unavailable := 0, 0
 	for i := range v.Members {
@@ -34,7 +35,8 @@ func AcceptsConnections(v *Verdict, connections NewConnections) Opt[bool] {
 	return Opt[bool]{}
 }
 
-// HandshakeFails reports whether TLS keeps us from having any connection to the member.
+// HandshakeFails reports whether we have no connection to the member because the TLS handshake
+// fails.
 func HandshakeFails(m *Member) bool {
 	return !m.Up.OK && m.Failure != nil && m.Failure.Reason.TLS()
 }

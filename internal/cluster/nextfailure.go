@@ -2,9 +2,9 @@ package cluster
 
 import "fmt"
 
-// NextFailure says in one sentence what happens if one more voting member fails or,
-// if the quorum is lost already, what it takes to regain it. It is empty before the
-// first round, and if no member answers and the state of the quorum is unknown.
+// NextFailure describes what would happen if one more voter failed. If the quorum is already lost,
+// it describes what is needed to regain it. The result is empty before the first round, or if no
+// member is responding and the quorum is unknown.
 func (v *Verdict) NextFailure() string {
 	tolerance, toleranceKnown := v.FailureTolerance.Get()
 	switch {
@@ -13,7 +13,7 @@ func (v *Verdict) NextFailure() string {
 	case !v.HasQuorum.OK, !v.Voters.OK, IsTrue(v.HasQuorum) && !toleranceKnown, IsTrue(v.SplitBrain.Leaders):
 		return "The effect of one more failure is unknown."
 	case IsFalse(v.HasQuorum):
-		return v.missing()
+		return v.describeQuorumRecovery()
 	case v.Voters == Known(1):
 		return "This is the only voting member. If it fails, the cluster goes down."
 	case tolerance < 1:
@@ -24,19 +24,19 @@ func (v *Verdict) NextFailure() string {
 	return fmt.Sprintf("The cluster can survive %d failures. The quorum will be lost if %d members fail.", tolerance, tolerance+1)
 }
 
-// missing says what a cluster without a quorum needs to regain it.
-func (v *Verdict) missing() string {
-	const stopped = "Writes and linearizable reads will fail until "
+// describeQuorumRecovery says what a cluster without a quorum needs to regain it.
+func (v *Verdict) describeQuorumRecovery() string {
+	const prefix = "Writes and linearizable reads will fail until "
 	needed, neededKnown := v.QuorumSize.Get()
 	up, upKnown := v.VotersUp.Get()
-	switch short := needed - up; {
+	switch shortfall := needed - up; {
 	case !upKnown || !neededKnown:
-		return stopped + "a majority of the voting members can reach each other again."
-	case short <= 0:
-		return stopped + fmt.Sprintf("%d voting members can reach each other. Enough of them are running.", needed)
-	case short == 1:
-		return stopped + "one more voting member is back."
+		return prefix + "a majority of the voting members can reach each other again."
+	case shortfall <= 0:
+		return prefix + fmt.Sprintf("%d voting members can reach each other. Enough of them are running.", needed)
+	case shortfall == 1:
+		return prefix + "one more voting member is back."
 	default:
-		return stopped + fmt.Sprintf("%d more voting members are back.", short)
+		return prefix + fmt.Sprintf("%d more voting members are back.", shortfall)
 	}
 }

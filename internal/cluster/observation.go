@@ -2,9 +2,9 @@ package cluster
 
 import "time"
 
-// MinReadWait is how long a linearizable read must have been waiting before a missing
-// answer counts as evidence against a quorum: two of etcd's default election timeouts.
-// With less, every election and every slow network would look like a lost quorum.
+// MinReadWait is how long a linearizable read must wait before its timeout counts as evidence of
+// quorum loss. It is twice etcd's default election timeout. With a shorter wait, every election or
+// slow network would look like a lost quorum.
 const MinReadWait = 2 * time.Second
 
 // Observation holds the results of one round. It is immutable.
@@ -17,42 +17,42 @@ type Observation struct {
 	// EndpointsToRecheck again after the first pass has ended. Nil if none was needed.
 	Second []Answer
 	Lists  []MemberList // the member lists fetched in this round
-	// Remembered is the last member list of a confirmed member, from an earlier round.
-	// It is only used for the names of members that no longer answer.
+	// Remembered is the last confirmed member list from an earlier round. It is used only to identify
+	// and name members that have stopped responding.
 	Remembered []ListedMember
-	// Rivals are clusters that answered at the same time in an earlier round. If their
-	// endpoints do not answer now, they still belong to the same cluster as before.
+	// Rivals are the IDs of clusters that responded at the same time in an earlier round. If their
+	// endpoints stop responding, we assume that they still belong to those clusters.
 	Rivals  []ID
 	Vantage Vantage
 }
 
-// Answer is the result for one endpoint in one look. If Status and StatusFailure are
+// Answer holds one endpoint's responses in one pass of a round. If Status and StatusFailure are
 // both nil, the endpoint was not queried.
 type Answer struct {
 	Endpoint   string // the URL as configured or advertised
-	Configured bool   // false: discovered in a member list
-	// Wanted is the member that advertises this URL, for a discovered endpoint; 0 for a
-	// configured one.
+	Configured bool   // false if the endpoint was discovered in a member list
+	// Wanted is the member expected at a discovered endpoint, that is, the member that advertises the
+	// URL. It is 0 for a configured endpoint.
 	Wanted ID
-	// Last is the member that last answered at this endpoint; 0 if none did or if it
-	// keeps changing.
+	// Last is the member that last responded at this endpoint. It is zero if no member has responded
+	// yet or the endpoint is load-balanced.
 	Last Identity
-	// Former is the cluster that answered here before Last.Cluster; 0 if it was always
-	// the same one.
+	// Former is the cluster that responded here before Last.Cluster. It is 0 if the cluster has never
+	// changed.
 	Former ID
-	// Reached: the Wanted member has answered before, here or at another URL that it
-	// advertises.
+	// Reached is true if the Wanted member has responded before, at any of its advertised URLs.
 	Reached bool
-	// Balanced: different members answer here, as behind a load balancer.
+	// Balanced is true if different members respond at this endpoint, which indicates a load
+	// balancer.
 	Balanced bool
-	// Scattered: calls on one connection are answered by different members, as behind a
-	// proxy that balances individual calls.
+	// Scattered is true if different members respond on a single connection, which indicates a proxy
+	// that balances each request.
 	Scattered bool
 
 	Status        *Status
 	StatusFailure *Failure
-	// Alive: Status is late, but the member has answered another request meanwhile, so it is slow
-	// and not down.
+	// Alive is true if Status is overdue but the member has responded to another request, so it is
+	// slow rather than down.
 	Alive bool
 	Read  Read
 	// ListFailure is why the member list could not be fetched from this endpoint; nil if
@@ -60,7 +60,7 @@ type Answer struct {
 	ListFailure *Failure
 }
 
-// Identity returns the member that answered; zero if none did. If Status is forbidden,
+// Identity returns the member that responded; zero if none did. If Status is forbidden,
 // it comes from the header of a successful read.
 func (a Answer) Identity() Identity {
 	if a.Status == nil {
@@ -69,16 +69,16 @@ func (a Answer) Identity() Identity {
 	return Identity{a.Status.ClusterID, a.Status.MemberID}
 }
 
-// Answered reports whether etcd answered at all, even if only to reject the request.
+// Answered reports whether etcd responded at all, even if only to reject the request.
 func (a Answer) Answered() bool {
 	if a.Status != nil || a.Alive || a.Read.Confirmed() || a.Read.Outcome == ReadNotApplicable {
 		return true
 	}
-	return a.StatusFailure != nil && a.StatusFailure.Reason.refusal()
+	return a.StatusFailure != nil && a.StatusFailure.Reason.isAuthError()
 }
 
-// minStatusWait is the least time that a member gets for its Status before its silence
-// means anything. A healthy one takes milliseconds.
+// minStatusWait is how long a Status request must have waited before a timeout counts against the
+// member. A healthy member responds in milliseconds.
 const minStatusWait = 250 * time.Millisecond
 
 // deadlineTooShort reports whether the member had too little time to return its Status.
@@ -87,17 +87,16 @@ func (a Answer) deadlineTooShort() bool {
 	return f != nil && f.Reason == ReasonTimeout && (f.After < minStatusWait || a.Alive)
 }
 
-// uninformative reports that a missing answer is no evidence about the member: the
-// address comes from a member list, and the member never answered there. The address
-// may be behind a NAT or in another network.
+// uninformative reports whether the request failed at a discovered address where the member has
+// never responded. Such a failure does not show that the member is down, because the address may be
+// behind NAT or in another network.
 func (a Answer) uninformative() bool {
 	return !a.Configured && !a.Reached && !a.Answered() && a.Identity().Member == 0 &&
 		(a.StatusFailure == nil || a.StatusFailure.Reason != ReasonWrongMember)
 }
 
-// confirmed reports whether the read proves that the member that sent this Status has
-// a quorum. Behind a proxy that balances individual calls, Status may come from one
-// member and the read from another, better connected one.
+// confirmed reports whether the linearizable read succeeded on the same member that returned the
+// Status. Behind a proxy that balances individual calls, the two may come from different members.
 func (a Answer) confirmed() bool {
 	return a.Read.Confirmed() && (a.Read.From == Identity{} || a.Read.From == a.Identity())
 }
@@ -114,8 +113,8 @@ func (a Answer) Claim() (Claim, bool) {
 // Failure is why a call failed.
 type Failure struct {
 	Reason Reason
-	Text   string        // for logs and people; remote input
-	After  time.Duration // how long the call had taken until then
+	Text   string        // human-readable; untrusted input
+	After  time.Duration // how long the call ran before it failed
 	// Login is set if etcd has rejected the call without having checked our password.
 	Login MissingLogin
 }
@@ -123,9 +122,10 @@ type Failure struct {
 // MissingLogin says why a call had no token, although a password is configured.
 type MissingLogin int
 
-// Why a login is missing. For the zero value, etcd has judged whatever we have.
+// The reasons for a missing login. The zero value means that etcd checked our credentials, if we
+// have any.
 const (
-	LoginUnanswered MissingLogin = iota + 1 // it is still running, or has failed for another reason than the password
+	LoginUnanswered MissingLogin = iota + 1 // the login is still running, or failed for a reason unrelated to the password
 	LoginWithheld                           // the password must not be sent to that address
 )
 
@@ -156,7 +156,7 @@ type Status struct {
 // ReadOutcome is how a linearizable read ended.
 type ReadOutcome int
 
-// How a linearizable read ends.
+// The possible outcomes of a linearizable read.
 const (
 	ReadNotSent       ReadOutcome = iota
 	ReadServed                    // answered, which proves a quorum
@@ -172,7 +172,7 @@ type Read struct {
 	From     Identity   // header.cluster_id and member_id, zero if the answer had no header
 	Term     uint64     // header.raft_term, 0 if the answer had no header
 	Revision Opt[int64] // header.revision
-	// LoginUnused: a login is configured, but the read was served without it.
+	// LoginUnused is true if credentials are configured but the read was served without them.
 	LoginUnused bool
 	Took        time.Duration
 }
@@ -180,9 +180,9 @@ type Read struct {
 // Confirmed reports whether the read proves a quorum.
 func (r Read) Confirmed() bool { return r.Outcome == ReadServed || r.Outcome == ReadDenied }
 
-// lost reports whether the read is evidence against a quorum.
-func (r Read) lost() bool {
-	return r.Outcome == ReadFailed && r.Failure.Reason.lost() && !r.deadlineTooShort()
+// suggestsQuorumLoss reports whether the read is evidence against a quorum.
+func (r Read) suggestsQuorumLoss() bool {
+	return r.Outcome == ReadFailed && r.Failure.Reason.suggestsQuorumLoss() && !r.deadlineTooShort()
 }
 
 // deadlineTooShort reports whether the read timed out too early to prove anything.
@@ -190,6 +190,6 @@ func (r Read) deadlineTooShort() bool {
 	return r.Outcome == ReadFailed && r.Failure.Reason == ReasonTimeout && r.Failure.After < MinReadWait
 }
 
-// StatusFields are the fields of a Status that may be listed in Rejected, by their
-// names in etcd's API.
+// StatusFields lists the values that can appear in Status.Rejected. They are field names from
+// etcd's API.
 var StatusFields = []string{"dbSize", "dbSizeInUse", "dbSizeQuota", "raftAppliedIndex", "raftIndex", "revision"}

@@ -1,9 +1,9 @@
 package cluster
 
-// Opt is a value that may be unknown. The zero Opt is unknown. Each way to read it makes the
-// caller say what happens then, so that unknown is never taken for "no" or 0 by accident.
+// Opt is a value that may be unknown. The zero Opt is unknown. Its accessors force the caller to
+// handle the unknown case, so that it is never mistaken for false or 0.
 type Opt[T any] struct {
-	V  T // Only this file and tests read it.
+	V  T // Use the accessors. Only this file and tests read V directly.
 	OK bool
 }
 
@@ -21,7 +21,8 @@ func (o Opt[T]) Or(fallback T) T {
 	return o.V
 }
 
-// Ptr returns a pointer to a copy of the value, or nil, which is null in JSON, if it is unknown.
+// Ptr returns a pointer to a copy of the value. If the value is unknown, it returns nil, which JSON
+// encodes as null.
 func (o Opt[T]) Ptr() *T {
 	if !o.OK {
 		return nil
@@ -29,7 +30,7 @@ func (o Opt[T]) Ptr() *T {
 	return &o.V
 }
 
-// Map converts a value that is known. One that is unknown stays so.
+// Map applies convert to a known value. An unknown value stays unknown.
 func Map[T, U any](o Opt[T], convert func(T) U) Opt[U] {
 	if !o.OK {
 		return Opt[U]{}
@@ -37,8 +38,8 @@ func Map[T, U any](o Opt[T], convert func(T) U) Opt[U] {
 	return Known(convert(o.V))
 }
 
-// IsTrue reports whether a fact is known to be true. Its negation includes the unknown.
+// IsTrue reports whether o is known and true. Note that !IsTrue(o) means false or unknown.
 func IsTrue(o Opt[bool]) bool { return o.OK && o.V }
 
-// IsFalse reports whether a fact is known to be false. Its negation includes the unknown.
+// IsFalse reports whether o is known and false. Note that !IsFalse(o) means true or unknown.
 func IsFalse(o Opt[bool]) bool { return o.OK && !o.V }

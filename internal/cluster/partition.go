@@ -1,51 +1,52 @@
 package cluster
 
-// partitions marks members that answer, but are probably cut off from their peers.
+// detectPartitions marks members that respond, but are probably cut off from their peers.
 //
-// A voter that answers is suspected if its read is not confirmed, and either
+// A voter that responds is suspected if its read is not confirmed, and either
 //   - another voter's read is confirmed, and this one has no leader or follows one of an
 //     older term, or
-//   - no voter's read is confirmed, although enough voters answer to form a quorum.
+//   - no voter's read is confirmed, although enough voters respond to form a quorum.
 //
-// A member that does not answer is never suspected: it is down or unreachable from
-// here. A member that is merely slow keeps its leader and its term. A leader that is cut
-// off steps down within an election timeout; if it does not, its disk hangs.
-func (v *Verdict) partitions(r roster) {
-	reached, lost := 0, 0
-	for _, s := range r.entries {
-		if !s.voter || s.best.Status == nil || s.clone > 0 {
+// A member that is not responding is never suspected, because it is down or unreachable from here.
+// A member that is merely slow keeps its leader and term. A partitioned leader steps down within an
+// election timeout, so a leader that does not step down has a stalled disk instead.
+func (v *Verdict) detectPartitions(r roster) {
+	responding, unconfirmed := 0, 0
+	for _, e := range r.entries {
+		if !e.voter || e.best.Status == nil || e.cloneIndex > 0 {
 			continue
 		}
-		reached++
-		if is, _ := s.confirmed(); IsFalse(is) {
-			lost++
+		responding++
+		if confirmed, _ := e.confirmed(); IsFalse(confirmed) {
+			unconfirmed++
 		}
 	}
 
 	needed, neededKnown := v.QuorumSize.Get()
-	for i, s := range r.entries {
-		st := s.best.Status
-		is, _ := s.confirmed()
-		if !s.voter || st == nil || !is.OK {
+	for i, e := range r.entries {
+		st := e.best.Status
+		confirmed, _ := e.confirmed()
+		if !e.voter || st == nil || !confirmed.OK {
 			continue
 		}
 		switch p := &v.Members[i].Partition; {
-		case IsTrue(is):
+		case IsTrue(confirmed):
 			*p = Known(false)
-		case IsTrue(v.HasQuorum): // so another member is confirmed
-			*p = v.leftBehind(st)
+		case IsTrue(v.HasQuorum): // Another member is confirmed.
+			*p = v.lacksCurrentLeader(st)
 		case !neededKnown:
-		case lost >= needed:
+		case unconfirmed >= needed:
 			*p = Known(true)
-		case reached < needed:
+		case responding < needed:
 			*p = Known(false)
 		}
 	}
 }
 
-// leftBehind reports whether a member has no leader, or follows one of an older term. The
-// current term is unknown if the members that have a quorum do not reveal it.
-func (v *Verdict) leftBehind(st *Status) Opt[bool] {
+// lacksCurrentLeader reports whether the member has no leader or follows a leader from an older
+// term. The terms cannot be compared if no confirmed member reported its term, and the result is
+// then unknown.
+func (v *Verdict) lacksCurrentLeader(st *Status) Opt[bool] {
 	term, termKnown := v.Term.Get()
 	switch {
 	case st.Leader == 0:

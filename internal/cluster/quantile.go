@@ -7,10 +7,10 @@ import (
 )
 
 // EnoughSamples is how many samples a Latency needs to have all its quantiles.
-const EnoughSamples = quantileSamples
+const EnoughSamples = minP99Samples
 
-// quantiles that are published, with the number of samples that each requires. With
-// fewer samples a high percentile is just the maximum.
+// quantiles lists the published quantiles and the number of samples that each requires. With fewer
+// samples, a high quantile would just be the maximum.
 var quantiles = []struct {
 	q       float64
 	samples int
@@ -21,9 +21,9 @@ type Latency struct {
 	Count     int
 	Sum       float64
 	Min, Max  float64             // 0 without samples
-	Quantiles map[float64]float64 // 0.5, 0.95, 0.99, as far as Count supports them
+	Quantiles map[float64]float64 // 0.5, 0.95 and 0.99, each only if there are enough samples
 
-	recent *Latency // nil unless the window was stretched
+	recent *Latency // the normal window; set only by StretchLatency
 }
 
 // LatencyOf summarises samples in seconds. It sorts them in place. Quantiles use the
@@ -45,18 +45,19 @@ func LatencyOf(samples []float64) Latency {
 	return l
 }
 
-// StretchLatency summarises a window that reaches further back than usual, because its recent part has too
-// few samples. The older samples only supply the quantiles that are missing, so the others react as fast
-// as ever.
-func StretchLatency(recent, whole Latency) Latency {
-	whole.Quantiles = maps.Clone(whole.Quantiles)
-	maps.Copy(whole.Quantiles, recent.Quantiles)
-	whole.recent = &recent
-	return whole
+// StretchLatency combines a recent window that has too few samples with a longer window that
+// contains it. The longer window supplies only the quantiles that the recent one lacks, so the
+// other quantiles still react quickly.
+func StretchLatency(recent, extended Latency) Latency {
+	extended.Quantiles = maps.Clone(extended.Quantiles)
+	maps.Copy(extended.Quantiles, recent.Quantiles)
+	extended.recent = &recent
+	return extended
 }
 
-// RecentLatency undoes StretchLatency. Checks use it, because old samples would delay a finding and
-// then prolong it.
+// RecentLatency returns the recent window that was passed to StretchLatency, or l itself if l was
+// not extended. Health checks use it because old samples would make a finding slow to appear and
+// slow to clear.
 func RecentLatency(l Latency) Latency {
 	if l.recent == nil {
 		return l
@@ -73,7 +74,7 @@ func nearestRank(sorted []float64, q float64) float64 {
 // result is unknown for fewer than 100 observations, or if the histogram was reset in
 // between.
 func QuantileBetween(q float64, before, after DigestHistogram) Opt[float64] {
-	if after.Count < before.Count+quantileSamples || len(before.Buckets) != len(after.Buckets) {
+	if after.Count < before.Count+minP99Samples || len(before.Buckets) != len(after.Buckets) {
 		return Opt[float64]{}
 	}
 	rank := q * float64(after.Count-before.Count)
@@ -91,7 +92,8 @@ func QuantileBetween(q float64, before, after DigestHistogram) Opt[float64] {
 	return Known(lower) // a lower limit: the quantile is in the +Inf bucket
 }
 
-// SinceStart returns a quantile of all that a histogram has observed since the member started.
+// SinceStart estimates quantile q over all of the histogram's observations since the member
+// started.
 func (d Digest) SinceStart(q float64, histogram string) Opt[float64] {
 	for _, h := range d.Histograms {
 		if h.Name != histogram {

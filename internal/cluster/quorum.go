@@ -8,15 +8,15 @@ func QuorumSize(voters int) int { return voters/2 + 1 }
 // quorum decides whether the cluster has a quorum now, as seen from here.
 //
 // One linearizable read served by any voter proves it. Proving the opposite takes
-// more: at least one voter must answer, and for every voter in the member list, the
+// more: at least one voter must respond, and for every voter in the member list, the
 // read must have been refused, broken off or left unanswered for MinReadWait.
-// Counting the members that answer proves nothing: three reachable members that cannot
+// Counting the members that respond proves nothing: three reachable members that cannot
 // reach each other have no quorum, and a single reachable member may well have one.
 //
-// A voter that was never reached at its advertised address counts too if advertised
-// addresses work from here. Otherwise a monitor that is restarted while the quorum is
-// lost would no longer report it.
-func quorum(o Observation, main ID, r roster, list trustedList) (Opt[bool], Unknown) {
+// A voter that we have never reached at its advertised address also counts as failed, provided that
+// some other advertised address is reachable from here. Otherwise, restarting etcd-monitor during
+// an outage would turn a lost quorum into an unknown one.
+func quorum(o Observation, main ID, r roster, list chosenList) (Opt[bool], Unknown) {
 	for _, a := range o.Answers {
 		id := a.Identity().Cluster
 		if id == 0 {
@@ -27,63 +27,63 @@ func quorum(o Observation, main ID, r roster, list trustedList) (Opt[bool], Unkn
 		}
 	}
 
-	answered := func(is func(rosterEntry) bool) bool {
-		return slices.ContainsFunc(r.entries, func(s rosterEntry) bool { return s.best.Status != nil && is(s) })
+	answered := func(match func(rosterEntry) bool) bool {
+		return slices.ContainsFunc(r.entries, func(e rosterEntry) bool { return e.best.Status != nil && match(e) })
 	}
 	switch {
-	case answered(func(s rosterEntry) bool { return s.voter }): // its reads decide, below
-	case answered(func(s rosterEntry) bool { return s.learner }):
+	case answered(func(e rosterEntry) bool { return e.voter }): // A voter responded, so the reads are examined below.
+	case answered(func(e rosterEntry) bool { return e.learner }):
 		return Opt[bool]{}, UnknownLearnerOnly
 	case list.ok && slices.ContainsFunc(o.Answers, func(a Answer) bool { return a.Status != nil && a.Balanced && !a.Scattered }):
 		return Opt[bool]{}, UnknownUnconfigured
 	case slices.ContainsFunc(o.Answers, func(a Answer) bool { return a.Status != nil && a.unattributable(list) }):
 		return Opt[bool]{}, UnknownProxy
 	default:
-		return Opt[bool]{}, whyNoStatus(o.Answers)
+		return Opt[bool]{}, noStatusReason(o.Answers)
 	}
 	if !list.ok {
-		return Opt[bool]{}, whyNoList(o.Answers, list)
+		return Opt[bool]{}, noMemberListReason(o.Answers, list)
 	}
 
-	var why []Unknown
+	var reasons []Unknown
 	if list.DroppedVoters > 0 {
-		why = append(why, UnknownUnconfigured)
+		reasons = append(reasons, UnknownUnconfigured)
 	}
-	routed := advertisedWork(o, list)
-	for _, s := range r.entries {
-		if !s.listed || s.learner || s.silent && len(s.answers) == 0 && routed {
+	routable := advertisedURLsReachable(o, list)
+	for _, e := range r.entries {
+		if !e.listed || e.learner || e.neverReached && len(e.answers) == 0 && routable {
 			continue
 		}
-		if is, reason := s.confirmed(); !is.OK {
-			why = append(why, reason)
+		if confirmed, reason := e.confirmed(); !confirmed.OK {
+			reasons = append(reasons, reason)
 		}
 	}
 
 	for _, u := range Unknowns { // report the first, in documentation order
-		if slices.Contains(why, u) {
+		if slices.Contains(reasons, u) {
 			return Opt[bool]{}, u
 		}
 	}
 	return Known(false), ""
 }
 
-// advertisedWork reports whether some member answers at a URL that it advertises, so that
-// we are not outside a NAT.
-func advertisedWork(o Observation, list trustedList) bool {
+// advertisedURLsReachable reports whether any member responds at a URL that it advertises. If one
+// does, there is no NAT between us and the cluster.
+func advertisedURLsReachable(o Observation, list chosenList) bool {
 	return slices.ContainsFunc(o.Answers, func(a Answer) bool {
 		return a.Status != nil && !a.Balanced && Listed(list.Members, a.Identity().Member).Advertises(a.Endpoint)
 	})
 }
 
-// whyNoStatus says why no member returned its Status.
-func whyNoStatus(answers []Answer) Unknown {
-	failed := func(is func(Reason) bool) bool {
+// noStatusReason says why no member returned its Status.
+func noStatusReason(answers []Answer) Unknown {
+	failed := func(match func(Reason) bool) bool {
 		return slices.ContainsFunc(answers, func(a Answer) bool {
-			return a.StatusFailure != nil && is(a.StatusFailure.Reason)
+			return a.StatusFailure != nil && match(a.StatusFailure.Reason)
 		})
 	}
 	switch {
-	case failed(Reason.refusal):
+	case failed(Reason.isAuthError):
 		return UnknownAuth
 	case failed(Reason.TLS):
 		return UnknownTLS
@@ -93,23 +93,23 @@ func whyNoStatus(answers []Answer) Unknown {
 	return UnknownNoAnswer
 }
 
-// whyNoList says why there is no usable member list.
-func whyNoList(answers []Answer, list trustedList) Unknown {
+// noMemberListReason says why there is no usable member list.
+func noMemberListReason(answers []Answer, list chosenList) Unknown {
 	if list.proxy {
 		return UnknownProxy
 	}
 	if slices.ContainsFunc(answers, func(a Answer) bool {
-		return a.ListFailure != nil && a.ListFailure.Reason.refusal()
+		return a.ListFailure != nil && a.ListFailure.Reason.isAuthError()
 	}) {
 		return UnknownAuth
 	}
 	return UnknownNoMemberList
 }
 
-// leadership determines the leader. Only a confirmed leader counts. A quorum implies that there is
-// one, because a linearizable read needs a leader, even if Status is forbidden and does not reveal
-// which member it is.
-func (v *Verdict) leadership(o Observation, main ID) {
+// determineLeader sets the leader, the term and the number of leadership claims. Only a confirmed
+// leader counts. A linearizable read needs a leader, so a quorum implies HasLeader even if Status
+// is denied and we cannot identify the leader.
+func (v *Verdict) determineLeader(o Observation, main ID) {
 	v.HasLeader = v.HasQuorum
 	for _, a := range o.Answers {
 		if !a.confirmed() || a.Identity().Cluster != main || main == 0 {

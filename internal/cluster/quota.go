@@ -18,12 +18,13 @@ const (
 const (
 	// DefaultQuota is etcd's quota if none is set, in bytes.
 	DefaultQuota = 2 << 30
-	// MaxBytes is the limit of believable sizes: no database is larger than a pebibyte.
+	// MaxBytes is the largest plausible database size, one pebibyte.
 	MaxBytes = 1 << 50
 )
 
-// QuotaOfFlag returns the bytes that a value of etcd's flag --quota-backend-bytes stands for:
-// DefaultQuota for 0, and +Inf for a negative one. It is unknown if the value is impossible.
+// QuotaOfFlag converts a value of etcd's --quota-backend-bytes flag to a quota in bytes. Zero means
+// DefaultQuota, and a negative value means no limit (+Inf). The result is unknown for an
+// implausible value.
 func QuotaOfFlag(v float64) Opt[float64] {
 	switch {
 	case math.IsNaN(v) || v > MaxBytes:
@@ -36,9 +37,8 @@ func QuotaOfFlag(v float64) Opt[float64] {
 	return Known(v)
 }
 
-// QuotaOf returns the quota of a member that answered with st. It comes from the first
-// source that has it: Status, the member's own metrics, our configuration (in bytes, 0
-// if not set). It is unknown if the member did not answer.
+// QuotaOf returns a member's quota from the first source that provides it: the member's Status, its
+// metrics, or the configured value (0 if unset). The result is unknown if st is nil.
 func QuotaOf(st *Status, metrics Opt[float64], configured int64) Opt[Quota] {
 	if st == nil {
 		return Opt[Quota]{}

@@ -6,7 +6,7 @@ import "slices"
 // values; docs/metrics.md explains each.
 type Reason string
 
-// The reasons, from the wire up.
+// The failure reasons, ordered from the network layer up to the application.
 const (
 	ReasonDNS                   Reason = "dns"                      // the host name does not resolve
 	ReasonRefused               Reason = "refused"                  // nothing listens on that port
@@ -25,7 +25,7 @@ const (
 	ReasonInvalid               Reason = "invalid"                  // the answer cannot be decoded or is invalid
 	ReasonTooLarge              Reason = "too_large"                // the answer exceeds the limit
 	ReasonUnimplemented         Reason = "unimplemented"            // the server does not support the call
-	ReasonWrongMember           Reason = "wrong_member"             // a different member answers at that address
+	ReasonWrongMember           Reason = "wrong_member"             // a different member responds at that address
 	ReasonOther                 Reason = "other"
 )
 
@@ -42,39 +42,39 @@ func (r Reason) TLS() bool {
 	return slices.Contains([]Reason{ReasonTLSUnknownCA, ReasonTLSNameMismatch, ReasonTLSExpired, ReasonTLSClientCertRejected, ReasonTLS}, r)
 }
 
-// lost reports whether a linearizable read that failed for this reason is evidence
-// against a quorum: the member did not answer, or it could not get the read confirmed.
-// A rejected request is no evidence about the quorum.
-func (r Reason) lost() bool {
+// suggestsQuorumLoss reports whether a linearizable read that failed for this reason is evidence of
+// quorum loss. That is the case if the member was unreachable, timed out or had no leader, but not
+// if it rejected the request.
+func (r Reason) suggestsQuorumLoss() bool {
 	return slices.Contains([]Reason{ReasonDNS, ReasonRefused, ReasonUnreachable, ReasonTimeout, ReasonNoLeader}, r)
 }
 
-// refusal reports whether etcd itself answered, but rejected our request.
-func (r Reason) refusal() bool { return r == ReasonAuth || r == ReasonDenied }
+// isAuthError reports whether etcd itself responded, but rejected our request.
+func (r Reason) isAuthError() bool { return r == ReasonAuth || r == ReasonDenied }
 
-// Down reports whether a Status call that failed for this reason means that the member
-// is down or unreachable from here. A rejected request, a failed TLS handshake or a
-// different member at that address do not mean that.
+// Down reports whether a Status failure with this reason means that the member is down or
+// unreachable. It returns false if a server is evidently running, as with a rejected request, a TLS
+// error or a response from the wrong member.
 func (r Reason) Down() bool {
-	return !r.refusal() && !r.TLS() && r != ReasonWrongMember && r != ReasonUnimplemented && r != ReasonOverloaded
+	return !r.isAuthError() && !r.TLS() && r != ReasonWrongMember && r != ReasonUnimplemented && r != ReasonOverloaded
 }
 
-// Unknown says why has_quorum is unknown. The set is fixed because these are label
-// values.
+// Unknown is the reason why has_quorum is unknown. The reasons are used as metric label values, so
+// the set is fixed.
 type Unknown string
 
 // Why has_quorum is unknown.
 const (
-	UnknownNoAnswer          Unknown = "no_answer"            // no member answered
+	UnknownNoAnswer          Unknown = "no_answer"            // no member responded
 	UnknownAuth              Unknown = "auth"                 // members reject our requests: we are not logged in, or lack a permission
 	UnknownTLS               Unknown = "tls"                  // the TLS handshake fails
-	UnknownLearnerOnly       Unknown = "learner_only"         // only learners answer
-	UnknownProxy             Unknown = "proxy"                // the member that answers is not in its own member list
+	UnknownLearnerOnly       Unknown = "learner_only"         // only learners respond
+	UnknownProxy             Unknown = "proxy"                // the member that responds is not in its own member list
 	UnknownNoMemberList      Unknown = "no_member_list"       // no member returned a member list
-	UnknownUnconfigured      Unknown = "unconfigured_members" // voters exist that no endpoint reaches
+	UnknownUnconfigured      Unknown = "unconfigured_members" // some voters are not reachable through any endpoint
 	UnknownDeadlineTooShort  Unknown = "deadline_too_short"   // the scrape left less than two seconds
 	UnknownInconclusiveReads Unknown = "inconclusive"         // reads failed for a reason that does not prove a lost quorum
-	UnknownStuck             Unknown = "stuck"                // our own rounds do not end
+	UnknownStuck             Unknown = "stuck"                // etcd-monitor's own rounds are not finishing
 )
 
 // Unknowns lists every Unknown, in documentation order.

@@ -2,17 +2,19 @@ package cluster
 
 import "slices"
 
-// Responder is the member that has answered at an endpoint.
+// Responder is the member that has responded at an endpoint.
 type Responder struct {
-	Endpoint string // remote input
+	Endpoint string // untrusted input
 	Identity Identity
 	Leader   ID // confirmed by a read; 0 if it is unknown
-	// InPlaceOf is the member of the main cluster that was expected there, if one of another cluster has answered.
+	// InPlaceOf is the main cluster's member that advertises this endpoint. It is set only if a
+	// different cluster responded there.
 	InPlaceOf ID
 }
 
-// Responders returns who has answered where, by endpoint. It is empty unless there are several clusters.
-// It is not a method, because those of a Verdict are part of the public API.
+// Responders lists the member that responded at each endpoint. The list is empty unless the
+// endpoints belong to several clusters. It is a function because Verdict's methods are part of the
+// public API.
 func Responders(v *Verdict) []Responder { return v.responders }
 
 func (v *Verdict) recordResponders(answers []Answer) {

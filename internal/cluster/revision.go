@@ -6,38 +6,41 @@ import (
 	"time"
 )
 
-// FindingLasts is how long a finding about the revision is reported after it was last
-// confirmed. A busy cluster soon passes its old mark, but its clients have still missed changes.
+// FindingLasts is how long a RevisionFinding is reported after it was last confirmed. A busy
+// cluster soon exceeds its old high-water mark again, but its clients have still missed changes.
 const FindingLasts = time.Hour
 
-// RevisionMark is the highest revision that a cluster has returned, with what was found below it.
+// RevisionMark is the high-water mark of a cluster's revision, together with the findings raised by
+// reads that returned a lower revision.
 //
-// A linearizable read that begins after another has ended never returns a lower revision, on any
-// member. If all members do, the cluster went back, as after a restore. If some do, members have
-// different data.
+// A linearizable read never returns a lower revision than a read that finished before it started,
+// on any member. If all members violate this, the cluster was rolled back, for example by a
+// restore. If only some do, the members' data has diverged.
 //
-// It is immutable, and its zero value knows no cluster. Stored history has its JSON.
+// A RevisionMark is immutable. The zero value belongs to no cluster. It is persisted as JSON in the
+// history database.
 type RevisionMark struct {
 	Cluster  ID                `json:"cluster_id"`
-	Revision int64             `json:"revision"`           // 0 until one was read
-	Findings []RevisionFinding `json:"findings,omitempty"` // see At for those that have expired
+	Revision int64             `json:"revision"`           // 0 until a revision has been read
+	Findings []RevisionFinding `json:"findings,omitempty"` // may include expired findings; At removes them
 
-	// Read lists the members whose revision the last round read.
+	// Read lists the members that returned a revision in the last round.
 	Read []ID `json:"-"`
 
-	unconfirmed bool       // the last round was below the mark, and could not read again
-	alone       bool       // the last round read only one of several voters
-	doubt       map[ID]int // see doubtAfter
-	since       time.Time  // rounds that began earlier may have read the revisions of another history
-	checked     time.Time  // start of the last round that made passes
+	unconfirmed     bool       // see Unconfirmed
+	singleVoterRead bool       // the last round read only one of several voters
+	suspicion       map[ID]int // each member's score; see nextSuspicion
+	validFrom       time.Time  // earlier rounds are ignored, because they may predate a restore
+	lastChecked     time.Time  // start of the last round that ran confirmation passes
 }
 
-// RevisionFinding says that the cluster went back, or that a member has other data.
+// RevisionFinding records that the cluster's revision went backwards, or that a member's data has
+// diverged.
 type RevisionFinding struct {
 	Member   ID    `json:"member_id,omitempty"` // 0 for the whole cluster
 	Revision int64 `json:"revision"`
-	Expected int64 `json:"expected"` // the mark, or the revision of the other members
-	// Minority: the cluster seems to have gone back, but fewer members than a quorum were read.
+	Expected int64 `json:"expected"` // the high-water mark, or the other members' revision
+	// Minority is true if the rollback was observed on fewer members than a quorum.
 	Minority bool      `json:"minority,omitempty"`
 	First    time.Time `json:"first"` // when it was first confirmed
 	Last     time.Time `json:"last"`
@@ -49,7 +52,8 @@ func (f RevisionFinding) Ahead() bool { return f.Revision > f.Expected }
 // Until returns when the finding ends, unless it is confirmed again.
 func (f RevisionFinding) Until() time.Time { return f.Last.Add(FindingLasts) }
 
-// Describe returns the finding as a sentence without its period. member is the label of f.Member.
+// Describe returns the finding as a sentence without a full stop. The member argument is the label
+// of f.Member.
 func (f RevisionFinding) Describe(member string) string {
 	switch {
 	case f.Member == 0 && f.Minority:
@@ -65,13 +69,13 @@ func (f RevisionFinding) Describe(member string) string {
 		member, f.Revision, f.Expected)
 }
 
-// At returns the mark without the findings that have expired by then.
+// At returns a copy of the mark without the findings that have expired at the given time.
 func (m RevisionMark) At(now time.Time) RevisionMark {
 	m.Findings = slices.DeleteFunc(slices.Clone(m.Findings), func(f RevisionFinding) bool { return !now.Before(f.Until()) })
 	return m
 }
 
-// Finding returns the finding about a member, or about the cluster for 0.
+// Finding returns the finding for the given member. Pass 0 for the cluster-wide finding.
 func (m RevisionMark) Finding(member ID) (RevisionFinding, bool) {
 	for _, f := range m.Findings {
 		if f.Member == member {
@@ -81,11 +85,12 @@ func (m RevisionMark) Finding(member ID) (RevisionFinding, bool) {
 	return RevisionFinding{}, false
 }
 
-// Unconfirmed reports whether the last round was below the mark, and could not read again.
+// Unconfirmed reports whether the last round read a revision below the mark but could not repeat
+// the read to confirm it.
 func (m RevisionMark) Unconfirmed() bool { return m.unconfirmed }
 
-// WentBack reports whether there is a finding that the cluster went back. Without one, it is
-// unknown unless the last round read a revision.
+// WentBack reports whether the cluster's revision was found to have gone backwards. If there is no
+// such finding and the last round was inconclusive, the result is unknown.
 func (m RevisionMark) WentBack() Opt[bool] {
 	_, found := m.Finding(0)
 	if !found && (m.unconfirmed || len(m.Read) == 0) {
@@ -94,21 +99,21 @@ func (m RevisionMark) WentBack() Opt[bool] {
 	return Known(found)
 }
 
-// Differs reports whether there is a finding that the member has other data. Without one, it is
-// unknown unless the last round compared the member.
+// Differs reports whether the member's data was found to have diverged. If there is no such finding
+// and the last round could not compare the member, the result is unknown.
 func (m RevisionMark) Differs(member ID) Opt[bool] {
 	_, found := m.Finding(member)
-	if member == 0 || !found && (m.unconfirmed || m.alone || !slices.Contains(m.Read, member)) {
+	if member == 0 || !found && (m.unconfirmed || m.singleVoterRead || !slices.Contains(m.Read, member)) {
 		return Opt[bool]{}
 	}
 	return Known(found)
 }
 
-// Next returns the mark after a round that ended at now, and the findings that are new. Rounds
-// may overlap and end in any order. Another cluster ID starts a new mark without findings.
+// Next applies a round's check and returns the updated mark and any new findings. Rounds may
+// overlap and finish in any order. If the cluster ID has changed, the mark is reset.
 func (m RevisionMark) Next(c *RevisionCheck, now time.Time) (RevisionMark, []RevisionFinding) {
 	v := c.verdict
-	if v.Start.Before(m.since) {
+	if v.Start.Before(m.validFrom) {
 		return m, nil
 	}
 	if len(c.readings) == 0 {
@@ -116,19 +121,20 @@ func (m RevisionMark) Next(c *RevisionCheck, now time.Time) (RevisionMark, []Rev
 		return m, nil
 	}
 	if m.Cluster != v.MainCluster {
-		m = RevisionMark{Cluster: v.MainCluster, since: v.Start}
+		m = RevisionMark{Cluster: v.MainCluster, validFrom: v.Start}
 	}
 
 	t := c.tally()
-	m.Read, m.doubt, m.unconfirmed = t.members(), c.doubt, false
-	m.alone = len(m.Read) == 1 && v.Voters != Known(1)
-	m.Findings = slices.DeleteFunc(m.At(now).Findings, func(f RevisionFinding) bool { // the member was replaced
+	m.Read, m.suspicion, m.unconfirmed = t.members(), c.suspicion, false
+	m.singleVoterRead = len(m.Read) == 1 && v.Voters != Known(1)
+	// Drop the findings for members that have left the cluster.
+	m.Findings = slices.DeleteFunc(m.At(now).Findings, func(f RevisionFinding) bool {
 		return f.Member != 0 && IsFalse(v.MembershipStale) && v.Member(f.Member) == nil
 	})
 
-	var news []RevisionFinding
+	var newFindings []RevisionFinding
 	if len(c.Passes) > 0 {
-		news = m.conclude(c, t, now)
+		newFindings = m.recordFindings(c, t, now)
 	}
 
 	for id, revision := range t.latest {
@@ -136,25 +142,26 @@ func (m RevisionMark) Next(c *RevisionCheck, now time.Time) (RevisionMark, []Rev
 			m.Revision = max(m.Revision, revision)
 		}
 	}
-	return m, news
+	return m, newFindings
 }
 
-// conclude records what the passes have confirmed, and returns what is new.
-func (m *RevisionMark) conclude(c *RevisionCheck, t tally, now time.Time) (news []RevisionFinding) {
-	m.doubt, m.checked = nil, c.verdict.Start
+// recordFindings stores the findings that the passes confirmed, and returns the new ones.
+func (m *RevisionMark) recordFindings(c *RevisionCheck, t revisionTally, now time.Time) (newFindings []RevisionFinding) {
+	m.suspicion, m.lastChecked = nil, c.verdict.Start
 
-	back, wentBack := c.wentBack(t)
-	if wentBack { // what was known about members concerns data that is gone
-		back.First, back.Last = now, now
-		m.Revision, m.since = 0, now
-		m.Findings, news = []RevisionFinding{back}, []RevisionFinding{back}
+	rollback, wentBack := c.findRollback(t)
+	if wentBack { // Earlier findings refer to data that no longer exists.
+		rollback.First, rollback.Last = now, now
+		m.Revision, m.validFrom = 0, now
+		m.Findings, newFindings = []RevisionFinding{rollback}, []RevisionFinding{rollback}
 	}
 
-	found := c.lower(t, wentBack)
-	if majority := c.lowMajority(t); majority != nil { // the mark may have come from the member that is ahead
-		found = t.outside(majority)
+	found := c.findMembersBehind(t, wentBack)
+	// If a majority is behind one member, that member may have set the mark, so the mark is reset.
+	if majority := c.majorityBehind(t); majority != nil {
+		found = t.findOutliers(majority)
 		m.Findings = slices.DeleteFunc(m.Findings, func(f RevisionFinding) bool { return slices.Contains(majority, f.Member) })
-		m.Revision, m.since = 0, now
+		m.Revision, m.validFrom = 0, now
 	}
 	for _, f := range found {
 		f.First, f.Last = now, now
@@ -163,17 +170,18 @@ func (m *RevisionMark) conclude(c *RevisionCheck, t tally, now time.Time) (news 
 			m.Findings[i] = f
 			continue
 		}
-		m.Findings, news = append(m.Findings, f), append(news, f)
+		m.Findings, newFindings = append(m.Findings, f), append(newFindings, f)
 	}
 
-	m.unconfirmed = c.below && !wentBack && len(found) == 0 && slices.ContainsFunc(c.readings, func(r Reading) bool {
-		return r.Revision < c.before.Revision && t.reads[r.Member] < confirmations
+	m.unconfirmed = c.belowMark && !wentBack && len(found) == 0 && slices.ContainsFunc(c.readings, func(r Reading) bool {
+		return r.Revision < c.prevMark.Revision && t.reads[r.Member] < minConfirmations
 	})
-	return news
+	return newFindings
 }
 
-// Resume adds the mark of an earlier process, which may arrive after our first rounds. It is
-// ignored if another cluster answers now, or if we have made findings of our own.
+// Resume merges in a mark stored by a previous process, which may be loaded after the first rounds
+// have run. The stored mark is ignored if it belongs to a different cluster or if m already has
+// findings.
 func (m RevisionMark) Resume(stored RevisionMark) RevisionMark {
 	if m.Cluster != 0 && m.Cluster != stored.Cluster || len(m.Findings) > 0 {
 		return m

@@ -7,19 +7,20 @@ import (
 )
 
 const (
-	// confirmations is how often a revision must be too low before that is reported. Releases
-	// before 3.4.42, 3.5.28 and 3.6.9 can return one stale read after the process was paused.
-	confirmations = 2
-	// maxPasses bounds the attempts to see a small gap between members of a busy cluster, whose
-	// writes may close the gap between any two reads.
+	// minConfirmations is the number of times that a revision must be too low before it is reported.
+	// etcd releases before 3.4.42, 3.5.28 and 3.6.9 can serve one stale read after a process pause.
+	minConfirmations = 2
+	// maxPasses limits the confirmation passes in one round. A busy cluster may need several, because
+	// writes between two reads can hide a small revision gap.
 	maxPasses = 8
 
-	// Under load, the revision and the applied index of one Status often differ by an entry,
-	// and now and then by many. So a round adds at most maxDoubt to the doubt about a member,
-	// and only a sum of enoughDoubt, in rounds that follow each other, is worth requests.
-	maxDoubt, enoughDoubt = 3, 6
+	// etcd does not sample the revision and the applied index in a Status atomically. Under load they
+	// are often one entry apart, and occasionally many. To filter out this noise, one round adds at
+	// most maxSuspicionPerRound to a member's score. Confirmation passes start only when consecutive
+	// rounds bring the score to suspicionThreshold.
+	maxSuspicionPerRound, suspicionThreshold = 3, 6
 
-	// recheckAfter is the time between two checks of a member that is known to have other data.
+	// recheckAfter is the interval between checks of a member that is known to have diverged.
 	recheckAfter = time.Minute
 )
 
@@ -29,78 +30,82 @@ type Reading struct {
 	Revision int64
 }
 
-// Comparison holds the reading of one member, and those of the others, which were all
-// requested after the first had returned.
+// Comparison holds one member's revision and the other members' revisions. The others were read
+// after First returned, so none of them should be lower.
 type Comparison struct {
 	First  Reading
 	Others []Reading
 }
 
-// RevisionCheck is the evidence of one round about the revision: what the round read anyway and,
-// if that is suspicious, the passes that confirm it. In a pass, each member is first once.
+// RevisionCheck collects one round's evidence about revisions. It starts with the round's regular
+// reads. If those look suspicious, the caller adds confirmation passes. A pass contains one
+// Comparison for each member, in which that member is read first.
 type RevisionCheck struct {
-	// Endpoints says where to read each member. It has only voters that have a quorum.
+	// Endpoints maps each confirmed voter to the endpoint at which to read it.
 	Endpoints map[ID]string
 	Passes    [][]Comparison
 
-	verdict  *Verdict
-	before   RevisionMark // as it was when the round began
-	readings []Reading    // of the round itself
-	doubt    map[ID]int
-	below    bool // a linearizable read was below the mark
-	wanted   bool // there is a reason for passes
+	verdict           *Verdict
+	prevMark          RevisionMark // the mark when the round began
+	readings          []Reading    // from the round's regular reads
+	suspicion         map[ID]int
+	belowMark         bool // a linearizable read was below the mark
+	needsConfirmation bool // confirmation passes should be run
 }
 
-// Check returns the evidence of a round. The mark must be from before the round began,
-// because reads that overlap may return their revisions in any order.
+// Check compares a round's revisions with the mark. The mark must have been taken before the round
+// began, because overlapping reads may return revisions in any order.
 func (m RevisionMark) Check(o Observation, v *Verdict) RevisionCheck {
 	if m.Cluster != v.MainCluster {
 		m = RevisionMark{Cluster: v.MainCluster}
 	}
 	m = m.At(v.Start)
-	c := RevisionCheck{Endpoints: map[ID]string{}, verdict: v, before: m}
-	if IsTrue(v.SplitBrain.Leaders) { // each half has revisions of its own
+	c := RevisionCheck{Endpoints: map[ID]string{}, verdict: v, prevMark: m}
+	if IsTrue(v.SplitBrain.Leaders) { // The sides of a split brain have unrelated revisions.
 		return c
 	}
 
 	for _, a := range o.Answers {
 		r, ok := a.Reading(v.MainCluster)
-		if _, twice := c.Endpoints[r.Member]; !ok || twice || v.Member(r.Member) == nil {
+		if _, duplicate := c.Endpoints[r.Member]; !ok || duplicate || v.Member(r.Member) == nil {
 			continue
 		}
 		c.Endpoints[r.Member] = a.Endpoint
 		c.readings = append(c.readings, r)
 		if _, known := m.Finding(r.Member); !known && r.Revision < m.Revision {
-			c.wanted = true
-			c.below = c.below || a.Read.Outcome == ReadServed
+			c.needsConfirmation = true
+			c.belowMark = c.belowMark || a.Read.Outcome == ReadServed
 		}
 	}
 
-	c.doubt = m.suspectRounds(v, c.Endpoints)
+	c.suspicion = m.nextSuspicion(v, c.Endpoints)
 	if !slices.ContainsFunc(m.Findings, func(f RevisionFinding) bool { return f.Member != 0 }) {
-		c.wanted = c.wanted || c.doubtful()
-	} else if v.Start.Sub(m.checked) > recheckAfter && len(c.readings) > 1 {
-		c.wanted = true
+		c.needsConfirmation = c.needsConfirmation || c.hasSuspect()
+	} else if v.Start.Sub(m.lastChecked) > recheckAfter && len(c.readings) > 1 {
+		c.needsConfirmation = true
 	}
 	return c
 }
 
-// Reading returns the revision of a member of that cluster which has a quorum. A denied read has
-// no header, so the revision then comes from Status. That is as good as a linearizable read
-// only if it was requested after the read had returned.
-func (a Answer) Reading(of ID) (Reading, bool) {
+// Reading returns the revision in the answer, if it comes from a confirmed member of the given
+// cluster. A denied read has no response header, so the revision is taken from Status instead. That
+// revision is linearizable only if Status was requested after the read returned.
+func (a Answer) Reading(clusterID ID) (Reading, bool) {
 	from, revision := a.Read.From, a.Read.Revision
 	if a.Read.Outcome == ReadDenied && a.Status != nil && !a.Scattered {
 		from, revision = a.Identity(), a.Status.Revision
 	}
 	n, known := revision.Get()
-	return Reading{from.Member, n}, known && n > 0 && a.Read.Confirmed() && from.Cluster == of && from.Member != 0
+	return Reading{from.Member, n}, known && n > 0 && a.Read.Confirmed() && from.Cluster == clusterID && from.Member != 0
 }
 
-// suspectRounds returns the doubt about each member after one more round. A busy cluster passes
-// the mark between two rounds even on a member that lacks keys. But an entry raises the
-// revision by at most one, so a member cannot be more revisions behind than entries.
-func (m RevisionMark) suspectRounds(v *Verdict, read map[ID]string) map[ID]int {
+// nextSuspicion returns each member's suspicion score after this round.
+//
+// The high-water mark alone cannot detect divergence in a busy cluster, because even a member that
+// has lost writes exceeds the mark by the next round. However, a raft entry raises the revision by
+// at most one. A member is therefore suspect if it trails another member by more revisions than
+// applied entries.
+func (m RevisionMark) nextSuspicion(v *Verdict, endpoints map[ID]string) map[ID]int {
 	type position struct {
 		member            ID
 		applied, revision int64
@@ -108,7 +113,7 @@ func (m RevisionMark) suspectRounds(v *Verdict, read map[ID]string) map[ID]int {
 	var positions []position
 	for i := range v.Members {
 		id, st := v.Members[i].ID, v.Members[i].Status
-		if st == nil || read[id] == "" {
+		if st == nil || endpoints[id] == "" {
 			continue
 		}
 		applied, hasApplied := st.Applied.Get()
@@ -117,7 +122,7 @@ func (m RevisionMark) suspectRounds(v *Verdict, read map[ID]string) map[ID]int {
 		}
 	}
 
-	var doubt map[ID]int
+	var suspicion map[ID]int
 	for _, p := range positions {
 		var missing int64
 		for _, other := range positions {
@@ -126,65 +131,67 @@ func (m RevisionMark) suspectRounds(v *Verdict, read map[ID]string) map[ID]int {
 		if missing == 0 {
 			continue
 		}
-		if doubt == nil {
-			doubt = map[ID]int{}
+		if suspicion == nil {
+			suspicion = map[ID]int{}
 		}
-		doubt[p.member] = m.doubt[p.member] + int(min(missing, maxDoubt))
+		suspicion[p.member] = m.suspicion[p.member] + int(min(missing, maxSuspicionPerRound))
 	}
-	return doubt
+	return suspicion
 }
 
-// doubtful reports whether the Status of some member has shown a gap for long enough.
-func (c *RevisionCheck) doubtful() bool {
-	for _, doubt := range c.doubt {
-		if doubt >= enoughDoubt {
+// hasSuspect reports whether any member's score has reached suspicionThreshold.
+func (c *RevisionCheck) hasSuspect() bool {
+	for _, suspicion := range c.suspicion {
+		if suspicion >= suspicionThreshold {
 			return true
 		}
 	}
 	return false
 }
 
-// NeedsPass reports whether the members must be read once more. It is false for a healthy
-// cluster. In a hurry, only the passes are made that any finding needs.
-func (c *RevisionCheck) NeedsPass(hurry bool) bool {
+// NeedsPass reports whether another confirmation pass is needed. A healthy cluster needs none. If
+// shortOfTime is true, it asks only for the minimum number of passes needed to confirm a finding.
+func (c *RevisionCheck) NeedsPass(shortOfTime bool) bool {
 	switch n := len(c.Passes); {
-	case !c.wanted:
+	case !c.needsConfirmation:
 		return false
-	case n < confirmations:
+	case n < minConfirmations:
 		return true
-	case hurry || n >= maxPasses:
+	case shortOfTime || n >= maxPasses:
 		return false
 	}
 
 	gaps := c.tally().gaps
 	for _, g := range gaps {
-		if g.times < len(c.Passes) {
+		if g.count < len(c.Passes) {
 			return true
 		}
 	}
-	return len(gaps) == 0 && c.doubtful()
+	return len(gaps) == 0 && c.hasSuspect()
 }
 
-// pair is two members, of which the lower one was read later.
-type pair struct{ lower, higher ID }
+// memberPair identifies two members, where lower returned a lower revision than higher despite
+// being read later.
+type memberPair struct{ lower, higher ID }
 
-// gap is how often a revision was too low, with the last example.
-type gap struct {
-	times         int
+// revisionGap counts how often a memberPair was out of order, and holds the revisions from the last
+// occurrence.
+type revisionGap struct {
+	count         int
 	lower, higher int64
 }
 
-// tally sums up the readings of a check.
-type tally struct {
-	gaps   map[pair]gap
-	reads  map[ID]int   // in the passes
-	below  map[ID]int   // those of them that were below the mark
-	lowest map[ID]int64 // in the round and the passes
-	latest map[ID]int64
+// revisionTally aggregates all readings of a RevisionCheck.
+type revisionTally struct {
+	gaps           map[memberPair]revisionGap
+	reads          map[ID]int   // the number of reads in the confirmation passes
+	readsBelowMark map[ID]int   // how many of those reads were below the mark
+	lowest         map[ID]int64 // the lowest revision, including the round's regular read
+	latest         map[ID]int64
 }
 
-func (c *RevisionCheck) tally() tally {
-	t := tally{map[pair]gap{}, map[ID]int{}, map[ID]int{}, map[ID]int64{}, map[ID]int64{}}
+func (c *RevisionCheck) tally() revisionTally {
+	t := revisionTally{map[memberPair]revisionGap{}, map[ID]int{}, map[ID]int{}, map[ID]int64{}, map[ID]int64{}}
 	for _, r := range c.readings {
 		t.lowest[r.Member], t.latest[r.Member] = r.Revision, r.Revision
 	}
@@ -193,11 +200,11 @@ func (c *RevisionCheck) tally() tally {
 		for _, r := range append([]Reading{step.First}, step.Others...) {
 			t.reads[r.Member]++
 			t.lowest[r.Member], t.latest[r.Member] = min(t.lowest[r.Member], r.Revision), r.Revision
-			if r.Revision < c.before.Revision {
-				t.below[r.Member]++
+			if r.Revision < c.prevMark.Revision {
+				t.readsBelowMark[r.Member]++
 			}
-			if p := (pair{r.Member, step.First.Member}); r.Revision < step.First.Revision {
-				t.gaps[p] = gap{t.gaps[p].times + 1, r.Revision, step.First.Revision}
+			if p := (memberPair{r.Member, step.First.Member}); r.Revision < step.First.Revision {
+				t.gaps[p] = revisionGap{t.gaps[p].count + 1, r.Revision, step.First.Revision}
 			}
 		}
 	}
@@ -205,29 +212,29 @@ func (c *RevisionCheck) tally() tally {
 }
 
 // members returns the members that were read, in a stable order.
-func (t tally) members() []ID { return slices.Sorted(maps.Keys(t.lowest)) }
+func (t revisionTally) members() []ID { return slices.Sorted(maps.Keys(t.lowest)) }
 
-// behind returns the gap if it is confirmed that one member has a lower revision than the other.
-func (t tally) behind(lower, higher ID) (gap, bool) {
-	g := t.gaps[pair{lower, higher}]
-	return g, g.times >= confirmations
+// behind returns the gap between two members, and whether it was seen often enough to be confirmed.
+func (t revisionTally) behind(lower, higher ID) (revisionGap, bool) {
+	g := t.gaps[memberPair{lower, higher}]
+	return g, g.count >= minConfirmations
 }
 
-// wentBack returns a finding if every member is below the mark, apart from those that are known
-// to have other data. One confirmed member is enough, because a busy cluster may pass the mark
-// during the check.
-func (c *RevisionCheck) wentBack(t tally) (RevisionFinding, bool) {
-	f := RevisionFinding{Expected: c.before.Revision}
+// findRollback returns a finding if all members are below the mark, ignoring those already known to
+// have diverged. It is enough to confirm this on one member, because a busy cluster may exceed the
+// mark again during the check.
+func (c *RevisionCheck) findRollback(t revisionTally) (RevisionFinding, bool) {
+	f := RevisionFinding{Expected: c.prevMark.Revision}
 	confirmed, read := false, 0
 	for _, id := range t.members() {
-		if _, known := c.before.Finding(id); known {
+		if _, known := c.prevMark.Finding(id); known {
 			continue
 		}
-		if t.lowest[id] >= c.before.Revision {
+		if t.lowest[id] >= c.prevMark.Revision {
 			return RevisionFinding{}, false
 		}
 		read++
-		confirmed = confirmed || t.below[id] >= confirmations
+		confirmed = confirmed || t.readsBelowMark[id] >= minConfirmations
 		f.Revision = max(f.Revision, t.lowest[id])
 	}
 
@@ -235,16 +242,16 @@ func (c *RevisionCheck) wentBack(t tally) (RevisionFinding, bool) {
 	return f, confirmed
 }
 
-// lower returns a finding for each member that is behind another one, or below the mark
-// unless the whole cluster is.
-func (c *RevisionCheck) lower(t tally, wentBack bool) (found []RevisionFinding) {
+// findMembersBehind returns a finding for each member that is behind another member or below the
+// mark. The mark is ignored if the whole cluster was rolled back.
+func (c *RevisionCheck) findMembersBehind(t revisionTally, wentBack bool) (found []RevisionFinding) {
 	for _, id := range t.members() {
 		f := RevisionFinding{Member: id}
-		if !wentBack && t.below[id] >= confirmations {
-			f.Revision, f.Expected = t.lowest[id], c.before.Revision
+		if !wentBack && t.readsBelowMark[id] >= minConfirmations {
+			f.Revision, f.Expected = t.lowest[id], c.prevMark.Revision
 		}
 		for _, other := range t.members() {
-			known, _ := c.before.Finding(other)
+			known, _ := c.prevMark.Finding(other)
 			if g, ok := t.behind(id, other); ok && !known.Ahead() {
 				f.Revision, f.Expected = g.lower, g.higher
 			}
@@ -256,34 +263,34 @@ func (c *RevisionCheck) lower(t tally, wentBack bool) (found []RevisionFinding) 
 	return found
 }
 
-// lowMajority returns a majority of the voters that agree with each other, and are all behind
-// some other member. It is that member which has other data then, as after it has applied
-// entries twice. The result is nil if there is no such majority.
-func (c *RevisionCheck) lowMajority(t tally) []ID {
+// majorityBehind returns a majority of voters that agree with each other but are all behind some
+// other member, or nil if there is no such majority. In that case the member that is ahead has
+// diverged, for example because it applied entries twice.
+func (c *RevisionCheck) majorityBehind(t revisionTally) []ID {
 	quorum, known := c.verdict.QuorumSize.Get()
 	if !known {
 		return nil
 	}
 
 	members := t.members()
-	low := slices.DeleteFunc(slices.Clone(members), func(id ID) bool {
-		return !slices.ContainsFunc(members, func(other ID) bool { _, is := t.behind(id, other); return is })
+	lagging := slices.DeleteFunc(slices.Clone(members), func(id ID) bool {
+		return !slices.ContainsFunc(members, func(other ID) bool { _, behind := t.behind(id, other); return behind })
 	})
-	for _, id := range low {
-		alike := slices.DeleteFunc(slices.Clone(low), func(other ID) bool {
+	for _, id := range lagging {
+		agreeing := slices.DeleteFunc(slices.Clone(lagging), func(other ID) bool {
 			_, lower := t.behind(id, other)
 			_, higher := t.behind(other, id)
 			return lower || higher
 		})
-		if len(alike) >= quorum {
-			return alike
+		if len(agreeing) >= quorum {
+			return agreeing
 		}
 	}
 	return nil
 }
 
-// outside returns a finding for each member that differs from a member of the majority.
-func (t tally) outside(majority []ID) (found []RevisionFinding) {
+// findOutliers returns a finding for each member that differs from a member of the majority.
+func (t revisionTally) findOutliers(majority []ID) (found []RevisionFinding) {
 	for _, id := range t.members() {
 		if slices.Contains(majority, id) {
 			continue

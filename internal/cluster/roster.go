@@ -8,102 +8,103 @@ import (
 	"strings"
 )
 
-// rosterEntry is one member as seen in this round: the answers of its endpoints, and the most
-// informative of them.
+// rosterEntry groups a round's answers from all endpoints of one member.
 type rosterEntry struct {
-	id      Identity
-	clone   int // numbers the members that share one identity; normally 0
-	listed  bool
-	started bool
-	learner bool
-	voter   bool     // according to the member list or, without one, to Status
-	answers []Answer // without the uninformative ones
-	best    Answer
-	// silent: it does not respond at the address that it advertises, and never has.
-	silent bool
+	id         Identity
+	cloneIndex int // distinguishes members that share one identity; normally 0
+	listed     bool
+	started    bool
+	learner    bool
+	voter      bool     // taken from the member list, or from Status if there is no list
+	answers    []Answer // excludes uninformative answers
+	best       Answer
+	// neverReached is true if the member has never responded at its advertised address.
+	neverReached bool
 }
 
 // roster holds all known members of the main cluster, ordered by ID.
 type roster struct {
-	entries []rosterEntry
-	name    map[ID]string // as in etcd's member list
-	owner   map[int]int   // index of an answer -> index in seen
+	entries       []rosterEntry
+	names         map[ID]string // as in etcd's member list
+	entryOfAnswer map[int]int   // maps an index in Observation.Answers to an index in entries
 }
 
 // newRoster combines the member list with the answers. A member known only from an
 // earlier round is included if one of the endpoints belongs to it, so that it shows up
 // as down.
-func newRoster(o Observation, main ID, list trustedList) roster {
-	r := roster{name: map[ID]string{}, owner: map[int]int{}}
+func newRoster(o Observation, main ID, list chosenList) roster {
+	r := roster{names: map[ID]string{}, entryOfAnswer: map[int]int{}}
 	for _, m := range o.Remembered {
-		r.name[m.ID] = m.Name
+		r.names[m.ID] = m.Name
 	}
 	listedByID := map[ID]ListedMember{}
 	for _, m := range list.Members {
 		listedByID[m.ID] = m
-		r.name[m.ID] = m.Name
+		r.names[m.ID] = m.Name
 	}
 
-	type slot struct {
-		id    Identity
-		clone int
+	type entryKey struct {
+		id         Identity
+		cloneIndex int
 	}
-	groups := map[slot][]int{}
-	clones := cloneOf(o)
+	groups := map[entryKey][]int{}
+	clones := cloneIndexes(o)
 	for i, a := range o.Answers {
 		if a.unattributable(list) {
 			continue
 		}
-		if id := owner(a, main, list, o.Remembered); id.Member != 0 {
-			groups[slot{id, clones[i]}] = append(groups[slot{id, clones[i]}], i)
+		if id := endpointOwner(a, main, list, o.Remembered); id.Member != 0 {
+			groups[entryKey{id, clones[i]}] = append(groups[entryKey{id, clones[i]}], i)
 		}
 	}
 	for id := range listedByID {
-		if s := (slot{Identity{main, id}, 0}); groups[s] == nil {
-			groups[s] = nil
+		if key := (entryKey{Identity{main, id}, 0}); groups[key] == nil {
+			groups[key] = nil
 		}
 	}
 
-	slots := slices.SortedFunc(maps.Keys(groups), func(a, b slot) int {
-		return cmp.Or(cmp.Compare(a.id.Member, b.id.Member), cmp.Compare(a.clone, b.clone))
+	keys := slices.SortedFunc(maps.Keys(groups), func(a, b entryKey) int {
+		return cmp.Or(cmp.Compare(a.id.Member, b.id.Member), cmp.Compare(a.cloneIndex, b.cloneIndex))
 	})
-	for _, sl := range slots {
-		m, listed := listedByID[sl.id.Member]
-		s := rosterEntry{id: sl.id, clone: sl.clone, listed: listed, learner: m.IsLearner}
-		for _, i := range groups[sl] {
-			r.owner[i] = len(r.entries)
+	for _, key := range keys {
+		m, listed := listedByID[key.id.Member]
+		e := rosterEntry{id: key.id, cloneIndex: key.cloneIndex, listed: listed, learner: m.IsLearner}
+		for _, i := range groups[key] {
+			r.entryOfAnswer[i] = len(r.entries)
 			if a := o.Answers[i]; a.uninformative() {
-				s.silent = a.StatusFailure != nil && a.StatusFailure.Reason.lost()
+				e.neverReached = a.StatusFailure != nil && a.StatusFailure.Reason.suggestsQuorumLoss()
 			} else {
-				s.answers = append(s.answers, a)
+				e.answers = append(e.answers, a)
 			}
 		}
-		s.dropOtherMembers()
-		s.best = best(s.answers)
-		st := s.best.Status
+		e.dropOtherMembers()
+		e.best = bestAnswer(e.answers)
+		st := e.best.Status
 		if st != nil && !listed {
-			s.learner = st.IsLearner
+			e.learner = st.IsLearner
 		}
-		s.started = !listed || list.started(m) || st != nil
-		s.voter = !s.learner && (listed || !list.ok)
-		r.entries = append(r.entries, s)
+		e.started = !listed || list.started(m) || st != nil
+		e.voter = !e.learner && (listed || !list.ok)
+		r.entries = append(r.entries, e)
 	}
 	return r
 }
 
-// dropOtherMembers removes answers of other members at the address that this one advertises.
-// If it has a configured endpoint, they say nothing about it.
-func (s *rosterEntry) dropOtherMembers() {
-	if s.configured() {
-		s.answers = slices.DeleteFunc(s.answers, func(a Answer) bool {
+// dropOtherMembers discards answers in which a different member responded at this member's
+// advertised address. It does so only if this member has a configured endpoint, which is the better
+// source.
+func (e *rosterEntry) dropOtherMembers() {
+	if e.configured() {
+		e.answers = slices.DeleteFunc(e.answers, func(a Answer) bool {
 			return !a.Configured && a.StatusFailure != nil && a.StatusFailure.Reason == ReasonWrongMember
 		})
 	}
 }
 
-// owner is the member that an endpoint belongs to: the member that answered, else the
-// one that answered there before, else the one that advertises the URL.
-func owner(a Answer, main ID, list trustedList, remembered []ListedMember) Identity {
+// endpointOwner returns the member that an endpoint belongs to. In order of preference, this is the
+// member that responded, the member that last responded there, or the member that advertises the
+// URL.
+func endpointOwner(a Answer, main ID, list chosenList, prevMembers []ListedMember) Identity {
 	if id := a.Identity(); id.Member != 0 {
 		if id.Cluster != main {
 			return Identity{}
@@ -111,13 +112,13 @@ func owner(a Answer, main ID, list trustedList, remembered []ListedMember) Ident
 		return id
 	}
 	for _, id := range []Identity{a.Last, {main, a.Wanted}} {
-		if id.Member != 0 && id.Cluster == main && !list.lacks(id.Member) {
+		if id.Member != 0 && id.Cluster == main && !list.excludes(id.Member) {
 			return id
 		}
 	}
 	candidates := list.Members
 	if !list.ok {
-		candidates = remembered
+		candidates = prevMembers
 	}
 	advertises := func(m ListedMember) bool { return m.Advertises(a.Endpoint) }
 	i := slices.IndexFunc(candidates, advertises)
@@ -147,10 +148,10 @@ func HostPort(endpoint string) string {
 	return strings.ToLower(u.Host)
 }
 
-// best is the most informative answer: preferably a confirmed one, then one with a
+// bestAnswer is the most informative answer: preferably a confirmed one, then one with a
 // Status. Configured endpoints win over discovered ones. If the best answer lacks a
 // Status, it is taken from another answer.
-func best(answers []Answer) Answer {
+func bestAnswer(answers []Answer) Answer {
 	rank := func(a Answer) int {
 		n := 0
 		if a.confirmed() {
@@ -180,20 +181,20 @@ func best(answers []Answer) Answer {
 	return top
 }
 
-// up reports whether the member answered Status or, if Status is forbidden, is known to
-// have served the read. It is unknown if no endpoint leads to the member, if it had
-// too little time, or if the failure does not show whether it is up.
-func (s rosterEntry) up() Opt[bool] {
-	if len(s.answers) == 0 {
+// up reports whether the member returned its Status or otherwise showed that it is running. The
+// result is unknown if no endpoint leads to the member, the deadline was too short, or the failure
+// is inconclusive.
+func (e rosterEntry) up() Opt[bool] {
+	if len(e.answers) == 0 {
 		return Opt[bool]{}
 	}
-	if s.best.Status != nil || s.best.confirmed() && s.best.Identity() == s.id {
+	if e.best.Status != nil || e.best.confirmed() && e.best.Identity() == e.id {
 		return Known(true)
 	}
-	if slices.ContainsFunc(s.answers, func(a Answer) bool { return a.Alive }) {
+	if slices.ContainsFunc(e.answers, func(a Answer) bool { return a.Alive }) {
 		return Known(true)
 	}
-	for _, a := range s.answers {
+	for _, a := range e.answers {
 		if a.StatusFailure == nil || !a.StatusFailure.Reason.Down() || a.deadlineTooShort() {
 			return Opt[bool]{}
 		}
@@ -204,35 +205,35 @@ func (s rosterEntry) up() Opt[bool] {
 // confirmed reports whether a linearizable read through the member succeeded. It is
 // false if the read failed in a way that is evidence against a quorum. Otherwise it is
 // unknown, and the second result says why.
-func (s rosterEntry) confirmed() (Opt[bool], Unknown) {
-	if s.best.confirmed() {
+func (e rosterEntry) confirmed() (Opt[bool], Unknown) {
+	if e.best.confirmed() {
 		return Known(true), ""
 	}
-	if !s.started {
+	if !e.started {
 		return Known(false), "" // it never ran, but raft counts it as a voter
 	}
-	if s.best.Status != nil {
-		return s.best.Read.verdict()
+	if e.best.Status != nil {
+		return e.best.Read.interpretFailure()
 	}
-	if len(s.answers) == 0 {
+	if len(e.answers) == 0 {
 		return Opt[bool]{}, UnknownUnconfigured
 	}
-	for _, a := range s.answers {
-		if is, why := a.Read.verdict(); !is.OK {
-			return is, why
+	for _, a := range e.answers {
+		if confirmed, why := a.Read.interpretFailure(); !confirmed.OK {
+			return confirmed, why
 		}
 	}
 	return Known(false), ""
 }
 
-// verdict interprets a read that did not prove a quorum.
-func (r Read) verdict() (Opt[bool], Unknown) {
+// interpretFailure interprets a read that did not prove a quorum.
+func (r Read) interpretFailure() (Opt[bool], Unknown) {
 	switch {
-	case r.lost():
+	case r.suggestsQuorumLoss():
 		return Known(false), ""
 	case r.deadlineTooShort():
 		return Opt[bool]{}, UnknownDeadlineTooShort
-	case r.Outcome == ReadFailed && r.Failure.Reason.refusal():
+	case r.Outcome == ReadFailed && r.Failure.Reason.isAuthError():
 		return Opt[bool]{}, UnknownAuth
 	case r.Outcome == ReadFailed && r.Failure.Reason.TLS():
 		return Opt[bool]{}, UnknownTLS

@@ -2,10 +2,10 @@ package cluster
 
 import "slices"
 
-// EndpointsToRecheck lists the endpoints that must be queried again before a split brain may be
-// reported: those that confirmed different leaderships, or those that seem to be one
-// member but served different revisions. The second pass must not begin before the
-// first has ended. It returns nil if there is nothing suspicious.
+// EndpointsToRecheck returns the endpoints that need a second pass before a split brain can be
+// reported, or nil if nothing is suspicious. Endpoints are suspicious if they confirmed different
+// leaders or terms, or if they report the same member ID but served different revisions. The second
+// pass must not begin until the first has finished.
 //
 // One pass is not enough: if an election happens between two reads, a perfectly healthy
 // cluster confirms two leaderships, one after the other.
@@ -13,14 +13,14 @@ func EndpointsToRecheck(o Observation) []string {
 	main, _ := mainCluster(o.Answers, o.Rivals)
 	claims := map[Claim]bool{}
 	revisions := map[Identity]map[int64]bool{}
-	var ask, twins []string
+	var claimEndpoints, cloneEndpoints []string
 	for _, a := range o.Answers {
 		if a.Identity().Cluster != main || main == 0 {
 			continue
 		}
 		if c, ok := a.Claim(); ok {
 			claims[c] = true
-			ask = append(ask, a.Endpoint)
+			claimEndpoints = append(claimEndpoints, a.Endpoint)
 		}
 		if revision, known := a.Read.Revision.Get(); known && a.Read.Outcome == ReadServed {
 			id := a.Identity()
@@ -32,14 +32,14 @@ func EndpointsToRecheck(o Observation) []string {
 	}
 
 	if len(claims) > 1 {
-		return ask
+		return claimEndpoints
 	}
 	for _, a := range o.Answers {
 		if len(revisions[a.Identity()]) > 1 {
-			twins = append(twins, a.Endpoint)
+			cloneEndpoints = append(cloneEndpoints, a.Endpoint)
 		}
 	}
-	return twins
+	return cloneEndpoints
 }
 
 // splitBrain checks for both kinds of split brain: (a) the endpoints of one logical
@@ -53,25 +53,25 @@ func splitBrain(o Observation, main ID, ids []ID) SplitBrain {
 	}
 	return SplitBrain{
 		ClusterID: Known(len(ids) > 1),
-		Leaders:   Known(twoLeaderships(o, main) || forked(o, main)),
+		Leaders:   Known(twoLeaderships(o, main) || historyForked(o, main)),
 	}
 }
 
-// twoLeaderships reports whether more than one leadership was confirmed in both passes: of
-// different leaders, or of one that itself claims to lead in different terms. The terms of
-// other members do not count: one that caught up from a raft snapshot names the right
-// leader, but reports an old term until the next write.
+// twoLeaderships reports whether both passes confirmed more than one leadership. This means either
+// two different leaders, or one member ID that claims to lead in two different terms. Followers'
+// terms are ignored, because a follower that caught up from a snapshot reports an old term until
+// the next write.
 func twoLeaderships(o Observation, main ID) bool {
-	leaders, own := map[ID]bool{}, map[Claim]bool{}
+	leaders, selfClaims := map[ID]bool{}, map[Claim]bool{}
 	for _, a := range o.Answers {
 		if c, ok := stableClaim(o, a); ok && a.Identity().Cluster == main {
 			leaders[c.Leader] = true
 			if a.Identity().Member == c.Leader {
-				own[c] = true
+				selfClaims[c] = true
 			}
 		}
 	}
-	return len(leaders) > 1 || len(own) > 1
+	return len(leaders) > 1 || len(selfClaims) > 1
 }
 
 // stableClaim returns the leadership that the endpoint confirmed in both passes.
@@ -80,12 +80,12 @@ func stableClaim(o Observation, first Answer) (Claim, bool) {
 	if !ok {
 		return Claim{}, false
 	}
-	again, ok := recheckOf(o, first.Endpoint)
+	second, ok := recheckOf(o, first.Endpoint)
 	if !ok {
 		return Claim{}, false
 	}
-	c2, ok := again.Claim()
-	return c, ok && c == c2 && again.Identity() == first.Identity()
+	c2, ok := second.Claim()
+	return c, ok && c == c2 && second.Identity() == first.Identity()
 }
 
 func recheckOf(o Observation, endpoint string) (Answer, bool) {
@@ -96,17 +96,16 @@ func recheckOf(o Observation, endpoint string) (Answer, bool) {
 	return o.Second[i], true
 }
 
-// forked reports that a linearizable read in the second pass returned an older revision
-// than a read that was answered in the first pass. That is impossible with a single
-// history, so the data has forked. Copies of one data directory have the same cluster
-// ID, member ID and term: only this tells them apart.
-func forked(o Observation, main ID) bool {
+// historyForked reports whether a linearizable read in the second pass returned an older revision
+// than one in the first pass. That is impossible unless the data has forked. This is the only way
+// to detect running copies of one data directory that share a cluster ID, member ID and term.
+func historyForked(o Observation, main ID) bool {
 	if len(o.Second) == 0 {
 		return false
 	}
 	for i := range o.Answers {
 		for j := range o.Answers {
-			if o.Answers[i].Identity().Cluster == main && behind(o, o.Answers[i], o.Answers[j]) {
+			if o.Answers[i].Identity().Cluster == main && servedOlderRevision(o, o.Answers[i], o.Answers[j]) {
 				return true
 			}
 		}
@@ -114,29 +113,31 @@ func forked(o Observation, main ID) bool {
 	return false
 }
 
-// behind reports that b, queried again, returned an older revision than a had before.
-func behind(o Observation, a, b Answer) bool {
+// servedOlderRevision reports whether b returned an older revision in the second pass than a did in
+// the first.
+func servedOlderRevision(o Observation, a, b Answer) bool {
 	if a.Endpoint == b.Endpoint || a.Identity().Cluster != b.Identity().Cluster {
 		return false
 	}
-	again, ok := recheckOf(o, b.Endpoint)
-	if !ok || again.Identity() != b.Identity() || a.Read.Outcome != ReadServed || again.Read.Outcome != ReadServed {
+	second, ok := recheckOf(o, b.Endpoint)
+	if !ok || second.Identity() != b.Identity() || a.Read.Outcome != ReadServed || second.Read.Outcome != ReadServed {
 		return false
 	}
 
 	earlier, earlierKnown := a.Read.Revision.Get()
-	later, laterKnown := again.Read.Revision.Get()
+	later, laterKnown := second.Read.Revision.Get()
 	return earlierKnown && laterKnown && later < earlier
 }
 
-// cloneOf numbers the answers that have the same identity but different histories: a
-// data directory was copied and started twice. All other answers get 0.
-func cloneOf(o Observation) []int {
+// cloneIndexes returns a clone index for each answer. Answers with the same identity but different
+// histories get different indexes, which happens if a data directory was copied and both copies are
+// running. All other answers get 0.
+func cloneIndexes(o Observation) []int {
 	clone := make([]int, len(o.Answers))
 	clashes := func(i int) bool {
 		a := o.Answers[i]
 		for j, b := range o.Answers[:i] {
-			if clone[j] == clone[i] && b.Identity() == a.Identity() && distinct(o, a, b) {
+			if clone[j] == clone[i] && b.Identity() == a.Identity() && areDistinctMembers(o, a, b) {
 				return true
 			}
 		}
@@ -150,12 +151,12 @@ func cloneOf(o Observation) []int {
 	return clone
 }
 
-// distinct reports that two answers with the same identity come from two members.
-func distinct(o Observation, a, b Answer) bool {
-	ca, oka := stableClaim(o, a)
-	cb, okb := stableClaim(o, b)
-	if oka && okb && ca != cb {
+// areDistinctMembers reports whether two answers with the same identity come from two members.
+func areDistinctMembers(o Observation, a, b Answer) bool {
+	claimA, hasClaimA := stableClaim(o, a)
+	claimB, hasClaimB := stableClaim(o, b)
+	if hasClaimA && hasClaimB && claimA != claimB {
 		return true
 	}
-	return behind(o, a, b) || behind(o, b, a)
+	return servedOlderRevision(o, a, b) || servedOlderRevision(o, b, a)
 }

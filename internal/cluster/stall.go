@@ -9,22 +9,23 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 )
 
-// The limits of a stall. Both are bounds of etcd's buckets, in seconds.
+// A sync that takes longer than these thresholds is a stall. Both are in seconds and match bucket
+// bounds of etcd's histograms.
 const (
-	// longFsync is about etcd's default election timeout: a leader that waits longer for its
-	// log is replaced.
+	// longFsync is roughly etcd's default election timeout. A leader that blocks on its WAL for
+	// longer is replaced.
 	longFsync = 1.024
-	// longCommit is twice that, because a commit syncs the database file twice.
+	// longCommit is twice longFsync, because a commit syncs the database file twice.
 	longCommit = 2.048
 )
 
 const (
-	// MinStallWait is how long a read must have waited to show a stall.
+	// MinStallWait is the shortest read delay that counts as a stall.
 	MinStallWait = 2 * time.Second
-	// MaxStallWait is the longest wait that is a stall. A member that is silent for longer was
-	// down, which has its own events and alert.
+	// MaxStallWait is the longest read delay that counts as a stall. A member that is unresponsive
+	// for longer counts as down, which has separate events and a separate alert.
 	MaxStallWait = time.Minute
-	// StallWindow is the period in which stalls count as repeated, as in the bundled rules.
+	// StallWindow is the window for detecting repeated stalls. The bundled rules use the same window.
 	StallWindow = time.Hour
 )
 
@@ -34,51 +35,54 @@ type StallCause string
 
 // The causes of a stall.
 const (
-	StallDisk    StallCause = "disk"    // a sync took that long
-	StallOther   StallCause = "other"   // no sync was long: a paused process, the CPU or the network
-	StallUnknown StallCause = "unknown" // the member's own metrics are missing, or fit both
+	StallDisk    StallCause = "disk"    // a long sync accounts for the stall
+	StallOther   StallCause = "other"   // syncs were fast, which points to a process pause, the CPU or the network
+	StallUnknown StallCause = "unknown" // the member's metrics are missing or inconclusive
 )
 
 // StallCauses lists every StallCause.
 var StallCauses = []StallCause{StallDisk, StallOther, StallUnknown}
 
-// Stall is one period of seconds in which a member did not work.
+// Stall is a period, typically a few seconds long, in which a member made no progress.
 type Stall struct {
 	Member ID
-	// Began is the earliest time at which it may have begun, and Ended the latest at which it
-	// may have ended. A histogram does not say when a sync took place.
+	// Began and Ended are the earliest possible start and the latest possible end. The exact times
+	// are unknown, because a histogram does not record when a sync happened.
 	Began, Ended time.Time
 	Length       time.Duration // an estimate
 	Cause        StallCause
 	// Fsyncs and Commits count the long WAL fsyncs and backend commits. They are unknown without
 	// the member's own metrics.
 	Fsyncs, Commits Opt[int]
-	// Continues: this is more of the member's previous stall, and not another one.
+	// Continues is true if this extends the member's previous stall instead of being a new one.
 	Continues bool
 
-	// What followed is unknown until the cluster has been observed again.
+	// The consequences of the stall are unknown until the cluster has been observed again.
 	Election      Opt[bool]
 	LeasesExpired Opt[int] // in the whole cluster, between Began and shortly after Ended
 }
 
-// Wait is a period in which a member left our reads unanswered, and after which it answered.
+// Wait is a period in which a member did not respond to our reads. It ends with the member's next
+// response.
 type Wait struct {
 	From, To time.Time
-	// Local: the reads were serializable, so they needed neither the log nor another member.
-	Local bool
-	// Alone: the reads were linearizable, and no other member can have held them up.
-	Alone bool
+	// Serializable is true if the reads were serializable, so they depended on neither the WAL nor
+	// other members.
+	Serializable bool
+	// PeersRuledOut is true if the reads were linearizable and no other member can have caused the
+	// delay.
+	PeersRuledOut bool
 }
 
-// StallEvidence is what was seen of one member since it was last examined for stalls.
+// StallEvidence holds the data collected on one member since the last stall check.
 type StallEvidence struct {
 	Member ID
 	Now    time.Time
-	Waits  []Wait // of at least MinStallWait, in the order in which they ended
+	Waits  []Wait // each at least MinStallWait long, ordered by end time
 	// Syncs is unknown unless the member's own metrics were read before and after the waits.
 	Syncs Opt[Syncs]
-	// Maintenance is how long the member was defragmented, hashed or sent a snapshot meanwhile,
-	// at the request of any program.
+	// Maintenance is the time that the member spent defragmenting, hashing or sending snapshots,
+	// regardless of which client requested it.
 	Maintenance time.Duration
 	Restarted   bool
 	Previous    Stall // the member's last stall; zero if there was none
@@ -90,32 +94,35 @@ type Syncs struct {
 	Fsyncs, Commits DigestIncrease
 }
 
-// FindStalls returns the stalls that the evidence shows, oldest first. It is pure.
+// FindStalls returns the stalls that the evidence shows, oldest first. It is a pure function.
 //
-// A long sync proves a stall, even if no request of ours waited for it. A wait proves one too, and
-// the syncs then say whether it was the disk. Long syncs between the same two readings cannot be
-// told apart, so they are one stall. Maintenance excuses a stall only if it took at least half as
-// long: a hash of milliseconds must not hide a disk that stood still.
+// A long sync is a stall even if it delayed none of our requests. A delayed read is a stall too,
+// and the sync histograms then show whether the disk caused it. Long syncs between the same two
+// metric readings cannot be separated, so they count as one stall.
+//
+// A stall is ignored if maintenance accounts for at least half of it. Shorter maintenance, such as
+// a hash that took milliseconds, must not hide a stalled disk.
 func FindStalls(e StallEvidence) []Stall {
 	if e.Restarted {
-		return nil // it was down
+		return nil // The member was down, not stalled.
 	}
 
-	stalls := e.silences()
+	stalls := e.stallsFromWaits()
 	if disk, found := e.diskStall(); found {
-		stalls = joinStalls(stalls, disk)
+		stalls = mergeDiskStall(stalls, disk)
 	}
 	return slices.DeleteFunc(stalls, func(s Stall) bool { return e.Maintenance >= s.Length/2 })
 }
 
-// silences returns one stall for each group of waits that overlap.
-func (e StallEvidence) silences() []Stall {
+// stallsFromWaits returns one stall for each group of waits that overlap.
+func (e StallEvidence) stallsFromWaits() []Stall {
 	syncs, measured := e.Syncs.Get()
 	var stalls []Stall
 	for _, w := range slices.SortedFunc(slices.Values(e.Waits), func(a, b Wait) int { return a.From.Compare(b.From) }) {
-		// A linearizable read also waits for peers. It only stands in for the syncs.
-		conclusive := w.Local || w.Alone && !measured
-		if !conclusive || syncs.slowEnoughFor(w) || w.From.Before(e.Previous.Ended) || w.To.Sub(w.From) > MaxStallWait {
+		// A linearizable read also depends on peers, so we rely on it only if there are no sync
+		// metrics.
+		conclusive := w.Serializable || w.PeersRuledOut && !measured
+		if !conclusive || syncs.slowCommitsExplain(w) || w.From.Before(e.Previous.Ended) || w.To.Sub(w.From) > MaxStallWait {
 			continue
 		}
 
@@ -133,9 +140,10 @@ func (e StallEvidence) silences() []Stall {
 	return stalls
 }
 
-// slowEnoughFor reports whether commits that are slow, but no stall, explain a wait: a read may
-// wait for several in a row. That is a slow disk, which has its own reason and alert.
-func (s Syncs) slowEnoughFor(w Wait) bool {
+// slowCommitsExplain reports whether the wait can be explained by a series of slow commits, none of
+// which was long enough to be a stall. That indicates a slow disk, which has a separate finding and
+// alert.
+func (s Syncs) slowCommitsExplain(w Wait) bool {
 	return s.Commits.Above(longFsync/2) > 0 && s.Commits.Above(longCommit) == 0 && seconds(s.Commits.Sum) >= w.To.Sub(w.From)/2
 }
 
@@ -153,30 +161,34 @@ func (e StallEvidence) diskStall() (Stall, bool) {
 		Cause: StallDisk, Fsyncs: Known(fsyncs), Commits: Known(commits),
 	}
 
-	// A sync is counted when it ends, and a commit that waited with an fsync ends later. A disk
-	// whose long syncs fill the time between two readings has not recovered in between.
-	follows := e.Previous.Fsyncs.Or(0)+e.Previous.Commits.Or(0) > 0 && !e.Previous.Ended.Before(syncs.From)
-	unbroken := time.Duration(fsyncs)*length >= syncs.To.Sub(syncs.From)*3/4
-	s.Continues = follows && (fsyncs == 0 || unbroken)
+	// This continues the previous disk stall in two cases. If there are only long commits, they were
+	// blocked together with the earlier fsync but finished, and so were counted, later. If long
+	// fsyncs fill most of the interval, the disk never recovered.
+	followsDiskStall := e.Previous.Fsyncs.Or(0)+e.Previous.Commits.Or(0) > 0 && !e.Previous.Ended.Before(syncs.From)
+	continuous := time.Duration(fsyncs)*length >= syncs.To.Sub(syncs.From)*3/4
+	s.Continues = followsDiskStall && (fsyncs == 0 || continuous)
 
-	// The previous stall was reported without its syncs, which have arrived now.
-	if _, had := e.Previous.Fsyncs.Get(); !had && e.Previous.Ended.After(syncs.From) {
+	// If the previous stall was reported before sync metrics were available, these syncs belong to
+	// it.
+	if _, hadSyncs := e.Previous.Fsyncs.Get(); !hadSyncs && e.Previous.Ended.After(syncs.From) {
 		s.Continues = true
 	}
 	return s, true
 }
 
-// joinStalls adds a stall of the disk to the silences of the same period. It explains the longest
-// of them, unless that is far longer, and likewise one more for each further long commit.
-func joinStalls(silences []Stall, disk Stall) []Stall {
-	if len(silences) == 0 {
+// mergeDiskStall merges a stall found in the sync histograms with the stalls found from delayed
+// reads in the same period. The disk stall replaces the longest of those, and its cause becomes
+// unknown if the syncs cannot account for the delay. Each additional long commit absorbs one more
+// stall of a similar length.
+func mergeDiskStall(waitStalls []Stall, disk Stall) []Stall {
+	if len(waitStalls) == 0 {
 		return []Stall{disk}
 	}
 
-	longest := &silences[0]
-	for i := range silences {
-		if silences[i].Length > longest.Length {
-			longest = &silences[i]
+	longest := &waitStalls[0]
+	for i := range waitStalls {
+		if waitStalls[i].Length > longest.Length {
+			longest = &waitStalls[i]
 		}
 	}
 
@@ -190,20 +202,20 @@ func joinStalls(silences []Stall, disk Stall) []Stall {
 	disk.Began, disk.Length = longest.Began, max(disk.Length, longest.Length)
 	*longest = disk
 	if disk.Cause != StallDisk {
-		return silences
+		return waitStalls
 	}
 
-	further := commits - 1
-	return slices.DeleteFunc(silences, func(s Stall) bool {
-		if s.Cause == StallDisk || further == 0 || longestSync < s.Length/2 {
+	extraCommits := commits - 1
+	return slices.DeleteFunc(waitStalls, func(s Stall) bool {
+		if s.Cause == StallDisk || extraCommits == 0 || longestSync < s.Length/2 {
 			return false
 		}
-		further--
+		extraCommits--
 		return true
 	})
 }
 
-// Describe says in whole sentences what happened to the member with that label, and what followed.
+// Describe explains the stall and its consequences. The member argument is the member's label.
 func (s Stall) Describe(member string) string {
 	text := fmt.Sprintf("%s stalled for about %.1f s. %s", member, s.Length.Seconds(), s.Why())
 
@@ -226,23 +238,23 @@ func (s Stall) Describe(member string) string {
 	}
 }
 
-// Why is a sentence on the cause.
+// Why explains the cause of the stall in one sentence.
 func (s Stall) Why() string {
-	var long []string
+	var longSyncs []string
 	if n := s.Fsyncs.Or(0); n > 0 {
-		long = append(long, display.Count(n, "long WAL fsync"))
+		longSyncs = append(longSyncs, display.Count(n, "long WAL fsync"))
 	}
 	if n := s.Commits.Or(0); n > 0 {
-		long = append(long, display.Count(n, "long backend commit"))
+		longSyncs = append(longSyncs, display.Count(n, "long backend commit"))
 	}
 
 	switch {
 	case s.Cause == StallDisk:
-		return "Its disk stalled: " + strings.Join(long, " and ") + "."
+		return "Its disk stalled: " + strings.Join(longSyncs, " and ") + "."
 	case s.Cause == StallOther:
 		return "Its syncs were fast, which points to a paused process, a lack of CPU time, or the network."
-	case len(long) > 0:
-		return "It had " + strings.Join(long, " and ") + ", but the whole process may have been paused."
+	case len(longSyncs) > 0:
+		return "It had " + strings.Join(longSyncs, " and ") + ", but the whole process may have been paused."
 	}
 	return "The cause is unknown because the member's own metrics were not read."
 }

@@ -36,8 +36,10 @@ func TestFindStalls(t *testing.T) {
 	}
 	fast := observed(200)
 	quiet, six := syncs(fast, fast), syncs(observed(200, 6), fast)
-	local := func(from, to float64) Wait { return Wait{From: afterSeconds(from), To: afterSeconds(to), Local: true} }
-	alone, together := Wait{From: afterSeconds(2), To: afterSeconds(8), Alone: true}, Wait{From: afterSeconds(2), To: afterSeconds(8)}
+	local := func(from, to float64) Wait {
+		return Wait{From: afterSeconds(from), To: afterSeconds(to), Serializable: true}
+	}
+	alone, together := Wait{From: afterSeconds(2), To: afterSeconds(8), PeersRuledOut: true}, Wait{From: afterSeconds(2), To: afterSeconds(8)}
 	thrice := []Wait{local(0.5, 3.3), local(3.5, 6.4), local(6.6, 9.3)}
 	before := Stall{Ended: afterSeconds(0.1), Fsyncs: Known(1), Commits: Known(0)}
 

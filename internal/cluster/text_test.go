@@ -34,7 +34,7 @@ func check(t *testing.T, rows []row) {
 // one per member. "-" means unknown. Values that are normal in a healthy,
 // correctly configured cluster are left out.
 func text(v Verdict) string {
-	lines := []string{clusterLine(v), arithmetic(v)}
+	lines := []string{clusterLine(v), countsLine(v)}
 	for _, m := range v.Members {
 		lines = append(lines, memberLine(v, m))
 	}
@@ -56,7 +56,7 @@ func clusterLine(v Verdict) string {
 	}
 	switch {
 	case v.Leader.Leader != 0:
-		w += fmt.Sprintf(", %s leads in term %d", who(v, v.Leader.Leader), v.Leader.Term)
+		w += fmt.Sprintf(", %s leads in term %d", labelOrID(v, v.Leader.Leader), v.Leader.Term)
 	case v.HasQuorum.V:
 		w += ", leader unknown"
 	}
@@ -68,16 +68,16 @@ func clusterLine(v Verdict) string {
 	if len(v.ClusterIDs) > 1 {
 		w += fmt.Sprintf(", clusters %v, about %s", v.ClusterIDs, v.MainCluster)
 	}
-	return w + word(!v.Up, "unreachable") + word(v.Truncated, "truncated")
+	return w + suffixIf(!v.Up, "unreachable") + suffixIf(v.Truncated, "truncated")
 }
 
-func arithmetic(v Verdict) string {
+func countsLine(v Verdict) string {
 	if !v.Voters.OK {
 		return "voters -"
 	}
 	w := fmt.Sprintf("voters %s, up %s, confirmed %s, quorum size %s, tolerance %s", number(v.Voters),
 		number(v.VotersUp), number(v.VotersConfirmed), number(v.QuorumSize), number(v.FailureTolerance))
-	w += word(v.MembershipStale.V, "stale")
+	w += suffixIf(v.MembershipStale.V, "stale")
 	if v.Learners.V > 0 {
 		w += ", learners " + number(v.Learners)
 	}
@@ -89,32 +89,32 @@ func arithmetic(v Verdict) string {
 
 func memberLine(v Verdict, m Member) string {
 	w := fmt.Sprintf("%s up %s, confirmed %s, partition %s", m.Label, bit(m.Up), bit(m.Confirmed), bit(m.Partition))
-	w += word(m.IsLeader.V, "leads") + word(m.HasLeader.OK && !m.HasLeader.V, "sees no leader")
-	w += word(m.Learner, "learner") + word(!m.Started, "unstarted")
-	w += word(!m.Listed && v.Voters.OK, "not listed") + word(!m.Configured, "not configured")
+	w += suffixIf(m.IsLeader.V, "leads") + suffixIf(m.HasLeader.OK && !m.HasLeader.V, "sees no leader")
+	w += suffixIf(m.Learner, "learner") + suffixIf(!m.Started, "unstarted")
+	w += suffixIf(!m.Listed && v.Voters.OK, "not listed") + suffixIf(!m.Configured, "not configured")
 	if m.Lag.V > 0 {
 		w += fmt.Sprintf(", lag %d", m.Lag.V)
 	}
 	for _, kind := range slices.Sorted(maps.Keys(m.Alarms)) {
-		w += word(m.Alarms[kind], kind)
+		w += suffixIf(m.Alarms[kind], kind)
 	}
 	for _, p := range m.Permissions {
-		w += word(!p.Allowed, "no "+p.RPC)
+		w += suffixIf(!p.Allowed, "no "+p.RPC)
 	}
 	for _, f := range v.Failed {
-		w += word(f.Member == m.Label, string(f.Failure.Reason))
+		w += suffixIf(f.Member == m.Label, string(f.Failure.Reason))
 	}
 	return w
 }
 
-func word(is bool, w string) string {
+func suffixIf(is bool, w string) string {
 	if is {
 		return ", " + w
 	}
 	return ""
 }
 
-func who(v Verdict, id ID) string {
+func labelOrID(v Verdict, id ID) string {
 	for _, m := range v.Members {
 		if m.ID == id {
 			return m.Label

@@ -12,14 +12,14 @@ type Track struct {
 	// LeaderSince is when the current leadership was first seen. It is unknown until the
 	// first change: the leadership that we found at startup may be much older.
 	LeaderSince Opt[time.Time]
-	// FirstLeader is when the leadership that we found at startup was first seen. It may have
-	// begun just before.
+	// FirstLeader is when we first saw a leader after startup. That leader may have been elected only
+	// moments earlier.
 	FirstLeader Opt[time.Time]
 
-	leader Claim
-	id     ID // of the cluster that list belongs to
-	list   []ListedMember
-	last   time.Time
+	leader    Claim
+	clusterID ID // the cluster that list belongs to
+	list      []ListedMember
+	lastRound time.Time
 }
 
 // Leader returns the last confirmed leadership, or zero if there was none yet.
@@ -32,7 +32,7 @@ type ChangeKind string
 const (
 	LeaderChanged     ChangeKind = "leader_changed"
 	MembershipChanged ChangeKind = "membership_changed"
-	ClusterReplaced   ChangeKind = "cluster_replaced" // as after a restore from a snapshot
+	ClusterReplaced   ChangeKind = "cluster_replaced" // for example, by a snapshot restore
 )
 
 // Change is a difference between one round and the previous one.
@@ -45,21 +45,21 @@ type Change struct {
 	Old, New ID // clusters, for ClusterReplaced
 }
 
-// Next returns the Track after one more round. Rounds may overlap and arrive out of
-// order; a round that began before the last counted one is ignored. Several elections
-// between two rounds count as one change, and so does another cluster with all its members.
-// Rounds without a confirmed leader or member list change nothing.
+// Next applies a round and returns the updated Track and the changes. Rounds may finish out of
+// order, so a round that began before the last applied one is ignored. Several elections between
+// two rounds count as one leader change, and replacing the whole cluster counts as one membership
+// change. Unconfirmed leaders and member lists are ignored.
 func (t Track) Next(v Verdict) (Track, []Change) {
-	if v.Start.Before(t.last) {
+	if v.Start.Before(t.lastRound) {
 		return t, nil
 	}
-	t.last = v.Start
+	t.lastRound = v.Start
 
 	var changes []Change
 	if c := v.Leader; c.Leader != 0 {
 		if t.leader.Leader != 0 && t.leader != c {
 			t.LeaderSince = Known(v.Start)
-			if t.list == nil || t.id == v.MainCluster { // the leader of another cluster did not replace ours
+			if t.list == nil || t.clusterID == v.MainCluster { // A replaced cluster is not a leader change.
 				t.LeaderChanges++
 				changes = append(changes, Change{At: v.Start, Kind: LeaderChanged, From: t.leader, To: c})
 			}
@@ -73,14 +73,14 @@ func (t Track) Next(v Verdict) (Track, []Change) {
 	if IsFalse(v.MembershipStale) {
 		switch {
 		case t.list == nil:
-		case t.id != v.MainCluster:
+		case t.clusterID != v.MainCluster:
 			t.MembershipChanges++
-			changes = append(changes, Change{At: v.Start, Kind: ClusterReplaced, Old: t.id, New: v.MainCluster})
+			changes = append(changes, Change{At: v.Start, Kind: ClusterReplaced, Old: t.clusterID, New: v.MainCluster})
 		case !slices.EqualFunc(t.list, v.List, sameIDAndRole):
 			t.MembershipChanges++
 			changes = append(changes, Change{At: v.Start, Kind: MembershipChanged, Before: t.list, After: v.List})
 		}
-		t.id, t.list = v.MainCluster, v.List
+		t.clusterID, t.list = v.MainCluster, v.List
 	}
 	return t, changes
 }

@@ -7,38 +7,44 @@ import (
 	"strings"
 )
 
-// Vantage is from where we look. It decides what it means if a member has never answered at the address
-// that it advertises.
+// Vantage describes where etcd-monitor runs relative to the cluster. It determines whether a member
+// that has never responded at its advertised address counts as down.
 type Vantage int
 
 const (
-	// Anywhere means that such an address may be of another network, and proves nothing.
+	// Anywhere makes no assumption about our location. Advertised addresses may be in another
+	// network, so failing to reach them proves nothing.
 	Anywhere Vantage = iota
-	// DefaultEndpoint is the host of a member that serves at the default endpoint. Scripts rely on exit code 5 for a
-	// peer without a route there, so that counts only if there is no other way to see a lost quorum.
+	// DefaultEndpoint means that we run on the host of a member that listens on the default endpoint.
+	// An unroutable peer counts as down only if that is needed to detect a lost quorum, because
+	// existing scripts expect exit code 5 otherwise.
 	DefaultEndpoint
-	// BesideMember is the host of any other member. Its peers are on its network.
+	// BesideMember means that we run on the host of a member that listens on a non-default endpoint.
+	// Its peers are expected to be reachable.
 	BesideMember
-	// SameNetwork is the host of a member that is known only from its process. Only a peer that refuses connections
-	// counts, and only while there is a quorum.
+	// SameNetwork means that we run on the host of a member that we know only from its process. A
+	// peer counts as down only if it refuses connections while the cluster has a quorum.
 	SameNetwork
 )
 
-// fromVantage returns the answers with those advertised addresses marked as reached whose silence is evidence.
+// applyVantage returns the answers with Reached set for each advertised address that should be
+// reachable from our vantage point. A failure at such an address then counts against the member.
 //
-// While there is a quorum, a timeout never is: many firewalls open the client port only to some hosts.
-func fromVantage(o Observation) []Answer {
+// A timeout never counts while the cluster has a quorum, because many firewalls open the client
+// port only to certain hosts.
+func applyVantage(o Observation) []Answer {
 	if o.Vantage == Anywhere {
 		return o.Answers
 	}
 	hasQuorum := slices.ContainsFunc(o.Answers, func(a Answer) bool { return a.Read.Confirmed() })
-	withoutQuorum := !hasQuorum && slices.ContainsFunc(o.Answers, func(a Answer) bool { return a.Status != nil && a.Read.lost() })
+	withoutQuorum := !hasQuorum && slices.ContainsFunc(o.Answers, func(a Answer) bool { return a.Status != nil && a.Read.suggestsQuorumLoss() })
 
 	refuses := func(a Answer) bool {
 		return hasQuorum && !a.Configured && refusesEverywhere(o.Answers, a.Wanted) && !advertisesOurHost(o, a.Wanted)
 	}
 
-	// A peer may also advertise localhost, where the member of this host responds. That leaves no doubt about its refusal.
+	// A peer that refuses connections may also advertise localhost, where the local member responds
+	// instead. Drop that answer so that it does not make the peer's state unknown.
 	answers := slices.DeleteFunc(slices.Clone(o.Answers), func(a Answer) bool {
 		return refuses(a) && a.StatusFailure.Reason == ReasonWrongMember
 	})
@@ -48,19 +54,20 @@ func fromVantage(o Observation) []Answer {
 		}
 
 		reason := a.StatusFailure.Reason
-		nothingThere := reason == ReasonRefused || reason == ReasonUnreachable
+		connectFailed := reason == ReasonRefused || reason == ReasonUnreachable
 		switch {
 		case refuses(a),
-			withoutQuorum && reason.lost() && o.Vantage != SameNetwork,
-			nothingThere && o.Vantage == BesideMember:
+			withoutQuorum && reason.suggestsQuorumLoss() && o.Vantage != SameNetwork,
+			connectFailed && o.Vantage == BesideMember:
 			answers[i].Reached = true
 		}
 	}
 	return answers
 }
 
-// refusesEverywhere reports whether a member refuses connections at all its addresses, apart from those that lead to
-// another member. One refusal is not enough, because a loopback address leads to our own host.
+// refusesEverywhere reports whether the member refuses connections at all its addresses, ignoring
+// those at which another member responds. A single refusal is not enough, because it may come from
+// a loopback address on our own host.
 func refusesEverywhere(answers []Answer, member ID) (refuses bool) {
 	for _, a := range answers {
 		switch {
@@ -76,7 +83,8 @@ func refusesEverywhere(answers []Answer, member ID) (refuses bool) {
 	return refuses
 }
 
-// advertisesOurHost reports whether a member on another host has only local client URLs, so that our own host refuses.
+// advertisesOurHost reports whether a remote member advertises only local client URLs, such as
+// localhost. A refused connection then comes from our own host, not from that member.
 func advertisesOurHost(o Observation, member ID) bool {
 	return slices.ContainsFunc(o.Lists, func(l MemberList) bool {
 		m := Listed(l.Members, member)
@@ -84,7 +92,8 @@ func advertisesOurHost(o Observation, member ID) bool {
 	})
 }
 
-// IsLocal reports whether a URL leads each program to its own host.
+// IsLocal reports whether a URL refers to the local host: localhost, a loopback or unspecified
+// address, or a Unix socket.
 func IsLocal(address string) bool {
 	host := address
 	if u, err := url.Parse(address); err == nil {
@@ -95,7 +104,7 @@ func IsLocal(address string) bool {
 	return host == "localhost" || ip.IsLoopback() || ip.IsUnspecified() || strings.HasPrefix(address, "unix")
 }
 
-// AllLocal reports whether there are URLs, and all of them are local.
+// AllLocal reports whether addresses is non-empty and contains only local URLs.
 func AllLocal(addresses []string) bool {
 	return len(addresses) > 0 && !slices.ContainsFunc(addresses, func(a string) bool { return !IsLocal(a) })
 }

@@ -6,12 +6,13 @@ import "time"
 // of earlier rounds.
 type Verdict struct {
 	Cluster string
-	Start   time.Time // of the round
+	Start   time.Time // when the round began
 	Took    time.Duration
 
-	// Up: a member of this cluster answered, even if only to reject the request.
+	// Up is true if any member responded, even if only to reject the request.
 	Up bool
-	// HasQuorum: if it is unknown, QuorumUnknown says why.
+	// HasQuorum is whether the cluster has a quorum. If it is unknown, QuorumUnknown gives the
+	// reason.
 	HasQuorum     Opt[bool]
 	QuorumUnknown Unknown
 	HasLeader     Opt[bool] // same as HasQuorum, because a linearizable read needs a leader
@@ -23,26 +24,29 @@ type Verdict struct {
 	Voters, VotersUp, VotersConfirmed Opt[int]
 	Learners, Unstarted               Opt[int]
 	QuorumSize, FailureTolerance      Opt[int]
-	// MembershipStale: the member list does not come from a member that has a quorum.
+	// MembershipStale is true if the member list came from an unconfirmed member and so may be
+	// outdated.
 	MembershipStale Opt[bool]
 
 	LeaderClaims Opt[int] // members that claim to be the leader
-	ClusterIDs   []ID     // distinct cluster IDs of the endpoints, including silent Rivals, ascending
+	ClusterIDs   []ID     // the endpoints' distinct cluster IDs, sorted; may include unresponsive Observation.Rivals
 	MainCluster  ID       // the cluster that the other fields describe
 	SplitBrain   SplitBrain
 
 	Members []Member // ordered by ID
-	// StrayAlarms name no member, or one that is not in Members, such as a removed one.
+	// StrayAlarms are the alarms that belong to none of the Members. They name either no member or an
+	// unknown one, such as a removed member.
 	StrayAlarms []Alarm
 	Failed      []EndpointFailure
-	// BlindSpots are what the requests of this round could not show.
+	// BlindSpots lists what this round could not check.
 	BlindSpots []BlindSpot
-	// LoginUnused: a login is configured, but a member served a read without it.
+	// LoginUnused is true if credentials are configured but a member served a read without them.
 	LoginUnused bool
 	// List is the member list that was used, ordered by ID. It is confirmed if
 	// MembershipStale is known and false.
 	List []ListedMember
-	// Truncated: the member list exceeds the limit, so some members have no series.
+	// Truncated is true if the member list exceeds the size limit, so some members have no time
+	// series.
 	Truncated bool
 
 	responders []Responder
@@ -59,29 +63,29 @@ type Member struct {
 	Label     string // unique in the cluster, safe as a label value
 	ID        ID
 	ClusterID ID
-	// Listed: in the member list. A member that answers without being listed was removed,
-	// or does not belong to this cluster.
+	// Listed is true if the member is in the member list. A member that responds without being listed
+	// was removed or does not belong to this cluster.
 	Listed     bool
 	Started    bool
 	Learner    bool
-	Configured bool // a configured endpoint belongs to this member alone
-	covered    bool // and the member can be reached there
-	// Unreached: the member never answered at an endpoint of its own, so failed requests
-	// do not mean that it is down.
+	Configured bool // a configured endpoint leads directly to this member
+	covered    bool // at least one such endpoint is not down
+	// Unreached is true if the member has no direct configured endpoint and has never responded at an
+	// advertised one. Failed requests then do not mean that it is down.
 	Unreached bool
 
 	Up        Opt[bool]
-	Confirmed Opt[bool] // voters only
+	Confirmed Opt[bool] // the member served a linearizable read; unknown for learners
 	HasLeader Opt[bool] // the member's own view; unknown for a learner, which never notices that its leader is gone
 	IsLeader  Opt[bool] // the member's own view
-	Partition Opt[bool] // suspected partition; only for voters that answer
+	Partition Opt[bool] // suspected partition; only for voters that respond
 
-	Status      *Status  // nil if it did not answer
-	Failure     *Failure // why there is no Status; nil if there is one, or nothing was asked
+	Status      *Status  // nil if it did not respond
+	Failure     *Failure // why Status failed; nil if it succeeded or was not requested
 	Read        Read
 	Lag         Opt[uint64] // entries behind the largest raft index of any member
 	Permissions []Permission
-	Alarms      map[string]bool // by type; nil if no member answered
+	Alarms      map[string]bool // by type; nil if no member responded
 }
 
 // Permission says whether etcd allows us to make a call.
@@ -98,7 +102,7 @@ type EndpointFailure struct {
 }
 
 // DBSize returns the bytes that the member's database has allocated. It is unknown if the
-// member did not answer.
+// member did not respond.
 func (m *Member) DBSize() Opt[int64] {
 	if m.Status == nil {
 		return Opt[int64]{}
@@ -106,8 +110,8 @@ func (m *Member) DBSize() Opt[int64] {
 	return m.Status.DBSize
 }
 
-// RoundTrip returns how long the member took to answer Status. A timeout counts with the time that we
-// waited, or the percentiles of the history would leave out every long stall.
+// RoundTrip returns the duration of the member's Status call. For a timeout it returns the time
+// that we waited, because otherwise the stored percentiles would miss every long stall.
 func (m *Member) RoundTrip() Opt[time.Duration] {
 	switch {
 	case m.Status != nil:
@@ -118,12 +122,13 @@ func (m *Member) RoundTrip() Opt[time.Duration] {
 	return Opt[time.Duration]{}
 }
 
-// Troubled reports whether the member is known not to do its part.
+// Troubled reports whether the member is known to be unstarted, down, partitioned or unable to
+// serve linearizable reads.
 func (m *Member) Troubled() bool {
 	return !m.Started || IsFalse(m.Up) || IsTrue(m.Partition) || IsFalse(m.Confirmed)
 }
 
-// ShutsUsOut reports whether our read failed at the handshake or the login.
+// ShutsUsOut reports whether our read failed with a TLS, authentication or permission error.
 func (m *Member) ShutsUsOut() bool {
-	return m.Read.Outcome == ReadFailed && (m.Read.Failure.Reason.refusal() || m.Read.Failure.Reason.TLS())
+	return m.Read.Outcome == ReadFailed && (m.Read.Failure.Reason.isAuthError() || m.Read.Failure.Reason.TLS())
 }

@@ -23,17 +23,17 @@ func TestAdmit(t *testing.T) {
 		clusters            int
 		busy, timeout, last time.Duration // how long the CPU is busy; when the last cluster is asked
 	}{
-		"a few do not wait":           {admitAtOnce, time.Hour, time.Hour, 0},
-		"hung ones do not hold up":    {admitAtOnce + 10, 0, time.Hour, 10 * admitPace},
-		"a busy CPU does":             {admitAtOnce + 2, 10 * admitPace, time.Hour, 11 * admitPace},
-		"but not for good":            {admitAtOnce + 4, time.Hour, time.Hour, 4 * admitLimit},
+		"a few do not wait":           {admissionBurst, time.Hour, time.Hour, 0},
+		"hung ones do not hold up":    {admissionBurst + 10, 0, time.Hour, 10 * minAdmissionDelay},
+		"a busy CPU does":             {admissionBurst + 2, 10 * minAdmissionDelay, time.Hour, 11 * minAdmissionDelay},
+		"but not for good":            {admissionBurst + 4, time.Hour, time.Hour, 4 * maxAdmissionDelay},
 		"and not when the fleet ends": {1000, time.Hour, time.Second, time.Second},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), c.timeout)
 			defer cancel()
 			began, asked := time.Now(), slices.Repeat([]time.Duration{time.Hour}, c.clusters)
-			admit(ctx, c.clusters, func() bool { return time.Since(began) < c.busy }, func(i int) {
+			runWhenIdle(ctx, c.clusters, func() bool { return time.Since(began) < c.busy }, func(i int) {
 				asked[i] = time.Since(began)
 				<-time.After(round)
 			})
@@ -69,7 +69,7 @@ func TestQueuedClusterIsUnknown(t *testing.T) {
 		defer f.Stop()
 		etcdtest.OK(t, f.Apply(settings(t, map[string]*fake.Cluster{"red": c})))
 		turn := make(chan struct{})
-		f.monitors[0].queued.Store(&turn)
+		f.monitors[0].admitted.Store(&turn)
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		v := f.Views(ctx)[0]
@@ -88,7 +88,7 @@ func TestAddedClustersAreAdmitted(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		many := func(c *fake.Cluster) Settings {
 			clusters := map[string]*fake.Cluster{}
-			for i := range 3 * admitAtOnce {
+			for i := range 3 * admissionBurst {
 				clusters[fmt.Sprint(i)] = c
 			}
 			s := settings(t, clusters)
@@ -102,9 +102,9 @@ func TestAddedClustersAreAdmitted(t *testing.T) {
 		etcdtest.OK(t, f.Apply(many(wrong)))
 		withdrawn := f.monitors
 		etcdtest.OK(t, f.Apply(many(right)))
-		withdrawn = slices.DeleteFunc(slices.Clone(withdrawn), func(m *monitor) bool { return m.queued.Load() == nil })
+		withdrawn = slices.DeleteFunc(slices.Clone(withdrawn), func(m *monitor) bool { return m.admitted.Load() == nil })
 		f.AwaitTurns(t.Context())
-		if slices.ContainsFunc(f.monitors, func(m *monitor) bool { return m.queued.Load() != nil }) {
+		if slices.ContainsFunc(f.monitors, func(m *monitor) bool { return m.admitted.Load() != nil }) {
 			t.Error("AwaitTurns returned before a cluster's turn")
 		}
 		etcdtest.Eventually(t, 30*time.Second, "a round of every cluster", func() bool {

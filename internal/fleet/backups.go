@@ -18,57 +18,57 @@ import (
 // backupInterval is the time between two checks of a cluster's backups.
 const backupInterval = time.Minute
 
-// backupCheckTimeout ends a check of backups in an object store that no longer answers.
+// backupCheckTimeout limits a backup check, in case the object store stops responding.
 const backupCheckTimeout = 5 * time.Minute
 
 // Backups is the result of the last check of a cluster's backups.
 type Backups struct {
 	backup.State
 	OK      bool   // the check succeeded; otherwise State is empty
-	Failure string // why it did not
+	Failure string // the error, if the check failed
 	// Proof is set if the configuration requires test restores.
 	Proof bool
 	List  []store.Backup // newest first
 }
 
-// monitorBackups checks the backups until ctx ends, if any are configured. They may
-// be on a network file system whose server has gone away, and then a check can
-// hang forever. So a running check delays the next one, but not the end.
+// monitorBackups periodically checks the configured backups until ctx ends. A check can hang
+// forever on a dead network file system, so it runs in a separate goroutine. A hung check blocks
+// further checks, but not shutdown.
 func (m *monitor) monitorBackups(ctx context.Context, wg *sync.WaitGroup) {
-	kept := map[string]store.Backup{}
+	stored := map[string]store.Backup{}
 	owner := backup.Owner{Name: m.name}
 
-	background.Repeat(ctx, wg, m.turn%backupInterval, func() time.Duration {
+	background.Repeat(ctx, wg, m.startOffset%backupInterval, func() time.Duration {
 		cfg, _ := m.settings()
 		v, observed := m.store.Latest()
-		if !observed { // it is not known yet which backups belong to the cluster
+		if !observed { // We need the cluster ID to recognise the cluster's backups.
 			return time.Second
 		}
 
-		owner = ownerOf(v, owner)
+		owner = backupOwner(v, owner)
 		if cfg.Backups.Place != "" {
-			owner.Configured = m.configured()
+			owner.Configured = m.clusterNames()
 		}
 
-		checked := make(chan *Backups, 1)
-		go func() { checked <- m.checkBackups(ctx, cfg.Backups, owner) }()
+		result := make(chan *Backups, 1)
+		go func() { result <- m.checkBackups(ctx, cfg.Backups, owner) }()
 		select {
 		case <-ctx.Done():
-		case b := <-checked:
+		case b := <-result:
 			m.mu.Lock()
 			m.backups = b
 			m.mu.Unlock()
 			if b != nil && b.OK {
-				kept = m.keepBackups(b.List, kept)
+				stored = m.persistBackups(b.List, stored)
 			}
 		}
 		return backupInterval
 	})
 }
 
-// ownerOf returns what identifies the backups of the cluster: as before, if no member
-// answered.
-func ownerOf(v cluster.Verdict, before backup.Owner) backup.Owner {
+// backupOwner returns the identity used to match backups to this cluster. If the round found no
+// cluster ID, it returns the previous identity.
+func backupOwner(v cluster.Verdict, before backup.Owner) backup.Owner {
 	if v.MainCluster == 0 {
 		return before
 	}
@@ -81,12 +81,13 @@ func ownerOf(v cluster.Verdict, before backup.Owner) backup.Owner {
 	return o
 }
 
-// checkBackups returns nil if no backups are configured.
-func (m *monitor) checkBackups(ctx context.Context, c config.Backups, of backup.Owner) *Backups {
+// checkBackups scans the backup location and logs any changes. It returns nil if backups are not
+// monitored.
+func (m *monitor) checkBackups(ctx context.Context, c config.Backups, owner backup.Owner) *Backups {
 	if !c.Watched || c.Place == "" {
 		return nil
 	}
-	state, err := m.findBackups(ctx, c, of)
+	state, err := m.findBackups(ctx, c, owner)
 	if err != nil {
 		b := &Backups{Proof: c.Proven, Failure: err.Error()}
 		if ctx.Err() == nil {
@@ -109,14 +110,14 @@ func (m *monitor) checkBackups(ctx context.Context, c config.Backups, of backup.
 
 // logBackups logs what has changed since the last check, so that a problem is not repeated
 // every minute.
-func (m *monitor) logBackups(place string, now *Backups) {
+func (m *monitor) logBackups(place string, current *Backups) {
 	log, last := m.log.With("place", place), m.lastBackups()
 	if last == nil {
 		last = &Backups{OK: true}
 	}
-	if !now.OK {
+	if !current.OK {
 		if last.OK {
-			log.Warn("backups cannot be read", "err", now.Failure)
+			log.Warn("backups cannot be read", "err", current.Failure)
 		}
 		return
 	}
@@ -124,12 +125,12 @@ func (m *monitor) logBackups(place string, now *Backups) {
 		log.Info("backups can be read again")
 	}
 
-	if len(now.Hazards) != len(last.Hazards) {
-		for _, h := range now.Hazards {
+	if len(current.Hazards) != len(last.Hazards) {
+		for _, h := range current.Hazards {
 			log.Warn("etcd-monitor's record files put another tool's backups at risk", "detail", h.Text, "remedy", "etcd-monitor ctl snapshot check moves them")
 		}
 	}
-	for _, g := range newGroups(now.Unread, last.Unread) {
+	for _, g := range changedGroups(current.Unread, last.Unread) {
 		level := slog.LevelWarn
 		if g.First.Reason == backup.Sealed {
 			level = slog.LevelInfo
@@ -137,9 +138,9 @@ func (m *monitor) logBackups(place string, now *Backups) {
 		log.Log(context.Background(), level, "some files in the backup location cannot be read",
 			"reason", g.First.Reason, "count", g.Count, "first", g.First.File, "detail", g.First.Text)
 	}
-	for _, g := range newGroups(now.LeftOut, last.LeftOut) {
+	for _, g := range changedGroups(current.LeftOut, last.LeftOut) {
 		level := slog.LevelInfo
-		if now.Count == 0 || g.First.Reason.Foreign() {
+		if current.Count == 0 || g.First.Reason.Foreign() {
 			level = slog.LevelWarn
 		}
 		log.Log(context.Background(), level, "some files are not counted as backups",
@@ -147,55 +148,58 @@ func (m *monitor) logBackups(place string, now *Backups) {
 	}
 }
 
-// newGroups returns the groups of notes whose size has changed.
-func newGroups(now, last []backup.Note) []backup.Group {
+// changedGroups groups the notes by reason and returns the groups whose size has changed since the
+// last check.
+func changedGroups(current, last []backup.Note) []backup.Group {
 	before := backup.Groups(last)
-	return slices.DeleteFunc(backup.Groups(now), func(g backup.Group) bool {
+	return slices.DeleteFunc(backup.Groups(current), func(g backup.Group) bool {
 		return slices.ContainsFunc(before, func(b backup.Group) bool { return b.First.Reason == g.First.Reason && b.Count == g.Count })
 	})
 }
 
-// objectStore is a connection to an object store, with the records that were read.
+// objectStore caches a connection to an object store, including the backup records already read
+// through it.
 type objectStore struct {
-	of config.Backups
-	at backup.Backend
+	cfg     config.Backups
+	backend backup.Backend
 }
 
 // findBackups finds the backups of the cluster. The connection to an object store is kept until
 // it fails.
-func (m *monitor) findBackups(ctx context.Context, c config.Backups, of backup.Owner) (backup.State, error) {
+func (m *monitor) findBackups(ctx context.Context, c config.Backups, owner backup.Owner) (backup.State, error) {
 	ctx, cancel := context.WithTimeout(ctx, backupCheckTimeout)
 	defer cancel()
-	at := m.objectStore.at
-	if at == nil || m.objectStore.of != c {
+	backend := m.objectStore.backend
+	if backend == nil || m.objectStore.cfg != c {
 		var err error
-		at, err = objectstore.Find(c.Place, c.Store)
+		backend, err = objectstore.Find(c.Place, c.Store)
 		if err != nil {
 			return backup.State{}, err
 		}
 	}
-	state, err := m.finder.Scan(ctx, at, of)
+	state, err := m.finder.Scan(ctx, backend, owner)
 	m.objectStore = objectStore{}
-	if config.IsObjectAddress(c.Place) && (err == nil || ctx.Err() != nil) { // after a timeout, the next check needs less time
-		m.objectStore = objectStore{c, at}
+	// Keep the cached records after a timeout too, so that the next check has less to read.
+	if config.IsObjectAddress(c.Place) && (err == nil || ctx.Err() != nil) {
+		m.objectStore = objectStore{c, backend}
 	}
 	return state, err
 }
 
-// keepBackups stores the backups that are new, or that were proven since, so that
-// they are known when their files are gone. It returns all of them by ID.
-func (m *monitor) keepBackups(list []store.Backup, kept map[string]store.Backup) map[string]store.Backup {
-	now := make(map[string]store.Backup, len(list))
+// persistBackups writes new and newly verified backups to the history, so that they are still
+// listed after their files are deleted. It returns all current backups by ID.
+func (m *monitor) persistBackups(list []store.Backup, stored map[string]store.Backup) map[string]store.Backup {
+	current := make(map[string]store.Backup, len(list))
 	for _, b := range list {
-		now[b.ID()] = b
-		if m.opts.Records == nil || kept[b.ID()] == b {
+		current[b.ID()] = b
+		if m.opts.Records == nil || stored[b.ID()] == b {
 			continue
 		}
-		if r, err := b.Record(); err == nil { // cannot fail: it can be encoded as JSON
+		if r, err := b.Record(); err == nil { // JSON encoding cannot fail here.
 			m.opts.Records.Keep(r)
 		}
 	}
-	return now
+	return current
 }
 
 func (m *monitor) lastBackups() *Backups {

@@ -77,10 +77,10 @@ func TestOwner(t *testing.T) {
 	}
 	v := cluster.Verdict{Start: start, MainCluster: 0xab, Members: []cluster.Member{member(0xab, 7), member(0xcd, 90), member(0xab, 9), {ClusterID: 0xab}}}
 	want := backup.Owner{Name: "east", ID: cluster.ID(0xab).String(), Revision: 9, Seen: start}
-	if got := ownerOf(v, backup.Owner{Name: "east"}); !reflect.DeepEqual(got, want) {
+	if got := backupOwner(v, backup.Owner{Name: "east"}); !reflect.DeepEqual(got, want) {
 		t.Errorf("%+v, want %+v", got, want)
 	}
-	if got := ownerOf(cluster.Verdict{Start: start.Add(time.Hour)}, want); !reflect.DeepEqual(got, want) {
+	if got := backupOwner(cluster.Verdict{Start: start.Add(time.Hour)}, want); !reflect.DeepEqual(got, want) {
 		t.Errorf("when no member answers: %+v, want %+v", got, want)
 	}
 }
@@ -111,7 +111,7 @@ func TestKeepBackups(t *testing.T) {
 		if err := backup.WriteRecord(t.Context(), at, name, record); err != nil {
 			t.Fatal(err)
 		}
-		known = m.keepBackups(m.checkBackups(t.Context(), config.Backups{Place: file, Watched: true}, backup.Owner{Name: "east"}).List, known)
+		known = m.persistBackups(m.checkBackups(t.Context(), config.Backups{Place: file, Watched: true}, backup.Owner{Name: "east"}).List, known)
 		if want := 1 + i/2; len(kept.list) != want {
 			t.Fatalf("after look %d: %d records, want %d", i+1, len(kept.list), want)
 		}

@@ -10,32 +10,33 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// blindSpots gathers what could not be checked, from everything that makes requests.
-func (m *monitor) blindSpots(v *View, cfg config.Cluster, w Schedule) []cluster.BlindSpot {
+// blindSpots collects the blind spots from all components that query the cluster.
+func (m *monitor) blindSpots(v *View, cfg config.Cluster, sched Schedule) []cluster.BlindSpot {
 	spots := slices.Concat(v.Verdict.BlindSpots, m.discovery.blindSpots(), m.observer.BlindSpots(&v.Verdict))
-	if w.Digest && !cfg.NoMemberMetrics {
-		spots = append(spots, m.unreadMetrics(&v.Verdict, cfg, w)...)
+	if sched.Digest && !cfg.NoMemberMetrics {
+		spots = append(spots, m.unreadableMetrics(&v.Verdict, cfg, sched)...)
 		spots = append(spots, truncatedMetrics(v.Digests)...)
 	}
 
 	if v.Verdict.LoginUnused {
 		login := cluster.BlindSpot{Subject: cluster.SubjectLogin, Reason: cluster.ReasonAuthDisabled}
 		if cfg.TLS.CertFile != "" {
-			login.Reason = cluster.ReasonAuthNotAsked
+			login.Reason = cluster.ReasonAuthNotRequired
 		}
 		spots = append(spots, login)
 	}
 
-	// The last answer about Kubernetes stays valid, and a reload may have ended a check.
+	// Drop failures that no longer matter, because an earlier Kubernetes detection succeeded or a
+	// reload disabled the check.
 	_, kubernetesKnown := v.Kubernetes.Get()
 	spots = slices.DeleteFunc(spots, func(b cluster.BlindSpot) bool {
-		return b.Subject == cluster.SubjectKubernetes && (kubernetesKnown || !w.Digest) ||
-			b.Subject == cluster.SubjectWriteProbe && (!w.Probe.Enabled || !w.Probe.Write)
+		return b.Subject == cluster.SubjectKubernetes && (kubernetesKnown || !sched.Digest) ||
+			b.Subject == cluster.SubjectWriteProbe && (!sched.Probe.Enabled || !sched.Probe.Write)
 	})
 	return cluster.SortedBlindSpots(spots)
 }
 
-// truncatedMetrics returns the members whose own metrics were not all kept.
+// truncatedMetrics returns a blind spot for each member whose digest was truncated.
 func truncatedMetrics(digests []Digest) []cluster.BlindSpot {
 	var spots []cluster.BlindSpot
 	for i := range digests {
@@ -46,13 +47,14 @@ func truncatedMetrics(digests []Digest) []cluster.BlindSpot {
 	return spots
 }
 
-// unreadMetrics returns the members that are not down, and whose own metrics cannot be read.
-func (m *monitor) unreadMetrics(v *cluster.Verdict, cfg config.Cluster, w Schedule) []cluster.BlindSpot {
+// unreadableMetrics returns a blind spot for each member whose metrics cannot be read. Members that
+// are down are skipped.
+func (m *monitor) unreadableMetrics(v *cluster.Verdict, cfg config.Cluster, sched Schedule) []cluster.BlindSpot {
 	var spots []cluster.BlindSpot
-	served := map[cluster.ID]bool{} // 0 stands for URLs whose member is not known
-	strays, complete := m.metrics.Strays()
+	hasURL := map[cluster.ID]bool{} // 0 stands for URLs whose member is not known
+	unmatched, complete := m.metrics.Strays()
 	for _, t := range m.metrics.Members() {
-		served[t.Member] = true
+		hasURL[t.Member] = true
 		if member := v.Member(t.Member); t.Failure != nil && member != nil && !cluster.IsFalse(member.Up) {
 			spots = append(spots, cluster.SubjectMemberMetrics.Failed(member.Label, t.URL, *t.Failure))
 		}
@@ -61,23 +63,23 @@ func (m *monitor) unreadMetrics(v *cluster.Verdict, cfg config.Cluster, w Schedu
 		return spots
 	}
 
-	var unserved []cluster.BlindSpot
+	var withoutURL []cluster.BlindSpot
 	for i := range v.Members {
 		member := &v.Members[i]
-		elsewhere := w.Probe.ConfiguredOnly && !member.Configured // it has an exporter of its own
-		if !served[member.ID] && cluster.IsTrue(member.Up) && !elsewhere {
-			unserved = append(unserved, cluster.BlindSpot{Subject: cluster.SubjectMemberMetrics, Member: member.Label, Reason: cluster.ReasonNoURLForMember})
+		monitoredElsewhere := sched.Probe.ConfiguredOnly && !member.Configured // by another exporter
+		if !hasURL[member.ID] && cluster.IsTrue(member.Up) && !monitoredElsewhere {
+			withoutURL = append(withoutURL, cluster.BlindSpot{Subject: cluster.SubjectMemberMetrics, Member: member.Label, Reason: cluster.ReasonNoURLForMember})
 		}
 	}
 
-	// A URL that has never worked is harmless as long as every member has another one.
-	if served[0] || len(unserved) > 0 {
-		for _, t := range strays {
+	// Report failing URLs that match no member only if they could explain a member's missing metrics.
+	if hasURL[0] || len(withoutURL) > 0 {
+		for _, t := range unmatched {
 			spots = append(spots, cluster.SubjectMemberMetrics.Failed("", t.URL, *t.Failure))
 		}
 	}
-	if complete && !served[0] && len(strays) == 0 {
-		spots = append(spots, unserved...)
+	if complete && !hasURL[0] && len(unmatched) == 0 {
+		spots = append(spots, withoutURL...)
 	}
 	return spots
 }
@@ -89,29 +91,29 @@ func (d *discovery) blindSpots() []cluster.BlindSpot {
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.problem == "" {
+	if d.lastErr == "" {
 		return nil
 	}
 
-	b := cluster.BlindSpot{Subject: cluster.SubjectEndpoints, Where: d.source.String(), Reason: cluster.ReasonDNS, Err: d.problem}
+	b := cluster.BlindSpot{Subject: cluster.SubjectEndpoints, Where: d.source.String(), Reason: cluster.ReasonDNS, Err: d.lastErr}
 	if d.source.Kind() == "file" {
 		b.Reason = cluster.ReasonInvalid
 	}
 	return []cluster.BlindSpot{b}
 }
 
-// blindLog logs each blind spot when it begins and when it ends. The zero value is ready to use.
-type blindLog struct {
+// blindSpotLogger logs each blind spot when it begins and when it ends. The zero value is ready to use.
+type blindSpotLogger struct {
 	mu     sync.Mutex // guards logged
 	logged []cluster.BlindSpot
 }
 
-// usual are the blind spots that a firewall or a user without any role leaves. They are logged
-// as information, not as warnings.
-var usual = []cluster.Subject{cluster.SubjectPeerCertificate, cluster.SubjectKubernetes}
+// expectedBlindSpots are common behind a firewall or with an etcd user that has no roles. They are
+// logged at info level instead of as warnings.
+var expectedBlindSpots = []cluster.Subject{cluster.SubjectPeerCertificate, cluster.SubjectKubernetes}
 
-// update logs the differences to the last call.
-func (l *blindLog) update(log *slog.Logger, spots []cluster.BlindSpot) {
+// update logs the blind spots that have appeared or disappeared since the last call.
+func (l *blindSpotLogger) update(log *slog.Logger, spots []cluster.BlindSpot) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, b := range spots {
@@ -119,7 +121,7 @@ func (l *blindLog) update(log *slog.Logger, spots []cluster.BlindSpot) {
 			continue
 		}
 		level := slog.LevelWarn
-		if slices.Contains(usual, b.Subject) {
+		if slices.Contains(expectedBlindSpots, b.Subject) {
 			level = slog.LevelInfo
 		}
 		log.Log(context.Background(), level, "not checked", "subject", b.Subject, "member", b.Member, "where", b.Where,
@@ -134,7 +136,8 @@ func (l *blindLog) update(log *slog.Logger, spots []cluster.BlindSpot) {
 	l.logged = spots
 }
 
-// hasBlindSpot ignores the text of the error, in which a port changes with each attempt.
+// hasBlindSpot reports whether spots contains b. It ignores the error text, which may include a
+// different ephemeral port each time.
 func hasBlindSpot(spots []cluster.BlindSpot, b cluster.BlindSpot) bool {
 	return slices.ContainsFunc(spots, func(other cluster.BlindSpot) bool {
 		other.Err = b.Err

@@ -14,43 +14,46 @@ import (
 )
 
 const (
-	// causePeriod is the least period that is searched for a cause, once there is enough data. The
-	// longest is about twice that. Over minutes, a burst would vanish in the averages.
-	causePeriod = 20 * time.Second
-	// causeKept is how long a cause is shown after the cluster has recovered. Percentiles keep it
-	// degraded for as long.
-	causeKept = 2 * readingWindow
-	// maxCauseProbes bounds the probes of one kind that are kept of a member. Every scrape adds one.
+	// causeWindow is the minimum period analysed for the cause of slowness, once there is enough
+	// data. The maximum is about twice as long. A window of minutes would average out short bursts.
+	causeWindow = 20 * time.Second
+	// causeRetention is how long a cause is still shown after the cluster recovers. It matches the
+	// time for which old samples in the percentiles can keep the cluster degraded.
+	causeRetention = 2 * readingWindow
+	// maxCauseProbes limits the probe results kept per member and probe type. Every scrape adds a
+	// result.
 	maxCauseProbes = 128
-	// keptAnswers is how many answered reads show whether a member is still slow.
-	keptAnswers = 60
+	// maxRecentReads is the number of successful reads used to decide whether a member is still slow.
+	maxRecentReads = 60
 )
 
-// causes gathers the evidence from which package cause explains a slow cluster. It makes no requests.
-type causes struct {
+// causeTracker collects the evidence that package cause uses to explain a slow cluster. It sends no
+// requests.
+type causeTracker struct {
 	mu       sync.Mutex // guards the fields below
-	byMember map[cluster.ID]*activity
+	byMember map[cluster.ID]*memberActivity
 	last     *cause.Verdict // nil if the cluster has not been slow
 }
 
-// activity is what one member did recently.
-type activity struct {
-	// The period begins at base. next replaces it when that is causePeriod old.
-	base, next counters
+// memberActivity holds one member's recent load and probe results.
+type memberActivity struct {
+	// The window starts at base. Once next is causeWindow old, it becomes the new base.
+	base, next counterSnapshot
 	restarted  time.Time // when a restart was last noticed
 
 	serializable, linearizable []probeResult // since base, oldest first
-	ownRanges                  float64       // all of them, since monitoring began
-	answers                    []float64     // how many seconds the last answered linearizable reads took, however old
+	probeReads                 float64       // total reads that we have sent since monitoring began
+	readSeconds                []float64     // latencies of the last successful linearizable reads, regardless of age
 
-	measured cause.Member // only its load and probes
+	measured cause.Member // the result of the last call to measure
 }
 
-// counters are those of a member at one time. The digest is empty if they were not read.
-type counters struct {
-	at        time.Time
-	digest    cluster.Digest
-	ownRanges float64 // the reads that we have sent to it
+// counterSnapshot holds a member's counters at one point in time. The digest is empty if the
+// member's metrics were not read.
+type counterSnapshot struct {
+	at         time.Time
+	digest     cluster.Digest
+	probeReads float64 // total reads that we have sent to the member
 }
 
 type probeResult struct {
@@ -59,79 +62,83 @@ type probeResult struct {
 	timedOut bool
 }
 
-// of returns the activity of a member. The caller holds mu.
-func (c *causes) of(id cluster.ID) *activity {
+// activityOf returns the activity of a member. The caller must hold mu.
+func (c *causeTracker) activityOf(id cluster.ID) *memberActivity {
 	if c.byMember == nil {
-		c.byMember = map[cluster.ID]*activity{}
+		c.byMember = map[cluster.ID]*memberActivity{}
 	}
 	if c.byMember[id] == nil {
-		c.byMember[id] = &activity{}
+		c.byMember[id] = &memberActivity{}
 	}
 	return c.byMember[id]
 }
 
-// probed records a read that was answered or timed out.
-func (c *causes) probed(id cluster.ID, op string, r probeResult) {
+// recordProbe records a read that was answered or timed out.
+func (c *causeTracker) recordProbe(id cluster.ID, op string, r probeResult) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	a := c.of(id)
+	a := c.activityOf(id)
 
-	keep := func(results []probeResult) []probeResult {
+	appendResult := func(results []probeResult) []probeResult {
 		return append(slices.Delete(results, 0, max(len(results)+1-maxCauseProbes, 0)), r)
 	}
 	switch op {
 	case observe.OpReadSerializable:
-		a.serializable, a.ownRanges = keep(a.serializable), a.ownRanges+1
+		a.serializable, a.probeReads = appendResult(a.serializable), a.probeReads+1
 	case observe.OpReadLinearizable:
-		a.linearizable, a.ownRanges = keep(a.linearizable), a.ownRanges+1
+		a.linearizable, a.probeReads = appendResult(a.linearizable), a.probeReads+1
 		if !r.timedOut {
-			a.answers = append(a.answers[max(len(a.answers)+1-keptAnswers, 0):], r.took.Seconds())
+			a.readSeconds = append(a.readSeconds[max(len(a.readSeconds)+1-maxRecentReads, 0):], r.took.Seconds())
 		}
 	}
 }
 
-// lastReads summarizes the last linearizable reads that each member answered, unless they are failing now.
-func (c *causes) lastReads(v *View) map[cluster.ID]cluster.Latency {
+// lastReads summarises each member's last successful linearizable reads. The summary is empty for a
+// member whose reads are currently failing.
+func (c *causeTracker) lastReads(v *View) map[cluster.ID]cluster.Latency {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	reads := make(map[cluster.ID]cluster.Latency, len(c.byMember))
 	for id, a := range c.byMember {
-		var answers []float64
-		if !v.failsNow(id, observe.OpReadLinearizable) {
-			answers = slices.Clone(a.answers)
+		var readSeconds []float64
+		if !v.isFailing(id, observe.OpReadLinearizable) {
+			readSeconds = slices.Clone(a.readSeconds)
 		}
-		reads[id] = cluster.LatencyOf(answers)
+		reads[id] = cluster.LatencyOf(readSeconds)
 	}
 	return reads
 }
 
-// measure ends the period of each member at its newest digest, or now if it has none since recent.
-func (c *causes) measure(members map[cluster.ID]string, digests map[cluster.ID]cluster.Digest, recent, now time.Time) {
+// measure updates every member's measurements. A member's window ends at its latest digest, or at
+// the current time if it has no digest newer than cutoff.
+func (c *causeTracker) measure(members map[cluster.ID]string, digests map[cluster.ID]cluster.Digest, cutoff, now time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	maps.DeleteFunc(c.byMember, func(id cluster.ID, _ *activity) bool { return members[id] == "" })
+	maps.DeleteFunc(c.byMember, func(id cluster.ID, _ *memberActivity) bool { return members[id] == "" })
 
 	for id := range members {
-		a, end := c.of(id), counters{at: now}
-		if d := digests[id]; d.At.After(recent) {
-			end = counters{at: d.At, digest: cause.Counters(d), ownRanges: a.ownRanges}
+		a, end := c.activityOf(id), counterSnapshot{at: now}
+		if d := digests[id]; d.At.After(cutoff) {
+			end = counterSnapshot{at: d.At, digest: cause.Counters(d), probeReads: a.probeReads}
 		}
 		a.measure(end)
 	}
 }
 
-// measure compares the counters with those at the beginning of the period. Later probes are left for
-// the next time: without the syncs that they waited for, they would look like a lack of CPU time.
-func (a *activity) measure(end counters) {
-	read, readBefore := !end.digest.At.IsZero(), !a.base.digest.At.IsZero()
+// measure computes the member's load and probe latency from the start of the window to end. Later
+// probes are left for the next call. The digest does not yet include the syncs that delayed them,
+// so they would be misdiagnosed as CPU starvation.
+func (a *memberActivity) measure(end counterSnapshot) {
+	hasDigest, hadDigest := !end.digest.At.IsZero(), !a.base.digest.At.IsZero()
 	switch {
-	case read && readBefore && cause.Restarted(a.next.digest, end.digest):
+	case hasDigest && hadDigest && cause.Restarted(a.next.digest, end.digest):
 		a.base, a.next, a.restarted = end, end, end.at
-	case a.base.at.IsZero(), read && (!readBefore || a.next.digest.At.IsZero()):
+	case a.base.at.IsZero(), hasDigest && (!hadDigest || a.next.digest.At.IsZero()):
 		a.base, a.next = end, end
-	case readBefore && !read && end.at.Sub(a.next.at) < 3*causePeriod:
-		// The period goes on, so that the next digest shows what the member did while it was silent.
-	case end.at.Sub(a.next.at) >= causePeriod:
+	case hadDigest && !hasDigest && end.at.Sub(a.next.at) < 3*causeWindow:
+		// Keep the window open, so that the next digest covers the time in which the member was
+		// unresponsive.
+	case end.at.Sub(a.next.at) >= causeWindow:
 		a.base, a.next = a.next, end
 	}
 
@@ -140,8 +147,8 @@ func (a *activity) measure(end counters) {
 		Serializable: summarizeProbes(&a.serializable, a.base.at, end.at),
 		Linearizable: summarizeProbes(&a.linearizable, a.base.at, end.at),
 	}
-	if read && end.at.After(a.base.at) {
-		a.measured.Load = cluster.Known(cause.LoadBetween(a.base.digest, end.digest, end.ownRanges-a.base.ownRanges))
+	if hasDigest && end.at.After(a.base.at) {
+		a.measured.Load = cluster.Known(cause.LoadBetween(a.base.digest, end.digest, end.probeReads-a.base.probeReads))
 	}
 }
 
@@ -163,20 +170,22 @@ func summarizeProbes(results *[]probeResult, from, to time.Time) cause.Probes {
 	return cause.ProbesOf(latencies, timedOut)
 }
 
-// explain returns why the cluster is slow, or was in the last minutes; nil if it was not. The view
-// must be complete otherwise. election says whether there was one in the period.
-func (c *causes) explain(v *View, election bool, now time.Time) *cause.Verdict {
+// explain returns the cause of current or recent slowness, or nil if the cluster has not been slow.
+// All other fields of the view must already be set. The election argument is true if there was an
+// election within the window.
+func (c *causeTracker) explain(v *View, election bool, now time.Time) *cause.Verdict {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.last != nil && now.Sub(c.last.At) > causeKept {
+	if c.last != nil && now.Sub(c.last.At) > causeRetention {
 		c.last = nil
 	}
 
 	e := c.evidence(v, election)
-	if verdict, slow := cause.Judge(e, now); slow {
-		// When a cause has ended, its consequences remain for a while, and explain nothing by themselves.
-		aftermath := c.last != nil && c.last.Named() && !verdict.Named() && now.Sub(c.last.At) < 2*causePeriod
-		if !aftermath {
+	if verdict, slowWatchers := cause.Judge(e, now); slowWatchers {
+		// Symptoms linger after their cause has ended. Do not let them replace an identified cause with
+		// an unidentified one.
+		lingering := c.last != nil && c.last.Named() && !verdict.Named() && now.Sub(c.last.At) < 2*causeWindow
+		if !lingering {
 			c.last = &verdict
 		}
 	}
@@ -184,10 +193,10 @@ func (c *causes) explain(v *View, election bool, now time.Time) *cause.Verdict {
 		return c.last
 	}
 
-	// Health is judged over minutes, so it may be poor although no period was.
+	// Health covers several minutes, so it can be degraded even though no single window was slow.
 	reason, found := v.Health.CallsForCause()
 	if !found {
-		return oldStall(v)
+		return explainLastStall(v)
 	}
 	for j := range e.Members {
 		if load, known := e.Members[j].Load.Get(); known {
@@ -199,21 +208,23 @@ func (c *causes) explain(v *View, election bool, now time.Time) *cause.Verdict {
 	return new(cause.Explain(e, reason.Text, now))
 }
 
-// oldStall explains the last stall of a member that is still degraded by its stalls; nil if none is.
-func oldStall(v *View) *cause.Verdict {
-	for _, r := range v.Health.Findings {
+// explainLastStall finds a member that still has a stall finding and explains its last stall. It
+// returns nil if there is no such member.
+func explainLastStall(v *View) *cause.Verdict {
+	for _, f := range v.Health.Findings {
 		for i := range v.Verdict.Members {
 			m := &v.Verdict.Members[i]
-			if m.Label == r.Member && (r.ID == check.MemberStalled || r.ID == check.MemberStallsRepeatedly) {
-				return new(cause.OfStall(m.Label, v.Stalls[m.ID].Last, r.Text))
+			if m.Label == f.Member && (f.ID == check.MemberStalled || f.ID == check.MemberStallsRepeatedly) {
+				return new(cause.OfStall(m.Label, v.Stalls[m.ID].Last, f.Text))
 			}
 		}
 	}
 	return nil
 }
 
-// evidence combines the last measurements with the verdict, in the order of its members. The caller holds mu.
-func (c *causes) evidence(v *View, election bool) cause.Evidence {
+// evidence combines the latest measurements with the verdict. Members are in the same order as in
+// the verdict. The caller must hold mu.
+func (c *causeTracker) evidence(v *View, election bool) cause.Evidence {
 	e := cause.Evidence{Election: election, Limits: cause.Limits{
 		Read: check.Limit(v.Thresholds, config.ThresholdMaxLatency), FsyncP99: check.Limit(v.Thresholds, config.ThresholdWALFsyncWarning),
 	}}

@@ -13,7 +13,7 @@ import (
 
 // oneMember feeds causes with the intervals of a single member, ten seconds each.
 type oneMember struct {
-	causes      causes
+	causes      causeTracker
 	now         time.Time
 	cpu, hashed float64 // its counters
 	silent      bool    // its metrics cannot be read
@@ -23,10 +23,10 @@ type oneMember struct {
 func (m *oneMember) interval(took time.Duration, reasons ...check.Finding) *cause.Verdict {
 	for range 10 {
 		m.now = m.now.Add(time.Second)
-		m.causes.probed(1, observe.OpReadSerializable, probeResult{ended: m.now, took: time.Millisecond})
-		m.causes.probed(1, observe.OpReadLinearizable, probeResult{ended: m.now, took: time.Millisecond})
+		m.causes.recordProbe(1, observe.OpReadSerializable, probeResult{ended: m.now, took: time.Millisecond})
+		m.causes.recordProbe(1, observe.OpReadLinearizable, probeResult{ended: m.now, took: time.Millisecond})
 	}
-	m.causes.probed(1, observe.OpReadLinearizable, probeResult{ended: m.now.Add(-time.Second), took: took})
+	m.causes.recordProbe(1, observe.OpReadLinearizable, probeResult{ended: m.now.Add(-time.Second), took: took})
 
 	m.cpu++
 	digest := cluster.Digest{At: m.now, Values: []cluster.DigestValue{{Name: cluster.DigestCPU, Value: m.cpu}, {Name: cluster.DigestHashSeconds, Value: m.hashed}}}
@@ -52,8 +52,8 @@ func TestCauseOutlastsTheIncident(t *testing.T) {
 
 	m.hashed += 3
 	began := m.now
-	for got := m.interval(3 * time.Second); m.now.Sub(began) <= causeKept; got = m.interval(time.Millisecond) {
-		if got == nil || got.Findings[0].Kind != cause.Maintenance || got.At.Sub(began) > 3*causePeriod {
+	for got := m.interval(3 * time.Second); m.now.Sub(began) <= causeRetention; got = m.interval(time.Millisecond) {
+		if got == nil || got.Findings[0].Kind != cause.Maintenance || got.At.Sub(began) > 3*causeWindow {
 			t.Fatalf("after %v, the cause is %+v", m.now.Sub(began), got)
 		}
 	}
@@ -68,8 +68,8 @@ func TestCauseOutlastsTheIncident(t *testing.T) {
 
 // A member that has a leader again is not called cut off, although the cause is kept.
 func TestIsolationEndsWithTheNextRound(t *testing.T) {
-	var c causes
-	c.of(3).measured.Load = cluster.Known(cause.Load{FsyncBusy: cluster.Known(0.0)})
+	var c causeTracker
+	c.activityOf(3).measured.Load = cluster.Known(cause.Load{FsyncBusy: cluster.Known(0.0)})
 	now := time.Now()
 	for _, isolated := range []bool{true, true, false} {
 		now = now.Add(time.Second)

@@ -7,13 +7,13 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// maxCAs is the maximum number of CAs in a file that was made for etcd. A longer one
-// is a bundle of public CAs, and their expiry does not matter here.
+// maxCAs is the most certificates that we expect in an etcd-specific CA file. A file with more is
+// treated as a public CA bundle, and its expiry dates are ignored.
 const maxCAs = 8
 
-// relevant returns the certificates whose expiry is a problem. An expired CA is not a
-// problem if its file also has a valid one: it was left behind by a rotation.
-func relevant(certificates []cluster.Certificate, now time.Time) []cluster.Certificate {
+// relevantCertificates returns the certificates whose expiry matters. An expired CA is ignored if
+// its file also contains a valid CA, because it is a leftover from a rotation.
+func relevantCertificates(certificates []cluster.Certificate, now time.Time) []cluster.Certificate {
 	all, valid := map[string]int{}, map[string]int{}
 	for _, c := range certificates {
 		if c.Kind == "ca" {

@@ -27,7 +27,7 @@ func TestRelevantCertificates(t *testing.T) {
 		certificates = append(certificates, of("/etc/ssl/certs/ca-certificates.crt", "ca", fmt.Sprint("public ", i), time.Minute))
 	}
 	var got []string
-	for _, c := range relevant(certificates, now) {
+	for _, c := range relevantCertificates(certificates, now) {
 		got = append(got, c.Subject)
 	}
 	if want := []string{"expired", "expired server", "new", "forgotten"}; !slices.Equal(got, want) {

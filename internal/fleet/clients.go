@@ -8,54 +8,58 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// Rate is how often clients other than etcd-monitor requested something.
+// Rate is a request rate, excluding etcd-monitor's own requests.
 type Rate = cluster.Rate
 
-// requestCount counts requests since the member started, own since we did.
+// requestCount holds the request counters for one method or client version. The total and failed
+// counters start when the member starts, and fromMonitor starts when monitoring begins.
 type requestCount struct {
-	name             string
-	all, failed, own float64
+	name                       string
+	total, failed, fromMonitor float64
 }
 
-// ownRequests are the requests that we have sent to a member, by method.
-type ownRequests map[string]float64
+// monitorRequests are the requests that we have sent to a member, by method.
+type monitorRequests map[string]float64
 
-// perMember returns the requests to one of several members, all of which get about the same.
-func perMember(calls map[string]uint64, members int) ownRequests {
-	s := make(ownRequests, len(calls))
+// averagePerMember estimates our requests to each member by dividing the cluster-wide counts
+// evenly.
+func averagePerMember(calls map[string]uint64, members int) monitorRequests {
+	r := make(monitorRequests, len(calls))
 	for method, n := range calls {
-		s[method] = float64(n) / float64(members)
+		r[method] = float64(n) / float64(members)
 	}
-	return s
+	return r
 }
 
-func (s ownRequests) total() float64 {
+func (r monitorRequests) total() float64 {
 	sum := 0.0
-	for _, n := range s {
+	for _, n := range r {
 		sum += n
 	}
 	return sum
 }
 
-// requestCounts returns the requests in a digest, by method without long streams, and by version of the
-// client's library. Values are sorted, so those of one method follow one another.
-func requestCounts(d cluster.Digest, own ownRequests) (methods, versions []requestCount) {
+// requestCounts returns the digest's request counters grouped by method, excluding long-lived
+// streams, and by client library version. It relies on the values being sorted, so that a method's
+// series are adjacent.
+func requestCounts(d cluster.Digest, fromMonitor monitorRequests) (methods, versions []requestCount) {
 	for _, v := range d.Values {
 		switch {
 		case v.Name == cluster.DigestClientRequests && len(v.Labels) == 1:
-			t := requestCount{name: v.Labels[0], all: v.Value}
-			if t.name == "unknown" { // we do not send a version
-				t.own = own.total()
+			c := requestCount{name: v.Labels[0], total: v.Value}
+			if c.name == "unknown" { // we do not send a version
+				c.fromMonitor = fromMonitor.total()
 			}
-			versions = append(versions, t)
-		case v.Name == cluster.DigestGRPCRequests && len(v.Labels) == 3 && strings.HasPrefix(v.Labels[0], etcdServices) && !slices.Contains(streams, v.Labels[1]):
-			name := v.Labels[0][len(etcdServices):] + "/" + v.Labels[1]
+			versions = append(versions, c)
+		case v.Name == cluster.DigestGRPCRequests && len(v.Labels) == 3 && strings.HasPrefix(v.Labels[0], etcdServicePrefix) &&
+			!slices.Contains(streamingMethods, v.Labels[1]):
+			name := v.Labels[0][len(etcdServicePrefix):] + "/" + v.Labels[1]
 			last := len(methods) - 1
 			if last < 0 || methods[last].name != name {
-				methods = append(methods, requestCount{name: name, own: own[name]})
+				methods = append(methods, requestCount{name: name, fromMonitor: fromMonitor[name]})
 				last++
 			}
-			methods[last].all += v.Value
+			methods[last].total += v.Value
 			if cluster.IsServerError(v.Labels[2]) {
 				methods[last].failed += v.Value
 			}
@@ -64,24 +68,24 @@ func requestCounts(d cluster.Digest, own ownRequests) (methods, versions []reque
 	return methods, versions
 }
 
-// rates returns how fast the counts grew apart from our own requests, the fastest first. As
-// those are not shared equally, what is left must exceed a tenth of them. There are no rates if
-// nothing was counted before, because the first digest was truncated.
-func rates(before, after []requestCount, own, seconds float64) []Rate {
+// clientRates returns the request rates excluding our own requests, highest first. Our requests per
+// member are only an estimate, so a remainder of up to a tenth of them is dropped as noise. It
+// returns nil if before is empty, which happens if the first digest was truncated.
+func clientRates(before, after []requestCount, fromMonitor, seconds float64) []Rate {
 	if len(before) == 0 || seconds <= 0 {
 		return nil
 	}
 	var all []Rate
-	for _, t := range after {
-		var from requestCount // what has never occurred has no series yet
-		if i := slices.IndexFunc(before, func(b requestCount) bool { return b.name == t.name }); i >= 0 {
+	for _, c := range after {
+		var from requestCount // A series does not exist until its first request.
+		if i := slices.IndexFunc(before, func(b requestCount) bool { return b.name == c.name }); i >= 0 {
 			from = before[i]
 		}
-		others := t.all - from.all - (t.own - from.own)
-		if others <= 0 || t.own > 0 && others <= own/10 || t.failed < from.failed {
+		others := c.total - from.total - (c.fromMonitor - from.fromMonitor)
+		if others <= 0 || c.fromMonitor > 0 && others <= fromMonitor/10 || c.failed < from.failed {
 			continue
 		}
-		all = append(all, Rate{Name: t.name, PerSecond: others / seconds, Failed: min(t.failed-from.failed, others) / seconds})
+		all = append(all, Rate{Name: c.name, PerSecond: others / seconds, Failed: min(c.failed-from.failed, others) / seconds})
 	}
 	slices.SortFunc(all, func(a, b Rate) int {
 		return cmp.Or(cmp.Compare(b.PerSecond, a.PerSecond), strings.Compare(a.Name, b.Name))

@@ -65,7 +65,7 @@ process_resident_memory_bytes 1
 				if blind != tc.blind || d.Truncated != tc.blind {
 					t.Errorf("truncated %v, blind spots %v", d.Truncated, view.BlindSpots)
 				}
-				if requests := readingOf(d, ownRequests{}).requests; requests.OK == tc.rateIsUnsure {
+				if requests := readingOf(d, monitorRequests{}).requests; requests.OK == tc.rateIsUnsure {
 					t.Errorf("requests %v", requests)
 				}
 			})

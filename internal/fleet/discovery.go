@@ -17,30 +17,30 @@ import (
 // discovery applies the endpoints that are found in DNS or in a file, and keeps
 // the last good ones. It is nil for a cluster whose endpoints are configured.
 type discovery struct {
-	cluster     string
-	source      *discover.Source
-	use         func(endpoints []string) error
-	publish     func(...event)
-	firstLookup chan struct{} // closed after the first lookup
-	first       sync.Once
+	cluster      string
+	source       *discover.Source
+	setEndpoints func(endpoints []string) error
+	publish      func(...event)
+	firstLookup  chan struct{} // closed after the first lookup
+	firstOnce    sync.Once
 
 	mu        sync.Mutex // guards the fields below
 	endpoints []string   // the last good ones
-	problem   string     // error of the last lookup, or ""
+	lastErr   string     // error of the last lookup, or ""
 }
 
-func newDiscovery(c config.Cluster, use func([]string) error, publish func(...event)) *discovery {
+func newDiscovery(c config.Cluster, setEndpoints func([]string) error, publish func(...event)) *discovery {
 	source := discover.New(c)
 	if source == nil {
 		return nil
 	}
-	return &discovery{cluster: c.Name, source: source, use: use, publish: publish, firstLookup: make(chan struct{})}
+	return &discovery{cluster: c.Name, source: source, setEndpoints: setEndpoints, publish: publish, firstLookup: make(chan struct{})}
 }
 
 // run looks up the endpoints repeatedly until ctx ends.
 func (d *discovery) run(ctx context.Context) {
 	if d != nil {
-		d.source.Watch(ctx, d.found)
+		d.source.Watch(ctx, d.handleLookup)
 	}
 }
 
@@ -55,47 +55,47 @@ func (d *discovery) await(ctx context.Context) {
 	}
 }
 
-// found processes the result of a lookup, and publishes an event if something
+// handleLookup processes the result of a lookup, and publishes an event if something
 // changed.
-func (d *discovery) found(r discover.Result) {
-	defer d.first.Do(func() { close(d.firstLookup) })
+func (d *discovery) handleLookup(r discover.Result) {
+	defer d.firstOnce.Do(func() { close(d.firstLookup) })
 	d.mu.Lock()
 	defer d.mu.Unlock()
 
-	about := func(kind store.EventType, message string, attrs ...slog.Attr) event {
+	lookupEvent := func(kind store.EventType, message string, attrs ...slog.Attr) event {
 		attrs = append([]slog.Attr{slog.String("source", d.source.String())}, attrs...)
 		return newEvent(kind, "", message, attrs...).at(time.Now(), d.cluster)
 	}
 
 	if r.Err == nil && !slices.Equal(r.Endpoints, d.endpoints) {
-		r.Err = d.use(r.Endpoints)
+		r.Err = d.setEndpoints(r.Endpoints)
 		if r.Err == nil {
-			d.publish(about(store.EndpointsFound, fmt.Sprintf("%s found, previously %d", display.Count(len(r.Endpoints), "endpoint"), len(d.endpoints)),
+			d.publish(lookupEvent(store.EndpointsFound, fmt.Sprintf("%s found, previously %d", display.Count(len(r.Endpoints), "endpoint"), len(d.endpoints)),
 				slog.Int("before", len(d.endpoints)), slog.Int("endpoints", len(r.Endpoints))))
-			d.endpoints, d.problem = r.Endpoints, ""
+			d.endpoints, d.lastErr = r.Endpoints, ""
 			return
 		}
 	}
 
-	problem := ""
+	errText := ""
 	if r.Err != nil {
-		problem = r.Err.Error()
+		errText = r.Err.Error()
 	}
 	inUse := slog.Int("endpoints", len(d.endpoints))
-	switch problem {
-	case d.problem:
+	switch errText {
+	case d.lastErr:
 	case "":
-		again := about(store.EndpointsFound, "The endpoints were found again", inUse)
-		again.line = "endpoints found again"
-		d.publish(again)
+		recovered := lookupEvent(store.EndpointsFound, "The endpoints were found again", inUse)
+		recovered.logMessage = "endpoints found again"
+		d.publish(recovered)
 	default:
 		consequence := "so the previous ones stay in use"
 		if len(d.endpoints) == 0 {
 			consequence = "so the cluster is not monitored yet"
 		}
-		d.publish(about(store.EndpointsNotFound, "No endpoints were found, "+consequence+": "+problem, inUse, slog.String("err", problem)))
+		d.publish(lookupEvent(store.EndpointsNotFound, "No endpoints were found, "+consequence+": "+errText, inUse, slog.String("err", errText)))
 	}
-	d.problem = problem
+	d.lastErr = errText
 }
 
 // report returns the state for a View; nil before the first lookup.
@@ -110,11 +110,11 @@ func (d *discovery) report() *Discovery {
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return &Discovery{Source: d.source.Kind(), OK: d.problem == "", Endpoints: len(d.endpoints)}
+	return &Discovery{Source: d.source.Kind(), OK: d.lastErr == "", Endpoints: len(d.endpoints)}
 }
 
-// last returns the last good list; nil before there is one.
-func (d *discovery) last() []string {
+// lastEndpoints returns the last good list; nil before there is one.
+func (d *discovery) lastEndpoints() []string {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.endpoints

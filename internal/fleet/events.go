@@ -12,17 +12,17 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 )
 
-// event is something that happened, in two forms: a store.Event, and a log line.
+// event describes a state change both as a store.Event and as a log line.
 type event struct {
 	store.Event
-	line  string // log message; constant
-	attrs []slog.Attr
+	logMessage string // must be a constant string
+	attrs      []slog.Attr
 }
 
 // eventTypes has the severity and the log message of each type of event.
 var eventTypes = map[store.EventType]struct {
-	severity store.Severity
-	line     string
+	severity   store.Severity
+	logMessage string
 }{
 	store.ClusterConnected:   {store.Info, "connected"},
 	store.ClusterUnreachable: {store.Critical, "cluster is not responding"},
@@ -60,8 +60,8 @@ var eventTypes = map[store.EventType]struct {
 func newEvent(kind store.EventType, member, message string, attrs ...slog.Attr) event {
 	t := eventTypes[kind]
 	e := event{
-		Event: store.Event{Type: kind, Severity: t.severity, Member: member, Message: message, Data: make(map[string]any, len(attrs))},
-		line:  t.line, attrs: attrs,
+		Event:      store.Event{Type: kind, Severity: t.severity, Member: member, Message: message, Data: make(map[string]any, len(attrs))},
+		logMessage: t.logMessage, attrs: attrs,
 	}
 	if member != "" {
 		e.attrs = append([]slog.Attr{slog.String("member", member)}, attrs...)
@@ -84,82 +84,81 @@ func (e event) at(t time.Time, cluster string) event {
 func (m *monitor) publish(events ...event) {
 	list := make([]store.Event, len(events))
 	for i, e := range events {
-		m.log.LogAttrs(context.Background(), e.Severity.Level(), e.line, e.attrs...) //nolint:sloglint // eventTypes has the messages, all of them constant
+		m.log.LogAttrs(context.Background(), e.Severity.Level(), e.logMessage, e.attrs...) //nolint:sloglint // eventTypes has the messages, all of them constant
 		list[i] = e.Event
 	}
 	m.opts.Events.Add(list...)
 }
 
-// transition is a round together with what was known before it.
+// transition pairs a round with the previous state, so that the changes can be turned into events.
 type transition struct {
-	before    cluster.Verdict  // the latest round before; its Start is zero if there was none
+	before    cluster.Verdict  // the previous round; its Start is zero if there was none
 	quorum    cluster.Verdict  // the last round that determined the quorum; may be older than before
 	lastState lastState        // from earlier rounds
 	after     cluster.Verdict  // this round
-	answers   []cluster.Answer // of this round
+	answers   []cluster.Answer // this round's raw responses
 	changes   []cluster.Change // counted by cluster.Track
 	endpoints int              // number of endpoints of the cluster
 }
 
-// late reports whether the round began before the latest one, as rounds may end
+// outOfOrder reports whether the round began before the latest one, as rounds may end
 // out of order.
-func (t transition) late() bool { return t.after.Start.Before(t.before.Start) }
+func (t transition) outOfOrder() bool { return t.after.Start.Before(t.before.Start) }
 
-// events returns one event for each thing that this round shows to have changed.
-// Nothing is reported for a state that persists, nor for a good state that was
-// never otherwise. A late round can only bring news about the quorum, because
-// that takes long to find out.
+// events returns one event for each change that this round revealed. Unchanged states and initially
+// healthy states produce no event. An out-of-order round produces only quorum events: detecting a
+// lost quorum takes seconds, so newer rounds may not have done so.
 func (t transition) events() []event {
 	var events []event
 	switch {
-	case t.late():
+	case t.outOfOrder():
 		events = t.quorumEvents()
 	case t.before.Start.IsZero():
-		events = slices.Concat(t.first(), t.endpointEvents(), t.stateEvents(), t.quorumEvents())
+		events = slices.Concat(t.initialEvents(), t.endpointEvents(), t.stateEvents(), t.quorumEvents())
 	default:
 		events = slices.Concat(t.clusterEvents(), t.changeEvents(), t.stateEvents(), t.quorumEvents(), t.endpointEvents())
 	}
-	events = fold(events)
+	events = capEvents(events)
 	for i := range events {
 		events[i] = events[i].at(t.after.Start, t.after.Cluster)
 	}
 	return events
 }
 
-// maxAlike bounds the events of one type that a round can cause. A hostile
+// maxEventsPerType bounds the events of one type that a round can cause. A hostile
 // cluster may present hundreds of new members in each round.
-const maxAlike = 10
+const maxEventsPerType = 10
 
-// fold drops the events of a type beyond maxAlike. The last one kept says how
-// many were dropped.
-func fold(events []event) []event {
-	if len(events) <= maxAlike {
+// capEvents keeps at most maxEventsPerType events of each type. It adds the number of dropped
+// events to the last one kept.
+func capEvents(events []event) []event {
+	if len(events) <= maxEventsPerType {
 		return events
 	}
 	last, count := map[store.EventType]int{}, map[store.EventType]int{}
 	var kept []event
 	for _, e := range events {
-		if count[e.Type]++; count[e.Type] <= maxAlike {
+		if count[e.Type]++; count[e.Type] <= maxEventsPerType {
 			last[e.Type] = len(kept)
 			kept = append(kept, e)
 		}
 	}
 	for kind, n := range count {
-		if n > maxAlike {
+		if n > maxEventsPerType {
 			e := &kept[last[kind]]
-			e.Message += fmt.Sprintf(", and %d more like this", n-maxAlike)
-			e.Data["more"] = n - maxAlike
-			e.attrs = append(e.attrs, slog.Int("more", n-maxAlike))
+			e.Message += fmt.Sprintf(", and %d more like this", n-maxEventsPerType)
+			e.Data["more"] = n - maxEventsPerType
+			e.attrs = append(e.attrs, slog.Int("more", n-maxEventsPerType))
 		}
 	}
 	return kept
 }
 
-// first returns how the first round finds the cluster.
-func (t transition) first() []event {
+// initialEvents returns the event that describes the cluster's state in the first round.
+func (t transition) initialEvents() []event {
 	v := t.after
 	if !v.Up {
-		return []event{t.unreachable()}
+		return []event{t.unreachableEvent()}
 	}
 	if len(v.Members) == 0 { // etcd rejects our requests
 		return nil
@@ -173,7 +172,8 @@ func (t transition) first() []event {
 		message += ", version " + version
 	}
 
-	// If the exporter restarted together with etcd, only this figure shows how far the revision fell.
+	// Include the revision. If the exporter restarted together with etcd, it is the only record of
+	// how far the revision went back.
 	revision := leaderRevision(&v)
 	if n, known := revision.Get(); known {
 		message += fmt.Sprintf(", revision %d", n)
@@ -190,7 +190,7 @@ func leaderRevision(v *cluster.Verdict) cluster.Opt[int64] {
 	return cluster.Opt[int64]{}
 }
 
-func (t transition) unreachable() event {
+func (t transition) unreachableEvent() event {
 	return newEvent(store.ClusterUnreachable, "", "No endpoint is responding", slog.Int("endpoints", t.endpoints))
 }
 
@@ -199,25 +199,25 @@ func (t transition) clusterEvents() []event {
 	case v.Up && !t.before.Up:
 		return []event{newEvent(store.ClusterReachable, "", "The cluster is responding again")}
 	case !v.Up && t.before.Up:
-		return []event{t.unreachable()}
+		return []event{t.unreachableEvent()}
 	}
 	return nil
 }
 
 func (t transition) endpointEvents() []event {
 	var events []event
-	was := map[string]cluster.EndpointFailure{}
+	failedBefore := map[string]cluster.EndpointFailure{}
 	for _, f := range t.before.Failed {
-		was[f.Endpoint] = f
+		failedBefore[f.Endpoint] = f
 	}
 	for _, f := range t.after.Failed {
-		if was[f.Endpoint].Failure.Reason != f.Failure.Reason {
+		if failedBefore[f.Endpoint].Failure.Reason != f.Failure.Reason {
 			events = append(events, endpointFailed(f))
 		}
-		delete(was, f.Endpoint)
+		delete(failedBefore, f.Endpoint)
 	}
-	for _, a := range t.answers { // an endpoint that is no longer asked has not recovered
-		if f, failed := was[a.Endpoint]; failed && a.Status != nil {
+	for _, a := range t.answers { // Only endpoints that are still queried can recover.
+		if f, failed := failedBefore[a.Endpoint]; failed && a.Status != nil {
 			events = append(events, newEvent(store.EndpointAnswers, f.Member, a.Endpoint+" is returning its status again", slog.String("endpoint", a.Endpoint)))
 		}
 	}
@@ -283,13 +283,13 @@ func (t transition) membershipEvents(c cluster.Change) []event {
 
 func (t transition) quorumEvents() []event {
 	v := t.after
-	has, known := v.HasQuorum.Get()
-	had := t.quorum.HasQuorum.Or(true) // A first verdict is an event only if the quorum is lost.
-	if !known || !v.Start.After(t.quorum.Start) || has == had {
+	hasQuorum, known := v.HasQuorum.Get()
+	hadQuorum := t.quorum.HasQuorum.Or(true) // The first verdict produces an event only if the quorum is lost.
+	if !known || !v.Start.After(t.quorum.Start) || hasQuorum == hadQuorum {
 		return nil
 	}
 	kind, message := store.QuorumLost, "The quorum is lost"
-	if has {
+	if hasQuorum {
 		kind, message = store.QuorumRestored, "The quorum is restored"
 	}
 	up, upKnown := v.VotersUp.Get()
@@ -300,7 +300,8 @@ func (t transition) quorumEvents() []event {
 	return []event{newEvent(kind, "", message, optAttr("voters", v.Voters), optAttr("voters_up", v.VotersUp))}
 }
 
-// optAttr returns the empty attribute, which is left out, if the value is unknown.
+// optAttr returns a log attribute for o. If o is unknown, it returns the empty attribute, which
+// slog omits.
 func optAttr[T any](key string, o cluster.Opt[T]) slog.Attr {
 	value, known := o.Get()
 	if !known {
@@ -309,8 +310,8 @@ func optAttr[T any](key string, o cluster.Opt[T]) slog.Attr {
 	return slog.Any(key, value)
 }
 
-// label returns the current label of a member, or its last one if it is gone. It
-// returns the ID of a member that is not known, and "" for ID 0.
+// label returns the member's current label, or its last known label if it was removed. It falls
+// back to the ID for an unknown member, and returns "" for ID 0.
 func (t transition) label(id cluster.ID) string {
 	if m, ok := t.lastState.members[id]; ok && t.after.Member(id) == nil {
 		return m.label

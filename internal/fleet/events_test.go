@@ -190,7 +190,7 @@ func TestEvents(t *testing.T) {
 			t.Parallel()
 			var got []string
 			for _, e := range tt.events() {
-				line := fmt.Sprint(e.Severity, " ", e.line)
+				line := fmt.Sprint(e.Severity, " ", e.logMessage)
 				for _, a := range e.attrs {
 					line += " " + a.String()
 				}

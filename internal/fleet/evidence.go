@@ -8,13 +8,13 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
 
-// Evidence returns the view as the catalogue of checks reads it.
+// Evidence converts the view to the input of the health checks.
 func (v *View) Evidence(now time.Time) *check.Evidence {
 	e := &check.Evidence{
 		Now: now, Verdict: v.Verdict, BlindSpots: v.BlindSpots, Thresholds: v.Thresholds,
 		Configured: v.Configured, Endpoints: v.Endpoints, PeerPorts: v.PeerPorts, NewConnections: v.NewConnections,
 		Digests: v.currentDigests(), Quotas: v.Quotas, Growth: v.Growth,
-		Disks: v.Disks, FewSyncs: v.FewSyncs, Reads: readsOf(v), LastReads: v.lastReads,
+		Disks: v.Disks, FewSyncs: v.FewSyncs, Reads: linearizableReadLatencies(v), LastReads: v.lastReads,
 		Stalls: recentStalls(v.Stalls), Mark: v.Mark,
 		Clients: map[cluster.ID][]cluster.Rate{}, SlowWatchers: map[cluster.ID]float64{},
 		Kubernetes: v.Kubernetes, Compaction: v.compaction(),
@@ -25,8 +25,8 @@ func (v *View) Evidence(now time.Time) *check.Evidence {
 		if u.Requests.OK {
 			e.Clients[id] = u.Versions
 		}
-		if slow, known := u.SlowWatchers.Get(); known && slow > 0 {
-			e.SlowWatchers[id] = slow
+		if slowWatchers, known := u.SlowWatchers.Get(); known && slowWatchers > 0 {
+			e.SlowWatchers[id] = slowWatchers
 		}
 	}
 	if v.anyGrowth != nil {
@@ -38,13 +38,14 @@ func (v *View) Evidence(now time.Time) *check.Evidence {
 	return e
 }
 
-// Findings returns what was found, with the steps for a reader who connects with that configuration
-// and that start of a command line of ctl.
+// Findings returns the findings with their suggested steps. The commands in the steps use the
+// connection settings in cfg, and ctl is the prefix of each `etcd-monitor ctl` command line.
 func (v *View) Findings(cfg config.Cluster, ctl string, now time.Time) []check.Finding {
 	return check.Advise(v.Health.Findings, check.Situation{Evidence: *v.Evidence(now), Config: cfg, Ctl: ctl})
 }
 
-// Explanations returns what the findings add to the alerts.
+// Explanations returns the explanations that the current findings contribute to alert
+// notifications.
 func (v *View) Explanations() []check.Explanation {
 	if !v.Health.HasExplanations() {
 		return nil
@@ -52,7 +53,8 @@ func (v *View) Explanations() []check.Explanation {
 	return check.Explain(v.Health.Findings, check.Situation{Evidence: *v.Evidence(v.Verdict.Start.Add(v.SnapshotAge)), Config: v.Config})
 }
 
-// currentDigests leaves out the metrics of a member that is down, or whose last reading has failed.
+// currentDigests returns the digests by member ID. It skips members that are down or whose last
+// metrics fetch failed.
 func (v *View) currentDigests() map[cluster.ID]cluster.Digest {
 	digests := make(map[cluster.ID]cluster.Digest, len(v.Digests))
 	for i := range v.Verdict.Members {
@@ -66,7 +68,7 @@ func (v *View) currentDigests() map[cluster.ID]cluster.Digest {
 	return digests
 }
 
-// evidence is unknown if b is nil.
+// evidence converts b to the input of the backup checks. The result is unknown if b is nil.
 func (b *Backups) evidence() cluster.Opt[check.Backups] {
 	if b == nil {
 		return cluster.Opt[check.Backups]{}

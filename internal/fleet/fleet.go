@@ -31,14 +31,14 @@ var (
 
 var errStopped = errors.New("monitoring has been stopped")
 
-// Options of a Fleet.
+// Options configures a Fleet.
 type Options struct {
 	Logger  *slog.Logger
 	Sink    Sink          // nil if not needed
 	Events  *store.Events // receives the events; may be nil
 	Keeper  store.Keeper  // receives each history point; may be nil
-	Records store.Keeper  // receives the backups that are found; may be nil
-	Archive store.Archive // has the history of earlier processes; may be nil
+	Records store.Keeper  // receives discovered backups and revision marks; may be nil
+	Archive store.Archive // provides the history stored by previous runs; may be nil
 
 	Vantages map[string]cluster.Vantage // by cluster; by default, cluster.Anywhere
 
@@ -66,22 +66,21 @@ type Settings struct {
 	History  config.History // zero means the defaults: 1000 points and 100 changes
 }
 
-// Schedule sets what is queried in the background, and how often, in addition to
-// requests by callers.
+// Schedule configures the background checks and their intervals.
 type Schedule struct {
 	HealthInterval  time.Duration // maximum time without a round; rounds requested by callers count
-	MetricsInterval time.Duration // between history points and between digests; probes are spread over it
-	HashInterval    time.Duration // between comparisons of hashes; 0 means never
+	MetricsInterval time.Duration // interval between history points and metrics fetches; probes are spread over it
+	HashInterval    time.Duration // interval between hash comparisons; 0 disables them
 	Probe           Probe
 	KeyPrefixes     []string // changes to keys with these prefixes become events
 	Digest          bool     // read the members' own metrics
-	PeerPorts       bool     // connect to the peer ports even if no member is in trouble
+	PeerPorts       bool     // check the peer ports even if all members are healthy
 }
 
 // Probe sets how latency is sampled.
 type Probe struct {
 	Enabled bool
-	Samples int    // of each kind per member and MetricsInterval; 0 means that it depends on the size of the fleet
+	Samples int    // per probe type, member and MetricsInterval; 0 adapts to the fleet size
 	Write   bool   // also probe writes, to one key
 	Key     string // the key that the write probe writes
 	// ConfiguredOnly skips members that have no configured endpoint.
@@ -92,19 +91,19 @@ type Probe struct {
 // cluster is closed when its last user is done. A Fleet is safe for concurrent
 // use.
 type Fleet struct {
-	opts    Options
-	slots   chan struct{} // limits concurrent fetches of members' metrics
-	refills chan struct{} // the same for history from the archive
-	size    size          // members of all clusters together
-	pauses  background.Pauses
-	base    context.Context // of all background work
-	cancel  context.CancelFunc
-	ready   atomic.Bool
-	work    sync.WaitGroup // monitors that are closing, and first rounds
+	opts             Options
+	fetchSlots       chan struct{} // limits concurrent fetches of members' metrics
+	historyLoadSlots chan struct{} // limits concurrent history loads from the archive
+	size             fleetSize     // members of all clusters together
+	pauses           background.Pauses
+	baseCtx          context.Context // the parent context of all background work
+	cancel           context.CancelFunc
+	ready            atomic.Bool
+	work             sync.WaitGroup // tracks background goroutines, such as first rounds and closing monitors
 
-	handshakes *rate.Limiter // of all clusters together
+	handshakes *rate.Limiter // limits TLS handshakes across all clusters
 
-	applying sync.Mutex // held by Apply, so that only one runs at a time
+	applyMu sync.Mutex // held by Apply, so that only one runs at a time
 
 	mu       sync.RWMutex // guards the fields below
 	monitors []*monitor
@@ -117,26 +116,26 @@ type Fleet struct {
 func New(o Options) *Fleet {
 	o.Logger = cmp.Or(o.Logger, slog.New(slog.DiscardHandler))
 	if o.Sink == nil {
-		o.Sink = noSink{}
+		o.Sink = nopSink{}
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	return &Fleet{
-		opts: o, slots: make(chan struct{}, maxFetches), refills: make(chan struct{}, maxRefills),
-		base: ctx, cancel: cancel, handshakes: etcd.NewHandshakeLimiter(),
+		opts: o, fetchSlots: make(chan struct{}, maxFetches), historyLoadSlots: make(chan struct{}, maxHistoryLoads),
+		baseCtx: ctx, cancel: cancel, handshakes: etcd.NewHandshakeLimiter(),
 	}
 }
 
-// noSink discards all samples.
-type noSink struct{}
+// nopSink discards all samples.
+type nopSink struct{}
 
-func (noSink) Observe(_, _, _ string, _ time.Duration) {}
-func (noSink) TimeOut(_, _, _ string, _ time.Duration) {}
-func (noSink) Fail(_, _, _ string, _ cluster.Reason)   {}
-func (noSink) Forget(_, _ string)                      {}
-func (noSink) ForgetCluster(string)                    {}
+func (nopSink) Observe(_, _, _ string, _ time.Duration) {}
+func (nopSink) TimeOut(_, _, _ string, _ time.Duration) {}
+func (nopSink) Fail(_, _, _ string, _ cluster.Reason)   {}
+func (nopSink) Forget(_, _ string)                      {}
+func (nopSink) ForgetCluster(string)                    {}
 
-// Start begins the background work, also for clusters that are added later.
-// Without it, clusters are queried only on request.
+// Start begins background monitoring of all clusters, including those added later. Until Start is
+// called, clusters are queried only on demand.
 func (f *Fleet) Start() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -144,14 +143,15 @@ func (f *Fleet) Start() {
 		return
 	}
 	f.started = true
-	f.work.Go(func() { f.pauses.Watch(f.base) })
-	for range maxRefills { // history is loaded after the first rounds, whose handshakes need the CPU
-		f.refills <- struct{}{}
+	f.work.Go(func() { f.pauses.Watch(f.baseCtx) })
+	// Block history loads until the first rounds are done, because their TLS handshakes need the CPU.
+	for range maxHistoryLoads {
+		f.historyLoadSlots <- struct{}{}
 	}
 	f.startFirstRounds(f.monitors, func() {
 		f.ready.Store(true)
-		for range maxRefills {
-			<-f.refills
+		for range maxHistoryLoads {
+			<-f.historyLoadSlots
 		}
 	})
 	for _, m := range f.monitors {
@@ -159,8 +159,8 @@ func (f *Fleet) Start() {
 	}
 }
 
-// Stop ends all work and closes all connections. It waits for that, and for
-// callers that are still using a cluster. A Fleet cannot be restarted.
+// Stop cancels all background work and closes all connections. It blocks until the work and any
+// calls in progress have finished. A Fleet cannot be restarted.
 func (f *Fleet) Stop() {
 	f.mu.Lock()
 	monitors := f.monitors
@@ -178,18 +178,18 @@ func (f *Fleet) Ready() bool { return f.ready.Load() }
 
 // Names returns the names of the configured clusters, in their order.
 func (f *Fleet) Names() []string {
-	return fromAll(f, func(m *monitor) string { return m.name })
+	return mapMonitors(f, func(m *monitor) string { return m.name })
 }
 
 // Configs returns the current configuration of each cluster. If its endpoints are
 // discovered, they are filled in.
 func (f *Fleet) Configs() []config.Cluster {
-	return fromAll(f, (*monitor).config)
+	return mapMonitors(f, (*monitor).config)
 }
 
 // ConfiguredLabels returns the labels of a cluster, and nil for an unknown one. They must not be modified.
 func (f *Fleet) ConfiguredLabels(name string) map[string]string {
-	m, release := f.named(name)
+	m, release := f.acquireByName(name)
 	defer release()
 	if m == nil {
 		return nil
@@ -205,36 +205,37 @@ func (f *Fleet) Views(ctx context.Context) []View {
 	monitors, release := f.acquire()
 	defer release()
 	views := make([]View, len(monitors))
-	paced(ctx, len(monitors), func(i int) { views[i] = monitors[i].view(monitors[i].observe(ctx)) })
+	runPaced(ctx, len(monitors), func(i int) { views[i] = monitors[i].view(monitors[i].observe(ctx)) })
 	return views
 }
 
 // View is like Views, for one cluster. Its only error is ErrUnknownCluster.
 func (f *Fleet) View(ctx context.Context, name string) (View, error) {
-	v, err := from(f, name, func(m *monitor) View { return m.view(m.observe(ctx)) })
+	v, err := withMonitor(f, name, func(m *monitor) View { return m.view(m.observe(ctx)) })
 	v.LabelNames = f.labelNames()
 	return v, err
 }
 
-// from returns what one cluster answers. Its only error is ErrUnknownCluster.
-func from[T any](f *Fleet, name string, ask func(*monitor) T) (answer T, err error) {
-	m, release := f.named(name)
+// withMonitor calls fn with the named cluster's monitor and returns the result. Its only error is
+// ErrUnknownCluster.
+func withMonitor[T any](f *Fleet, name string, fn func(*monitor) T) (result T, err error) {
+	m, release := f.acquireByName(name)
 	defer release()
 	if m == nil {
-		return answer, ErrUnknownCluster
+		return result, ErrUnknownCluster
 	}
-	return ask(m), nil
+	return fn(m), nil
 }
 
-// fromAll returns what each cluster answers, one after the other.
-func fromAll[T any](f *Fleet, ask func(*monitor) T) []T {
+// mapMonitors calls fn for each monitor in order and returns the results.
+func mapMonitors[T any](f *Fleet, fn func(*monitor) T) []T {
 	monitors, release := f.acquire()
 	defer release()
-	answers := make([]T, len(monitors))
+	results := make([]T, len(monitors))
 	for i, m := range monitors {
-		answers[i] = ask(m)
+		results[i] = fn(m)
 	}
-	return answers
+	return results
 }
 
 // labelNames returns the names of the labels that the configuration adds to any
@@ -255,7 +256,7 @@ func (f *Fleet) labelNames() []string {
 // AwaitBreak returns when a connection to a member of the cluster breaks, or when
 // ctx ends.
 func (f *Fleet) AwaitBreak(ctx context.Context, name string) {
-	m, release := f.named(name)
+	m, release := f.acquireByName(name)
 	defer release()
 	if m == nil {
 		<-ctx.Done()
@@ -264,22 +265,22 @@ func (f *Fleet) AwaitBreak(ctx context.Context, name string) {
 	m.observer.AwaitBreak(ctx)
 }
 
-// SoFar returns the View of a cluster from the answers so far of a running round,
-// or false if no round is running. It makes no calls to etcd.
+// SoFar returns a View built from the responses that the running round has received so far. It
+// returns false if no round is running. It makes no calls to etcd.
 func (f *Fleet) SoFar(name string) (View, bool) {
-	m, release := f.named(name)
+	m, release := f.acquireByName(name)
 	defer release()
 	if m == nil {
 		return View{}, false
 	}
-	return m.soFar()
+	return m.partialView()
 }
 
 // CompareHashes compares the members' data now, and later Views show the result.
 // Each member reads its whole database for this. An error other than
 // ErrUnknownCluster names the members that are missing from the comparison.
 func (f *Fleet) CompareHashes(ctx context.Context, name string) error {
-	m, release := f.named(name)
+	m, release := f.acquireByName(name)
 	defer release()
 	if m == nil {
 		return ErrUnknownCluster
@@ -288,29 +289,30 @@ func (f *Fleet) CompareHashes(ctx context.Context, name string) error {
 	return m.compareHashes(ctx)
 }
 
-// Latest returns all clusters as of their last rounds, unless those are outdated. It makes no calls to etcd.
+// Latest returns a View of each cluster's last round, without calling etcd. If that round is too
+// old, the View reports that monitoring is stuck.
 func (f *Fleet) Latest() []View {
-	return fromAll(f, func(m *monitor) View { return m.view(m.latest()) })
+	return mapMonitors(f, func(m *monitor) View { return m.view(m.latestVerdict()) })
 }
 
 // MemberMetrics opens the metrics that a member itself exposes, in the text
 // format. The caller closes the reader. An error other than ErrUnknownCluster and
 // ErrUnknownMember says why the metrics could not be read.
 func (f *Fleet) MemberMetrics(ctx context.Context, name string, member cluster.ID) (io.ReadCloser, error) {
-	m, release := f.named(name)
+	m, release := f.acquireByName(name)
 	defer release()
 	if m == nil {
 		return nil, ErrUnknownCluster
 	}
-	if _, ok := m.labels.of(member); !ok {
+	if _, ok := m.labels.get(member); !ok {
 		return nil, ErrUnknownMember
 	}
-	body, err := m.follow().Open(ctx, member)
+	body, err := m.metricsReader().Open(ctx, member)
 	if err != nil {
 		return nil, err
 	}
-	m.users.Add(1)
-	return &metricsBody{ReadCloser: body, release: sync.OnceFunc(m.users.Done)}, nil
+	m.refs.Add(1)
+	return &metricsBody{ReadCloser: body, release: sync.OnceFunc(m.refs.Done)}, nil
 }
 
 // metricsBody keeps a monitor open until its reader is closed.
@@ -331,35 +333,35 @@ func (f *Fleet) acquire() (monitors []*monitor, release func()) {
 	defer f.mu.RUnlock()
 	monitors = f.monitors
 	for _, m := range monitors {
-		m.users.Add(1)
+		m.refs.Add(1)
 	}
 	return monitors, func() {
 		for _, m := range monitors {
-			m.users.Done()
+			m.refs.Done()
 		}
 	}
 }
 
-// named returns the monitor of one cluster, or nil if there is none.
-func (f *Fleet) named(name string) (*monitor, func()) {
+// acquireByName returns the named cluster's monitor, or nil if there is none, and a function that
+// releases it.
+func (f *Fleet) acquireByName(name string) (*monitor, func()) {
 	f.mu.RLock()
 	defer f.mu.RUnlock()
 	for _, m := range f.monitors {
 		if m.name == name {
-			m.users.Add(1)
-			return m, m.users.Done
+			m.refs.Add(1)
+			return m, m.refs.Done
 		}
 	}
 	return nil, func() {}
 }
 
-// Apply replaces the clusters by those in the settings, all or nothing:
-// everything that can fail comes first, then a single swap. An unchanged cluster
-// keeps running. One that differs only in thresholds, labels or some of its
-// endpoints is updated in place. It is not an error if a cluster does not answer.
+// Apply atomically replaces the monitored clusters with those in s. If it returns an error, nothing
+// has changed. A cluster keeps running and is updated in place if it differs only in settings such
+// as thresholds, labels or some of its endpoints. An unreachable cluster is not an error.
 func (f *Fleet) Apply(s Settings) error {
-	f.applying.Lock()
-	defer f.applying.Unlock()
+	f.applyMu.Lock()
+	defer f.applyMu.Unlock()
 	f.mu.RLock()
 	old := map[string]*monitor{}
 	for _, m := range f.monitors {
@@ -367,11 +369,11 @@ func (f *Fleet) Apply(s Settings) error {
 	}
 	f.mu.RUnlock()
 
-	var next, fresh []*monitor
+	var next, added []*monitor
 	var errs []error
 	for _, c := range s.Clusters {
 		if m := old[c.Name]; m != nil {
-			if now, _ := m.settings(); sameCluster(now, c) {
+			if current, _ := m.settings(); sameCluster(current, c) {
 				next = append(next, m)
 				continue
 			}
@@ -382,26 +384,26 @@ func (f *Fleet) Apply(s Settings) error {
 			continue
 		}
 		m.inheritMark(old[c.Name])
-		next, fresh = append(next, m), append(fresh, m)
+		next, added = append(next, m), append(added, m)
 	}
 
 	if len(errs) == 0 {
-		if swapped := f.swap(next, fresh, s); !swapped {
+		if swapped := f.swap(next, added, s); !swapped {
 			errs = append(errs, errStopped)
 		}
 	}
 	if len(errs) > 0 {
-		for _, m := range fresh {
+		for _, m := range added {
 			m.close()
 		}
 	}
 	return errors.Join(errs...)
 }
 
-// sameCluster reports whether two configurations belong to the same cluster, so
-// that it can be updated in place. They may differ in descriptive settings and in
-// some of the endpoints. If all endpoints differ, it may be another cluster, and
-// the history would not be its own.
+// sameCluster reports whether two configurations describe the same cluster, so that its monitor can
+// be updated in place. They may differ in settings that do not affect the connection, and in some
+// endpoints. If they share no endpoint, b may be a different cluster and must not inherit the
+// history.
 func sameCluster(a, b config.Cluster) bool {
 	if slices.ContainsFunc(b.Endpoints, func(e string) bool { return slices.Contains(a.Endpoints, e) }) {
 		a.Endpoints, b.Endpoints = nil, nil
@@ -413,8 +415,9 @@ func sameCluster(a, b config.Cluster) bool {
 	return reflect.DeepEqual(a, b)
 }
 
-// swap installs next as the monitors, of which some are fresh, unless the fleet is stopped.
-func (f *Fleet) swap(next, fresh []*monitor, s Settings) bool {
+// swap replaces the monitors with next. The newly created ones are also listed in added. It returns
+// false if the fleet has been stopped.
+func (f *Fleet) swap(next, added []*monitor, s Settings) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.stopped {
@@ -427,7 +430,7 @@ func (f *Fleet) swap(next, fresh []*monitor, s Settings) bool {
 		m.apply(s.Clusters[i], s)
 	}
 
-	otherSchedule := !reflect.DeepEqual(f.schedule, s.Schedule)
+	scheduleChanged := !reflect.DeepEqual(f.schedule, s.Schedule)
 	for _, m := range f.monitors {
 		if !kept[m] {
 			f.retire(m)
@@ -438,9 +441,9 @@ func (f *Fleet) swap(next, fresh []*monitor, s Settings) bool {
 	if !f.started {
 		return true
 	}
-	f.startFirstRounds(fresh, func() {})
+	f.startFirstRounds(added, func() {})
 	for _, m := range next {
-		if m.stop == nil || otherSchedule {
+		if m.stop == nil || scheduleChanged {
 			m.start(s.Schedule)
 		}
 	}
@@ -455,19 +458,19 @@ func (f *Fleet) retire(m *monitor) {
 	}
 
 	f.work.Go(func() {
-		m.users.Wait()
+		m.refs.Wait()
 		m.close()
 
-		now, release := f.named(m.name)
+		successor, release := f.acquireByName(m.name)
 		defer release()
-		if now == nil {
+		if successor == nil {
 			f.opts.Sink.ForgetCluster(m.name)
 			return
 		}
 
-		// Another cluster now has this name. It keeps the series of members that
-		// have the same label there.
-		current := slices.Collect(maps.Values(now.labels.all()))
+		// A new monitor has taken over this cluster name. Delete only the series whose member label it
+		// does not use.
+		current := slices.Collect(maps.Values(successor.labels.all()))
 		for _, label := range m.labels.all() {
 			if !slices.Contains(current, label) {
 				f.opts.Sink.Forget(m.name, label)

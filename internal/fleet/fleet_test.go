@@ -183,7 +183,7 @@ func TestMetricsAreReadToTheEnd(t *testing.T) {
 // TestDisks: only recent observations in the histograms count.
 func TestDisks(t *testing.T) {
 	t.Parallel()
-	var d readings
+	var d metricWindows
 	fast, slow := uint64(0), uint64(0)
 	read := func(minute int) float64 {
 		at := began.Add(time.Duration(minute) * time.Minute)
@@ -224,7 +224,7 @@ func TestDisks(t *testing.T) {
 // not count as failures.
 func TestUsage(t *testing.T) {
 	t.Parallel()
-	var r readings
+	var r metricWindows
 	read := func(second int, gets, missing, broken, watches float64) Usage {
 		count := func(method, code string, n float64) cluster.DigestValue {
 			return cluster.DigestValue{Name: "grpc_requests_total", Labels: []string{"etcdserverpb.KV", method, code}, Value: n}
@@ -235,7 +235,7 @@ func TestUsage(t *testing.T) {
 			{Name: "cpu_seconds_total", Value: float64(second) / 2},
 			count("Put", "Unavailable", broken), count("Range", "NotFound", missing), count("Range", "OK", gets), count("Watch", "Unavailable", watches),
 			{Name: "slow_watchers", Value: 7 - float64(second)/100},
-		}}, ownRequests{"KV/Range": 3 * float64(second)})
+		}}, monitorRequests{"KV/Range": 3 * float64(second)})
 		_, usage := r.since(time.Time{})
 		return usage[1]
 	}

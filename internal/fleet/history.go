@@ -13,23 +13,22 @@ import (
 // MetricsInterval. Points identify members by ID; see Labels for their names. The
 // only error is ErrUnknownCluster.
 func (f *Fleet) History(name string, since time.Time) ([]store.Point, error) {
-	return from(f, name, func(m *monitor) []store.Point { return m.store.Points(since) })
+	return withMonitor(f, name, func(m *monitor) []store.Point { return m.store.Points(since) })
 }
 
-// archiveRetry is the wait before asking an archive again that did not
-// answer.
+// archiveRetry is the delay before retrying a failed archive request.
 const archiveRetry = 2 * time.Second
 
-// refill loads the points of earlier processes into memory, as soon as the
-// archive returns them.
-func (m *monitor) refill(ctx context.Context, interval time.Duration) {
-	if m.opts.Archive == nil || m.refilled {
+// loadHistory loads the history points stored by previous runs into memory. It retries until the
+// archive responds or ctx ends.
+func (m *monitor) loadHistory(ctx context.Context, interval time.Duration) {
+	if m.opts.Archive == nil || m.historyLoaded {
 		return
 	}
 
 	for {
 		select {
-		case m.refills <- struct{}{}:
+		case m.historyLoadSlots <- struct{}{}:
 		case <-ctx.Done():
 			return
 		}
@@ -38,12 +37,14 @@ func (m *monitor) refill(ctx context.Context, interval time.Duration) {
 		past, err := m.opts.Archive.Past(ctx, store.Span{
 			Cluster: m.name, From: now.Add(-time.Duration(m.store.Room()) * interval), To: now, Step: interval, Aggregate: store.Worst,
 		})
-		<-m.refills
+		<-m.historyLoadSlots
 		if err == nil {
-			if !past.Partial { // otherwise the gaps would stay, and requests would not reach the archive
+			// Do not cache a partial result. Queries would be served from memory, so the gaps would never
+			// be filled.
+			if !past.Partial {
 				m.store.Refill(store.PointsOf(past.Rows))
 			}
-			m.refilled = true
+			m.historyLoaded = true
 			return
 		}
 
@@ -57,11 +58,11 @@ func (m *monitor) refill(ctx context.Context, interval time.Duration) {
 // Changes returns the last changes of leader and membership, oldest first. The
 // only error is ErrUnknownCluster.
 func (f *Fleet) Changes(name string) ([]cluster.Change, error) {
-	return from(f, name, func(m *monitor) []cluster.Change { return m.store.Changes() })
+	return withMonitor(f, name, func(m *monitor) []cluster.Change { return m.store.Changes() })
 }
 
 // Labels returns the labels of the current members of a cluster. The map must not
 // be changed. The only error is ErrUnknownCluster.
 func (f *Fleet) Labels(name string) (map[cluster.ID]string, error) {
-	return from(f, name, func(m *monitor) map[cluster.ID]string { return m.labels.all() })
+	return withMonitor(f, name, func(m *monitor) map[cluster.ID]string { return m.labels.all() })
 }

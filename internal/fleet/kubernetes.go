@@ -8,31 +8,31 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// kubernetesRefresh is how often a cluster is asked whether Kubernetes uses it.
+// kubernetesRefresh is the interval between checks of whether Kubernetes uses the cluster.
 const kubernetesRefresh = 5 * time.Minute
 
-// askKubernetes finds out whether Kubernetes uses the cluster. Without an answer, the previous
-// one holds.
-func (m *monitor) askKubernetes(ctx context.Context) {
-	m.askedKubernetes = time.Now()
+// detectKubernetes checks whether Kubernetes uses the cluster. If the check fails, the previous
+// result is kept.
+func (m *monitor) detectKubernetes(ctx context.Context) {
+	m.kubernetesCheckedAt = time.Now()
 	m.kubernetesDue.Store(false)
-	is := m.observer.Kubernetes(ctx)
+	detected := m.observer.Kubernetes(ctx)
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.kubernetes = newer(m.kubernetes, is)
+	m.kubernetes = lastKnown(m.kubernetes, detected)
 }
 
-// compaction returns how Kubernetes compacts the cluster. It is unknown if it is not Kubernetes
-// that uses the cluster, or if nobody writes, so that there is nothing to compact.
+// compaction returns the compaction activity of a cluster that Kubernetes uses. The result is
+// unknown for other clusters, and for clusters without writes, which have nothing to compact.
 func (v *View) compaction() cluster.Opt[cluster.Compaction] {
 	if !cluster.IsTrue(v.Kubernetes) {
 		return cluster.Opt[cluster.Compaction]{}
 	}
-	written := false
+	hasWrites := false
 	for _, u := range v.Usage {
-		written = written || slices.ContainsFunc(u.Methods, func(r Rate) bool { return r.Name == "KV/Txn" || r.Name == "KV/Put" })
+		hasWrites = hasWrites || slices.ContainsFunc(u.Methods, func(r Rate) bool { return r.Name == "KV/Txn" || r.Name == "KV/Put" })
 	}
-	if !written {
+	if !hasWrites {
 		return cluster.Opt[cluster.Compaction]{}
 	}
 	digests := make([]cluster.Digest, len(v.Digests))

@@ -12,21 +12,21 @@ import (
 // member list. A hostile server may return another member ID each time.
 const maxLabels = 256
 
-// labels maps the members of one cluster to their last known labels, for samples
+// memberLabels maps the members of one cluster to their last known labels, for samples
 // that have only a member's ID. The zero value is empty.
-type labels struct {
+type memberLabels struct {
 	mu   sync.Mutex // guards the fields below
 	byID map[cluster.ID]string
 	asOf time.Time // start of the newest round
 }
 
-func (l *labels) of(id cluster.ID) (string, bool) {
+func (l *memberLabels) get(id cluster.ID) (string, bool) {
 	label, ok := l.all()[id]
 	return label, ok
 }
 
 // all returns the current labels. The map is never modified afterwards.
-func (l *labels) all() map[cluster.ID]string {
+func (l *memberLabels) all() map[cluster.ID]string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.byID
@@ -34,7 +34,7 @@ func (l *labels) all() map[cluster.ID]string {
 
 // update takes the members from a round, and returns the labels of members that
 // were removed or renamed.
-func (l *labels) update(v cluster.Verdict) (gone []string) {
+func (l *memberLabels) update(v cluster.Verdict) (gone []string) {
 	present := make(map[cluster.ID]string, len(v.Members))
 	for i := range v.Members {
 		present[v.Members[i].ID] = v.Members[i].Label
@@ -46,28 +46,29 @@ func (l *labels) update(v cluster.Verdict) (gone []string) {
 	}
 	l.asOf = v.Start
 
-	old, now := l.byID, present
+	old, current := l.byID, present
 	if confirmed := cluster.IsFalse(v.MembershipStale); !confirmed && old != nil {
 		// Without a confirmed member list, no member counts as removed.
-		now = maps.Clone(present)
-		maps.Copy(now, old)
-		if len(now) > maxLabels {
-			now = present
+		current = maps.Clone(present)
+		maps.Copy(current, old)
+		if len(current) > maxLabels {
+			current = present
 		}
 	}
-	l.byID = now
+	l.byID = current
 	for id, label := range old {
-		if now[id] != label {
+		if current[id] != label {
 			gone = append(gone, label)
 		}
 	}
 	return gone
 }
 
-// relabel takes the members from a round, and ends the probe series of those that are gone.
+// relabel updates the member labels from a round and deletes the probe series of removed or renamed
+// members.
 func (m *monitor) relabel(v cluster.Verdict) {
-	m.sampling.Lock()
-	defer m.sampling.Unlock()
+	m.sampleMu.Lock()
+	defer m.sampleMu.Unlock()
 	for _, label := range m.labels.update(v) {
 		m.opts.Sink.Forget(m.name, label)
 	}

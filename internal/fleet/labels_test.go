@@ -24,7 +24,7 @@ func labelled(confirmed bool, names map[cluster.ID]string) cluster.Verdict {
 // confirmed member list.
 func TestLabelsOfMembersThatAreGone(t *testing.T) {
 	t.Parallel()
-	var l labels
+	var l memberLabels
 	for _, step := range []struct {
 		confirmed bool
 		members   map[cluster.ID]string
@@ -45,10 +45,10 @@ func TestLabelsOfMembersThatAreGone(t *testing.T) {
 // does not fill the memory, even without a confirmed member list.
 func TestLabelsAreBounded(t *testing.T) {
 	t.Parallel()
-	var l labels
+	var l memberLabels
 	for id := range cluster.ID(3 * maxLabels) {
 		l.update(cluster.Verdict{Members: []cluster.Member{{ID: id, Label: id.String()}}})
-		if _, ok := l.of(id); !ok {
+		if _, ok := l.get(id); !ok {
 			t.Fatalf("member %v has no label", id)
 		}
 	}
@@ -59,13 +59,13 @@ func TestLabelsAreBounded(t *testing.T) {
 
 func TestLateRoundChangesNoLabel(t *testing.T) {
 	t.Parallel()
-	var l labels
+	var l memberLabels
 	late, newer := labelled(true, map[cluster.ID]string{1: "old"}), labelled(true, map[cluster.ID]string{2: "new"})
 	newer.Start = late.Start.Add(time.Second)
 	l.update(newer)
 
 	gone := l.update(late)
-	if _, restored := l.of(1); restored || len(gone) > 0 {
+	if _, restored := l.get(1); restored || len(gone) > 0 {
 		t.Errorf("the labels are %v, and %q are gone", l.all(), gone)
 	}
 }

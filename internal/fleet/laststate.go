@@ -10,9 +10,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 )
 
-// lastState keeps the last known state of things that not every round can determine.
-// If a member goes down, is in an unknown state for a while, and is still down
-// after that, this is one event. It is immutable; its zero value is empty.
+// lastState holds the last known value of each state that a round may leave unknown. This prevents
+// duplicate events: a member that goes from down to unknown and back to down is reported once. A
+// lastState is immutable, and its zero value is empty.
 type lastState struct {
 	split   cluster.SplitBrain
 	alarms  map[cluster.Alarm]string // raised alarms, with the label of the member
@@ -28,42 +28,42 @@ type memberState struct {
 }
 
 // next returns the state after one more round.
-func (k lastState) next(v cluster.Verdict) lastState {
-	k.split.ClusterID = newer(k.split.ClusterID, v.SplitBrain.ClusterID)
-	k.split.Leaders = newer(k.split.Leaders, v.SplitBrain.Leaders)
+func (s lastState) next(v cluster.Verdict) lastState {
+	s.split.ClusterID = lastKnown(s.split.ClusterID, v.SplitBrain.ClusterID)
+	s.split.Leaders = lastKnown(s.split.Leaders, v.SplitBrain.Leaders)
 	if alarms, reported := alarmsOf(v); reported {
-		k.alarms = alarms
+		s.alarms = alarms
 	}
 
 	members := make(map[cluster.ID]memberState, len(v.Members))
 	for i := range v.Members {
 		m := &v.Members[i]
-		before := k.members[m.ID]
-		now := memberState{
+		before := s.members[m.ID]
+		current := memberState{
 			label: m.Label, started: before.started || m.Started, version: before.version,
-			up: newer(before.up, m.Up), partition: newer(before.partition, m.Partition),
+			up: lastKnown(before.up, m.Up), partition: lastKnown(before.partition, m.Partition),
 		}
 		if m.Status != nil {
-			now.version = cmp.Or(m.Status.Version, now.version)
+			current.version = cmp.Or(m.Status.Version, current.version)
 		}
-		members[m.ID] = now
+		members[m.ID] = current
 	}
 
-	if confirmed := cluster.IsFalse(v.MembershipStale); !confirmed && len(members)+len(k.members) <= maxLabels {
+	if confirmed := cluster.IsFalse(v.MembershipStale); !confirmed && len(members)+len(s.members) <= maxLabels {
 		// Without a confirmed member list, no member counts as removed.
-		for id, m := range k.members {
+		for id, m := range s.members {
 			if _, ok := members[id]; !ok {
 				members[id] = m
 			}
 		}
 	}
-	k.members = members
-	return k
+	s.members = members
+	return s
 }
 
-func newer[T any](before, now cluster.Opt[T]) cluster.Opt[T] {
-	if now.OK {
-		return now
+func lastKnown[T any](before, current cluster.Opt[T]) cluster.Opt[T] {
+	if current.OK {
+		return current
 	}
 	return before
 }
@@ -82,16 +82,16 @@ func (t transition) stateEvents() []event {
 }
 
 func (t transition) splitEvents() []event {
-	before, now := t.lastState.split, t.lastState.next(t.after).split
-	was := cluster.IsTrue(before.ClusterID) || cluster.IsTrue(before.Leaders)
-	split := cluster.IsTrue(now.ClusterID) || cluster.IsTrue(now.Leaders)
-	attrs := []slog.Attr{slog.Int("cluster_ids", len(t.after.ClusterIDs)), optAttr("leaders", now.Leaders)}
+	before, current := t.lastState.split, t.lastState.next(t.after).split
+	wasSplit := cluster.IsTrue(before.ClusterID) || cluster.IsTrue(before.Leaders)
+	split := cluster.IsTrue(current.ClusterID) || cluster.IsTrue(current.Leaders)
+	attrs := []slog.Attr{slog.Int("cluster_ids", len(t.after.ClusterIDs)), optAttr("leaders", current.Leaders)}
 	switch {
-	case cluster.IsTrue(now.Leaders) && !cluster.IsTrue(before.Leaders):
+	case cluster.IsTrue(current.Leaders) && !cluster.IsTrue(before.Leaders):
 		return []event{newEvent(store.SplitBrainDetected, "", "Split brain: two leaders are confirmed at the same time", attrs...)}
-	case split && !was:
+	case split && !wasSplit:
 		return []event{newEvent(store.SplitBrainDetected, "", "Split brain: the endpoints belong to different clusters", attrs...)}
-	case was && !split:
+	case wasSplit && !split:
 		return []event{newEvent(store.SplitBrainCleared, "", "The split brain is resolved")}
 	}
 	return nil
@@ -109,18 +109,18 @@ func (t transition) memberEvents() []event {
 		if m.Started && seen && !before.started {
 			add(store.MemberStarted, m.Label+" has started")
 		}
-		switch was := before.up.Or(true); { // A first verdict is an event only if the member is down.
-		case cluster.IsFalse(m.Up) && was && m.Started:
-			why := t.whyDown(m.Label)
+		switch wasUp := before.up.Or(true); { // The first verdict produces an event only if the member is down.
+		case cluster.IsFalse(m.Up) && wasUp && m.Started:
+			why := t.downReason(m.Label)
 			add(store.MemberDown, m.Label+" is down: "+string(why), slog.String("reason", string(why)))
-		case cluster.IsTrue(m.Up) && !was:
+		case cluster.IsTrue(m.Up) && !wasUp:
 			add(store.MemberUp, m.Label+" is up again")
 		}
 
-		switch was := cluster.IsTrue(before.partition); {
-		case cluster.IsTrue(m.Partition) && !was:
+		switch wasPartitioned := cluster.IsTrue(before.partition); {
+		case cluster.IsTrue(m.Partition) && !wasPartitioned:
 			add(store.PartitionDetected, m.Label+" is responding, but appears to be cut off from the other members")
-		case cluster.IsFalse(m.Partition) && was:
+		case cluster.IsFalse(m.Partition) && wasPartitioned:
 			add(store.PartitionHealed, m.Label+" is no longer cut off")
 		}
 
@@ -132,8 +132,8 @@ func (t transition) memberEvents() []event {
 	return events
 }
 
-// whyDown returns why the member's first failed endpoint failed.
-func (t transition) whyDown(label string) cluster.Reason {
+// downReason returns the failure reason of the member's first failed endpoint.
+func (t transition) downReason(label string) cluster.Reason {
 	for _, f := range t.after.Failed {
 		if f.Member == label {
 			return f.Failure.Reason
@@ -143,7 +143,7 @@ func (t transition) whyDown(label string) cluster.Reason {
 }
 
 func (t transition) alarmEvents() []event {
-	now, reported := alarmsOf(t.after)
+	current, reported := alarmsOf(t.after)
 	if !reported {
 		return nil
 	}
@@ -155,18 +155,18 @@ func (t transition) alarmEvents() []event {
 		})
 	}
 
-	for _, a := range sorted(now) {
+	for _, a := range sorted(current) {
 		if _, known := t.lastState.alarms[a]; !known {
-			text := now[a] + " raised the " + a.Type + " alarm"
+			text := current[a] + " raised the " + a.Type + " alarm"
 			if a.Member == cluster.NoMember {
 				text = "The " + a.Type + " alarm was raised without naming a member"
 			}
-			events = append(events, newEvent(store.AlarmRaised, now[a], text, slog.String("alarm", a.Type)))
+			events = append(events, newEvent(store.AlarmRaised, current[a], text, slog.String("alarm", a.Type)))
 		}
 	}
 
 	for _, a := range sorted(t.lastState.alarms) {
-		if _, still := now[a]; !still {
+		if _, active := current[a]; !active {
 			label := t.lastState.alarms[a]
 			text := "The " + a.Type + " alarm on " + label + " was cleared"
 			if a.Member == cluster.NoMember {

@@ -15,37 +15,38 @@ import (
 
 // Probed implements observe.ProbeSink.
 func (m *monitor) Probed(r observe.ProbeResult) {
-	m.sampling.RLock()
-	defer m.sampling.RUnlock()
+	m.sampleMu.RLock()
+	defer m.sampleMu.RUnlock()
 
-	label, known := m.labels.of(r.Member)
+	label, known := m.labels.get(r.Member)
 	if !known {
 		return
 	}
 
-	m.noteRequest(r)
-	m.countProbes(label, r)
+	m.recordRequest(r)
+	m.recordLatencies(label, r)
 }
 
-// noteRequest adds a request to the evidence of stalls and of their causes.
-func (m *monitor) noteRequest(r observe.ProbeResult) {
+// recordRequest passes a request's outcome to the stall and cause trackers.
+func (m *monitor) recordRequest(r observe.ProbeResult) {
 	if r.Failure == "" {
-		m.stalls.waits.answer(r.Member, r.Op, r.Ended.Add(-r.Took), r.Took)
+		m.stalls.waits.recordSuccess(r.Member, r.Op, r.Ended.Add(-r.Took), r.Took)
 	} else {
-		m.stalls.waits.fail(r.Member, r.Op, r.Failure, &m.opts)
+		m.stalls.waits.recordFailure(r.Member, r.Op, r.Failure, &m.opts)
 	}
 
-	took, measured := withoutPauses(m.pauses, r.Took, r.Ended)
+	took, measured := subtractPauses(m.pauses, r.Took, r.Ended)
 	timedOut := r.Failure == cluster.ReasonTimeout
 	if measured && (r.Failure == "" || timedOut) {
-		m.causes.probed(r.Member, r.Op, probeResult{ended: r.Ended, took: took, timedOut: timedOut})
+		m.causes.recordProbe(r.Member, r.Op, probeResult{ended: r.Ended, took: took, timedOut: timedOut})
 	}
 }
 
-// countProbes records each probe that a request stood for. Of all failures, only a timeout is a latency.
-func (m *monitor) countProbes(label string, r observe.ProbeResult) {
+// recordLatencies records a sample for each probe that shared the request. A timeout counts as a
+// latency sample, but other failures do not.
+func (m *monitor) recordLatencies(label string, r observe.ProbeResult) {
 	for _, latency := range r.Latencies {
-		latency, measured := withoutPauses(m.pauses, latency, r.Ended)
+		latency, measured := subtractPauses(m.pauses, latency, r.Ended)
 		if !measured {
 			continue
 		}
@@ -63,9 +64,9 @@ func (m *monitor) countProbes(label string, r observe.ProbeResult) {
 	}
 }
 
-// withoutPauses takes the time in which this process did not run out of a latency. If that is most
-// of it, the rest says nothing about etcd.
-func withoutPauses(pauses *background.Pauses, latency time.Duration, ended time.Time) (rest time.Duration, measured bool) {
+// subtractPauses subtracts the time for which this process was paused from a latency. If the pause
+// accounts for half of the latency or more, the sample is unreliable and measured is false.
+func subtractPauses(pauses *background.Pauses, latency time.Duration, ended time.Time) (rest time.Duration, measured bool) {
 	if latency < background.Beat {
 		return latency, true
 	}
@@ -74,13 +75,13 @@ func withoutPauses(pauses *background.Pauses, latency time.Duration, ended time.
 	return latency - paused, paused < latency/2
 }
 
-// recordReads takes note of the linearizable reads of a round. They are latency samples only of the
-// members that are not probed. Rounds follow the scrapes and wait for each other, so there are many
-// while a member is fast, and few while it hangs.
+// recordReads records a round's linearizable reads. They are used as latency samples only for
+// members that are not probed, because they are biased: rounds wait for each other, so a fast
+// member produces many samples and a hanging member only a few.
 func (m *monitor) recordReads(v *cluster.Verdict) {
 	for i := range v.Members {
 		member := &v.Members[i]
-		label, known := m.labels.of(member.ID)
+		label, known := m.labels.get(member.ID)
 		if !known {
 			continue
 		}
@@ -93,7 +94,7 @@ func (m *monitor) recordReads(v *cluster.Verdict) {
 		unanswered := read.Failure.Reason == cluster.ReasonTimeout && read.Failure.After >= cluster.MinReadWait
 		switch {
 		case read.Confirmed():
-			m.noteRequest(r)
+			m.recordRequest(r)
 		case unanswered && !member.Unreached:
 			r.Failure = cluster.ReasonTimeout
 		default:
@@ -101,16 +102,17 @@ func (m *monitor) recordReads(v *cluster.Verdict) {
 		}
 
 		if !m.observer.IsProbed(member.ID) {
-			m.countProbes(label, r)
+			m.recordLatencies(label, r)
 		}
 	}
 }
 
-// addLatencies adds the windows of the current members to a view that has its verdict, thresholds and
-// blind spots.
+// addLatencies adds the current members' latency summaries to the view. The view's verdict,
+// thresholds and blind spots must already be set.
 //
-// While a kind of request is failing, a good percentile dates from before the fault, and is left out.
-// A bad one stays, or the cluster would look best while its slowest member hangs.
+// While a request type is failing, quantiles within the threshold are omitted, because they predate
+// the failure. Quantiles above the threshold are kept. Otherwise the cluster's latency would appear
+// to improve when its slowest member hangs.
 func (v *View) addLatencies(windows []store.Latency, labels map[cluster.ID]string) {
 	limit := check.Limit(v.Thresholds, config.ThresholdMaxLatency)
 	for _, w := range windows {
@@ -119,7 +121,7 @@ func (v *View) addLatencies(windows []store.Latency, labels map[cluster.ID]strin
 			continue
 		}
 
-		if v.failsNow(w.Member, w.Op) {
+		if v.isFailing(w.Member, w.Op) {
 			w.Quantiles = maps.Clone(w.Quantiles)
 			maps.DeleteFunc(w.Quantiles, func(_, seconds float64) bool { return seconds <= limit })
 			if len(w.Quantiles) == 0 {
@@ -130,8 +132,8 @@ func (v *View) addLatencies(windows []store.Latency, labels map[cluster.ID]strin
 	}
 }
 
-// failsNow reports whether that kind of request does not work through a member.
-func (v *View) failsNow(id cluster.ID, op string) bool {
+// isFailing reports whether requests of type op are currently failing on the member.
+func (v *View) isFailing(id cluster.ID, op string) bool {
 	m := v.Verdict.Member(id)
 	switch {
 	case m == nil:

@@ -1,9 +1,10 @@
 package fleet
 
-// Hundreds of clusters must not be asked in the same instant. Their rounds would wait for our own
-// CPU, and that wait would pass for the latency of their members, or for members that are down.
-// paced spreads the rounds of a scrape, and admit the first rounds after a start or a reload. Neither
-// merges or drops a round. collector/batch.go explains the whole way of a scrape.
+// This file staggers the rounds of large fleets. If hundreds of clusters were queried at once,
+// their rounds would compete for our CPU, and the delay would be mistaken for slow or failed
+// members. runPaced staggers the rounds of a scrape, and runWhenIdle staggers the first rounds
+// after a start or reload. Neither merges or drops rounds. See collector/batch.go for an overview
+// of the scrape path.
 
 import (
 	"context"
@@ -19,15 +20,17 @@ import (
 const (
 	// unpacedRounds is how many rounds of a scrape begin without waiting.
 	unpacedRounds = 40
-	// roundPace is a little more than the CPU time of a round.
+	// roundPace is the maximum delay between starting two rounds. It is slightly more than the CPU
+	// time of one round.
 	roundPace = 2 * time.Millisecond
-	// paceDivisor divides the caller's time. The last cluster is asked within the first of these parts.
+	// paceDivisor limits pacing to the first 1/paceDivisor of the time until the caller's deadline.
 	paceDivisor = 16
 )
 
-// paced calls ask for 0 to n-1 concurrently, and waits for all. After the first few, a call begins
-// when another one ends, or after roundPace, so that clusters that hang do not hold up the others.
-func paced(ctx context.Context, n int, ask func(i int)) {
+// runPaced calls fn(0) to fn(n-1) concurrently and waits for all calls to return. After the first
+// unpacedRounds, each call starts when an earlier one returns or after roundPace, so hanging
+// clusters do not block the others.
+func runPaced(ctx context.Context, n int, fn func(i int)) {
 	ctx, cancel := withTimeFraction(ctx, paceDivisor)
 	defer cancel()
 
@@ -42,14 +45,14 @@ func paced(ctx context.Context, n int, ask func(i int)) {
 			}
 		}
 		wg.Go(func() {
-			ask(i)
+			fn(i)
 			ended <- struct{}{}
 		})
 	}
 	wg.Wait()
 }
 
-// withTimeFraction returns a context that ends after the nth part of the time that ctx has left.
+// withTimeFraction returns a context that expires after 1/n of the time remaining in ctx.
 func withTimeFraction(ctx context.Context, n time.Duration) (context.Context, context.CancelFunc) {
 	if deadline, ok := ctx.Deadline(); ok {
 		return context.WithTimeout(ctx, time.Until(deadline)/n)
@@ -57,92 +60,96 @@ func withTimeFraction(ctx context.Context, n time.Duration) (context.Context, co
 	return context.WithCancel(ctx)
 }
 
-// The first round of a cluster takes twenty times the CPU of a later one, for its TLS handshakes. If
-// hundreds began at once, or at a pace that suits another machine, they would time out while
-// they wait for each other, and healthy members would be reported as down.
+// A cluster's first round uses twenty times as much CPU as later rounds because of the TLS
+// handshakes. If hundreds started at once, they would time out and healthy members would be
+// reported as down. No fixed rate suits every machine, so new clusters are admitted when a CPU is
+// idle.
 const (
-	// admitAtOnce is how many new clusters do not wait.
-	admitAtOnce = 8
-	// admitPace is the least time between two further ones, and admitLimit the most.
-	admitPace, admitLimit = 10 * time.Millisecond, 250 * time.Millisecond
+	// admissionBurst is the number of new clusters that are admitted without delay.
+	admissionBurst = 8
+	// Each further cluster waits between minAdmissionDelay and maxAdmissionDelay.
+	minAdmissionDelay, maxAdmissionDelay = 10 * time.Millisecond, 250 * time.Millisecond
 )
 
-// admit calls ask for 0 to n-1 concurrently, and waits for all. After the first few, a call
-// begins when busy returns false. Clusters that hang take no CPU, so they hold up no others.
-func admit(ctx context.Context, n int, busy func() bool, ask func(i int)) {
+// runWhenIdle calls fn(0) to fn(n-1) concurrently and waits for all calls to return. After the
+// first admissionBurst, each call waits for an idle CPU. Hanging clusters use no CPU, so they do
+// not block the others.
+func runWhenIdle(ctx context.Context, n int, busy func() bool, fn func(i int)) {
 	var wg sync.WaitGroup
 	for i := range n {
-		if i >= admitAtOnce {
+		if i >= admissionBurst {
 			awaitIdleCPU(ctx, busy)
 		}
-		wg.Go(func() { ask(i) })
+		wg.Go(func() { fn(i) })
 	}
 	wg.Wait()
 }
 
-// awaitIdleCPU waits until busy returns false: at least for admitPace, and at most for admitLimit.
+// awaitIdleCPU waits until busy returns false: at least for minAdmissionDelay, and at most for maxAdmissionDelay.
 func awaitIdleCPU(ctx context.Context, busy func() bool) {
-	for waited := admitPace; ; waited += admitPace {
-		slept := background.Sleep(ctx, admitPace)
-		if !slept || waited >= admitLimit || !busy() {
+	for waited := minAdmissionDelay; ; waited += minAdmissionDelay {
+		slept := background.Sleep(ctx, minAdmissionDelay)
+		if !slept || waited >= maxAdmissionDelay || !busy() {
 			return
 		}
 	}
 }
 
-// cpuBusy reports whether goroutines wait for a CPU.
+// cpuBusy reports whether any goroutines are waiting for a CPU.
 func cpuBusy() bool {
 	s := []metrics.Sample{{Name: "/sched/goroutines/runnable:goroutines"}, {Name: "/sched/goroutines/running:goroutines"}}
 	metrics.Read(s)
 	return int(s[0].Value.Uint64()+s[1].Value.Uint64()) > runtime.GOMAXPROCS(0)
 }
 
-// startFirstRounds makes the first rounds of new monitors in the background, and then calls done.
-// Until its turn has come, nobody else asks a cluster either. The caller holds f.mu.
+// startFirstRounds runs the first round of each new monitor in the background and then calls done.
+// Other callers cannot query a cluster until it has been admitted here. The caller must hold f.mu.
 func (f *Fleet) startFirstRounds(monitors []*monitor, done func()) {
-	turns := make([]chan struct{}, len(monitors))
+	admitted := make([]chan struct{}, len(monitors))
 	for i, m := range monitors {
-		m.users.Add(1)
-		turns[i] = make(chan struct{})
-		m.queued.Store(&turns[i])
+		m.refs.Add(1)
+		admitted[i] = make(chan struct{})
+		m.admitted.Store(&admitted[i])
 	}
 
 	f.work.Go(func() {
 		defer done()
-		admit(f.base, len(monitors), cpuBusy, func(i int) {
+		runWhenIdle(f.baseCtx, len(monitors), cpuBusy, func(i int) {
 			m := monitors[i]
-			defer m.users.Done()
-			m.queued.Store(nil)
-			close(turns[i])
-			if m.retired.Load() { // its events would pass for those of its successor
+			defer m.refs.Done()
+			m.admitted.Store(nil)
+			close(admitted[i])
+			if m.retired.Load() { // Its events would be attributed to the monitor that replaced it.
 				return
 			}
 
-			ctx, cancel := context.WithTimeout(f.base, observeLimit)
+			ctx, cancel := context.WithTimeout(f.baseCtx, roundTimeout)
 			defer cancel()
 			m.view(m.observe(ctx))
 		})
 	})
 }
 
-// awaitAdmission waits until the cluster may be asked. It returns false after half of the caller's time.
+// awaitAdmission waits until the cluster is admitted for its first round. It gives up and returns
+// false after half of the time remaining in ctx.
 func (m *monitor) awaitAdmission(ctx context.Context) bool {
-	turn := m.queued.Load()
-	if turn == nil {
+	admitted := m.admitted.Load()
+	if admitted == nil {
 		return true
 	}
 	ctx, cancel := withTimeFraction(ctx, 2)
 	defer cancel()
 	select {
-	case <-*turn:
+	case <-*admitted:
 		return true
 	case <-ctx.Done():
 		return false
 	}
 }
 
-// AwaitTurns returns when the first round of every cluster has begun, or when ctx is cancelled;
-// it must have no deadline. That takes seconds for hundreds of clusters, whose Views are empty until then.
+// AwaitTurns blocks until every cluster's first round has started or ctx is cancelled. The context
+// must not have a deadline. With hundreds of clusters this takes seconds, during which their Views
+// are empty.
 func (f *Fleet) AwaitTurns(ctx context.Context) {
 	monitors, release := f.acquire()
 	defer release()
@@ -151,17 +158,19 @@ func (f *Fleet) AwaitTurns(ctx context.Context) {
 	}
 }
 
-// turnLimit bounds the wait for a cluster that a reload has replaced together with hundreds of others.
-const turnLimit = 5 * time.Minute
+// admissionTimeout limits the wait for a cluster's first round, which can be long if a reload
+// replaced hundreds of clusters.
+const admissionTimeout = 5 * time.Minute
 
-// AwaitView returns a new View of a cluster from view, which is like Fleet.View. One whose turn has
-// not come says nothing about the cluster, so it is asked again.
+// AwaitView calls view, which must behave like Fleet.View, until it returns an error or the result
+// of a round. It retries while the View is empty, as it is while the cluster is queued for its
+// first round.
 func AwaitView(ctx context.Context, view func(context.Context, string) (View, error), name string) (View, error) {
-	ctx, cancel := context.WithTimeout(ctx, turnLimit)
+	ctx, cancel := context.WithTimeout(ctx, admissionTimeout)
 	defer cancel()
 	for {
-		once, cancel := context.WithTimeout(ctx, observeLimit)
-		v, err := view(once, name)
+		attemptCtx, cancel := context.WithTimeout(ctx, roundTimeout)
+		v, err := view(attemptCtx, name)
 		cancel()
 		if err != nil || !v.Verdict.Start.IsZero() {
 			return v, err

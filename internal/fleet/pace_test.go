@@ -24,7 +24,7 @@ func TestPaced(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), c.timeout)
 			defer cancel()
 			began, asked := time.Now(), slices.Repeat([]time.Duration{time.Hour}, c.clusters)
-			paced(ctx, c.clusters, func(i int) {
+			runPaced(ctx, c.clusters, func(i int) {
 				asked[i] = time.Since(began)
 				<-time.After(c.round)
 			})

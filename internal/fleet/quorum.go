@@ -9,30 +9,28 @@ import (
 )
 
 const (
-	// substituteAge is the maximum age of an earlier answer about the quorum that
-	// may stand in for that of a round which was too short to find out.
-	substituteAge = 5 * time.Second
-	// overdueFor is how long after such a round the fleet makes its own rounds
-	// instead. Scrapes come at shorter intervals.
-	overdueFor = 2 * time.Minute
+	// maxQuorumAge is the maximum age of a cached quorum result that may be used when a round's
+	// deadline was too short to determine the quorum.
+	maxQuorumAge = 5 * time.Second
+	// quorumPollDuration is how long the fleet keeps polling the quorum in the background after a
+	// round whose deadline was too short. It is longer than a typical scrape interval.
+	quorumPollDuration = 2 * time.Minute
 )
 
-// lastQuorum keeps the last round that determined whether there is a quorum. A
-// read that succeeds is quick, but it takes seconds to find out that none
-// succeeds, and short scrapes do not have that time. The fleet then makes longer
-// rounds of its own.
-type lastQuorum struct {
-	wake chan struct{} // receives a value when a round was too short to find out
+// quorumCache holds the last round that determined whether there is a quorum. Confirming a quorum
+// is fast, but proving its loss takes seconds, which a scrape with a short timeout does not have.
+// The fleet then runs longer rounds in the background, and scrapes use the cached result.
+type quorumCache struct {
+	wake chan struct{} // signalled when a round was too short to determine the quorum
 
-	mu       sync.Mutex      // guards the fields below
-	finished cluster.Verdict // the last round that determined the quorum
-	shown    cluster.Verdict // the same, but it may still be running
-	tooShort time.Time       // start of the last round that was too short
+	mu             sync.Mutex      // guards the fields below
+	finished       cluster.Verdict // the last finished round that determined the quorum
+	latest         cluster.Verdict // like finished, but includes rounds that are still running
+	lastShortRound time.Time       // start of the last round that was too short
 }
 
-// record stores a round, and returns the last one before it that determined the
-// quorum.
-func (q *lastQuorum) record(v cluster.Verdict) (before cluster.Verdict) {
+// record stores a finished round and returns the previous round that determined the quorum.
+func (q *quorumCache) record(v cluster.Verdict) (before cluster.Verdict) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	before = q.finished
@@ -40,32 +38,33 @@ func (q *lastQuorum) record(v cluster.Verdict) (before cluster.Verdict) {
 	if v.HasQuorum.OK && v.Start.After(q.finished.Start) {
 		q.finished = v
 	}
-	if v.QuorumUnknown == cluster.UnknownDeadlineTooShort && v.Start.After(q.tooShort) {
-		q.tooShort = v.Start
+	if v.QuorumUnknown == cluster.UnknownDeadlineTooShort && v.Start.After(q.lastShortRound) {
+		q.lastShortRound = v.Start
 		background.Wake(q.wake)
 	}
 	return before
 }
 
-// update remembers the newest answer about the quorum. The caller holds mu.
-func (q *lastQuorum) update(v cluster.Verdict) {
-	if v.HasQuorum.OK && !v.Start.Before(q.shown.Start) {
-		q.shown = v
+// update caches v if it is the newest verdict with a known quorum state. The caller must hold mu.
+func (q *quorumCache) update(v cluster.Verdict) {
+	if v.HasQuorum.OK && !v.Start.Before(q.latest.Start) {
+		q.latest = v
 	}
 }
 
-// complete fills in the quorum of a verdict whose round was too short to find out, from the
-// last round that did, if that is recent enough and the answers do not contradict it.
-func (q *lastQuorum) complete(v cluster.Verdict) cluster.Verdict {
+// fillIn copies the cached quorum state into a verdict whose round was too short to determine it.
+// It does so only if the cached state is recent and the round's responses do not contradict it.
+func (q *quorumCache) fillIn(v cluster.Verdict) cluster.Verdict {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	q.update(v) // a lost quorum shows seconds before its round ends
-	last := &q.shown
-	answered := last.Start.Add(min(last.Took, longestRound)) // A round that hung had its answers long before it ended.
-	if v.QuorumUnknown != cluster.UnknownDeadlineTooShort || last.Start.IsZero() || v.Start.Sub(answered) > substituteAge {
+	q.update(v) // A lost quorum is known seconds before its round finishes.
+	last := &q.latest
+	// Cap the duration, because a stuck round received its responses long before it finished.
+	answered := last.Start.Add(min(last.Took, maxRoundDuration))
+	if v.QuorumUnknown != cluster.UnknownDeadlineTooShort || last.Start.IsZero() || v.Start.Sub(answered) > maxQuorumAge {
 		return v
 	}
-	v.Up = v.Up || last.Up      // without any answer, nobody had the time
+	v.Up = v.Up || last.Up      // The members may not have had time to respond.
 	voters := last.Voters.Or(1) // Without a member list, the loss of any voter may have cost the quorum.
 	if cluster.IsFalse(last.HasQuorum) || lostVoters(v) <= voters-cluster.QuorumSize(voters) {
 		v.HasQuorum, v.HasLeader, v.QuorumUnknown = last.HasQuorum, last.HasLeader, ""
@@ -84,12 +83,13 @@ func lostVoters(v cluster.Verdict) (n int) {
 	return n
 }
 
-// overdue reports whether scrapes are too short to determine the quorum.
-func (q *lastQuorum) overdue() bool {
+// needsPolling reports whether background rounds are needed because recent scrapes were too short
+// to determine the quorum.
+func (q *quorumCache) needsPolling() bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if q.tooShort.IsZero() || time.Since(q.tooShort) > overdueFor {
+	if q.lastShortRound.IsZero() || time.Since(q.lastShortRound) > quorumPollDuration {
 		return false
 	}
-	return !cluster.IsTrue(q.finished.HasQuorum) || q.finished.Start.Before(q.tooShort)
+	return !cluster.IsTrue(q.finished.HasQuorum) || q.finished.Start.Before(q.lastShortRound)
 }

@@ -31,11 +31,11 @@ func TestEarlierQuorumStandsIn(t *testing.T) {
 		"a running round found it lost":  {[]cluster.Verdict{round(1, no), round(4, unknown)}, no},
 		"and a later one found it again": {[]cluster.Verdict{round(3, yes), round(1, no), round(4, unknown)}, yes},
 	} {
-		var q lastQuorum
+		var q quorumCache
 		var got cluster.Verdict
 		q.record(round(0, yes))
 		for _, v := range c.unfinished {
-			got = q.complete(v)
+			got = q.fillIn(v)
 		}
 		if got.HasQuorum != c.want || got.HasQuorum.OK != (got.QuorumUnknown == "") {
 			t.Errorf("%s: quorum %v (%q), want %v", name, got.HasQuorum, got.QuorumUnknown, c.want)

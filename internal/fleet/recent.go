@@ -1,7 +1,7 @@
 package fleet
 
-// This file serves the API and the status page, which accept a slightly older View in exchange for
-// a quick answer. A scrape never does, and does not come through here.
+// This file serves the API and the status page, which accept a slightly stale View in exchange for
+// a fast response. Scrapes always need a new round and do not use this code.
 
 import (
 	"context"
@@ -14,132 +14,132 @@ import (
 )
 
 const (
-	// pollInterval is how long a caller of Recent waits for a new round if there is
-	// an older one that is acceptable. After that it checks the answers so far at
-	// this interval.
+	// pollInterval is how often a caller of Recent that is waiting for a new round checks whether an
+	// older round or the partial results are good enough.
 	pollInterval = 50 * time.Millisecond
-	// maxUnhealthyAge is the maximum age of such an older round, counted from its start.
-	// Without a quorum a round takes five seconds or more, so the newest finished
-	// one may have started twice that long ago.
+	// maxUnhealthyAge is the maximum age of a reused round that did not find a quorum, measured from
+	// its start. Such a round takes five seconds or more, so the latest finished one may have started
+	// ten seconds ago.
 	maxUnhealthyAge = 12 * time.Second
-	// maxHealthyAge is the same if the round found a quorum, and how long a caller waits
-	// for a newer one. With the time that responses are cached, it is below 2 s.
+	// maxHealthyAge is the maximum age of a reused round that found a quorum. It is also the longest
+	// that a caller waits for a new round. Even with response caching added, the total stays below 2
+	// s.
 	maxHealthyAge = 1500 * time.Millisecond
-	// Silence is how long a member may leave a request unanswered before that is
-	// shown, although the round still waits. A healthy member takes milliseconds.
+	// Silence is how long a request may be pending before the View of an unfinished round shows the
+	// member as not responding. A healthy member responds in milliseconds.
 	Silence = time.Second
 )
 
-// recent shares Views among callers that accept a slightly older one.
-type recent struct {
+// viewCache shares Views among callers that accept a slightly older one.
+type viewCache struct {
 	mu        sync.Mutex    // guards the fields below
-	view      *View         // the last View made for them; nil if it is outdated
-	round     chan struct{} // closed when the round that is running for them ends; nil if there is none
-	partial   *View         // of the answers so far; nil if there was no running round
+	view      *View         // the cached View; nil if it was invalidated
+	round     chan struct{} // closed when the shared round finishes; nil if none is running
+	partial   *View         // built from an unfinished round; nil if none was running
 	partialAt time.Time     // when partial was made
 }
 
-// Recent returns all clusters from rounds that started at most maxAge ago. If
-// there is no such round, all callers share a new one. If that takes long, they get
-// an older View that cannot mislead: one without a quorum whose round started at
-// most 12 s ago, or one whose quorum the answers so far confirm. Otherwise, and
-// when ctx ends, they get the answers so far, after at most 1.5 s. Verdict.Start
-// has the time of the round.
+// Recent returns a View of each cluster from a round that started at most maxAge ago. If there is
+// no such round, all callers share a new one.
+//
+// If the new round is slow, Recent may return a View up to 12 s old, provided that the View shows
+// no quorum or the new round's partial results confirm it. Otherwise it returns the partial
+// results, after at most 1.5 s or when ctx ends. Verdict.Start shows when the returned round began.
 func (f *Fleet) Recent(ctx context.Context, maxAge time.Duration) []View {
 	monitors, release := f.acquire()
 	defer release()
 	views := make([]View, len(monitors))
-	var late sync.WaitGroup
+	var wg sync.WaitGroup
 	for i, m := range monitors {
-		if v, ok := m.fresh(maxAge); ok {
+		if v, ok := m.freshView(maxAge); ok {
 			views[i] = v
 			continue
 		}
-		late.Go(func() { views[i] = m.recentView(ctx, maxAge) })
+		wg.Go(func() { views[i] = m.recentView(ctx, maxAge) })
 	}
-	late.Wait()
+	wg.Wait()
 	return views
 }
 
 // RecentView is like Recent, for one cluster. Its only error is
 // ErrUnknownCluster.
 func (f *Fleet) RecentView(ctx context.Context, name string, maxAge time.Duration) (View, error) {
-	return from(f, name, func(m *monitor) View { return m.recentView(ctx, maxAge) })
+	return withMonitor(f, name, func(m *monitor) View { return m.recentView(ctx, maxAge) })
 }
 
 func (m *monitor) recentView(ctx context.Context, maxAge time.Duration) View {
-	if v, ok := m.fresh(maxAge); ok {
+	if v, ok := m.freshView(maxAge); ok {
 		return v
 	}
 
 	ctx, cancel := context.WithTimeout(ctx, maxHealthyAge)
 	defer cancel()
-	asked := time.Now()
+	requestedAt := time.Now()
 	polls := time.NewTicker(pollInterval)
 	defer polls.Stop()
 
 	for shared := true; ; {
 		select {
-		case <-m.newRound():
-			if v := m.newest(); v.recentEnough(asked) {
+		case <-m.sharedRound():
+			if v := m.latestView(); v.recentEnough(requestedAt) {
 				return v
 			}
 			if !shared {
-				return m.lastResort(asked)
+				return m.fallbackView(requestedAt)
 			}
-			shared = false // that round was running already; the next one is new
+			shared = false // We may have joined an old round, so try once more with a new one.
 		case <-polls.C:
-			old := m.newest()
-			if old.recentEnough(asked) {
+			old := m.latestView()
+			if old.recentEnough(requestedAt) {
 				return old
 			}
 
-			now, ok := m.soFar()
-			if ok && asked.Sub(old.Verdict.Start) < maxUnhealthyAge && now.confirms(&old) {
+			partial, ok := m.partialView()
+			if ok && requestedAt.Sub(old.Verdict.Start) < maxUnhealthyAge && partial.confirms(&old) {
 				return old
 			}
-			if ok && now.Conclusive() {
-				return now
+			if ok && partial.Conclusive() {
+				return partial
 			}
 		case <-ctx.Done():
-			if now, ok := m.soFar(); ok {
-				return now
+			if partial, ok := m.partialView(); ok {
+				return partial
 			}
-			return m.lastResort(asked)
+			return m.fallbackView(requestedAt)
 		}
 	}
 }
 
-// soFar returns a View of the answers so far of a running round, or false if there
-// is none. Callers share it for a moment.
-func (m *monitor) soFar() (View, bool) {
-	m.recent.mu.Lock()
-	defer m.recent.mu.Unlock()
-	if time.Since(m.recent.partialAt) >= pollInterval/2 {
-		m.recent.partialAt, m.recent.partial = time.Now(), nil
+// partialView returns a View of the running round's responses so far, or false if no round is
+// running. The result is cached briefly.
+func (m *monitor) partialView() (View, bool) {
+	m.cache.mu.Lock()
+	defer m.cache.mu.Unlock()
+	if time.Since(m.cache.partialAt) >= pollInterval/2 {
+		m.cache.partialAt, m.cache.partial = time.Now(), nil
 		if r, ok := m.observer.SoFar(); ok {
-			m.recent.partial = new(m.view(r.Verdict))
+			m.cache.partial = new(m.view(r.Verdict))
 		}
 	}
-	if m.recent.partial == nil {
+	if m.cache.partial == nil {
 		return View{}, false
 	}
-	return *m.recent.partial, true
+	return *m.cache.partial, true
 }
 
-// recentEnough reports whether the View, though not the newest possible, cannot mislead
-// a caller that asked at that time. That a cluster works must be recent; that it
-// does not is repeated for longer, because finding out again takes seconds.
-func (v *View) recentEnough(asked time.Time) bool {
+// recentEnough reports whether the View is fresh enough for a request made at the given time. A
+// View that shows a working cluster expires quickly. A View that shows an outage is reused for
+// longer, because confirming the outage again takes seconds.
+func (v *View) recentEnough(requestedAt time.Time) bool {
 	limit := maxUnhealthyAge
 	if cluster.IsTrue(v.Verdict.HasQuorum) || v.Health.State == cluster.Healthy {
 		limit = maxHealthyAge
 	}
-	return asked.Sub(v.Verdict.Start) <= limit
+	return requestedAt.Sub(v.Verdict.Start) <= limit
 }
 
-// confirms reports whether v, the answers so far of a round, has a quorum and every
-// member that was up in an older View.
+// confirms reports whether the partial View v agrees with an older View: v has a quorum, and every
+// member that was up is still up.
 func (v *View) confirms(old *View) bool {
 	up := map[cluster.ID]bool{}
 	for i := range v.Verdict.Members {
@@ -150,70 +150,70 @@ func (v *View) confirms(old *View) bool {
 	})
 }
 
-// Conclusive reports whether the View of a round in progress has something to show: every
-// member has answered, or has been silent for a second, and either nothing is unknown or a
-// member is gone. What a lost member means for the quorum may be known only after an election.
+// Conclusive reports whether the View of an unfinished round is complete enough to display. Every
+// member must have responded or had a second to do so. In addition, no finding may have unknown
+// severity, unless a member refuses connections. A refusal is shown at once, because its effect on
+// the quorum may not be known until after an election.
 func (v *View) Conclusive() bool {
-	gone := false
+	refused := false
 	for _, f := range v.Verdict.Failed {
 		if f.Failure.Reason == cluster.ReasonTimeout && f.Failure.After < Silence {
-			return false // distant members take their time
+			return false // The member may just be far away.
 		}
-		gone = gone || f.Failure.Reason == cluster.ReasonRefused
+		refused = refused || f.Failure.Reason == cluster.ReasonRefused
 	}
-	return gone || !slices.ContainsFunc(v.Health.Findings, func(r check.Finding) bool { return r.Severity == cluster.SeverityUnknown })
+	return refused || !slices.ContainsFunc(v.Health.Findings, func(f check.Finding) bool { return f.Severity == cluster.SeverityUnknown })
 }
 
-// fresh returns the newest View, if its round started at most maxAge ago.
-func (m *monitor) fresh(maxAge time.Duration) (View, bool) {
+// freshView returns the newest View, if its round started at most maxAge ago.
+func (m *monitor) freshView(maxAge time.Duration) (View, bool) {
 	if v, ok := m.store.Latest(); !ok || time.Since(v.Start) > maxAge {
 		return View{}, false
 	}
-	return m.newest(), true
+	return m.latestView(), true
 }
 
-// newest returns a View of the latest round. It is built once and shared.
-func (m *monitor) newest() View {
-	m.recent.mu.Lock()
-	defer m.recent.mu.Unlock()
+// latestView returns a View of the latest round. It is built once and shared.
+func (m *monitor) latestView() View {
+	m.cache.mu.Lock()
+	defer m.cache.mu.Unlock()
 	latest, ok := m.store.Latest()
-	if v := m.recent.view; v == nil || !v.Verdict.Start.Equal(latest.Start) {
-		m.recent.view = new(m.view(latest))
+	if v := m.cache.view; v == nil || !v.Verdict.Start.Equal(latest.Start) {
+		m.cache.view = new(m.view(latest))
 	}
-	v := *m.recent.view
+	v := *m.cache.view
 	if ok {
 		v.SnapshotAge = time.Since(latest.Start)
 	}
 	return v
 }
 
-// newRound starts a round for all callers that want a recent View, unless one is
-// running. The caller must be a registered user of the monitor. The round
-// registers itself too, until it ends.
-func (m *monitor) newRound() <-chan struct{} {
-	m.recent.mu.Lock()
-	defer m.recent.mu.Unlock()
-	if m.recent.round != nil {
-		return m.recent.round
+// sharedRound starts a round for the callers of Recent, unless one is already running. It returns a
+// channel that is closed when the round finishes. The caller must hold a reference to the monitor
+// (see refs).
+func (m *monitor) sharedRound() <-chan struct{} {
+	m.cache.mu.Lock()
+	defer m.cache.mu.Unlock()
+	if m.cache.round != nil {
+		return m.cache.round
 	}
 	done := make(chan struct{})
-	m.recent.round = done
-	m.users.Go(func() {
-		ctx, cancel := context.WithTimeout(m.base, observeLimit)
+	m.cache.round = done
+	m.refs.Go(func() {
+		ctx, cancel := context.WithTimeout(m.baseCtx, roundTimeout)
 		defer cancel()
 		m.observe(ctx)
-		m.recent.mu.Lock()
-		defer m.recent.mu.Unlock()
-		m.recent.round = nil
+		m.cache.mu.Lock()
+		defer m.cache.mu.Unlock()
+		m.cache.round = nil
 		close(done)
 	})
 	return done
 }
 
-// forgetView makes the next caller build a new View, because settings have
-// changed.
-func (m *monitor) forgetView() {
-	m.recent.mu.Lock()
-	defer m.recent.mu.Unlock()
-	m.recent.view = nil
+// invalidateView discards the cached View, so that the next caller builds a new one.
+func (m *monitor) invalidateView() {
+	m.cache.mu.Lock()
+	defer m.cache.mu.Unlock()
+	m.cache.view = nil
 }

@@ -10,23 +10,25 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
 
-// recheck starts the checks that are rarely repeated, if they are due or the cluster has changed.
+// recheck starts the infrequent checks (quotas, certificates, advertised URLs and login) if they
+// are due or the cluster has changed.
 func (m *monitor) recheck(ctx context.Context, v *View) {
-	reconfigured := m.observer.Recheck(&v.Verdict, certificateAge(v.Health.Findings))
+	reconfigured := m.observer.Recheck(&v.Verdict, certificateRefreshInterval(v.Health.Findings))
 	if reconfigured {
 		m.metrics.Expire()
 		m.kubernetesDue.Store(true)
 	}
 
-	m.follow().RefreshQuotas(ctx, membermetrics.QuotaMissing(m.observer.Members()))
+	m.metricsReader().RefreshQuotas(ctx, membermetrics.QuotaMissing(m.observer.Members()))
 	m.observer.RefreshCertificates()
 	m.observer.RefreshAdvertised()
 	m.observer.RecheckLogin()
 }
 
-// certificateAge returns after how long all certificates must be read again. etcd loads a new one
-// without a restart, so nothing else shows that a fault was repaired.
-func certificateAge(findings []check.Finding) time.Duration {
+// certificateRefreshInterval returns how often to read the certificates again. The interval is
+// shorter while there is a certificate problem. etcd reloads certificates without a restart, so
+// polling is the only way to notice a fix.
+func certificateRefreshInterval(findings []check.Finding) time.Duration {
 	age := time.Hour
 	for _, f := range findings {
 		switch {
@@ -39,8 +41,9 @@ func certificateAge(findings []check.Finding) time.Duration {
 	return age
 }
 
-// among returns the comparison without the members that were removed since. r may be nil.
-func (r *HashReport) among(members map[cluster.ID]string) *HashReport {
+// restrictedTo returns the report without the hashes of members that have since been removed. The
+// receiver may be nil.
+func (r *HashReport) restrictedTo(members map[cluster.ID]string) *HashReport {
 	removed := func(h cluster.Hash) bool { return members[h.Member] == "" }
 	if r == nil || !slices.ContainsFunc(r.Hashes, removed) {
 		return r

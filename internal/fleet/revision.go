@@ -14,34 +14,37 @@ import (
 )
 
 const (
-	// markWait is how long the first round of a cluster waits for the stored mark.
-	markWait = 500 * time.Millisecond
-	// markRetry is the first wait before asking for the mark again. It is short, because the
-	// database is usually just connecting, and a restored cluster may soon pass the mark.
+	// markLoadTimeout is how long a cluster's first round waits for the stored revision high-water
+	// mark.
+	markLoadTimeout = 500 * time.Millisecond
+	// markRetry is the initial backoff for loading the mark. It is short because the database is
+	// usually still connecting, and a restored cluster may soon exceed the mark again.
 	markRetry = 100 * time.Millisecond
-	// markRefresh is how often a mark is stored that does not change, so that it does not expire.
+	// markRefresh is how often an unchanged mark is saved again to keep it from expiring.
 	markRefresh = 24 * time.Hour
 )
 
-// storedMark is what the stored history has of the cluster's revision mark. The exporter often
-// restarts together with etcd, and would otherwise take a restored cluster as it finds it.
+// storedMark tracks the persisted copy of the cluster's revision high-water mark. The exporter
+// often restarts together with etcd, and without this copy it could not detect that the cluster was
+// restored in the meantime.
 type storedMark struct {
-	first  sync.Once
-	tried  <-chan struct{} // closed when the first attempt to load it has ended, or is out of time
-	loaded atomic.Bool     // until then, storing ours would overwrite it
+	firstLoad     sync.Once
+	firstLoadDone <-chan struct{} // closed when the first load attempt finishes or times out
+	loaded        atomic.Bool     // saving is disabled until the stored mark is loaded, to avoid overwriting it
 
-	mu   sync.Mutex // guards the fields below
-	kept cluster.RevisionMark
-	at   time.Time
+	mu      sync.Mutex // guards the fields below
+	saved   cluster.RevisionMark
+	savedAt time.Time
 }
 
-// awaitMark makes the first attempt to load the mark, so that the first round can compare. The
-// attempt runs in the background, because a read from a disk that hangs ignores its deadline.
+// awaitMark starts loading the stored mark and waits briefly, so that the first round can be
+// compared with it. The load runs in the background, because a read from a hung disk ignores its
+// deadline.
 func (m *monitor) awaitMark(ctx context.Context) {
-	m.mark.first.Do(func() {
-		attempt, cancel := context.WithTimeout(m.base, markWait)
-		m.mark.tried = attempt.Done()
-		m.users.Go(func() {
+	m.mark.firstLoad.Do(func() {
+		attempt, cancel := context.WithTimeout(m.baseCtx, markLoadTimeout)
+		m.mark.firstLoadDone = attempt.Done()
+		m.refs.Go(func() {
 			defer cancel()
 			m.loadMark(attempt)
 		})
@@ -53,12 +56,13 @@ func (m *monitor) awaitMark(ctx context.Context) {
 	ctx, cancel := withTimeFraction(ctx, 2)
 	defer cancel()
 	select {
-	case <-m.mark.tried:
+	case <-m.mark.firstLoadDone:
 	case <-ctx.Done():
 	}
 }
 
-// loadMark reports whether it is known now what the history has.
+// loadMark loads the stored mark, if there is one. It returns false if the archive could not be
+// read.
 func (m *monitor) loadMark(ctx context.Context) bool {
 	if m.opts.Archive == nil || m.opts.Records == nil {
 		m.mark.loaded.Store(true)
@@ -71,64 +75,68 @@ func (m *monitor) loadMark(ctx context.Context) bool {
 		return false
 	}
 
-	samples := store.ValuesOf[cluster.RevisionMark](records)
-	if len(samples) < len(records) {
+	marks := store.ValuesOf[cluster.RevisionMark](records)
+	if len(marks) < len(records) {
 		m.log.Warn("failed to decode the stored revision high-water mark; a restore from before startup will go undetected")
 	}
-	for _, mark := range samples {
+	for _, mark := range marks {
 		m.observer.Resume(mark)
 	}
 	m.mark.loaded.Store(true)
 	return true
 }
 
-// resumeMark loads the mark if the first attempt failed, and compares the cluster with it at once.
-func (m *monitor) resumeMark(ctx context.Context) {
+// retryLoadMark retries loading the mark if the first attempt failed. Once the mark is loaded, it
+// runs a round to check the cluster against it.
+func (m *monitor) retryLoadMark(ctx context.Context) {
 	m.awaitMark(ctx)
 	for wait := markRetry; !m.mark.loaded.Load(); wait = min(2*wait, archiveRetry) {
 		if !background.Sleep(ctx, wait) {
 			return
 		}
 		if m.loadMark(ctx) {
-			round, cancel := context.WithTimeout(ctx, observeLimit)
+			round, cancel := context.WithTimeout(ctx, roundTimeout)
 			m.observe(round)
 			cancel()
 		}
 	}
 }
 
-// inheritMark continues from the monitor that a reload replaces, such as for a new password;
-// old may be nil. With other endpoints it may be another cluster, even if its ID is the same:
-// all single members with etcd's default flags have one.
+// inheritMark copies the mark from the monitor that a reload replaces, for example after a password
+// change. The old monitor may be nil.
+//
+// The mark is not copied if all endpoints have changed. A matching cluster ID would not prove that
+// it is the same cluster, because all single-member clusters with etcd's default flags share one
+// ID.
 func (m *monitor) inheritMark(old *monitor) {
 	if old == nil {
 		return
 	}
 
 	before, _ := old.settings()
-	now, _ := m.settings()
+	current, _ := m.settings()
 	shared := func(e string) bool { return slices.Contains(before.Endpoints, e) }
-	if slices.Equal(before.Endpoints, now.Endpoints) || slices.ContainsFunc(now.Endpoints, shared) {
+	if slices.Equal(before.Endpoints, current.Endpoints) || slices.ContainsFunc(current.Endpoints, shared) {
 		m.observer.Resume(old.observer.Mark())
 	}
 }
 
-// keepMark stores the mark if it has changed.
-func (m *monitor) keepMark() {
+// persistMark saves the mark if it has changed or markRefresh has passed.
+func (m *monitor) persistMark() {
 	if m.opts.Records == nil || !m.mark.loaded.Load() {
 		return
 	}
 
 	m.mark.mu.Lock()
 	defer m.mark.mu.Unlock()
-	mark, kept := m.observer.Mark(), &m.mark.kept
-	same := mark.Cluster == kept.Cluster && mark.Revision == kept.Revision && slices.Equal(mark.Findings, kept.Findings)
-	if len(mark.Read) == 0 || same && time.Since(m.mark.at) < markRefresh {
+	mark, saved := m.observer.Mark(), &m.mark.saved
+	same := mark.Cluster == saved.Cluster && mark.Revision == saved.Revision && slices.Equal(mark.Findings, saved.Findings)
+	if len(mark.Read) == 0 || same && time.Since(m.mark.savedAt) < markRefresh {
 		return
 	}
 
-	m.mark.kept, m.mark.at = mark, time.Now()
-	if r, err := store.MarkRecord(m.name, m.mark.at, mark); err == nil { // cannot fail: it can be encoded as JSON
+	m.mark.saved, m.mark.savedAt = mark, time.Now()
+	if r, err := store.MarkRecord(m.name, m.mark.savedAt, mark); err == nil { // JSON encoding cannot fail here.
 		m.opts.Records.Keep(r)
 	}
 }
@@ -144,5 +152,5 @@ func revisionEvents(v *cluster.Verdict, found []cluster.RevisionFinding) []event
 		e := newEvent(kind, member, f.Describe(member), slog.Int64("revision", f.Revision), slog.Int64("expected", f.Expected))
 		events = append(events, e.at(f.First, v.Cluster))
 	}
-	return fold(events)
+	return capEvents(events)
 }

@@ -12,135 +12,138 @@ import (
 )
 
 const (
-	// observeLimit bounds a round of our own. It matches the time that a scrape has with
-	// Prometheus' default timeout. It takes five seconds to notice that a quorum is lost.
-	observeLimit = 9 * time.Second
-	// overdueLimit bounds scheduled rounds while the quorum is overdue, and is
-	// also the interval between them. It is long enough for a failed read to
-	// count, and shorter than substituteAge, so that there is always an answer
-	// that can stand in.
-	overdueLimit = 4 * time.Second
-	// pointAgeDivisor divides the interval. A history point shows a round that is at most one
-	// such part old, so that points are evenly spaced whoever asks for rounds.
+	// roundTimeout limits the rounds that the fleet starts itself. It matches the time available to a
+	// scrape with Prometheus' default timeout, and exceeds the five seconds needed to detect a lost
+	// quorum.
+	roundTimeout = 9 * time.Second
+	// quorumPollInterval is both the timeout of and the interval between background rounds while
+	// scrapes are too short to determine the quorum. It is long enough for a failed read to count,
+	// and shorter than maxQuorumAge, so a cached result is always available.
+	quorumPollInterval = 4 * time.Second
+	// pointAgeDivisor limits the age of the round behind a history point to
+	// MetricsInterval/pointAgeDivisor. This keeps the points evenly spaced regardless of when scrapes
+	// arrive.
 	pointAgeDivisor = 2
 	// maxFetches is how many members' metrics are fetched concurrently for
 	// digests.
 	maxFetches = 8
-	// maxRefills is how many clusters load their history concurrently. Each takes megabytes
-	// meanwhile, and ten queries if it is in a Prometheus.
-	maxRefills = 2
+	// maxHistoryLoads is the number of clusters that may load their history concurrently. Each load
+	// uses megabytes of memory, and ten queries if the history is in Prometheus.
+	maxHistoryLoads = 2
 )
 
-// start begins the background work. Work on an earlier schedule ends first. The caller holds Fleet.mu.
-func (m *monitor) start(w Schedule) {
+// start begins the background work, after stopping any work on the previous schedule. The caller
+// must hold Fleet.mu.
+func (m *monitor) start(sched Schedule) {
 	if m.stop != nil {
 		m.stop()
 	}
-	ctx, stop := context.WithCancel(m.base)
+	ctx, stop := context.WithCancel(m.baseCtx)
 	before, ended := m.ended, make(chan struct{})
 	m.stop, m.ended = stop, ended
-	m.users.Go(func() {
+	m.refs.Go(func() {
 		defer close(ended)
 		if before != nil {
 			<-before
 		}
-		m.run(ctx, w)
+		m.run(ctx, sched)
 	})
 }
 
-// run monitors the cluster until ctx ends. It starts a round at its turn, whenever there was
-// none for HealthInterval, and for the history point of every MetricsInterval. As
-// often, it takes latency samples and reads the digests. If configured, it also
-// compares hashes, looks up endpoints, and checks backups.
-func (m *monitor) run(ctx context.Context, w Schedule) {
-	first := time.Now().Add(m.turn % w.MetricsInterval)
+// run monitors the cluster until ctx ends. After the cluster's start offset, it runs a round at
+// least every HealthInterval. Every MetricsInterval, it records a history point, samples latency
+// and fetches the members' metrics. If configured, it also compares hashes, discovers endpoints and
+// checks backups.
+func (m *monitor) run(ctx context.Context, sched Schedule) {
+	first := time.Now().Add(m.startOffset % sched.MetricsInterval)
 	var wg sync.WaitGroup
 	wg.Go(func() { m.discovery.run(ctx) })
 	m.monitorBackups(ctx, &wg)
 
 	m.awaitAdmission(ctx)
-	turn := max(time.Until(first), 0)
-	if w.Probe.Enabled {
-		o := probeOptions(w, m.size)
-		o.Delay = turn
-		o.Hold = m.holdWrites(first.Add(2 * w.MetricsInterval))
+	startOffset := max(time.Until(first), 0)
+	if sched.Probe.Enabled {
+		o := probeOptions(sched, m.size)
+		o.Delay = startOffset
+		o.SkipWrite = m.writeProbeGuard(first.Add(2 * sched.MetricsInterval))
 		m.observer.Probe(ctx, &wg, o, m)
 	}
-	if cfg, _ := m.settings(); w.Digest && !cfg.NoMemberMetrics {
-		background.Repeat(ctx, &wg, turn, func() time.Duration { return m.digest(ctx, w.MetricsInterval) })
+	if cfg, _ := m.settings(); sched.Digest && !cfg.NoMemberMetrics {
+		background.Repeat(ctx, &wg, startOffset, func() time.Duration { return m.refreshDigests(ctx, sched.MetricsInterval) })
 	}
 
-	background.Repeat(ctx, &wg, firstConnectionCheck(m.turn), func() time.Duration { return m.observer.CheckNewConnections(ctx) })
+	background.Repeat(ctx, &wg, firstConnectionCheck(m.startOffset), func() time.Duration { return m.observer.CheckNewConnections(ctx) })
 
-	wg.Go(func() { m.resumeMark(ctx) })
-	wg.Go(func() { m.refill(ctx, w.MetricsInterval) })
-	if w.HashInterval > 0 {
-		background.Repeat(ctx, &wg, w.HashInterval, func() time.Duration { return m.checkHashes(ctx, w.HashInterval) })
+	wg.Go(func() { m.retryLoadMark(ctx) })
+	wg.Go(func() { m.loadHistory(ctx, sched.MetricsInterval) })
+	if sched.HashInterval > 0 {
+		background.Repeat(ctx, &wg, sched.HashInterval, func() time.Duration { return m.checkHashes(ctx, sched.HashInterval) })
 	}
-	wg.Go(func() { m.monitorStalls(ctx, w) })
-	wg.Go(func() { m.watchKeys(ctx, w.KeyPrefixes) })
+	wg.Go(func() { m.monitorStalls(ctx, sched) })
+	wg.Go(func() { m.watchKeys(ctx, sched.KeyPrefixes) })
 
-	m.tick(ctx, w, turn)
+	m.runSchedule(ctx, sched, startOffset)
 	wg.Wait()
 }
 
-// firstConnectionCheck returns when a cluster's new connections are first checked. That can wait, because
-// the persistent ones are new themselves. Clusters are much further apart than with their other work:
-// on a busy machine, a burst of TLS handshakes would delay the probes once a minute.
-func firstConnectionCheck(turn time.Duration) time.Duration {
+// firstConnectionCheck returns the delay before the first check that members accept new
+// connections. The check is not urgent, because the persistent connections were only just opened.
+// Clusters are staggered much more widely than for other work, because a burst of TLS handshakes
+// every minute would delay the probes on a busy machine.
+func firstConnectionCheck(startOffset time.Duration) time.Duration {
 	const stretch, spread = 49, observe.NewConnectionInterval * 5 / 6
-	return observe.NewConnectionInterval - turn*stretch%spread
+	return observe.NewConnectionInterval - startOffset*stretch%spread
 }
 
 // probeOptions returns the options for one cluster in a fleet of that size.
-func probeOptions(w Schedule, fleet *size) observe.ProbeOptions {
+func probeOptions(sched Schedule, fleet *fleetSize) observe.ProbeOptions {
 	o := observe.ProbeOptions{
-		Interval: w.MetricsInterval, Samples: w.Probe.Samples, Write: w.Probe.Write, Key: w.Probe.Key,
-		ConfiguredOnly: w.Probe.ConfiguredOnly,
+		Interval: sched.MetricsInterval, Samples: sched.Probe.Samples, Write: sched.Probe.Write, Key: sched.Probe.Key,
+		ConfiguredOnly: sched.Probe.ConfiguredOnly,
 	}
 	if o.Samples == 0 {
-		o.Samples, o.Thinned = defaultSamples, fleet.thinned
+		o.Samples, o.IntervalFactor = defaultSamples, fleet.probeIntervalFactor
 	}
 	return o
 }
 
-// digest reads the members' own metrics, unless a caller has just fetched them
-// through us. Clusters take turns within the interval. digest returns the time until
-// it is due again.
-func (m *monitor) digest(ctx context.Context, interval time.Duration) time.Duration {
+// refreshDigests fetches and processes the members' metrics, and returns the time until the next
+// refresh. It skips the fetch for members whose metrics were just proxied to a caller.
+func (m *monitor) refreshDigests(ctx context.Context, interval time.Duration) time.Duration {
 	began := time.Now()
-	read := make(chan struct{})
-	m.users.Go(func() {
-		defer close(read)
-		m.follow().RefreshIdle(ctx, interval*9/10, m.slots)
+	done := make(chan struct{})
+	m.refs.Go(func() {
+		defer close(done)
+		m.metricsReader().RefreshIdle(ctx, interval*9/10, m.fetchSlots)
 	})
 
-	// A member that hangs may take longer than the interval. The others' metrics then show why.
+	// Do not wait longer than the interval for a hanging member. The other members' metrics may
+	// explain why it hangs.
 	select {
-	case <-read:
+	case <-done:
 	case <-time.After(interval):
 	}
 
 	digests := m.metrics.Members()
-	own := perMember(m.observer.Dialer().Calls(), len(digests))
+	fromMonitor := averagePerMember(m.observer.Dialer().Calls(), len(digests))
 	for _, d := range digests {
-		m.readings.record(d.Member, d.Digest, own)
+		m.readings.record(d.Member, d.Digest, fromMonitor)
 	}
-	m.countKeys()
-	due := m.kubernetesDue.Load() || time.Since(m.askedKubernetes) >= kubernetesRefresh
+	m.checkKeyCount()
+	due := m.kubernetesDue.Load() || time.Since(m.kubernetesCheckedAt) >= kubernetesRefresh
 	if len(digests) > 0 && due {
-		m.askKubernetes(ctx)
+		m.detectKubernetes(ctx)
 	}
 	m.readings.retain(m.labels.all())
-	m.metricsWereRead()
+	m.triggerStallCheck()
 	if len(digests) == 0 {
-		return time.Until(began.Add(min(interval, time.Second))) // no member has answered yet
+		return time.Until(began.Add(min(interval, time.Second))) // no member has responded yet
 	}
 	return time.Until(began.Add(interval))
 }
 
-// point takes a point of history, and starts the checks that are rarely due.
-func (m *monitor) point(ctx context.Context, interval time.Duration) {
+// recordHistoryPoint records a history point and starts any infrequent checks that are due.
+func (m *monitor) recordHistoryPoint(ctx context.Context, interval time.Duration) {
 	m.observeUnlessRecent(ctx, interval/pointAgeDivisor)
 	disks, _ := m.readings.since(time.Now().Add(-2 * interval))
 	if p, ok := m.store.Point(disks); ok && m.opts.Keeper != nil {
@@ -148,28 +151,29 @@ func (m *monitor) point(ctx context.Context, interval time.Duration) {
 	}
 
 	latest, _ := m.store.Latest()
-	view := m.view(latest) // notices since when there are problems
+	view := m.view(latest) // Building a View also records when each finding first appeared.
 	m.recheck(ctx, &view)
 }
 
-// tick makes the scheduled rounds and takes the points, the first of each after turn.
-func (m *monitor) tick(ctx context.Context, w Schedule, turn time.Duration) {
-	first := time.Now().Add(turn)
-	point := time.NewTimer(turn)
+// runSchedule runs the scheduled rounds and records history points until ctx ends. It starts after
+// startOffset.
+func (m *monitor) runSchedule(ctx context.Context, sched Schedule, startOffset time.Duration) {
+	first := time.Now().Add(startOffset)
+	point := time.NewTimer(startOffset)
 	defer point.Stop()
-	health := time.NewTimer(min(turn, w.HealthInterval))
+	health := time.NewTimer(min(startOffset, sched.HealthInterval))
 	defer health.Stop()
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-point.C:
-			point.Reset(w.MetricsInterval - time.Since(first)%w.MetricsInterval)
-			m.point(ctx, w.MetricsInterval)
+			point.Reset(sched.MetricsInterval - time.Since(first)%sched.MetricsInterval)
+			m.recordHistoryPoint(ctx, sched.MetricsInterval)
 		case <-health.C:
-			health.Reset(m.observeUnlessRecent(ctx, w.HealthInterval))
+			health.Reset(m.observeUnlessRecent(ctx, sched.HealthInterval))
 		case <-m.quorum.wake:
-			if m.quorum.overdue() {
+			if m.quorum.needsPolling() {
 				health.Reset(0)
 			}
 		}
@@ -179,9 +183,9 @@ func (m *monitor) tick(ctx context.Context, w Schedule, turn time.Duration) {
 // observeUnlessRecent starts a round, unless the last one is recent enough. It
 // returns the time until the next one is due.
 func (m *monitor) observeUnlessRecent(ctx context.Context, interval time.Duration) time.Duration {
-	limit := observeLimit
-	if m.quorum.overdue() {
-		limit = overdueLimit
+	limit := roundTimeout
+	if m.quorum.needsPolling() {
+		limit = quorumPollInterval
 	} else if v, ok := m.store.Latest(); ok {
 		if left := interval - time.Since(v.Start); left > 0 {
 			return left
@@ -191,33 +195,34 @@ func (m *monitor) observeUnlessRecent(ctx context.Context, interval time.Duratio
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	m.observe(ctx)
-	if m.quorum.overdue() {
-		return min(interval, overdueLimit-time.Since(began))
+	if m.quorum.needsPolling() {
+		return min(interval, quorumPollInterval-time.Since(began))
 	}
 	return interval
 }
 
-// checkHashes compares the members' data, and returns the time until that is due again. With
-// large databases it takes a while, and nothing else waits for it.
+// checkHashes compares the members' hashes and returns the time until the next comparison. This is
+// slow for large databases, but does not block other work.
 func (m *monitor) checkHashes(ctx context.Context, interval time.Duration) time.Duration {
 	began := time.Now()
 	switch err := m.compareHashes(ctx); {
 	case err == nil, ctx.Err() != nil:
 	case errors.Is(err, observe.ErrCompacted):
-		m.log.Debug("skipping hash comparison", "err", err) // the result of the last comparison is more useful
+		m.log.Debug("skipping hash comparison", "err", err) // The previous result is kept.
 	default:
 		m.log.Warn("hash comparison is incomplete", "err", err)
 	}
 	return time.Until(began.Add(interval))
 }
 
-// compareHashes stores the result even if some members are missing from it.
+// compareHashes fetches and compares the members' hashes. It stores the result even if some members
+// failed.
 func (m *monitor) compareHashes(ctx context.Context) error {
 	v, ok := m.store.Latest()
 	if !ok {
 		return nil
 	}
-	done := m.stalls.hash()
+	done := m.stalls.beginHashing()
 	hashes, err := m.observer.Hashes(ctx, v)
 	done()
 	if ctx.Err() != nil || errors.Is(err, observe.ErrCompacted) {

@@ -8,23 +8,23 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// stallHistory is what the examination for stalls remembers of one member. A stall is found when it has
-// ended, but must be compared with the time before it began.
+// stallHistory holds one member's recent counters for stall detection. A stall is detected only
+// after it ends, so we need to keep the values from before it began.
 type stallHistory struct {
-	syncs   cluster.Digest  // the last one that was examined, with only the histograms of the disk
+	syncs   cluster.Digest  // the last digest examined, reduced to the disk histograms
 	samples []counterSample // oldest first; all but the first are from the last cluster.MaxStallWait
 
-	size   cluster.Opt[int64] // of the database
-	sized  time.Time          // the start of the round that reported size
-	shrank time.Time          // the same for the last round in which it was smaller than before
+	size     cluster.Opt[int64] // the database size
+	sizeAt   time.Time          // the start of the round that reported size
+	shrankAt time.Time          // when we last saw the database shrink
 }
 
 // counterSample holds counters of a member at one time.
 type counterSample struct {
 	at          time.Time
 	cpu, leases cluster.Opt[float64]
-	maintenance float64 // seconds of finished operations
-	busy        bool    // an operation is running
+	maintenance float64 // total seconds spent in completed defragmentations, hashes and snapshots
+	busy        bool    // a defragmentation or snapshot is in progress
 }
 
 func countersOf(d cluster.Digest) counterSample {
@@ -37,30 +37,31 @@ func countersOf(d cluster.Digest) counterSample {
 	return m
 }
 
-// before returns the last sample before a time, or else the oldest. There must be one.
-func (t *stallHistory) before(at time.Time) counterSample {
-	after := slices.IndexFunc(t.samples, func(m counterSample) bool { return m.at.After(at) })
+// sampleBefore returns the last sample taken at or before the given time, falling back to the
+// oldest sample. The history must not be empty.
+func (hist *stallHistory) sampleBefore(at time.Time) counterSample {
+	after := slices.IndexFunc(hist.samples, func(m counterSample) bool { return m.at.After(at) })
 	if after < 0 {
-		after = len(t.samples)
+		after = len(hist.samples)
 	}
-	return t.samples[max(after-1, 0)]
+	return hist.samples[max(after-1, 0)]
 }
 
 // recordSize records the size of the database. Only a defragmentation makes it smaller.
-func (t *stallHistory) recordSize(size cluster.Opt[int64], at time.Time) {
-	now, known := size.Get()
-	if !known || at.Before(t.sized) {
+func (hist *stallHistory) recordSize(size cluster.Opt[int64], at time.Time) {
+	current, known := size.Get()
+	if !known || at.Before(hist.sizeAt) {
 		return
 	}
-	if now < t.size.Or(now) {
-		t.shrank = time.Now()
+	if current < hist.size.Or(current) {
+		hist.shrankAt = time.Now()
 	}
-	t.size, t.sized = size, at
+	hist.size, hist.sizeAt = size, at
 }
 
-// complete adds to the evidence what a digest shows. Its At is zero if there is none. hashing is our
-// own last comparison of hashes.
-func (t *stallHistory) complete(e *cluster.StallEvidence, d cluster.Digest, hashing cluster.Wait) {
+// fillEvidence adds the member's syncs, restarts and maintenance time to e. If there is no digest,
+// d.At is zero. The hashing argument is the period of our last hash comparison.
+func (hist *stallHistory) fillEvidence(e *cluster.StallEvidence, d cluster.Digest, hashing cluster.Wait) {
 	began := e.Now
 	for _, w := range e.Waits {
 		if w.From.Before(began) {
@@ -68,48 +69,52 @@ func (t *stallHistory) complete(e *cluster.StallEvidence, d cluster.Digest, hash
 		}
 	}
 
-	if d.At.After(t.syncs.At) {
-		if len(t.samples) > 0 {
-			t.compare(e, d, began)
+	if d.At.After(hist.syncs.At) {
+		if len(hist.samples) > 0 {
+			hist.compare(e, d, began)
 		}
-		t.remember(d, e.Restarted)
+		hist.recordDigest(d, e.Restarted)
 	}
 	if _, measured := e.Syncs.Get(); measured || len(e.Waits) == 0 {
 		return
 	}
 
-	// Without the member's metrics, the length of an operation is unknown.
-	hashed := !hashing.From.IsZero() && cmp.Or(hashing.To, e.Now).Sub(latest(hashing.From, began)) >= cluster.MinStallWait/2
-	if hashed || t.shrank.After(began) {
+	// Without the member's metrics, we do not know how long maintenance took. If there was any,
+	// assume that it covered the whole wait.
+	hashed := !hashing.From.IsZero() && cmp.Or(hashing.To, e.Now).Sub(laterOf(hashing.From, began)) >= cluster.MinStallWait/2
+	if hashed || hist.shrankAt.After(began) {
 		e.Maintenance = e.Now.Sub(began)
 	}
 }
 
-// compare adds what has changed since the last digest, and since the first wait began.
-func (t *stallHistory) compare(e *cluster.StallEvidence, d cluster.Digest, began time.Time) {
-	now, last := countersOf(d), t.samples[len(t.samples)-1]
-	was, measured := syncCount(t.syncs)
-	is, _ := syncCount(d)
-	e.Restarted = is < was || now.cpu.Or(0) < last.cpu.Or(0)
+// compare adds to e the syncs since the previous digest, and the maintenance time since the first
+// wait began.
+func (hist *stallHistory) compare(e *cluster.StallEvidence, d cluster.Digest, began time.Time) {
+	current, last := countersOf(d), hist.samples[len(hist.samples)-1]
+	prevCount, measured := syncCount(hist.syncs)
+	count, _ := syncCount(d)
+	e.Restarted = count < prevCount || current.cpu.Or(0) < last.cpu.Or(0)
 
 	if measured {
 		e.Syncs = cluster.Known(cluster.Syncs{
-			From: t.syncs.At, To: d.At,
-			Fsyncs: d.HistogramIncrease(t.syncs, cluster.DigestWALFsync), Commits: d.HistogramIncrease(t.syncs, cluster.DigestBackendCommit),
+			From: hist.syncs.At, To: d.At,
+			Fsyncs: d.HistogramIncrease(hist.syncs, cluster.DigestWALFsync), Commits: d.HistogramIncrease(hist.syncs, cluster.DigestBackendCommit),
 		})
 	}
 
-	// A commit that waited for an operation may end just after the digest that counts the operation.
-	since := t.before(began)
+	// A commit blocked by maintenance may be counted one digest later than the maintenance itself.
+	// Look back one more sample if maintenance was running then.
+	since := hist.sampleBefore(began)
 	if since.at.Equal(last.at) {
-		since = t.before(last.at.Add(-time.Nanosecond))
+		since = hist.sampleBefore(last.at.Add(-time.Nanosecond))
 		if !since.busy {
 			since = last
 		}
 	}
-	e.Maintenance = time.Duration((now.maintenance - since.maintenance) * float64(time.Second))
-	if now.busy {
-		e.Maintenance = cluster.StallWindow // it is counted when it ends
+	e.Maintenance = time.Duration((current.maintenance - since.maintenance) * float64(time.Second))
+	if current.busy {
+		// etcd reports the duration only when the operation ends, so assume that it explains any stall.
+		e.Maintenance = cluster.StallWindow
 	}
 }
 
@@ -123,30 +128,31 @@ func syncCount(d cluster.Digest) (n uint64, measured bool) {
 	return n, measured
 }
 
-// remember makes a digest the one with which the next is compared.
-func (t *stallHistory) remember(d cluster.Digest, restarted bool) {
-	t.syncs = cluster.Digest{At: d.At}
+// recordDigest stores d as the baseline for the next comparison.
+func (hist *stallHistory) recordDigest(d cluster.Digest, restarted bool) {
+	hist.syncs = cluster.Digest{At: d.At}
 	for _, h := range d.Histograms {
 		if h.Name == cluster.DigestWALFsync || h.Name == cluster.DigestBackendCommit {
-			t.syncs.Histograms = append(t.syncs.Histograms, h)
+			hist.syncs.Histograms = append(hist.syncs.Histograms, h)
 		}
 	}
 
 	if restarted {
-		t.samples = nil
+		hist.samples = nil
 	}
-	for len(t.samples) > 2 && d.At.Sub(t.samples[1].at) > cluster.MaxStallWait {
-		t.samples = slices.Delete(t.samples, 0, 1)
+	for len(hist.samples) > 2 && d.At.Sub(hist.samples[1].at) > cluster.MaxStallWait {
+		hist.samples = slices.Delete(hist.samples, 0, 1)
 	}
-	t.samples = append(t.samples, countersOf(d))
+	hist.samples = append(hist.samples, countersOf(d))
 }
 
-// leasesExpired counts the leases that the member let expire between a time and a digest.
-func (t *stallHistory) leasesExpired(since time.Time, d cluster.Digest) cluster.Opt[int] {
-	if len(t.samples) == 0 {
+// leasesExpired returns the number of leases that expired on this member between the given time and
+// digest d.
+func (hist *stallHistory) leasesExpired(since time.Time, d cluster.Digest) cluster.Opt[int] {
+	if len(hist.samples) == 0 {
 		return cluster.Opt[int]{}
 	}
-	from, knownFrom := t.before(since).leases.Get()
+	from, knownFrom := hist.sampleBefore(since).leases.Get()
 	to, knownTo := d.Value(cluster.DigestLeasesExpired).Get()
 	if !knownFrom || !knownTo || to < from {
 		return cluster.Opt[int]{}

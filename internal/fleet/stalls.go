@@ -13,15 +13,15 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 )
 
-// stallFollowUpDelay is how long after a stall its consequences are looked up. A leader looks for expired
-// leases every half second.
+// stallFollowUpDelay is how long we wait after a stall before checking for elections and expired
+// leases. The leader checks for expired leases every half second.
 const stallFollowUpDelay = time.Second
 
-// Stalls are those of one member. A value is immutable.
+// Stalls summarises one member's stalls. It is immutable.
 type Stalls struct {
 	Total  map[cluster.StallCause]uint64 // since monitoring began
 	Last   cluster.Stall                 // zero if there was none
-	Recent []cluster.Stall               // of about the last hour, oldest first
+	Recent []cluster.Stall               // roughly the last hour's stalls, oldest first
 }
 
 // Count is the number of stalls of any cause since monitoring began.
@@ -32,7 +32,8 @@ func (s Stalls) Count() (n uint64) {
 	return n
 }
 
-// with returns the stalls after one more. Of several continuations in a row, the last is kept.
+// with returns a copy of s with the stall added. A continuation replaces earlier continuations and
+// does not increase the total.
 func (s Stalls) with(stall cluster.Stall) Stalls {
 	next := Stalls{Total: map[cluster.StallCause]uint64{}, Last: s.Last}
 	maps.Copy(next.Total, s.Total)
@@ -50,40 +51,40 @@ func (s Stalls) with(stall cluster.Stall) Stalls {
 	return next
 }
 
-// stalls holds the stalls of a cluster's members, and what is needed to find the next one.
-type stalls struct {
-	waits waits
+// stallTracker detects and records the stalls of a cluster's members.
+type stallTracker struct {
+	waits waitTracker
 
 	mu        sync.Mutex            // guards the fields below
-	byMember  map[cluster.ID]Stalls // replaced, never changed; nil if nothing looks for stalls
+	byMember  map[cluster.ID]Stalls // copy-on-write; nil if stall detection is not running
 	histories map[cluster.ID]*stallHistory
 	hashing   cluster.Wait // our last comparison of hashes; To is zero while it runs
 }
 
-func newStalls() *stalls {
-	return &stalls{
-		waits:     waits{ended: make(chan struct{}, 1), probes: map[probeOf]*probing{}, finished: map[cluster.ID][]cluster.Wait{}},
+func newStallTracker() *stallTracker {
+	return &stallTracker{
+		waits:     waitTracker{ended: make(chan struct{}, 1), probes: map[probeKey]*probeState{}, finished: map[cluster.ID][]cluster.Wait{}},
 		histories: map[cluster.ID]*stallHistory{},
 	}
 }
 
 // all returns the stalls by member. The map must not be changed.
-func (s *stalls) all() map[cluster.ID]Stalls {
+func (s *stallTracker) all() map[cluster.ID]Stalls {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.byMember
 }
 
-// stallHistory returns the history of a member. The caller holds mu.
-func (s *stalls) stallHistory(id cluster.ID) *stallHistory {
+// stallHistory returns the history of a member. The caller must hold mu.
+func (s *stallTracker) stallHistory(id cluster.ID) *stallHistory {
 	if s.histories[id] == nil {
 		s.histories[id] = &stallHistory{}
 	}
 	return s.histories[id]
 }
 
-// record takes note of a round.
-func (s *stalls) record(v *cluster.Verdict) {
+// record updates the wait tracker and the database sizes from a round.
+func (s *stallTracker) record(v *cluster.Verdict) {
 	s.waits.record(v)
 
 	s.mu.Lock()
@@ -95,8 +96,8 @@ func (s *stalls) record(v *cluster.Verdict) {
 	}
 }
 
-// hash records that we begin to compare hashes. The caller must call done afterwards.
-func (s *stalls) hash() (done func()) {
+// beginHashing records the start of a hash comparison. The caller must call done when it finishes.
+func (s *stallTracker) beginHashing() (done func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.hashing = cluster.Wait{From: time.Now()}
@@ -108,7 +109,7 @@ func (s *stalls) hash() (done func()) {
 }
 
 // find examines each member, and returns the new stalls.
-func (s *stalls) find(members map[cluster.ID]string, digests map[cluster.ID]cluster.Digest, waits map[cluster.ID][]cluster.Wait) []cluster.Stall {
+func (s *stallTracker) find(members map[cluster.ID]string, digests map[cluster.ID]cluster.Digest, waits map[cluster.ID][]cluster.Wait) []cluster.Stall {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	maps.DeleteFunc(s.histories, func(id cluster.ID, _ *stallHistory) bool { return members[id] == "" })
@@ -121,7 +122,7 @@ func (s *stalls) find(members map[cluster.ID]string, digests map[cluster.ID]clus
 		if n := len(past.Recent); n > 0 {
 			e.Previous = past.Recent[n-1]
 		}
-		s.stallHistory(id).complete(&e, digests[id], s.hashing)
+		s.stallHistory(id).fillEvidence(&e, digests[id], s.hashing)
 
 		for _, stall := range cluster.FindStalls(e) {
 			past = past.with(stall)
@@ -135,14 +136,15 @@ func (s *stalls) find(members map[cluster.ID]string, digests map[cluster.ID]clus
 	return found
 }
 
-// leasesExpired counts the leases that have expired since a time. Only the leader counts them, and
-// it may have changed, so that there were none is known only from all members.
-func (s *stalls) leasesExpired(since time.Time, digests map[cluster.ID]cluster.Digest) cluster.Opt[int] {
+// leasesExpired returns the number of leases that have expired since the given time. Only the
+// leader counts expiries, and the leader may have changed. A sum of zero is therefore reported as
+// unknown unless every member's counter was read.
+func (s *stallTracker) leasesExpired(since time.Time, digests map[cluster.ID]cluster.Digest) cluster.Opt[int] {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	sum, complete := 0, len(s.histories) > 0
-	for id, t := range s.histories {
-		n, known := t.leasesExpired(since, digests[id]).Get()
+	for id, hist := range s.histories {
+		n, known := hist.leasesExpired(since, digests[id]).Get()
 		sum, complete = sum+n, complete && known
 	}
 	if sum == 0 && !complete {
@@ -151,13 +153,13 @@ func (s *stalls) leasesExpired(since time.Time, digests map[cluster.ID]cluster.D
 	return cluster.Known(sum)
 }
 
-// monitorStalls looks for stalls whenever a wait has ended or the members' metrics have been read,
-// until ctx ends. It makes requests only after a wait or a stall.
-func (m *monitor) monitorStalls(ctx context.Context, w Schedule) {
-	if !w.Digest && !w.Probe.Enabled {
+// monitorStalls checks for stalls after each delayed read and each metrics refresh, until ctx ends.
+// It sends extra requests only after a delayed read or a stall.
+func (m *monitor) monitorStalls(ctx context.Context, sched Schedule) {
+	if !sched.Digest && !sched.Probe.Enabled {
 		return
 	}
-	ticker := time.NewTicker(w.MetricsInterval)
+	ticker := time.NewTicker(sched.MetricsInterval)
 	defer ticker.Stop()
 	for {
 		select {
@@ -167,26 +169,27 @@ func (m *monitor) monitorStalls(ctx context.Context, w Schedule) {
 		case <-m.stalls.waits.ended:
 		}
 
-		found := m.findStalls(ctx, w)
-		m.reportStalls(ctx, w, found)
+		found := m.findStalls(ctx, sched)
+		m.reportStalls(ctx, sched, found)
 	}
 }
 
-// metricsWereRead makes monitorStalls examine them.
-func (m *monitor) metricsWereRead() { background.Wake(m.stalls.waits.ended) }
+// triggerStallCheck wakes monitorStalls to examine newly fetched metrics.
+func (m *monitor) triggerStallCheck() { background.Wake(m.stalls.waits.ended) }
 
-// findStalls returns the new stalls. Health and metrics show them at once.
-func (m *monitor) findStalls(ctx context.Context, w Schedule) []cluster.Stall {
+// findStalls detects and returns new stalls. They appear in the health status and metrics
+// immediately.
+func (m *monitor) findStalls(ctx context.Context, sched Schedule) []cluster.Stall {
 	members := m.labels.all()
 	waits := m.stalls.waits.take(members)
 	for id := range waits {
-		waits[id] = slices.DeleteFunc(waits[id], func(w cluster.Wait) bool { return ourOwn(w, m.pauses) })
+		waits[id] = slices.DeleteFunc(waits[id], func(w cluster.Wait) bool { return causedByProcessPause(w, m.pauses) })
 	}
 	maps.DeleteFunc(waits, func(_ cluster.ID, list []cluster.Wait) bool { return len(list) == 0 })
 
-	digests := m.stallDigests(ctx, w, len(waits) > 0)
+	digests := m.stallDigests(ctx, sched, len(waits) > 0)
 	for id := range waits {
-		if digests[id].At.IsZero() { // only the size of its database can reveal a defragmentation
+		if digests[id].At.IsZero() { // Without metrics, only the database size can reveal a defragmentation.
 			m.observeNow(ctx)
 			break
 		}
@@ -195,38 +198,39 @@ func (m *monitor) findStalls(ctx context.Context, w Schedule) []cluster.Stall {
 		return nil // the evidence is incomplete
 	}
 
-	// The evidence for causes is the same, and complete only now.
-	m.causes.measure(members, digests, time.Now().Add(-2*w.MetricsInterval), time.Now())
+	// The cause tracker needs the same up-to-date digests, so update it here.
+	m.causes.measure(members, digests, time.Now().Add(-2*sched.MetricsInterval), time.Now())
 
 	found := m.stalls.find(members, digests, waits)
 	if len(found) > 0 {
-		m.forgetView()
+		m.invalidateView()
 	}
 	return found
 }
 
-// stallDigests returns the members' own metrics, if they are monitored. If fresh is set, it reads
-// them first.
-func (m *monitor) stallDigests(ctx context.Context, w Schedule, fresh bool) map[cluster.ID]cluster.Digest {
-	if cfg, _ := m.settings(); !w.Digest || cfg.NoMemberMetrics {
+// stallDigests returns the members' digests, or nil if member metrics are disabled. If refresh is
+// true, it fetches them first.
+func (m *monitor) stallDigests(ctx context.Context, sched Schedule, refresh bool) map[cluster.ID]cluster.Digest {
+	if cfg, _ := m.settings(); !sched.Digest || cfg.NoMemberMetrics {
 		return nil
 	}
-	if fresh {
-		m.follow().Refresh(ctx, 0, m.slots)
+	if refresh {
+		m.metricsReader().Refresh(ctx, 0, m.fetchSlots)
 	}
 	return m.metrics.Digests()
 }
 
-// observeNow makes a round that starts after the call.
+// observeNow runs a new round and returns its verdict.
 func (m *monitor) observeNow(ctx context.Context) cluster.Verdict {
-	ctx, cancel := context.WithTimeout(ctx, observeLimit)
+	ctx, cancel := context.WithTimeout(ctx, roundTimeout)
 	defer cancel()
 	return m.observe(ctx)
 }
 
-// reportStalls finds out what followed the stalls, and publishes one event for each. If ctx ends
-// first, the events say that it is unknown.
-func (m *monitor) reportStalls(ctx context.Context, w Schedule, found []cluster.Stall) {
+// reportStalls checks whether the stalls were followed by elections or expired leases, and
+// publishes one event per stall. If ctx ends first, the events report those consequences as
+// unknown.
+func (m *monitor) reportStalls(ctx context.Context, sched Schedule, found []cluster.Stall) {
 	if len(found) == 0 {
 		return
 	}
@@ -236,7 +240,7 @@ func (m *monitor) reportStalls(ctx context.Context, w Schedule, found []cluster.
 	var digests map[cluster.ID]cluster.Digest
 	if background.Sleep(ctx, stallFollowUpDelay) {
 		after = m.observeNow(ctx)
-		digests = m.stallDigests(ctx, w, true)
+		digests = m.stallDigests(ctx, sched, true)
 	}
 
 	events := make([]event, len(found))
@@ -245,10 +249,10 @@ func (m *monitor) reportStalls(ctx context.Context, w Schedule, found []cluster.
 		s.LeasesExpired = m.stalls.leasesExpired(s.Began, digests)
 		events[i] = stallEvent(s, labels[s.Member]).at(s.Ended, m.name)
 	}
-	m.publish(fold(events)...)
+	m.publish(capEvents(events)...)
 }
 
-// stallEvent returns the event of a stall. What is unknown is left out of its data.
+// stallEvent builds the event for a stall, omitting attributes whose value is unknown.
 func stallEvent(s cluster.Stall, member string) event {
 	attrs := []slog.Attr{slog.Float64("seconds", s.Length.Round(time.Millisecond).Seconds()), slog.String("cause", string(s.Cause))}
 	if elected, known := s.Election.Get(); known {
@@ -260,7 +264,7 @@ func stallEvent(s cluster.Stall, member string) event {
 	return newEvent(store.MemberStalled, member, s.Describe(member), attrs...)
 }
 
-// recentStalls returns the stalls by which health is judged; nil if there are none.
+// recentStalls returns each member's recent stalls for the health checks, or nil if there are none.
 func recentStalls(all map[cluster.ID]Stalls) (recent map[cluster.ID][]cluster.Stall) {
 	for id, s := range all {
 		if len(s.Recent) == 0 {
@@ -274,16 +278,16 @@ func recentStalls(all map[cluster.ID]Stalls) (recent map[cluster.ID][]cluster.St
 	return recent
 }
 
-// terms remembers when the current raft term was first seen, to tell whether there was an election.
-type terms struct {
+// termTracker remembers when the current raft term was first seen, to tell whether there was an election.
+type termTracker struct {
 	mu     sync.Mutex // guards the fields below
 	term   uint64     // 0 before the first round with a leader
-	first  time.Time  // the start of that round
-	newest time.Time  // the start of the first round that saw term
+	first  time.Time  // the start of the first round that saw any term
+	newest time.Time  // the start of the first round that saw the current term
 }
 
-// record takes note of a round.
-func (t *terms) record(v *cluster.Verdict) {
+// record updates the current term from a round.
+func (t *termTracker) record(v *cluster.Verdict) {
 	term, known := v.Term.Get()
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -296,9 +300,9 @@ func (t *terms) record(v *cluster.Verdict) {
 	t.term, t.newest = term, v.Start
 }
 
-// changed reports whether a new term was first seen after a time. It is unknown if the current
-// term is.
-func (t *terms) changed(since time.Time, current cluster.Opt[uint64]) cluster.Opt[bool] {
+// changed reports whether the term has changed since the given time. The result is unknown if the
+// current term is unknown.
+func (t *termTracker) changed(since time.Time, current cluster.Opt[uint64]) cluster.Opt[bool] {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if _, known := current.Get(); !known {

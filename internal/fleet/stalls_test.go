@@ -232,12 +232,12 @@ func TestWaits(t *testing.T) {
 		"a restart": {[]cluster.Reason{cluster.ReasonTimeout, cluster.ReasonRefused, cluster.ReasonTimeout}, 0},
 		"answers":   {nil, 0},
 	} {
-		w := &newStalls().waits
-		w.answer(1, read, time.Now().Add(-time.Minute), time.Millisecond)
+		w := &newStallTracker().waits
+		w.recordSuccess(1, read, time.Now().Add(-time.Minute), time.Millisecond)
 		for _, reason := range c.failures {
-			w.fail(1, read, reason, options)
+			w.recordFailure(1, read, reason, options)
 		}
-		w.answer(1, read, time.Now(), time.Second)
+		w.recordSuccess(1, read, time.Now(), time.Second)
 		if got := w.take(members)[1]; len(got) != c.want {
 			t.Errorf("%s: %v", name, got)
 		}
@@ -252,7 +252,7 @@ func TestOurOwnPauseIsNoStall(t *testing.T) {
 	for at := wait.From; at.Before(now); at = at.Add(background.Beat) {
 		running.Saw(at)
 	}
-	if ours, theirs := ourOwn(wait, &paused), !ourOwn(wait, &running); !ours || !theirs {
+	if ours, theirs := causedByProcessPause(wait, &paused), !causedByProcessPause(wait, &running); !ours || !theirs {
 		t.Errorf("the wait is ours after a pause: %t; it is the member's without one: %t", ours, theirs)
 	}
 }

@@ -6,18 +6,20 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// longestRound is more than a round takes with all its follow-up requests, unless this process hangs.
-const longestRound = 2 * observeLimit
+// maxRoundDuration is an upper bound for a round, including its follow-up requests. It is exceeded
+// only if this process hangs.
+const maxRoundDuration = 2 * roundTimeout
 
-// stuckVerdict replaces a verdict that is too old to pass for the present. Its Start is zero, as
-// before the first round.
+// stuckVerdict returns the placeholder for a verdict that is too old to show. Its Start is zero, as
+// it is before the first round.
 func stuckVerdict() cluster.Verdict { return cluster.Verdict{QuorumUnknown: cluster.UnknownStuck} }
 
-// latest returns the verdict of the last round, unless the schedule should have replaced it by now.
-func (m *monitor) latest() cluster.Verdict {
+// latestVerdict returns the last round's verdict, or stuckVerdict if the next scheduled round is
+// overdue.
+func (m *monitor) latestVerdict() cluster.Verdict {
 	_, schedule := m.settings()
 	pause := min(schedule.HealthInterval, schedule.MetricsInterval+schedule.MetricsInterval/pointAgeDivisor)
-	maxAge := observeLimit + pause + longestRound
+	maxAge := roundTimeout + pause + maxRoundDuration
 
 	v, observed := m.store.Latest()
 	if observed && time.Since(v.Start) > maxAge {
@@ -26,10 +28,10 @@ func (m *monitor) latest() cluster.Verdict {
 	return v
 }
 
-// lastResort returns the View for a caller that cannot wait any longer for a round.
-func (m *monitor) lastResort(asked time.Time) View {
-	v := m.newest()
-	if start := v.Verdict.Start; !start.IsZero() && asked.Sub(start) > maxUnhealthyAge {
+// fallbackView returns the View for a caller that cannot wait any longer for a round.
+func (m *monitor) fallbackView(requestedAt time.Time) View {
+	v := m.latestView()
+	if start := v.Verdict.Start; !start.IsZero() && requestedAt.Sub(start) > maxUnhealthyAge {
 		return m.view(stuckVerdict())
 	}
 	return v

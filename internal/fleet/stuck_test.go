@@ -15,7 +15,7 @@ import (
 
 // viewsOfAllCallers returns what a scrape, the API and the page get for the cluster "c".
 func viewsOfAllCallers(t *testing.T, f *Fleet) map[string]View {
-	ctx, cancel := context.WithTimeout(t.Context(), observeLimit)
+	ctx, cancel := context.WithTimeout(t.Context(), roundTimeout)
 	defer cancel()
 
 	views := map[string]View{"Latest": f.Latest()[0], "Recent": f.Recent(ctx, time.Second)[0], "Views": f.Views(ctx)[0]}
@@ -63,11 +63,11 @@ func TestStuckRoundsAreNotServed(t *testing.T) {
 
 // The answers of a round that hung are as old as its start, however recently it has ended.
 func TestHungRoundIsNoSubstitute(t *testing.T) {
-	var q lastQuorum
+	var q quorumCache
 	now := time.Now()
 	q.record(cluster.Verdict{Start: now.Add(-time.Minute), Took: time.Minute, HasQuorum: cluster.Known(true)})
 
-	if v := q.complete(cluster.Verdict{Start: now, QuorumUnknown: cluster.UnknownDeadlineTooShort}); v.HasQuorum.OK {
+	if v := q.fillIn(cluster.Verdict{Start: now, QuorumUnknown: cluster.UnknownDeadlineTooShort}); v.HasQuorum.OK {
 		t.Error("the quorum of a minute ago is served")
 	}
 }
@@ -97,7 +97,7 @@ func TestHungHistoryHoldsUpNoRound(t *testing.T) {
 				t.Error(view.Health.Summary())
 			}
 		}
-		if took := time.Since(began); took >= 2*markWait {
+		if took := time.Since(began); took >= 2*markLoadTimeout {
 			t.Errorf("five scrapes took %v", took)
 		}
 	})

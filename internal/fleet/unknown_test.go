@@ -9,7 +9,7 @@ import (
 
 func TestEventsLeaveOutWhatIsUnknown(t *testing.T) {
 	uncounted := func(v *cluster.Verdict) { v.Voters, v.VotersUp = cluster.Opt[int]{}, cluster.Opt[int]{} }
-	connected := transition{after: round(0, quorumUnknown, uncounted)}.first()
+	connected := transition{after: round(0, quorumUnknown, uncounted)}.initialEvents()
 	lost := transition{after: round(1, noQuorum, uncounted)}.quorumEvents()
 	if len(connected) != 1 || len(lost) != 1 {
 		t.Fatalf("got %v and %v, want one event each", connected, lost)

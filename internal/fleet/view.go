@@ -10,41 +10,40 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 )
 
-// View is everything known about one cluster at one time: the result of a round,
-// and state that outlives a round (counters, windows), which has its own
-// timestamps. It is immutable.
+// View is an immutable snapshot of everything known about one cluster. It combines the result of a
+// round with longer-lived state, such as counters and latency windows.
 type View struct {
 	// Verdict always has the name of the cluster. Its Start is zero until a round
 	// has ended.
 	Verdict    cluster.Verdict
 	Health     check.Health
 	Track      cluster.Track
-	Mark       cluster.RevisionMark          // its findings are those that have not expired
+	Mark       cluster.RevisionMark          // the revision high-water mark, without expired findings
 	Growth     map[cluster.ID]cluster.Growth // by member; only members that have been observed for a minute
 	Quotas     map[cluster.ID]cluster.Quota  // by member; only members whose quota is known
 	Disks      map[cluster.ID]cluster.Disk   // by member; only members whose own metrics are read
 	Usage      map[cluster.ID]Usage          // by member; only members whose own metrics are read
-	FewSyncs   map[cluster.ID]cluster.Syncs  // by member; only those that are too few for Disks
-	Stalls     map[cluster.ID]Stalls         // by member; nil while nothing looks for stalls
+	FewSyncs   map[cluster.ID]cluster.Syncs  // by member; only members with too few syncs for the percentiles in Disks
+	Stalls     map[cluster.ID]Stalls         // by member; nil if stall detection is not running
 	Latency    []Latency
 	Digests    []Digest          // nil if digests are off
 	Kubernetes cluster.Opt[bool] // Kubernetes stores its objects here; unknown if digests are off
 	Hash       *HashReport       // nil if the comparison is off or has not run
 	Thresholds []config.Threshold
-	Labels     map[string]string // that the configuration adds to the cluster
-	LabelNames []string          // of the labels of all clusters
+	Labels     map[string]string // the cluster's configured labels
+	LabelNames []string          // the configured label names across all clusters
 	Discovery  *Discovery        // nil if the endpoints are configured
 	Backups    *Backups          // nil if none are configured, and before the first check
-	// BackupsPending: backups are configured, but their first check has not ended.
+	// BackupsPending is true if backups are configured but their first check has not finished.
 	BackupsPending bool
 
-	// Config is how we connect, on which the steps in alerts depend.
+	// Config holds the connection settings. They are used to build the commands that alerts suggest.
 	Config config.Cluster
 
-	// KeysLost is how many keys a recent sharp fall took; 0 if there was none.
+	// KeysLost is the number of keys lost in a recent sharp drop, or 0 if there was no drop.
 	KeysLost cluster.Opt[int64]
 
-	// Cause explains why the cluster is slow, or was in the last minutes; nil if it was not.
+	// Cause explains current or recent slowness. It is nil if the cluster has not been slow.
 	Cause *cause.Verdict
 
 	// BlindSpots are the things that could not be checked, each with its cause.
@@ -53,10 +52,10 @@ type View struct {
 	// NewConnections says which members accept new connections.
 	NewConnections cluster.NewConnections
 
-	// Endpoints are the addresses at which the members last answered, by member.
+	// Endpoints are the addresses at which the members last responded, by member.
 	Endpoints    map[cluster.ID]string
 	Configured   []string           // our endpoints, as configured or discovered
-	PeerPorts    []cluster.PeerPort // while a member is in trouble
+	PeerPorts    []cluster.PeerPort // normally checked only while a member is unhealthy
 	Certificates []cluster.Certificate
 	Advertised   []Advertised
 	Rejected     []store.Rejected
@@ -66,12 +65,13 @@ type View struct {
 	// the start of its round.
 	SnapshotAge time.Duration
 
-	// These are only evidence for the checks, and nil in a View that was built elsewhere.
-	anyGrowth map[cluster.ID]cluster.Growth  // also from an observation that is too short for Growth
+	// These fields are used only by the health checks. They are nil in a View built outside this
+	// package.
+	anyGrowth map[cluster.ID]cluster.Growth  // like Growth, but includes members observed for less than a minute
 	lastReads map[cluster.ID]cluster.Latency // see check.Evidence
 }
 
-// Latency summarizes one member's recent probes of one kind.
+// Latency summarises one member's recent probes of one kind.
 type Latency struct {
 	Member string // label
 	Op     string // read_linearizable, read_serializable, write
@@ -85,12 +85,12 @@ type HashReport struct {
 	Hashes   []cluster.Hash
 }
 
-// Digest is the stored part of one member's own metrics: the newest one, unless
-// it is too old, and the error of the last attempt.
+// Digest holds a member's latest metrics and the outcome of the last fetch. The metrics are empty
+// if they are too old.
 type Digest struct {
 	Member   string // label; empty if the member is not known
 	Endpoint string
-	Failure  cluster.Reason // of the last attempt; empty if it succeeded
+	Failure  cluster.Reason // why the last fetch failed; empty if it succeeded
 	cluster.Digest
 }
 

@@ -7,36 +7,37 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/space"
 )
 
-// holdWrites returns the function that keeps the write probe from raising the alarm NOSPACE. Before
-// 3.6.6, quotas come from the members' own metrics, which have been read by the time quotasDue.
-func (m *monitor) holdWrites(quotasDue time.Time) func() (bool, *cluster.Failure) {
+// writeProbeGuard returns a callback that suspends the write probe if a write could raise the
+// NOSPACE alarm. Before etcd 3.6.6, quotas are available only from the members' metrics, so the
+// callback may wait for them until quotasDue.
+func (m *monitor) writeProbeGuard(quotasDue time.Time) func() (bool, *cluster.Failure) {
 	return func() (bool, *cluster.Failure) {
-		v := m.latest()
+		v := m.latestVerdict()
 		if v.Start.IsZero() {
 			return true, nil
 		}
-		return holdWrite(&v, m.metrics.Quotas(v.Members, m.config().QuotaBytes), time.Now().Before(quotasDue))
+		return shouldSkipWrite(&v, m.metrics.Quotas(v.Members, m.config().QuotaBytes), time.Now().Before(quotasDue))
 	}
 }
 
-// holdWrite reports whether a write must be left out, and why, unless it only waits for quotas.
-// early is true while they may still become known.
-func holdWrite(v *cluster.Verdict, quotas map[cluster.ID]cluster.Quota, early bool) (bool, *cluster.Failure) {
+// shouldSkipWrite reports whether to skip a write probe, and why. The failure is nil if the probe
+// is only waiting for the quotas, which can happen while quotasPending is true.
+func shouldSkipWrite(v *cluster.Verdict, quotas map[cluster.ID]cluster.Quota, quotasPending bool) (bool, *cluster.Failure) {
 	for alarm := range v.ActiveAlarms {
 		if alarm.Type == cluster.NoSpace {
-			return false, nil // It can do no more harm, and its failure is what clients see.
+			return false, nil // The alarm is already raised, and the probe should fail as clients' writes do.
 		}
 	}
 
 	survey := space.Of(v, quotas)
 	for _, d := range survey.Databases {
-		// A file that is far beyond etcd's default must have a larger quota.
+		// If the quota is unknown, assume etcd's default, unless the file is already well above it.
 		nearDefault := d.Size > space.Full*cluster.DefaultQuota && space.Full*d.Size < cluster.DefaultQuota
 		if d.Full() || d.Quota == 0 && nearDefault {
 			return true, &cluster.Failure{Reason: cluster.ReasonNoSpace, Text: d.Usage() + ", so a write could raise the NOSPACE alarm"}
 		}
 	}
 
-	survey.Unknown = nil // Waiting does not reveal a member that cannot be reached.
-	return early && survey.Tight(), nil
+	survey.Unknown = nil // Do not wait for unreachable members.
+	return quotasPending && survey.Tight(), nil
 }

@@ -25,7 +25,7 @@ func TestHoldWrite(t *testing.T) {
 			ID: 1, Listed: true, Started: true,
 			Status: &cluster.Status{DBSize: cluster.Known(c.size << 20)}, Alarms: map[string]bool{cluster.NoSpace: c.alarm},
 		}}}
-		held, why := holdWrite(&v, map[cluster.ID]cluster.Quota{1: {Bytes: float64(c.quota << 20)}}, c.early)
+		held, why := shouldSkipWrite(&v, map[cluster.ID]cluster.Quota{1: {Bytes: float64(c.quota << 20)}}, c.early)
 		if held != c.held || (why != nil) != c.reported {
 			t.Errorf("%s: held %t, %v", name, held, why)
 		}

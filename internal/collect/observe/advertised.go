@@ -10,77 +10,77 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
 )
 
-// advertisedRefresh is long because a member's advertised URLs are flags of etcd
-// and change only when it restarts.
+// advertisedRefresh is the interval between checks of the advertised URLs. It is long because they
+// are set by etcd flags and change only on a restart.
 const advertisedRefresh = 5 * time.Minute
 
 // Advertised is a client URL that a member advertises, and whether the member
 // answers there. Any client that follows the member list would try this URL.
 type Advertised struct {
 	Member    cluster.ID
-	URL       string // as advertised; remote input
+	URL       string // as advertised; untrusted input
 	Reachable bool
-	Reason    cluster.Reason // why not; empty if the address is not dialled
+	Reason    cluster.Reason // why the URL is unreachable; empty if it was not dialled
 }
 
 // Advertised returns the result of the last check.
-func (c *Observer) Advertised() []Advertised {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.advertised
+func (o *Observer) Advertised() []Advertised {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.advertised
 }
 
-// RefreshAdvertised checks the advertised URLs in the background, and returns at once. It does
-// so every advertisedRefresh, and when Recheck asks for it. A cluster
-// with a wrong URL works until a client follows it.
-func (c *Observer) RefreshAdvertised() {
-	c.mu.Lock()
-	list, now := c.list, time.Now()
-	due := c.opts.Cluster.DiscoverMembers && list != nil && now.Sub(c.advertisedAt) > advertisedRefresh
+// RefreshAdvertised starts a background check of the advertised client URLs, if advertisedRefresh
+// has passed or Recheck has requested one. A wrong URL would otherwise go unnoticed until a client
+// tried to use it.
+func (o *Observer) RefreshAdvertised() {
+	o.mu.Lock()
+	list, now := o.list, time.Now()
+	due := o.opts.Cluster.DiscoverMembers && list != nil && now.Sub(o.advertisedAt) > advertisedRefresh
 	if due {
-		c.advertisedAt = now
+		o.advertisedAt = now
 	}
-	c.mu.Unlock()
+	o.mu.Unlock()
 	if !due {
 		return
 	}
-	c.background.Go(func() {
-		found := c.tryAdvertised(c.ctx, list)
-		c.mu.Lock()
-		defer c.mu.Unlock()
-		if !c.advertisedAt.After(now) { // A later check may have ended first.
-			c.advertised = found
+	o.background.Go(func() {
+		results := o.checkAdvertised(o.ctx, list)
+		o.mu.Lock()
+		defer o.mu.Unlock()
+		if !o.advertisedAt.After(now) { // A later check may have ended first.
+			o.advertised = results
 		}
 	})
 }
 
-func (c *Observer) tryAdvertised(ctx context.Context, list []cluster.ListedMember) []Advertised {
-	var found []Advertised
-	for _, m := range list[:min(len(list), maxLearned)] {
+func (o *Observer) checkAdvertised(ctx context.Context, list []cluster.ListedMember) []Advertised {
+	var results []Advertised
+	for _, m := range list[:min(len(list), maxDiscovered)] {
 		for _, u := range slices.Compact(slices.Sorted(slices.Values(m.ClientURLs))) {
-			if len(found) < 2*maxLearned {
-				found = append(found, Advertised{Member: m.ID, URL: u})
+			if len(results) < 2*maxDiscovered {
+				results = append(results, Advertised{Member: m.ID, URL: u})
 			}
 		}
 	}
 	var wg sync.WaitGroup
-	for i := range found {
-		wg.Go(func() { found[i].Reachable, found[i].Reason = c.reachable(ctx, found[i]) })
+	for i := range results {
+		wg.Go(func() { results[i].Reachable, results[i].Reason = o.reachable(ctx, results[i]) })
 	}
 	wg.Wait()
-	return found
+	return results
 }
 
-// reachable checks that the advertised URL leads to its member. It makes no call
-// if an endpoint in use has shown that already.
-func (c *Observer) reachable(ctx context.Context, a Advertised) (bool, cluster.Reason) {
-	urls := c.dialable([]string{a.URL})
+// reachable reports whether the advertised URL leads to the expected member. It sends no request if
+// an open connection already proves this.
+func (o *Observer) reachable(ctx context.Context, a Advertised) (bool, cluster.Reason) {
+	urls := o.dialableURLs([]string{a.URL})
 	if len(urls) == 0 {
-		return false, "" // only that host itself can use the address
+		return false, "" // We do not dial this address, for example because it is local to the member's host.
 	}
 	u := urls[0]
 
-	for _, e := range c.current() {
+	for _, e := range o.currentEndpoints() {
 		if !cluster.SameEndpoint(e.URL, u) || etcd.Secure(e.URL) != etcd.Secure(u) {
 			continue
 		}
@@ -92,7 +92,7 @@ func (c *Observer) reachable(ctx context.Context, a Advertised) (bool, cluster.R
 		}
 	}
 
-	e, err := c.dial(etcd.Address{URL: u, Advertised: true}, a.Member)
+	e, err := o.dial(etcd.Address{URL: u, Advertised: true}, a.Member)
 	if err != nil {
 		return false, cluster.ReasonOther
 	}
@@ -100,7 +100,7 @@ func (c *Observer) reachable(ctx context.Context, a Advertised) (bool, cluster.R
 	st, fail := e.Status(ctx)
 	switch {
 	case fail != nil && (fail.Reason == cluster.ReasonAuth || fail.Reason == cluster.ReasonDenied):
-		return true, "" // an etcd member answers, but does not reveal its ID
+		return true, "" // an etcd member responds, but does not reveal its ID
 	case fail != nil:
 		return false, fail.Reason
 	case st.MemberID != a.Member:

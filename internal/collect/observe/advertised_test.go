@@ -24,7 +24,7 @@ func TestWrongAdvertisedURLShows(t *testing.T) {
 		advertiseFake(f, map[int]string{1: deadEndpoint(t), 2: f.Server(0).URL})
 		judge(t, c)
 		healthy3().check(t, "two advertise wrong URLs", judge(t, c))
-		found := c.tryAdvertised(t.Context(), c.list)
+		found := c.checkAdvertised(t.Context(), c.list)
 		for _, a := range found {
 			want := map[cluster.ID]cluster.Reason{
 				cluster.ID(f.Server(1).ID): cluster.ReasonRefused, cluster.ID(f.Server(2).ID): cluster.ReasonWrongMember,

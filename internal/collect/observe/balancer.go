@@ -11,30 +11,29 @@ import (
 )
 
 const (
-	// balancerConnections is how many more connections to an endpoint are opened to find out
-	// whether there is a load balancer. One that picks one of three members at random
-	// leads them all to the same member in one of 2000 cases.
+	// balancerConnections is the number of extra connections opened to detect a load balancer. A
+	// balancer that picks one of three members at random escapes detection about once in 2000
+	// attempts.
 	balancerConnections = 7
-	// balancerTimeout bounds the only round that waits for them.
+	// balancerTimeout limits how long load balancer detection can delay a round.
 	balancerTimeout = time.Second
 )
 
-// detectBalancers recognizes load balancers before any time series is assigned to a member
-// behind them, and reports whether it found one. Otherwise the series would move to
-// another member with each new connection. Every endpoint that its member does not
-// advertise is tried once.
+// detectBalancers checks the configured endpoints for load balancers and reports whether it found
+// any. Each candidate is checked once. This must happen before an endpoint's results are attributed
+// to a member, or the time series would jump to another member on every reconnect.
 func (r *round) detectBalancers(ctx context.Context, m cluster.Membership) bool {
 	ctx, cancel := context.WithTimeout(ctx, balancerTimeout)
 	defer cancel()
 	r.mu.Lock()
-	asked := slices.Clone(r.asked)
+	queries := slices.Clone(r.queries)
 	r.mu.Unlock()
 	var wg sync.WaitGroup
-	for _, q := range asked {
+	for _, q := range queries {
 		r.mu.Lock()
 		id := q.answer.Identity()
 		r.mu.Unlock()
-		if q.e.Advertised || !q.e.mayBeBalancer(id.Member, m.List) {
+		if q.endpoint.Advertised || !q.endpoint.mayBeBalancer(id.Member, m.List) {
 			continue
 		}
 		wg.Go(func() { r.checkBalancer(ctx, q, id.Member) })
@@ -42,18 +41,18 @@ func (r *round) detectBalancers(ctx context.Context, m cluster.Membership) bool 
 	wg.Wait()
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return slices.ContainsFunc(asked, func(q *question) bool { return q.answer.Balanced })
+	return slices.ContainsFunc(queries, func(q *query) bool { return q.answer.Balanced })
 }
 
-// mayBeBalancer reports whether other members than this one may answer at the
-// endpoint, as far as it was not tried. A member's own address leads to that member, unless all
-// members advertise it.
+// mayBeBalancer reports whether the endpoint still needs to be checked for a load balancer. An
+// address that the responding member advertises is assumed to be direct, unless all members
+// advertise it.
 func (e *endpoint) mayBeBalancer(id cluster.ID, list []cluster.ListedMember) bool {
 	i := slices.IndexFunc(list, func(l cluster.ListedMember) bool { return l.ID == id })
 	if i < 0 || len(list) < 2 {
 		return false
 	}
-	if list[i].Advertises(e.URL) && commonNames(list)[cluster.HostPort(e.URL)] == 0 {
+	if list[i].Advertises(e.URL) && sharedAddresses(list)[cluster.HostPort(e.URL)] == 0 {
 		return false
 	}
 	e.mu.Lock()
@@ -61,36 +60,37 @@ func (e *endpoint) mayBeBalancer(id cluster.ID, list []cluster.ListedMember) boo
 	return !e.balancerChecked && !e.balanced
 }
 
-// checkBalancer opens more connections to the endpoint until another member answers.
-func (r *round) checkBalancer(ctx context.Context, q *question, id cluster.ID) {
+// checkBalancer opens extra connections to the endpoint and marks it as load-balanced if a
+// different member responds on any of them.
+func (r *round) checkBalancer(ctx context.Context, q *query, id cluster.ID) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	answers := make(chan cluster.ID, balancerConnections)
 	for range balancerConnections {
-		go func() { answers <- r.c.memberBehind(ctx, q.e.Conn) }()
+		go func() { answers <- r.observer.memberBehind(ctx, q.endpoint.Conn) }()
 	}
-	other := false
+	otherMember := false
 	for range balancerConnections {
 		if got := <-answers; got != 0 && got != id {
-			other = true
+			otherMember = true
 			cancel()
 		}
 	}
-	q.e.mu.Lock()
-	q.e.balancerChecked = true
-	if other {
-		q.e.balanced, q.e.last = true, cluster.Identity{}
+	q.endpoint.mu.Lock()
+	q.endpoint.balancerChecked = true
+	if otherMember {
+		q.endpoint.balanced, q.endpoint.last = true, cluster.Identity{}
 	}
-	q.e.mu.Unlock()
+	q.endpoint.mu.Unlock()
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	q.answer.Balanced = q.answer.Balanced || other
+	q.answer.Balanced = q.answer.Balanced || otherMember
 }
 
-// memberBehind returns the member that answers on another connection to the same address; 0 if none
-// does.
-func (c *Observer) memberBehind(ctx context.Context, existing *etcd.Conn) cluster.ID {
-	conn, err := c.dialer.Dial(existing.Address)
+// memberBehind opens a new connection to the same address and returns the ID of the member that
+// responds, or 0 on failure.
+func (o *Observer) memberBehind(ctx context.Context, existing *etcd.Conn) cluster.ID {
+	conn, err := o.dialer.Dial(existing.Address)
 	if err != nil {
 		return 0
 	}

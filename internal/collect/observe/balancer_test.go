@@ -12,7 +12,7 @@ import (
 // behind returns the index of the member that answers at the first endpoint.
 func behind(t *testing.T, e *etcdtest.Cluster, c *Observer) int {
 	t.Helper()
-	st, fail := c.current()[0].Status(t.Context())
+	st, fail := c.currentEndpoints()[0].Status(t.Context())
 	if fail != nil {
 		t.Fatalf("the first endpoint: %+v", fail)
 	}
@@ -72,7 +72,7 @@ func TestGateway(t *testing.T) {
 	}
 	// Probes and digests need a separate endpoint for each member.
 	probed := map[cluster.ID]string{}
-	for _, target := range c.targets() {
+	for _, target := range c.memberEndpoints() {
 		probed[target.last.Member] = target.URL
 	}
 	for _, m := range e.Members() {
@@ -118,7 +118,7 @@ func TestGRPCProxy(t *testing.T) {
 			"split_ids": false, "split_leaders": false,
 		}.check(t, "through the proxy", v)
 	}
-	if n := len(c.current()); n != 1 {
+	if n := len(c.currentEndpoints()); n != 1 {
 		t.Errorf("%d endpoints: the proxy's list was followed", n)
 	}
 	beside := newObserver(t, append(e.Endpoints()[:1], proxy...))

@@ -64,7 +64,7 @@ func BenchmarkRoundTrips(b *testing.B) {
 	}
 	c := newObserver(b, f.Endpoints())
 	wantHealthy(b, c, 102)
-	endpoints := c.current()
+	endpoints := c.currentEndpoints()
 	timed := func(round func()) time.Duration {
 		start := time.Now()
 		round()
@@ -122,12 +122,12 @@ func BenchmarkProbes(b *testing.B) {
 // probeOnce takes one sample of each kind from every member.
 func probeOnce(b *testing.B, c *Observer) {
 	s := &samples{}
-	p := &prober{c: c, sink: s}
-	for _, e := range c.targets() {
+	p := &prober{observer: c, sink: s}
+	for _, e := range c.memberEndpoints() {
 		p.start(b.Context(), e, &e.queues.serializable, OpReadSerializable)
 		p.start(b.Context(), e, &e.queues.linearizable, OpReadLinearizable)
 	}
-	p.flying.Wait()
+	p.inFlight.Wait()
 	if n, failed := s.total(OpReadLinearizable); n != 3 || failed != 0 {
 		b.Errorf("%d linearizable samples, %d failures", n, failed)
 	}

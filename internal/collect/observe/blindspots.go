@@ -8,22 +8,22 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// misses are the requests outside of rounds whose last attempt failed. The zero value is ready to
-// use.
-type misses struct {
+// failureTracker records the background requests, such as hashes and watches, whose last attempt
+// failed. The zero value is ready to use.
+type failureTracker struct {
 	mu     sync.Mutex // guards failed
-	failed map[request]cluster.Failure
+	failed map[requestKey]cluster.Failure
 }
 
-// request is one that is made again and again.
-type request struct {
+// requestKey identifies a recurring background request.
+type requestKey struct {
 	subject cluster.Subject
-	member  cluster.ID // 0 if any member would do
-	where   string
+	member  cluster.ID // 0 if the request is not for a specific member
+	target  string
 }
 
-// note records the outcome of a request. A nil failure is a success.
-func (m *misses) note(r request, f *cluster.Failure) {
+// record records the outcome of a request. A nil failure is a success.
+func (m *failureTracker) record(r requestKey, f *cluster.Failure) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if f == nil {
@@ -32,16 +32,16 @@ func (m *misses) note(r request, f *cluster.Failure) {
 	}
 
 	if m.failed == nil {
-		m.failed = map[request]cluster.Failure{}
+		m.failed = map[requestKey]cluster.Failure{}
 	}
 	m.failed[r] = *f
 }
 
-// replace drops the failures of a subject, and records these instead.
-func (m *misses) replace(s cluster.Subject, failed map[request]cluster.Failure) {
+// replace replaces all recorded failures for the subject with the given ones.
+func (m *failureTracker) replace(s cluster.Subject, failed map[requestKey]cluster.Failure) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	maps.DeleteFunc(m.failed, func(r request, _ cluster.Failure) bool { return r.subject == s })
+	maps.DeleteFunc(m.failed, func(r requestKey, _ cluster.Failure) bool { return r.subject == s })
 	if m.failed == nil {
 		m.failed = failed
 		return
@@ -49,41 +49,41 @@ func (m *misses) replace(s cluster.Subject, failed map[request]cluster.Failure) 
 	maps.Copy(m.failed, failed)
 }
 
-// BlindSpots returns what the requests outside of rounds could not find out. Members that are
-// gone or down according to the verdict are left out, because that explains everything.
-func (c *Observer) BlindSpots(v *cluster.Verdict) []cluster.BlindSpot {
+// BlindSpots returns a blind spot for each failing background request. It skips members that are
+// down or were removed, because those failures are expected.
+func (o *Observer) BlindSpots(v *cluster.Verdict) []cluster.BlindSpot {
 	var spots []cluster.BlindSpot
-	add := func(r request, f cluster.Failure) {
+	add := func(r requestKey, f cluster.Failure) {
 		switch m := v.Member(r.member); {
 		case r.member == 0 && v.Up:
-			spots = append(spots, r.subject.Failed("", r.where, f))
+			spots = append(spots, r.subject.Failed("", r.target, f))
 		case m != nil && !cluster.IsFalse(m.Up):
-			spots = append(spots, r.subject.Failed(m.Label, r.where, f))
+			spots = append(spots, r.subject.Failed(m.Label, r.target, f))
 		}
 	}
 
-	for url, f := range c.dialer.UnseenPeers() {
+	for url, f := range o.dialer.UnseenPeers() {
 		for _, m := range v.List {
-			if slices.Contains(c.dialable(m.PeerURLs), url) {
-				add(request{cluster.SubjectPeerCertificate, m.ID, url}, f)
+			if slices.Contains(o.dialableURLs(m.PeerURLs), url) {
+				add(requestKey{cluster.SubjectPeerCertificate, m.ID, url}, f)
 			}
 		}
 	}
 
-	c.misses.mu.Lock()
-	defer c.misses.mu.Unlock()
-	for r, f := range c.misses.failed {
+	o.failures.mu.Lock()
+	defer o.failures.mu.Unlock()
+	for r, f := range o.failures.failed {
 		add(r, f)
 	}
 	return spots
 }
 
-// RecheckLogin finds out in the background whether authentication was turned off since the last
-// login. It makes at most one request for each endpoint every few minutes.
-func (c *Observer) RecheckLogin() {
-	for _, e := range c.current() {
+// RecheckLogin checks in the background whether authentication has been disabled since the last
+// login. It sends at most one request per endpoint every few minutes.
+func (o *Observer) RecheckLogin() {
+	for _, e := range o.currentEndpoints() {
 		if e.LoginCheckDue() {
-			c.background.Go(func() { e.CheckLogin(c.ctx) })
+			o.background.Go(func() { e.CheckLogin(o.ctx) })
 		}
 	}
 }

@@ -17,9 +17,9 @@ import (
 // learned returns the endpoints that were not configured, by member.
 func learned(c *Observer) map[cluster.ID]*endpoint {
 	all := map[cluster.ID]*endpoint{}
-	for _, e := range c.current() {
+	for _, e := range c.currentEndpoints() {
 		if e.Advertised {
-			all[e.wanted] = e
+			all[e.expectedMember] = e
 		}
 	}
 	return all
@@ -120,8 +120,8 @@ func TestAdvertisedAddress(t *testing.T) {
 // asked returns how many endpoints a new round asks.
 func asked(c *Observer) int {
 	r := c.startRound().(*round)
-	defer c.release(r.asked)
-	return len(r.asked)
+	defer c.release(r.queries)
+	return len(r.queries)
 }
 
 // fakeMember returns the URL of a member of another cluster.
@@ -148,8 +148,8 @@ func TestEndpointThatReturnsFromAnotherCluster(t *testing.T) {
 		f.Server(2).Tell(fake.Script{})
 		judge(t, c)
 		v := wantHealthy(t, c, 3)
-		if back := memberOf(v, f.Server(2).ID); !back.Configured || len(c.targets()) != 3 {
-			t.Errorf("%d members are probed: %s", len(c.targets()), summary(v))
+		if back := memberOf(v, f.Server(2).ID); !back.Configured || len(c.memberEndpoints()) != 3 {
+			t.Errorf("%d members are probed: %s", len(c.memberEndpoints()), summary(v))
 		}
 	})
 }
@@ -225,7 +225,7 @@ func TestDialable(t *testing.T) {
 		c := &Observer{}
 		c.allowLoopback.Store(test.loopback)
 		c.secure.Store(test.secure)
-		if got := c.dialable(test.urls); !slices.Equal(got, test.want) {
+		if got := c.dialableURLs(test.urls); !slices.Equal(got, test.want) {
 			t.Errorf("%s: %q gives %q, want %q", test.name, test.urls, got, test.want)
 		}
 	}

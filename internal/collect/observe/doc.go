@@ -1,17 +1,18 @@
-// Package observe queries a cluster. One round of questions goes to all members,
-// and all callers that are waiting share its result. Beside the rounds it runs
-// latency probes and compares the members' data. It keeps track of which endpoint
-// leads to which member, and finds members that no configured endpoint leads to.
+// Package observe queries an etcd cluster. A round sends requests to all members concurrently, and
+// all waiting callers share its result. The package also runs latency probes, compares the members'
+// data, tracks which endpoint leads to which member, and discovers members that have no configured
+// endpoint.
 //
-// Package cluster decides what the answers mean. A round is judged once, when it
-// is over; a caller that cannot wait for the end gets a judgement of the answers
-// so far.
+// Package cluster interprets the responses. A round's verdict is computed when the round finishes.
+// A caller that cannot wait that long gets a verdict on the responses so far.
 //
-// Status and the linearizable read are sent together. If the read fails after five seconds, the
-// Status may name a leader that is gone, so it is requested again; so are those of members that
-// disagree. Two leaders are asked to prove it a second time, within two seconds, because an
-// isolated one would otherwise extend the round to ten. Two real halves that are slower are
-// not reported in that round.
+// Status and the linearizable read are sent together. A read can take five seconds to fail, and by
+// then the Status may name a leader that is gone, so Status is requested again. The same happens if
+// members disagree about the leader.
+//
+// If two leaders are confirmed, a second pass must confirm both again. That pass is limited to two
+// seconds, because an isolated leader would otherwise extend the round to ten. A real split brain
+// whose sides respond more slowly is not reported in that round.
 //
 // Nothing here writes to etcd except the write probe, which is off by default:
 // Status, Range, MemberList and HashKV are answered without a raft proposal. That

@@ -12,176 +12,177 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
 )
 
-// endpoint is one address with its connection, and the facts about the member
-// that answers there.
+// endpoint holds the connection to one address and what we know about the member behind it.
 type endpoint struct {
 	*etcd.Conn
-	wanted cluster.ID // the member that advertises this address; 0 for a configured endpoint
-	queues probeQueues
-	// unanswered is how long the member has been alive without returning its Status, as a time.Duration.
-	unanswered atomic.Int64
+	expectedMember cluster.ID // the member that advertises this address; 0 for a configured endpoint
+	queues         probeQueues
+	// statusWait is the total time.Duration spent waiting for Status from a member that is alive but
+	// slow. See recordStatusWait.
+	statusWait atomic.Int64
 
 	// Guarded by the observer's mu.
-	rounds  int  // running rounds that use this endpoint
-	retired bool // no further round will use it
-	// standby is set if the member has a configured endpoint, which is dead. Rounds use this one only
-	// once it has led to the member.
+	activeRounds int  // running rounds that use this endpoint
+	retired      bool // no further round will use it
+	// standby is true if this is a fallback for a member whose configured endpoint is down. Rounds
+	// skip it until a background search has reached the member here.
 	standby bool
 
 	mu              sync.Mutex       // guards the fields below
-	last            cluster.Identity // the member that answered last; zero if it keeps changing
-	identified      time.Time        // start of the round that last identified the member
-	former          cluster.ID       // the cluster that answered before last.Cluster
-	balanced        bool             // different members answer here
+	last            cluster.Identity // the member that last responded; zero behind a load balancer
+	identifiedAt    time.Time        // start of the round that last identified the member
+	prevCluster     cluster.ID       // the cluster that responded before last.Cluster
+	balanced        bool             // different members respond here
 	balancerChecked bool             // see detectBalancers
-	mixedRounds     int              // consecutive rounds in which two members answered on one connection
-	// scattered is set if a proxy balances each call. A connection that breaks within a
-	// round looks the same, but only once.
-	scattered bool
-	learner   bool
-	search    search // for the member that advertises the address
+	mixedRounds     int              // consecutive rounds in which two members responded on one connection
+	// balancedPerCall is true if a proxy balances individual calls. It takes two consecutive mixed
+	// rounds to set it, because a reconnect during a round can cause a single one.
+	balancedPerCall bool
+	learner         bool
+	search          searchState // progress in reaching expectedMember at this address
 	// quotaMissing is set if the member's Status does not include its quota.
 	quotaMissing bool
 }
 
-func (c *Observer) dial(a etcd.Address, wanted cluster.ID) (*endpoint, error) {
-	a.Loopback = c.allowLoopback.Load()
-	conn, err := c.dialer.Dial(a)
+func (o *Observer) dial(a etcd.Address, expectedMember cluster.ID) (*endpoint, error) {
+	a.Loopback = o.allowLoopback.Load()
+	conn, err := o.dialer.Dial(a)
 	if err != nil {
 		return nil, err
 	}
-	return &endpoint{Conn: conn, wanted: wanted}, nil
+	return &endpoint{Conn: conn, expectedMember: expectedMember}, nil
 }
 
 // SetEndpoints replaces the configured endpoints with these canonical URLs.
 // Endpoints that stay keep their connections. On an error nothing changes.
-func (c *Observer) SetEndpoints(urls []string) error {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.closed {
+func (o *Observer) SetEndpoints(urls []string) error {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if o.closed {
 		return nil
 	}
 
-	var next, fresh []*endpoint
+	var next, added []*endpoint
 	var errs []error
 	for _, u := range urls {
-		if i := slices.IndexFunc(c.endpoints, func(e *endpoint) bool { return !e.Advertised && e.URL == u }); i >= 0 {
-			next = append(next, c.endpoints[i])
+		if i := slices.IndexFunc(o.endpoints, func(e *endpoint) bool { return !e.Advertised && e.URL == u }); i >= 0 {
+			next = append(next, o.endpoints[i])
 			continue
 		}
-		e, err := c.dial(etcd.Address{URL: u}, 0)
+		e, err := o.dial(etcd.Address{URL: u}, 0)
 		if err != nil {
 			errs = append(errs, err)
 			continue
 		}
-		next, fresh = append(next, e), append(fresh, e)
+		next, added = append(next, e), append(added, e)
 	}
 	if len(errs) > 0 {
-		for _, e := range fresh {
+		for _, e := range added {
 			e.Close()
 		}
 		return errors.Join(errs...)
 	}
 
-	c.secure.Store(!slices.ContainsFunc(urls, func(u string) bool { return !etcd.Secure(u) }))
-	c.allowLoopback.Store(slices.ContainsFunc(urls, etcd.Loopback))
-	for _, e := range c.endpoints {
+	o.secure.Store(!slices.ContainsFunc(urls, func(u string) bool { return !etcd.Secure(u) }))
+	o.allowLoopback.Store(slices.ContainsFunc(urls, etcd.Loopback))
+	for _, e := range o.endpoints {
 		switch {
 		case e.Advertised:
 			next = append(next, e)
 		case !slices.Contains(next, e):
-			c.retire(e)
+			o.retire(e)
 		}
 	}
-	c.endpoints = next
+	o.endpoints = next
 	return nil
 }
 
-// retire closes an endpoint that no further round will use, as soon as the
-// running rounds that use it are over. The caller holds mu.
-func (c *Observer) retire(e *endpoint) {
+// retire takes an endpoint out of service. The connection is closed once no running round is using
+// it. The caller must hold mu.
+func (o *Observer) retire(e *endpoint) {
 	e.retired = true
-	if e.rounds == 0 {
+	if e.activeRounds == 0 {
 		e.Close()
 	}
 }
 
 // release ends a round's use of its endpoints.
-func (c *Observer) release(asked []*question) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	for _, q := range asked {
-		q.e.rounds--
-		if q.e.rounds == 0 && q.e.retired {
-			q.e.Close()
+func (o *Observer) release(queries []*query) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	for _, q := range queries {
+		q.endpoint.activeRounds--
+		if q.endpoint.activeRounds == 0 && q.endpoint.retired {
+			q.endpoint.Close()
 		}
 	}
 }
 
-// learn keeps what the next round builds on: the leader, the member list, and
-// which endpoint leads to which member.
-func (c *Observer) learn(r *round, v cluster.Verdict) {
+// updateFromRound saves the state that the next round needs: the leader, the member list, and which
+// endpoint leads to which member.
+func (o *Observer) updateFromRound(r *round, v cluster.Verdict) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.closed {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if o.closed {
 		return
 	}
 
-	c.claim = v.Leader
+	o.leader = v.Leader
 	if len(v.ClusterIDs) > 1 {
-		c.rivals = v.ClusterIDs
+		o.conflictingIDs = v.ClusterIDs
 	}
 
-	m, before := v.Membership(), c.list
-	newer := m.Confirmed && !r.start.Before(c.listed) // rounds may end out of order
+	m, before := v.Membership(), o.list
+	newer := m.Confirmed && !r.start.Before(o.listedAt) // rounds may end out of order
 	if newer {
-		c.list, c.listed = m.List, r.start
+		o.list, o.listedAt = m.List, r.start
 		for _, l := range r.lists {
 			if l.Cluster == m.Main && l.Contains(l.From) {
-				c.lister = l.Endpoint
+				o.memberListURL = l.Endpoint
 			}
 		}
 	}
-	if len(m.List) > 0 && (newer || c.list == nil) {
-		c.peers = m.List
+	if len(m.List) > 0 && (newer || o.list == nil) {
+		o.peers = m.List
 	}
 
-	for _, q := range r.asked {
-		q.e.remember(q.answer, r.start, c.list)
-		if q.e.Advertised {
-			c.searches[memberURL{q.e.wanted, q.e.URL}] = q.e.searched()
+	for _, q := range r.queries {
+		q.endpoint.recordIdentity(q.answer, r.start, o.list)
+		if q.endpoint.Advertised {
+			o.searches[memberURL{q.endpoint.expectedMember, q.endpoint.URL}] = q.endpoint.searchResult()
 		}
 	}
 
 	if newer {
-		c.forget(m)
-		r.forgetIdentities(&v, before)
+		o.pruneDiscovered(m)
+		r.resetStaleIdentities(&v, before)
 	}
-	c.searchMembers()
+	o.searchMembers()
 }
 
-// remember records which member answers at the endpoint. If the member changes
-// while the previous one still belongs to the cluster, as far as we know, there
-// is a load balancer behind the endpoint. When such an endpoint does not answer,
-// that does not mean that any particular member is down.
-func (e *endpoint) remember(a cluster.Answer, at time.Time, list []cluster.ListedMember) {
+// recordIdentity records which member responded at the endpoint. If a different member responds
+// while the previous one is still in the cluster, the endpoint is marked as a load balancer. Its
+// failures are then no longer attributed to any member.
+func (e *endpoint) recordIdentity(a cluster.Answer, at time.Time, list []cluster.ListedMember) {
 	id := a.Identity()
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.search.record(a)
-	if id.Member == 0 || at.Before(e.identified) {
-		return // from a round that ended late: the previous member would look like a second one
+	if id.Member == 0 || at.Before(e.identifiedAt) {
+		// An out-of-order round may have seen the previous member, which would look like a load
+		// balancer.
+		return
 	}
-	e.identified = at
+	e.identifiedAt = at
 
 	if a.Status != nil && a.Read.From.Member != 0 {
 		e.mixedRounds++
 		if a.Read.From == id {
 			e.mixedRounds = 0
 		}
-		e.scattered = e.scattered || e.mixedRounds == 2
+		e.balancedPerCall = e.balancedPerCall || e.mixedRounds == 2
 	}
 
 	e.learner = a.Status != nil && a.Status.IsLearner
@@ -194,7 +195,7 @@ func (e *endpoint) remember(a cluster.Answer, at time.Time, list []cluster.Liste
 	case e.last.Member == 0 || e.last == id:
 		e.last = id
 	case e.last.Cluster != id.Cluster:
-		e.former, e.last = e.last.Cluster, id // not a load balancer: that would have a single cluster behind it
+		e.prevCluster, e.last = e.last.Cluster, id // A different cluster does not indicate a load balancer.
 	case len(list) == 0, slices.ContainsFunc(list, func(m cluster.ListedMember) bool { return m.ID == e.last.Member }):
 		e.balanced, e.last = true, cluster.Identity{}
 	default:
@@ -202,21 +203,22 @@ func (e *endpoint) remember(a cluster.Answer, at time.Time, list []cluster.Liste
 	}
 }
 
-// forgetIdentities forgets which member is behind a configured endpoint if the verdict, whose member
-// list is confirmed, contradicts it. before is the previous list. The caller holds r.mu.
-func (r *round) forgetIdentities(v *cluster.Verdict, before []cluster.ListedMember) {
-	configured := slices.DeleteFunc(slices.Clone(r.asked), func(q *question) bool { return q.e.Advertised })
-	ofMain := 0
+// resetStaleIdentities clears the member recorded for each configured endpoint if the verdict
+// contradicts it. The verdict's member list must be confirmed, and before is the previous list. The
+// caller must hold r.mu.
+func (r *round) resetStaleIdentities(v *cluster.Verdict, before []cluster.ListedMember) {
+	configured := slices.DeleteFunc(slices.Clone(r.queries), func(q *query) bool { return q.endpoint.Advertised })
+	inMainCluster := 0
 	for _, q := range configured {
 		if q.answer.Identity().Cluster == v.MainCluster {
-			ofMain++
+			inMainCluster++
 		}
 	}
-	relisted := before != nil && !reflect.DeepEqual(before, v.List)
+	listChanged := before != nil && !reflect.DeepEqual(before, v.List)
 
 	for _, q := range configured {
-		e := q.e
-		reassigned := relisted && advertiser(before, e.URL) != advertiser(v.List, e.URL)
+		e := q.endpoint
+		reassigned := listChanged && advertiser(before, e.URL) != advertiser(v.List, e.URL)
 
 		e.mu.Lock()
 		var outdated bool
@@ -228,9 +230,10 @@ func (r *round) forgetIdentities(v *cluster.Verdict, before []cluster.ListedMemb
 			removed := v.Member(e.last.Member) == nil
 			outdated = removed || reassigned
 		default:
-			// The other side of a split brain may still run if it is only silent. If it has half of
-			// the endpoints, it may be the cluster that was meant.
-			stopped := failure != nil && failure.Reason == cluster.ReasonRefused && 2*ofMain > len(configured)
+			// The endpoint last led to a different cluster. Treat that cluster as stopped only if the
+			// connection is refused, since after a timeout it may still be running. The main cluster must
+			// also have most of the endpoints, or the other one might be the intended cluster.
+			stopped := failure != nil && failure.Reason == cluster.ReasonRefused && 2*inMainCluster > len(configured)
 			outdated = stopped || !slices.Contains(v.ClusterIDs, e.last.Cluster)
 		}
 		if outdated {
@@ -241,7 +244,7 @@ func (r *round) forgetIdentities(v *cluster.Verdict, before []cluster.ListedMemb
 	}
 }
 
-// advertiser returns the member that advertises a URL; 0 unless there is exactly one.
+// advertiser returns the member that advertises the URL, or 0 if no member or several members do.
 func advertiser(list []cluster.ListedMember, url string) cluster.ID {
 	advertises := func(m cluster.ListedMember) bool { return m.Advertises(url) }
 	i := slices.IndexFunc(list, advertises)

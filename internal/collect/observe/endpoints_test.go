@@ -25,7 +25,7 @@ func TestSetEndpoints(t *testing.T) {
 		}
 		etcdtest.OK(t, c.SetEndpoints(endpoints[:2]))
 		judge(t, c)
-		first := c.current()
+		first := c.currentEndpoints()
 		for _, a := range first {
 			etcdtest.Eventually(t, 5*time.Second, "a connection", func() bool { return a.Connected() })
 		}
@@ -57,7 +57,7 @@ func TestSetEndpoints(t *testing.T) {
 		}
 		close(done)
 		rounds.Wait()
-		now := c.current()
+		now := c.currentEndpoints()
 		if len(now) != 2 || now[1] != first[1] || !first[1].Connected() {
 			t.Error("the remaining endpoint has a new connection")
 		}
@@ -69,7 +69,7 @@ func TestSetEndpoints(t *testing.T) {
 		}
 		c.Close()
 		etcdtest.OK(t, c.SetEndpoints(endpoints))
-		if len(c.current()) > 0 {
+		if len(c.currentEndpoints()) > 0 {
 			t.Error("a closed client has endpoints")
 		}
 	})
@@ -91,7 +91,7 @@ func TestSetEndpointsOfAnotherCluster(t *testing.T) {
 			v.SplitBrain.ClusterID.V {
 			t.Errorf("after the change: %s", summary(v))
 		}
-		if urls := c.current(); slices.ContainsFunc(urls, func(e *endpoint) bool { return slices.Contains(one, e.URL) }) {
+		if urls := c.currentEndpoints(); slices.ContainsFunc(urls, func(e *endpoint) bool { return slices.Contains(one, e.URL) }) {
 			t.Errorf("endpoints of the first one are left: %d", len(urls))
 		}
 	})
@@ -99,11 +99,11 @@ func TestSetEndpointsOfAnotherCluster(t *testing.T) {
 
 func TestSetInvalidEndpoints(t *testing.T) {
 	c := newObserver(t, []string{"http://127.0.0.1:1"})
-	before := c.current()
+	before := c.currentEndpoints()
 	if err := c.SetEndpoints([]string{"http://127.0.0.1:2", "http://%zz"}); err == nil {
 		t.Error("taken")
 	}
-	if !slices.Equal(c.current(), before) {
+	if !slices.Equal(c.currentEndpoints(), before) {
 		t.Error("the endpoints changed")
 	}
 }
@@ -116,9 +116,9 @@ func TestLateRoundOfAReplacedMember(t *testing.T) {
 	answers := func(id cluster.ID) cluster.Answer {
 		return cluster.Answer{Status: &cluster.Status{ClusterID: 1, MemberID: id}}
 	}
-	e.remember(answers(2), began, []cluster.ListedMember{{ID: 2}})
-	e.remember(answers(3), began.Add(2*time.Second), []cluster.ListedMember{{ID: 3}})
-	e.remember(answers(2), began.Add(time.Second), []cluster.ListedMember{{ID: 3}})
+	e.recordIdentity(answers(2), began, []cluster.ListedMember{{ID: 2}})
+	e.recordIdentity(answers(3), began.Add(2*time.Second), []cluster.ListedMember{{ID: 3}})
+	e.recordIdentity(answers(2), began.Add(time.Second), []cluster.ListedMember{{ID: 3}})
 	if e.balanced || e.last.Member != 3 {
 		t.Errorf("balanced: %t, last: %v", e.balanced, e.last)
 	}

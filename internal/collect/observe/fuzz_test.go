@@ -21,7 +21,7 @@ func FuzzDialable(f *testing.F) {
 		c := &Observer{}
 		c.allowLoopback.Store(loopback)
 		c.secure.Store(secure)
-		urls := c.dialable([]string{raw})
+		urls := c.dialableURLs([]string{raw})
 		if len(urls) == 0 {
 			return
 		}

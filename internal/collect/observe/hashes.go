@@ -14,15 +14,15 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// maxHashTime is how long a member may take to hash its keyspace. It applies no
-// entries meanwhile, and etcd carries on even after the caller has given up.
+// maxHashTime is the timeout for hashing one member's keyspace. The member applies no entries while
+// it is hashing, and continues to hash even after the timeout.
 const maxHashTime = 10 * time.Second
 
-// divergenceRounds is how many more rounds may look for a divergence that the statuses suggest.
+// divergenceRounds is the maximum number of extra rounds run to confirm a suspected divergence.
 const divergenceRounds = 3
 
-// ErrCompacted means that a member no longer has the revision at which the hashes
-// are compared. It was compacted while they were being read, or just before.
+// ErrCompacted means that a member compacted the revision chosen for the hash comparison, either
+// during the comparison or just before it.
 var ErrCompacted = errors.New("the revision chosen for the hash comparison has been compacted: try again after the next write")
 
 var errOtherMember = errors.New("a different member responded at this address")
@@ -31,12 +31,14 @@ var errOtherMember = errors.New("a different member responded at this address")
 // revision, the lowest current revision of any of them. It needs root if
 // authentication is on.
 //
-// A member reads its whole keyspace for this and applies nothing meanwhile. So
-// the members are asked one after the other, the leader last, and the loop stops
-// if one takes longer than 10 seconds. Members that fail are missing from the
-// result and named in the error. The error is ErrCompacted if a compaction ended
-// the comparison, unless the members have diverged, which another try does not change.
-func (c *Observer) Hashes(ctx context.Context, v cluster.Verdict) ([]cluster.Hash, error) {
+// Hashing reads a member's whole keyspace and blocks its applies. The members are therefore queried
+// one at a time, with the leader last, and the loop stops if one takes more than 10 seconds.
+// Members that fail are omitted from the result and named in the error.
+//
+// If a compaction interrupts the comparison, the error is ErrCompacted and the caller can retry. If
+// the members' revisions have also diverged, a different error is returned, because retrying would
+// not help.
+func (o *Observer) Hashes(ctx context.Context, v cluster.Verdict) ([]cluster.Hash, error) {
 	var revision int64
 	label := map[cluster.ID]string{}
 	for _, m := range v.Members {
@@ -56,17 +58,17 @@ func (c *Observer) Hashes(ctx context.Context, v cluster.Verdict) ([]cluster.Has
 		hashes []cluster.Hash
 		errs   []error
 	)
-	failed := map[request]cluster.Failure{}
-	defer c.misses.replace(cluster.SubjectHash, failed)
-	for _, t := range c.leaderLast(v.Leader.Leader) {
+	failed := map[requestKey]cluster.Failure{}
+	defer o.failures.replace(cluster.SubjectHash, failed)
+	for _, t := range o.leaderLast(v.Leader.Leader) {
 		if label[t.Member] == "" {
 			continue
 		}
 
 		began := time.Now()
-		h, slow, err := c.hash(ctx, t, revision)
+		h, timedOut, err := o.hash(ctx, t, revision)
 		switch {
-		case errors.Is(err, rpctypes.ErrCompacted) && c.diverged(ctx, v):
+		case errors.Is(err, rpctypes.ErrCompacted) && o.diverged(ctx, v):
 			return nil, fmt.Errorf("the members' revisions differ: %s has already compacted revision %d, which is another member's latest", label[t.Member], revision)
 		case errors.Is(err, rpctypes.ErrCompacted):
 			return hashes, ErrCompacted
@@ -82,39 +84,39 @@ func (c *Observer) Hashes(ctx context.Context, v cluster.Verdict) ([]cluster.Has
 		if errors.Is(err, errOtherMember) {
 			f.Reason = cluster.ReasonWrongMember
 		}
-		failed[request{cluster.SubjectHash, t.Member, t.URL}] = *f
+		failed[requestKey{cluster.SubjectHash, t.Member, t.URL}] = *f
 		errs = append(errs, fmt.Errorf("endpoint %s: %w", t.URL, err))
-		if slow {
+		if timedOut {
 			break
 		}
 	}
 	return hashes, errors.Join(errs...)
 }
 
-// diverged reports whether a member is confirmed to have other data. The first round cannot
-// confirm that, so more follow while the statuses suggest it.
-func (c *Observer) diverged(ctx context.Context, v cluster.Verdict) bool {
+// diverged reports whether a member's data is confirmed to have diverged. One round cannot confirm
+// this, so it runs more rounds while the Status responses suggest a divergence.
+func (o *Observer) diverged(ctx context.Context, v cluster.Verdict) bool {
 	confirmed := func() bool {
-		return slices.ContainsFunc(c.Mark().At(time.Now()).Findings, func(f cluster.RevisionFinding) bool { return f.Member != 0 })
+		return slices.ContainsFunc(o.Mark().At(time.Now()).Findings, func(f cluster.RevisionFinding) bool { return f.Member != 0 })
 	}
 
 	for range divergenceRounds {
 		if confirmed() || !mayHaveDiverged(v) {
 			break
 		}
-		v = c.Observe(ctx).Verdict
+		v = o.Observe(ctx).Verdict
 	}
 	return confirmed()
 }
 
-// mayHaveDiverged reports whether a member is more revisions than entries ahead of another: an
-// entry of the log raises the revision by at most one. That is no proof, because etcd reads the
-// two numbers of a status at different moments.
+// mayHaveDiverged reports whether one member leads another by more revisions than applied entries.
+// That should be impossible, because a raft entry raises the revision by at most one. It is only a
+// hint, however, because etcd does not sample the two values atomically.
 func mayHaveDiverged(v cluster.Verdict) bool {
-	positioned := func(m cluster.Member) bool { return m.Status != nil && m.Status.Revision.OK && m.Status.Applied.OK }
+	hasPosition := func(m cluster.Member) bool { return m.Status != nil && m.Status.Revision.OK && m.Status.Applied.OK }
 	for _, ahead := range v.Members {
 		for _, behind := range v.Members {
-			if !positioned(ahead) || !positioned(behind) {
+			if !hasPosition(ahead) || !hasPosition(behind) {
 				continue
 			}
 			entries := max(int64(ahead.Status.Applied.Or(0))-int64(behind.Status.Applied.Or(0)), 0)
@@ -126,10 +128,10 @@ func mayHaveDiverged(v cluster.Verdict) bool {
 	return false
 }
 
-// leaderLast lists the members that have ever answered, the leader last.
-func (c *Observer) leaderLast(leader cluster.ID) []MemberEndpoint {
+// leaderLast lists the members that have ever responded, the leader last.
+func (o *Observer) leaderLast(leader cluster.ID) []MemberEndpoint {
 	var followers, last []MemberEndpoint
-	for _, m := range c.Members() {
+	for _, m := range o.Members() {
 		if m.Member == leader {
 			last = append(last, m)
 		} else {
@@ -139,8 +141,8 @@ func (c *Observer) leaderLast(leader cluster.ID) []MemberEndpoint {
 	return append(followers, last...)
 }
 
-// hash also reports whether the member took too long.
-func (c *Observer) hash(ctx context.Context, t MemberEndpoint, revision int64) (h cluster.Hash, slow bool, err error) {
+// hash requests one member's hash at the given revision, and reports whether the request timed out.
+func (o *Observer) hash(ctx context.Context, t MemberEndpoint, revision int64) (h cluster.Hash, timedOut bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, maxHashTime)
 	defer cancel()
 	h, err = t.Conn.HashKV(ctx, revision)

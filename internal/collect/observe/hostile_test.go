@@ -215,9 +215,9 @@ func TestMemberListOfOneName(t *testing.T) {
 	}
 	c := &Observer{}
 	cost := testing.AllocsPerRun(1, func() {
-		names := commonNames(list)
+		names := sharedAddresses(list)
 		for _, m := range list {
-			if urls := c.urlsOf(m, names); len(urls) > 0 {
+			if urls := c.candidateURLs(m, names); len(urls) > 0 {
 				t.Fatalf("%v count as URLs of one member, although all members advertise them", urls)
 			}
 		}

@@ -14,8 +14,8 @@ import (
 // Kubernetes reports whether Kubernetes uses the cluster. It makes one or two requests to one
 // member, and does not read the values of the keys. The result is unknown if the member does not
 // answer, or if we may not read a key.
-func (c *Observer) Kubernetes(ctx context.Context) cluster.Opt[bool] {
-	members := c.targets()
+func (o *Observer) Kubernetes(ctx context.Context) cluster.Opt[bool] {
+	members := o.memberEndpoints()
 	if len(members) == 0 {
 		return cluster.Opt[bool]{}
 	}
@@ -25,15 +25,15 @@ func (c *Observer) Kubernetes(ctx context.Context) cluster.Opt[bool] {
 			e = m
 		}
 	}
-	ctx, cancel := context.WithTimeout(ctx, c.opts.LocalTimeout)
+	ctx, cancel := context.WithTimeout(ctx, o.opts.LocalTimeout)
 	defer cancel()
 
-	began, failed := time.Now(), map[request]cluster.Failure{}
-	defer c.misses.replace(cluster.SubjectKubernetes, failed)
+	began, failed := time.Now(), map[requestKey]cluster.Failure{}
+	defer o.failures.replace(cluster.SubjectKubernetes, failed)
 	for _, key := range kubernetes.FixedKeys {
 		resp, err := etcd.Ask(ctx, e.Conn, e.KV.Range, &pb.RangeRequest{Key: []byte(key), CountOnly: true, Serializable: true})
 		if err = etcd.Identified(resp, err); err != nil {
-			failed[request{subject: cluster.SubjectKubernetes, where: key}] = *e.Failure(err, began)
+			failed[requestKey{subject: cluster.SubjectKubernetes, target: key}] = *e.Failure(err, began)
 			return cluster.Opt[bool]{}
 		}
 		if resp.GetCount() > 0 {

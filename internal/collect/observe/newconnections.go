@@ -11,20 +11,22 @@ import (
 // NewConnectionInterval is the time between two calls of CheckNewConnections.
 const NewConnectionInterval = time.Minute
 
-// CheckNewConnections opens a new connection to each member, and returns the time until that is due again.
-// Our own connections last for months, and outlive a certificate or a firewall rule that locks out new clients.
-func (c *Observer) CheckNewConnections(ctx context.Context) time.Duration {
+// CheckNewConnections opens a new connection to each member and returns the time until the next
+// check. Our persistent connections can last for months, so they keep working after an expired
+// certificate or a firewall rule has locked out new clients.
+func (o *Observer) CheckNewConnections(ctx context.Context) time.Duration {
 	next := time.Now().Add(NewConnectionInterval)
 
 	var wg sync.WaitGroup
-	for _, e := range c.current() {
+	for _, e := range o.currentEndpoints() {
 		if e.lastIdentity().Member == 0 {
 			continue
 		}
 		wg.Go(func() {
 			err := e.CheckNewConnection(ctx)
 			if err != nil && ctx.Err() == nil {
-				c.opts.Logger.Warn("failed to check whether the member accepts new connections", "cluster", c.opts.Cluster.Name, "endpoint", e.URL, "err", err)
+				o.opts.Logger.Warn("failed to check whether the member accepts new connections",
+					"cluster", o.opts.Cluster.Name, "endpoint", e.URL, "err", err)
 			}
 		})
 	}
@@ -33,11 +35,11 @@ func (c *Observer) CheckNewConnections(ctx context.Context) time.Duration {
 	return time.Until(next)
 }
 
-// NewConnections returns what is known about new connections to the members of the verdict.
-// A member with several endpoints accepts them if one of these does.
-func (c *Observer) NewConnections(v *cluster.Verdict) cluster.NewConnections {
+// NewConnections reports which of the verdict's members accept new connections. For a member with
+// several endpoints, one working endpoint is enough.
+func (o *Observer) NewConnections(v *cluster.Verdict) cluster.NewConnections {
 	all := cluster.NewConnections{}
-	for _, e := range c.current() {
+	for _, e := range o.currentEndpoints() {
 		id := e.lastIdentity()
 		m := v.Member(id.Member)
 		if m == nil || m.ClusterID != id.Cluster || cluster.IsFalse(m.Up) {
@@ -45,7 +47,7 @@ func (c *Observer) NewConnections(v *cluster.Verdict) cluster.NewConnections {
 		}
 
 		accepts, failure := e.AcceptsConnections()
-		if failure != nil && cluster.HandshakeFails(m) { // Losing the old connection too is no repair.
+		if failure != nil && cluster.HandshakeFails(m) { // Keep reporting the failure after the old connection is lost too.
 			accepts = cluster.Known(false)
 			failure = m.Failure
 		}

@@ -21,15 +21,15 @@ import (
 )
 
 const (
-	// followUpTimeout bounds the questions that follow up on the first answers.
+	// followUpTimeout limits the follow-up requests sent after a round's first pass.
 	followUpTimeout = 2 * time.Second
 	// maxMembers bounds how many members of a member list are kept.
 	maxMembers = 200
-	// maxLearned bounds how many endpoints a member list can make us dial.
-	maxLearned = 32
+	// maxDiscovered bounds how many endpoints a member list can make us dial.
+	maxDiscovered = 32
 )
 
-// Options of an Observer. Zero timeouts mean the defaults.
+// Options configures an Observer. A zero timeout selects the default.
 type Options struct {
 	Cluster config.Cluster
 	Logger  *slog.Logger
@@ -39,132 +39,134 @@ type Options struct {
 	// callers that wait for the round continue. Rounds may overlap.
 	OnRound func(Round)
 
-	LocalTimeout        time.Duration // of Status and MemberList; default 2 s
-	LinearizableTimeout time.Duration // of the linearizable read; default 5 s
+	LocalTimeout        time.Duration // for Status and MemberList; default 2 s
+	LinearizableTimeout time.Duration // for the linearizable read; default 5 s
 	Handshakes          *rate.Limiter // see etcd.Options
 
-	resolver *net.Resolver // nil means the system's; tests set their own
+	resolver *net.Resolver // nil selects the system resolver; set by tests
 	control  etcd.Control  // see etcd.Options
 }
 
-// Round is the result of one round of questions: the answers and the verdict.
+// Round is the result of one round of requests: the responses and the verdict.
 type Round struct {
 	cluster.Observation
 	Verdict cluster.Verdict
-	// Found has the findings about the revision that this round was the first to make. It is
-	// set only for OnRound; see Observer.Mark for all of them.
-	Found []cluster.RevisionFinding
+	// NewFindings holds the revision findings that are new in this round. It is set only for OnRound.
+	// Observer.Mark returns all findings.
+	NewFindings []cluster.RevisionFinding
 }
 
-// judged returns the round with its verdict.
-func judged(o cluster.Observation) Round { return Round{Observation: o, Verdict: cluster.Judge(o)} }
+// judgeRound returns the observation together with its verdict.
+func judgeRound(obs cluster.Observation) Round {
+	return Round{Observation: obs, Verdict: cluster.Judge(obs)}
+}
 
 // Observer monitors one logical cluster over one persistent connection per
 // endpoint. It is safe for concurrent use.
 type Observer struct {
-	opts       Options
-	dialer     *etcd.Dialer
-	ctx        context.Context // ends with Close
-	cancel     context.CancelFunc
-	rounds     rounds
-	misses     misses
-	peerPorts  peerPorts
-	begun      atomic.Uint64    // rounds that were started
-	background background.Group // searches for members, and checks of advertised URLs
-	secure     atomic.Bool      // every configured endpoint is https
-	// allowLoopback is set if a configured endpoint is on this host, so a loopback address
-	// in the member list means this host too.
+	opts          Options
+	dialer        *etcd.Dialer
+	ctx           context.Context // ends with Close
+	cancel        context.CancelFunc
+	rounds        roundScheduler
+	failures      failureTracker
+	peerPorts     peerPorts
+	roundsStarted atomic.Uint64    // rounds that were started
+	background    background.Group // searches for members, and checks of advertised URLs
+	secure        atomic.Bool      // every configured endpoint is https
+	// allowLoopback permits dialling loopback addresses from the member list. It is true if a
+	// configured endpoint is itself a loopback address.
 	allowLoopback atomic.Bool
-	probed        atomic.Pointer[[]*endpoint] // in the current turn of the probes; nil without probes
+	probed        atomic.Pointer[[]*endpoint] // the endpoints in the current probe cycle; nil if probing is off
 
-	mu        sync.Mutex // guards the fields below
-	endpoints []*endpoint
-	searches  map[memberURL]search   // advertised URLs that were tried, with the result
-	list      []cluster.ListedMember // the last member list from a confirmed member
-	listed    time.Time              // start of the round that returned list
-	peers     []cluster.ListedMember // the last member list, confirmed if there ever was such a one
-	claim     cluster.Claim          // confirmed in the last round
-	rivals    []cluster.ID           // the cluster IDs of the last round that saw more than one
-	lister    string                 // URL of the endpoint to ask for the member list
-	mark      cluster.RevisionMark
-	closed    bool
+	mu             sync.Mutex // guards the fields below
+	endpoints      []*endpoint
+	searches       map[memberURL]searchState // advertised URLs that were tried, with the result
+	list           []cluster.ListedMember    // the last member list from a confirmed member
+	listedAt       time.Time                 // start of the round that returned list
+	peers          []cluster.ListedMember    // like list, but falls back to an unconfirmed list until there is a confirmed one
+	leader         cluster.Claim             // the leader confirmed in the last round
+	conflictingIDs []cluster.ID              // the cluster IDs of the last round that saw more than one
+	memberListURL  string                    // URL of the endpoint to ask for the member list
+	mark           cluster.RevisionMark
+	closed         bool
 
 	advertised   []Advertised
 	advertisedAt time.Time
-	checked      situation // in which Recheck last started over
+	lastRecheck  recheckState // the state when Recheck last expired the cached results
 }
 
-// New returns an Observer, which connects in the background. A cluster that
-// cannot be reached is not an error; a file that cannot be read is.
-func New(o Options) (*Observer, error) {
-	o.LocalTimeout = cmp.Or(o.LocalTimeout, etcd.LocalTimeout)
-	o.LinearizableTimeout = cmp.Or(o.LinearizableTimeout, etcd.LinearizableTimeout)
-	o.Logger = cmp.Or(o.Logger, slog.New(slog.DiscardHandler))
+// New returns an Observer, which connects in the background. It fails if a configured file cannot
+// be read, but not if the cluster is unreachable.
+func New(opts Options) (*Observer, error) {
+	opts.LocalTimeout = cmp.Or(opts.LocalTimeout, etcd.LocalTimeout)
+	opts.LinearizableTimeout = cmp.Or(opts.LinearizableTimeout, etcd.LinearizableTimeout)
+	opts.Logger = cmp.Or(opts.Logger, slog.New(slog.DiscardHandler))
 	dialer, err := etcd.NewDialer(etcd.Options{
-		Cluster: o.Cluster, Logger: o.Logger, Resolver: o.resolver, Control: o.control, Handshakes: o.Handshakes,
-		LocalTimeout: o.LocalTimeout, LinearizableTimeout: o.LinearizableTimeout,
+		Cluster: opts.Cluster, Logger: opts.Logger, Resolver: opts.resolver, Control: opts.control, Handshakes: opts.Handshakes,
+		LocalTimeout: opts.LocalTimeout, LinearizableTimeout: opts.LinearizableTimeout,
 	})
 	if err != nil {
 		return nil, err
 	}
-	c := &Observer{opts: o, dialer: dialer, searches: map[memberURL]search{}}
-	c.ctx, c.cancel = context.WithCancel(context.Background())
-	c.rounds.start = c.startRound
-	c.rounds.grace = roundGrace
-	if err := c.SetEndpoints(o.Cluster.Endpoints); err != nil {
-		c.Close()
-		return nil, fmt.Errorf("cluster %s: %w", o.Cluster.Name, err)
+	o := &Observer{opts: opts, dialer: dialer, searches: map[memberURL]searchState{}}
+	o.ctx, o.cancel = context.WithCancel(context.Background())
+	o.rounds.start = o.startRound
+	o.rounds.grace = roundGrace
+	if err := o.SetEndpoints(opts.Cluster.Endpoints); err != nil {
+		o.Close()
+		return nil, fmt.Errorf("cluster %s: %w", opts.Cluster.Name, err)
 	}
-	return c, nil
+	return o, nil
 }
 
 // Close ends all calls and connections, and returns when no goroutine is left.
-func (c *Observer) Close() {
-	c.cancel()
-	c.rounds.close()
-	c.mu.Lock()
-	endpoints := c.endpoints
-	c.endpoints, c.closed = nil, true
-	c.mu.Unlock()
+func (o *Observer) Close() {
+	o.cancel()
+	o.rounds.close()
+	o.mu.Lock()
+	endpoints := o.endpoints
+	o.endpoints, o.closed = nil, true
+	o.mu.Unlock()
 	for _, e := range endpoints {
 		e.Close()
 	}
-	c.background.Close()
-	c.dialer.Close()
+	o.background.Close()
+	o.dialer.Close()
 }
 
 // Dialer returns the dialer, for further connections to the cluster with the same
 // credentials.
-func (c *Observer) Dialer() *etcd.Dialer { return c.dialer }
+func (o *Observer) Dialer() *etcd.Dialer { return o.dialer }
 
-// Observe returns the result of a round that started after Observe was called.
-// Concurrent callers share the round. If ctx ends first, Observe returns the
-// answers so far, with unanswered calls as timeouts. If the caller's own round
-// has not even started by then, the answers are those of SoFar.
-func (c *Observer) Observe(ctx context.Context) Round { return c.rounds.get(ctx) }
+// Observe returns the result of a round that starts after the call. Concurrent callers share the
+// round. If ctx ends first, Observe returns the responses so far and treats pending calls as
+// timeouts. If the round has not even started by then, it falls back to SoFar.
+func (o *Observer) Observe(ctx context.Context) Round { return o.rounds.get(ctx) }
 
-// SoFar returns the answers so far of the newest running round, with unanswered
-// calls as timeouts, or false if no round is running. It makes no calls. If the rounds
-// are stuck, the verdict says only that, and its Start is zero.
-func (c *Observer) SoFar() (Round, bool) { return c.rounds.soFar() }
+// SoFar returns the partial result of the newest running round, treating pending calls as timeouts.
+// It returns false if no round is running, and it never calls etcd. If the rounds are stuck, the
+// verdict is empty except for UnknownStuck.
+func (o *Observer) SoFar() (Round, bool) { return o.rounds.partial() }
 
 // Rounds returns the number of rounds that were started.
-func (c *Observer) Rounds() uint64 { return c.begun.Load() }
+func (o *Observer) Rounds() uint64 { return o.roundsStarted.Load() }
 
-// current returns the endpoints in a stable order: configured, then learned.
-func (c *Observer) current() []*endpoint {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return slices.Clone(c.endpoints)
+// currentEndpoints returns the endpoints in a stable order: configured ones first, then discovered
+// ones.
+func (o *Observer) currentEndpoints() []*endpoint {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return slices.Clone(o.endpoints)
 }
 
-// AwaitBreak returns when a connection that is up now breaks, or when ctx ends.
-// This detects a killed member at once, without a call.
-func (c *Observer) AwaitBreak(ctx context.Context) {
+// AwaitBreak blocks until an established connection breaks or ctx ends. This detects a killed
+// member immediately, without sending a request.
+func (o *Observer) AwaitBreak(ctx context.Context) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	var wg sync.WaitGroup
-	for _, e := range c.current() {
+	for _, e := range o.currentEndpoints() {
 		if e.Connected() {
 			wg.Go(func() {
 				e.AwaitBreak(ctx)
@@ -178,48 +180,49 @@ func (c *Observer) AwaitBreak(ctx context.Context) {
 
 // Certificates returns the certificates last seen in handshakes and in the
 // configured files.
-func (c *Observer) Certificates() []cluster.Certificate { return c.dialer.Certificates() }
+func (o *Observer) Certificates() []cluster.Certificate { return o.dialer.Certificates() }
 
 // RefreshCertificates checks the certificates of all endpoints, metrics URLs and
 // peer URLs again, at most once every few minutes, and returns without waiting.
-func (c *Observer) RefreshCertificates() {
+func (o *Observer) RefreshCertificates() {
 	var addresses []etcd.Address
-	for _, e := range c.current() {
+	for _, e := range o.currentEndpoints() {
 		addresses = append(addresses, e.Address)
 	}
-	for _, u := range c.opts.Cluster.MetricsURLs {
+	for _, u := range o.opts.Cluster.MetricsURLs {
 		addresses = append(addresses, etcd.Address{URL: u})
 	}
-	c.dialer.RefreshCertificates(append(addresses, c.peerAddresses()...))
+	o.dialer.RefreshCertificates(append(addresses, o.peerAddresses()...))
 }
 
-// peerAddresses returns where the members present certificates to each other. If those
-// expire, the cluster loses its quorum.
-func (c *Observer) peerAddresses() []etcd.Address {
-	if !c.opts.Cluster.DiscoverMembers {
+// peerAddresses returns the members' TLS peer addresses. We monitor their certificates because the
+// cluster loses its quorum if they expire.
+func (o *Observer) peerAddresses() []etcd.Address {
+	if !o.opts.Cluster.DiscoverMembers {
 		return nil
 	}
-	c.mu.Lock()
-	list := c.peers
-	c.mu.Unlock()
+	o.mu.Lock()
+	list := o.peers
+	o.mu.Unlock()
 	if len(list) == 0 {
-		list = usualPeers(c.opts.Cluster.Endpoints)
+		list = guessPeers(o.opts.Cluster.Endpoints)
 	}
 
 	var addresses []etcd.Address
 	for _, m := range list {
-		for _, u := range c.dialable(m.PeerURLs) {
-			if etcd.Secure(u) && len(addresses) < 2*maxLearned {
-				addresses = append(addresses, etcd.Address{URL: u, Advertised: true, Loopback: c.allowLoopback.Load(), Peer: true})
+		for _, u := range o.dialableURLs(m.PeerURLs) {
+			if etcd.Secure(u) && len(addresses) < 2*maxDiscovered {
+				addresses = append(addresses, etcd.Address{URL: u, Advertised: true, Loopback: o.allowLoopback.Load(), Peer: true})
 			}
 		}
 	}
 	return addresses
 }
 
-// usualPeers stands in for the member list until there is one. Members that reject each other from
-// their start answer no client, but they present their certificates at the usual port for peers.
-func usualPeers(endpoints []string) []cluster.ListedMember {
+// guessPeers derives peer URLs from the client endpoints, for use until a member list is available.
+// Members that have rejected each other's certificates since startup serve no clients, but still
+// present their certificates on the default peer port.
+func guessPeers(endpoints []string) []cluster.ListedMember {
 	var list []cluster.ListedMember
 	for _, e := range endpoints {
 		u, err := url.Parse(e)
@@ -227,7 +230,8 @@ func usualPeers(endpoints []string) []cluster.ListedMember {
 			continue
 		}
 
-		// Peers do not use the loopback address, so a certificate need not name it.
+		// Skip loopback addresses. Peers do not use them, so the peer certificate may not be valid for
+		// them.
 		if host := u.Hostname(); host != "localhost" && !net.ParseIP(host).IsLoopback() {
 			list = append(list, cluster.ListedMember{PeerURLs: []string{"https://" + net.JoinHostPort(host, "2380")}})
 		}
@@ -235,19 +239,19 @@ func usualPeers(endpoints []string) []cluster.ListedMember {
 	return list
 }
 
-// MemberEndpoint is the address at which a member last answered.
+// MemberEndpoint is the address at which a member last responded.
 type MemberEndpoint struct {
 	etcd.Address
-	Conn   *etcd.Conn // to that address
+	Conn   *etcd.Conn // the connection to Address
 	Member cluster.ID
 	// QuotaMissing is set if the member's Status does not include its quota.
 	QuotaMissing bool
 }
 
-// Members returns one endpoint for each member that has ever answered.
-func (c *Observer) Members() []MemberEndpoint {
+// Members returns one endpoint for each member that has ever responded.
+func (o *Observer) Members() []MemberEndpoint {
 	var out []MemberEndpoint
-	for _, e := range c.targets() {
+	for _, e := range o.memberEndpoints() {
 		e.mu.Lock()
 		out = append(out, MemberEndpoint{Address: e.Address, Conn: e.Conn, Member: e.last.Member, QuotaMissing: e.quotaMissing})
 		e.mu.Unlock()
@@ -255,13 +259,12 @@ func (c *Observer) Members() []MemberEndpoint {
 	return out
 }
 
-// MemberIDs returns the members of the last member list from a confirmed member;
-// nil before there was one.
-func (c *Observer) MemberIDs() []cluster.ID {
-	c.mu.Lock()
-	defer c.mu.Unlock()
+// MemberIDs returns the IDs in the last confirmed member list, or nil if there has been none.
+func (o *Observer) MemberIDs() []cluster.ID {
+	o.mu.Lock()
+	defer o.mu.Unlock()
 	var ids []cluster.ID
-	for _, m := range c.list {
+	for _, m := range o.list {
 		ids = append(ids, m.ID)
 	}
 	return ids

@@ -10,20 +10,20 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
 )
 
-// peerPortRefresh is the time between two connections to a peer port while nothing changes. A
-// member with TLS logs each of them.
+// peerPortRefresh is the interval between peer port checks while the members' states are unchanged.
+// A member that uses TLS logs every such connection.
 const peerPortRefresh = 30 * time.Second
 
-// peerPorts holds how our last connections to the peer URLs ended. The zero value is ready to use.
+// peerPorts holds the results of the last peer port checks. The zero value is ready to use.
 type peerPorts struct {
 	mu      sync.Mutex    // guards the fields below
-	began   time.Time     // of the last attempts
-	states  []memberState // of the members at that time
+	began   time.Time     // when the last checks started
+	states  []memberState // the members' states at that time
 	results []cluster.PeerPort
 }
 
-// memberState is what must not have changed for a result to hold: a port that was open before its
-// member was killed says nothing about it now.
+// memberState is the part of a member's state that invalidates cached results when it changes. For
+// example, an open port is no longer meaningful once the member has been killed.
 type memberState struct {
 	id            cluster.ID
 	started, down bool
@@ -38,22 +38,23 @@ func memberStateOf(m *cluster.Member) memberState {
 	return s
 }
 
-// TryPeerPorts connects to the peer URLs of all members, and returns without waiting. Unless always
-// is set, it does so only while there is something to explain, so a healthy cluster sees no such
-// connection. The ports of members that work show whether a firewall keeps us from all of them.
-func (c *Observer) TryPeerPorts(v *cluster.Verdict, always bool) {
-	unseen := len(c.dialer.UnseenPeers())
-	wanted := always || (unseen > 0 && unseen < len(v.List))
+// CheckPeerPorts checks all members' peer ports in the background. Unless always is true, it does
+// so only while there is a problem to diagnose, so a healthy cluster sees no extra connections.
+// Working members are checked too, to distinguish a closed port from a firewall that blocks us from
+// every peer port.
+func (o *Observer) CheckPeerPorts(v *cluster.Verdict, always bool) {
+	unseen := len(o.dialer.UnseenPeers())
+	needed := always || (unseen > 0 && unseen < len(v.List))
 	states := make([]memberState, len(v.Members))
 	for i := range v.Members {
-		states[i], wanted = memberStateOf(&v.Members[i]), wanted || v.Members[i].Troubled()
+		states[i], needed = memberStateOf(&v.Members[i]), needed || v.Members[i].Troubled()
 	}
 
-	p := &c.peerPorts
+	p := &o.peerPorts
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	switch {
-	case !wanted || !c.opts.Cluster.DiscoverMembers:
+	case !needed || !o.opts.Cluster.DiscoverMembers:
 		p.began, p.states, p.results = time.Time{}, nil, nil
 		return
 	case !slices.Equal(states, p.states):
@@ -63,17 +64,18 @@ func (c *Observer) TryPeerPorts(v *cluster.Verdict, always bool) {
 	}
 	p.began, p.states = time.Now(), states
 
-	for _, m := range v.List[:min(len(v.List), maxLearned)] {
-		for _, url := range c.dialable(m.PeerURLs) {
-			address, began := etcd.Address{URL: url, Advertised: true, Loopback: c.allowLoopback.Load(), Peer: true}, p.began
-			c.background.Go(func() {
-				p.record(began, cluster.PeerPort{Member: m.ID, URL: url, Failure: c.dialer.Connect(c.ctx, address)})
+	for _, m := range v.List[:min(len(v.List), maxDiscovered)] {
+		for _, url := range o.dialableURLs(m.PeerURLs) {
+			address, began := etcd.Address{URL: url, Advertised: true, Loopback: o.allowLoopback.Load(), Peer: true}, p.began
+			o.background.Go(func() {
+				p.record(began, cluster.PeerPort{Member: m.ID, URL: url, Failure: o.dialer.Connect(o.ctx, address)})
 			})
 		}
 	}
 }
 
-// record keeps a result, unless later attempts have begun, or the address was one that we do not dial.
+// record stores a result, unless newer checks have started or the address is one that we do not
+// dial.
 func (p *peerPorts) record(began time.Time, result cluster.PeerPort) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -85,9 +87,10 @@ func (p *peerPorts) record(began time.Time, result cluster.PeerPort) {
 	p.results = append(p.results, result)
 }
 
-// PeerPorts returns the results for the members whose state is still the same.
-func (c *Observer) PeerPorts(v *cluster.Verdict) (ports []cluster.PeerPort) {
-	p := &c.peerPorts
+// PeerPorts returns the last peer port results, omitting members whose state has changed since the
+// check.
+func (o *Observer) PeerPorts(v *cluster.Verdict) (ports []cluster.PeerPort) {
+	p := &o.peerPorts
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, result := range p.results {

@@ -27,7 +27,7 @@ func TestPeerPortsAreTriedOnlyInTrouble(t *testing.T) {
 			t.Helper()
 			etcdtest.Eventually(t, startsWithin, what, func() bool {
 				v := judge(t, c)
-				c.TryPeerPorts(&v, always)
+				c.CheckPeerPorts(&v, always)
 
 				got := map[cluster.Reason]int{}
 				for _, p := range c.PeerPorts(&v) {

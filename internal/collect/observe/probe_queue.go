@@ -5,15 +5,16 @@ import (
 	"time"
 )
 
-// probeQueue has the probes of one kind that are due at one endpoint.
+// probeQueue holds the pending probes of one type for one endpoint.
 //
-// Only one request is under way, so that none pile up on a member that hangs. But clients do not
-// wait for each other, and a stall of ten seconds delays ten seconds' worth of their requests. So the
-// probes that become due meanwhile share the next request, and each counts from when it was due.
+// Only one request is in flight at a time, so requests do not pile up on a hanging member. Real
+// clients do not wait for each other, however, so a ten-second stall delays ten seconds' worth of
+// their requests. To avoid this coordinated omission, all probes that become due in the meantime
+// share the next request, and each is measured from its due time.
 type probeQueue struct {
 	mu   sync.Mutex // guards the fields below
 	busy bool
-	due  []time.Time // of the probes that have not been sent
+	due  []time.Time // the due times of the unsent probes
 }
 
 // add queues a probe. If it returns true, the caller must send requests until take returns nothing.
@@ -26,7 +27,7 @@ func (q *probeQueue) add(due time.Time) (mustSend bool) {
 	return mustSend
 }
 
-// take returns the due times of the probes that the next request stands for.
+// take empties the queue and returns the due times of the probes that will share the next request.
 func (q *probeQueue) take() []time.Time {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -36,12 +37,12 @@ func (q *probeQueue) take() []time.Time {
 	return due
 }
 
-// clientLatency is how long a client would have waited in place of a probe that was queued for a
-// while, and whose request then took some time.
+// clientLatency estimates the latency that a real client would have seen, given how long a probe
+// was queued and how long its request took.
 //
-// If the request before it timed out, the member was silent all along, and the times add up. If that
-// request was answered, a client's would have been served beside it: with a steady delay of 3 s,
-// every client waits 3 s, and not up to 6.
+// If the previous request timed out, the member was unresponsive throughout, so the two durations
+// add up. Otherwise, a client's request would have been served concurrently with the previous one.
+// For example, with a constant delay of 3 s, every client waits 3 s rather than up to 6 s.
 func clientLatency(queued, took time.Duration, afterTimeout bool) time.Duration {
 	if afterTimeout {
 		return queued + took

@@ -71,8 +71,8 @@ func TestWriteProbeReportsItsSlowerRequest(t *testing.T) {
 				return ctx.Err()
 			}})
 
-			w := &writer{c: c, key: often.Key}
-			took, err := w.put(t.Context(), c.current()[0])
+			w := &writeProber{observer: c, key: often.Key}
+			took, err := w.put(t.Context(), c.currentEndpoints()[0])
 			etcdtest.OK(t, err)
 			if want := 3*time.Second + trip; took != want {
 				t.Errorf("the write took %v, want %v", took, want)
@@ -117,9 +117,9 @@ func TestLeaseAgesByTheMonotonicClock(t *testing.T) {
 	t.Parallel()
 	f := fake.New(t, 1)
 	c := newObserver(t, f.Endpoints(), func(o *Options) { o.Cluster.DialTimeout = startsWithin })
-	w := &writer{c: c, key: often.Key}
+	w := &writeProber{observer: c, key: often.Key}
 	for range 2 {
-		etcdtest.OK(t, w.renew(t.Context(), c.current()[0]))
+		etcdtest.OK(t, w.renew(t.Context(), c.currentEndpoints()[0]))
 	}
 	if at := w.renewed.Load().String(); !strings.Contains(at, " m=") {
 		t.Errorf("the lease was renewed at %s, of the wall clock", at)

@@ -119,7 +119,7 @@ func probeBudget(t *testing.T, e *etcdtest.Cluster) {
 	// The probes halt between two turns. Stopping them would cancel reads that were counted.
 	var enough, halted atomic.Bool
 	o := often
-	o.Thinned = func() float64 {
+	o.IntervalFactor = func() float64 {
 		if enough.Load() {
 			halted.Store(true)
 			<-t.Context().Done()
@@ -139,7 +139,7 @@ func probeBudget(t *testing.T, e *etcdtest.Cluster) {
 	})
 	enough.Store(true)
 	etcdtest.Eventually(t, startsWithin, "the end of the last probes", func() bool {
-		return halted.Load() && !slices.ContainsFunc(c.targets(), func(e *endpoint) bool {
+		return halted.Load() && !slices.ContainsFunc(c.memberEndpoints(), func(e *endpoint) bool {
 			return e.queues.serializable.isBusy() || e.queues.linearizable.isBusy()
 		})
 	})

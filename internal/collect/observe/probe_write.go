@@ -11,20 +11,20 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
 )
 
-// writer is the write probe. It always writes the same key, under a lease that
-// deletes the key if we are gone.
-type writer struct {
-	c       *Observer
-	key     string
-	lease   atomic.Int64
-	renewed atomic.Pointer[time.Time] // with its monotonic reading, so clock changes do not matter; nil before the first
+// writeProber sends the write probes. It always writes the same key, with a lease so that etcd
+// deletes the key if etcd-monitor exits.
+type writeProber struct {
+	observer *Observer
+	key      string
+	lease    atomic.Int64
+	renewed  atomic.Pointer[time.Time] // when the lease was granted, on the monotonic clock; nil before the first grant
 }
 
 const leaseTTL = 60 * time.Second
 
-// put makes the request of a write probe, and returns how long it took. The grant of a lease is a
-// write too, and may be the one that meets a stall, so the slower of the two counts.
-func (w *writer) put(ctx context.Context, e *endpoint) (time.Duration, error) {
+// put sends a write probe and returns its latency. A lease grant is also a write and may be the
+// request that hits a stall, so put returns the slower of the grant and the Put.
+func (w *writeProber) put(ctx context.Context, e *endpoint) (time.Duration, error) {
 	start := time.Now()
 	if err := w.renew(ctx, e); err != nil {
 		return time.Since(start), err
@@ -42,7 +42,7 @@ func (w *writer) put(ctx context.Context, e *endpoint) (time.Duration, error) {
 
 // renew takes a new lease once half the TTL of the old one has passed. The next
 // write attaches the key to it, and the old one expires with no keys.
-func (w *writer) renew(ctx context.Context, e *endpoint) error {
+func (w *writeProber) renew(ctx context.Context, e *endpoint) error {
 	if at := w.renewed.Load(); at != nil && time.Since(*at) < leaseTTL/2 {
 		return nil
 	}
@@ -57,15 +57,15 @@ func (w *writer) renew(ctx context.Context, e *endpoint) error {
 
 // cleanUp revokes the lease, which deletes the key. If that fails, the lease
 // expires by itself.
-func (w *writer) cleanUp() {
+func (w *writeProber) cleanUp() {
 	id := w.lease.Load()
 	if id == 0 {
 		return
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(w.c.ctx), w.c.opts.LocalTimeout)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(w.observer.ctx), w.observer.opts.LocalTimeout)
 	defer cancel()
 	var last *cluster.Failure
-	for _, e := range w.c.targets() {
+	for _, e := range w.observer.memberEndpoints() {
 		start := time.Now()
 		err := etcd.Identified(etcd.Ask(ctx, e.Conn, e.Lease.LeaseRevoke, &pb.LeaseRevokeRequest{ID: id}))
 		if err == nil {
@@ -75,7 +75,7 @@ func (w *writer) cleanUp() {
 	}
 
 	if last != nil {
-		w.c.opts.Logger.Warn("failed to delete the write probe's key; it remains until its lease expires",
-			"cluster", w.c.opts.Cluster.Name, "key", w.key, "reason", last.Reason, "err", last.Text)
+		w.observer.opts.Logger.Warn("failed to delete the write probe's key; it remains until its lease expires",
+			"cluster", w.observer.opts.Cluster.Name, "key", w.key, "reason", last.Reason, "err", last.Text)
 	}
 }

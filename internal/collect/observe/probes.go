@@ -13,7 +13,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
 )
 
-// Kinds of probe, as they appear in the label op.
+// The probe types, which are the values of the op label.
 const (
 	OpReadLinearizable = "read_linearizable"
 	OpReadSerializable = "read_serializable"
@@ -35,145 +35,143 @@ type ProbeResult struct {
 	Failure cluster.Reason // empty if it was answered
 	Ended   time.Time
 	Took    time.Duration
-	// Latencies has one value for each probe that the request stood for. There are several if the
-	// request before it was slow.
+	// Latencies has one value for each probe that shared the request. There are several if probes
+	// queued up behind a slow request.
 	Latencies []time.Duration
 }
 
 // ProbeOptions set how many latency samples to take.
 type ProbeOptions struct {
 	Interval time.Duration
-	Samples  int // of each kind, per member and Interval
-	// Thinned, if set, returns the factor by which to lengthen the pause between
-	// two samples. It is called before each turn.
-	Thinned func() float64
-	Write   bool
+	Samples  int // per probe type, member and Interval
+	// IntervalFactor, if set, returns the factor by which to lengthen the interval between samples.
+	// It is called before each cycle through the members.
+	IntervalFactor func() float64
+	Write          bool
 	// Key is the key that the write probe writes, under a lease. No other key is
 	// touched.
 	Key string
-	// Hold, if set, is called before each write, which is left out if held is true. Unless why is
-	// nil, that is reported as a blind spot.
-	Hold func() (suspended bool, why *cluster.Failure)
+	// SkipWrite, if set, is called before each write probe. If suspended is true, the write is
+	// skipped. A non-nil failure is reported as a blind spot.
+	SkipWrite func() (suspended bool, why *cluster.Failure)
 	// Delay is the time before the first sample.
 	Delay time.Duration
-	// ConfiguredOnly skips members that have no configured endpoint. It is for
-	// exporters that run beside each member, where another one probes those.
+	// ConfiguredOnly skips members that have no configured endpoint. It is meant for deployments with
+	// one exporter per member.
 	ConfiguredOnly bool
 }
 
-// slot is the time between two samples of one kind from one member.
-func (o ProbeOptions) slot() time.Duration {
-	slot := o.Interval / time.Duration(o.Samples)
-	if o.Thinned != nil {
-		slot = time.Duration(float64(slot) * o.Thinned())
+// sampleInterval is the time between two samples of one kind from one member.
+func (opts ProbeOptions) sampleInterval() time.Duration {
+	sampleInterval := opts.Interval / time.Duration(opts.Samples)
+	if opts.IntervalFactor != nil {
+		sampleInterval = time.Duration(float64(sampleInterval) * opts.IntervalFactor())
 	}
-	return slot
+	return sampleInterval
 }
 
 // probeQueues has an endpoint's queue for each kind of probe.
 type probeQueues struct{ linearizable, serializable, write probeQueue }
 
-// Probe takes latency samples until ctx ends. They are spread evenly over the
-// interval and over the members: samples taken at the same time would measure
-// their own queue. Probe returns at once; wg waits until the last probe is done and
-// the key that it wrote is deleted.
-func (c *Observer) Probe(ctx context.Context, wg *sync.WaitGroup, o ProbeOptions, sink ProbeSink) {
-	p := &prober{c: c, o: o, sink: sink, writer: writer{c: c, key: o.Key}}
-	background.Repeat(ctx, &p.flying, o.Delay, func() time.Duration { return p.next(ctx) })
+// Probe samples latency in the background until ctx ends. Probes are spread evenly over the
+// interval and the members, because simultaneous probes would delay each other. Use wg to wait
+// until the last probe has finished and the write probe's key has been deleted.
+func (o *Observer) Probe(ctx context.Context, wg *sync.WaitGroup, opts ProbeOptions, sink ProbeSink) {
+	p := &prober{observer: o, opts: opts, sink: sink, writer: writeProber{observer: o, key: opts.Key}}
+	background.Repeat(ctx, &p.inFlight, opts.Delay, func() time.Duration { return p.next(ctx) })
 	wg.Add(1)
 	context.AfterFunc(ctx, func() {
 		defer wg.Done()
-		p.flying.Wait() // no write may follow once the key is deleted
-		c.probed.Store(nil)
+		p.inFlight.Wait() // A write in flight must not recreate the key after the clean-up.
+		o.probed.Store(nil)
 		p.writer.cleanUp()
 	})
 }
 
-// IsProbed reports whether the member takes part in the current turn of the probes.
-func (c *Observer) IsProbed(member cluster.ID) bool {
-	turn := c.probed.Load()
-	return turn != nil && slices.ContainsFunc(*turn, func(e *endpoint) bool {
+// IsProbed reports whether the member is included in the current probe cycle.
+func (o *Observer) IsProbed(member cluster.ID) bool {
+	probed := o.probed.Load()
+	return probed != nil && slices.ContainsFunc(*probed, func(e *endpoint) bool {
 		e.mu.Lock()
 		defer e.mu.Unlock()
 		return e.last.Member == member
 	})
 }
 
-// prober probes the members in turn.
+// prober probes the members in round-robin order. A cycle visits each member once.
 type prober struct {
-	c      *Observer
-	o      ProbeOptions
-	sink   ProbeSink
-	writer writer
-	flying sync.WaitGroup // running probes
+	observer *Observer
+	opts     ProbeOptions
+	sink     ProbeSink
+	writer   writeProber
+	inFlight sync.WaitGroup // running probes
 
-	turns int
-	turn  []*endpoint // the members that are left in this turn
-	write *endpoint   // the member that gets the write probe of this turn
-	slot  time.Duration
-	pause time.Duration // between two members
+	cycles         int
+	pending        []*endpoint // the members not yet probed in this cycle
+	writeTarget    *endpoint   // the member that gets this cycle's write probe
+	sampleInterval time.Duration
+	memberInterval time.Duration // the delay from one member to the next
 }
 
-// next starts the probes of the next member. It returns when to start those of the
-// one after it.
+// next starts the probes for the next member and returns the delay until it should be called again.
 func (p *prober) next(ctx context.Context) time.Duration {
-	if len(p.turn) == 0 {
-		if begun := p.begin(); !begun {
-			return p.slot
+	if len(p.pending) == 0 {
+		if begun := p.beginCycle(); !begun {
+			return p.sampleInterval
 		}
 	}
 
-	e := p.turn[0]
-	p.turn = p.turn[1:]
+	e := p.pending[0]
+	p.pending = p.pending[1:]
 	p.start(ctx, e, &e.queues.serializable, OpReadSerializable)
 	p.start(ctx, e, &e.queues.linearizable, OpReadLinearizable)
-	if e == p.write {
+	if e == p.writeTarget {
 		p.start(ctx, e, &e.queues.write, OpWrite)
 	}
-	return p.pause
+	return p.memberInterval
 }
 
-// begin begins a turn, or returns false if there is no member to probe.
-func (p *prober) begin() bool {
-	p.slot, p.turn, p.write = p.o.slot(), p.c.targets(), nil
-	if p.o.ConfiguredOnly {
-		p.turn = slices.DeleteFunc(p.turn, func(e *endpoint) bool { return e.Advertised })
+// beginCycle starts a new cycle. It returns false if there is no member to probe.
+func (p *prober) beginCycle() bool {
+	p.sampleInterval, p.pending, p.writeTarget = p.opts.sampleInterval(), p.observer.memberEndpoints(), nil
+	if p.opts.ConfiguredOnly {
+		p.pending = slices.DeleteFunc(p.pending, func(e *endpoint) bool { return e.Advertised })
 	}
-	p.c.probed.Store(new(p.turn))
-	if len(p.turn) == 0 {
+	p.observer.probed.Store(new(p.pending))
+	if len(p.pending) == 0 {
 		return false
 	}
 
-	p.pause = p.slot / time.Duration(len(p.turn))
-	// A write costs the whole cluster a proposal, so there are Samples writes per
-	// interval in total, spread over the members, not per member.
-	if p.o.Write {
+	p.memberInterval = p.sampleInterval / time.Duration(len(p.pending))
+	// Every write is a raft proposal that involves the whole cluster, so each cycle writes through
+	// only one member.
+	if p.opts.Write {
 		if suspended := p.writeSuspended(); !suspended {
-			p.write = p.turn[p.turns%len(p.turn)]
+			p.writeTarget = p.pending[p.cycles%len(p.pending)]
 		}
 	}
-	p.turns++
+	p.cycles++
 	return true
 }
 
-// writeSuspended reports whether the write of this turn is left out, and notes why.
+// writeSuspended reports whether to skip this cycle's write probe, and records the reason.
 func (p *prober) writeSuspended() bool {
-	if p.o.Hold == nil {
+	if p.opts.SkipWrite == nil {
 		return false
 	}
 
-	suspended, why := p.o.Hold()
+	suspended, why := p.opts.SkipWrite()
 	if why != nil {
-		p.noteWrite(OpWrite, why)
+		p.recordWrite(OpWrite, why)
 	}
 	return suspended
 }
 
-// targets returns one endpoint for each member that has ever answered.
-func (c *Observer) targets() []*endpoint {
+// memberEndpoints returns one endpoint for each member that has ever responded.
+func (o *Observer) memberEndpoints() []*endpoint {
 	var out []*endpoint
 	seen := map[cluster.Identity]bool{}
-	for _, e := range c.current() {
+	for _, e := range o.currentEndpoints() {
 		e.mu.Lock()
 		id := e.last
 		e.mu.Unlock()
@@ -196,7 +194,7 @@ func (p *prober) start(ctx context.Context, e *endpoint, q *probeQueue, op strin
 	}
 
 	if mustSend := q.add(time.Now()); mustSend {
-		p.flying.Go(func() { p.drain(ctx, e, q, op) })
+		p.inFlight.Go(func() { p.drain(ctx, e, q, op) })
 	}
 }
 
@@ -222,7 +220,9 @@ func (p *prober) drain(ctx context.Context, e *endpoint, q *probeQueue, op strin
 	}
 }
 
-func (p *prober) stopping(ctx context.Context) bool { return ctx.Err() != nil || p.c.ctx.Err() != nil }
+func (p *prober) stopping(ctx context.Context) bool {
+	return ctx.Err() != nil || p.observer.ctx.Err() != nil
+}
 
 // request sends one request. Its result has no Latencies yet.
 func (p *prober) request(ctx context.Context, e *endpoint, op string) ProbeResult {
@@ -230,23 +230,23 @@ func (p *prober) request(ctx context.Context, e *endpoint, op string) ProbeResul
 	r := ProbeResult{Member: e.last.Member, Op: op}
 	e.mu.Unlock()
 
-	timeout := p.c.opts.LinearizableTimeout
+	timeout := p.observer.opts.LinearizableTimeout
 	if op == OpReadSerializable {
-		timeout = p.c.opts.LocalTimeout
+		timeout = p.observer.opts.LocalTimeout
 	}
 	began := time.Now()
-	limited, cancel := context.WithTimeout(ctx, timeout)
+	requestCtx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 
 	var err error
 	if op == OpWrite {
-		r.Took, err = p.writer.put(limited, e)
+		r.Took, err = p.writer.put(requestCtx, e)
 	} else {
-		r.Took, err = e.read(limited, op == OpReadSerializable)
+		r.Took, err = e.read(requestCtx, op == OpReadSerializable)
 	}
 	r.Ended = time.Now()
 	if err == nil {
-		p.noteWrite(op, nil)
+		p.recordWrite(op, nil)
 		return r
 	}
 
@@ -257,23 +257,24 @@ func (p *prober) request(ctx context.Context, e *endpoint, op string) ProbeResul
 
 	r.Failure, r.Took = failure.Reason, r.Ended.Sub(began)
 	if e.Connected() && !p.stopping(ctx) { // Without a connection, the member is reported as down.
-		p.noteWrite(op, failure)
+		p.recordWrite(op, failure)
 	}
 	return r
 }
 
-// noteWrite records the outcome of a write probe. Reads need no record, as each round makes one.
-func (p *prober) noteWrite(op string, f *cluster.Failure) {
+// recordWrite records the outcome of a write probe for BlindSpots. It ignores read probes, because
+// rounds already report failing reads.
+func (p *prober) recordWrite(op string, f *cluster.Failure) {
 	if op == OpWrite {
-		p.c.misses.note(request{subject: cluster.SubjectWriteProbe, where: p.o.Key}, f)
+		p.observer.failures.record(requestKey{subject: cluster.SubjectWriteProbe, target: p.opts.Key}, f)
 	}
 }
 
-// read makes the request of a read probe, and returns how long it took.
+// read sends a read probe and returns its latency.
 func (e *endpoint) read(ctx context.Context, serializable bool) (time.Duration, error) {
-	start, tries := time.Now(), 0
+	start, retries := time.Now(), 0
 	read := func(ctx context.Context) error {
-		if tries == 0 { // latency includes an election, but not a login
+		if retries == 0 { // The latency includes retries after an election, but not the login.
 			start = time.Now()
 		}
 		return etcd.Identified(e.KV.Range(ctx, &pb.RangeRequest{Key: []byte(etcd.HealthKey), CountOnly: true, Serializable: serializable}))
@@ -283,7 +284,7 @@ func (e *endpoint) read(ctx context.Context, serializable bool) (time.Duration, 
 		if !background.Sleep(ctx, 20*time.Millisecond) { // clients retry too
 			return time.Since(start), ctx.Err()
 		}
-		tries++
+		retries++
 		err = e.Call(ctx, read)
 	}
 	return time.Since(start), err

@@ -8,56 +8,58 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// troubleRefresh is the maximum age of certificates and advertised URLs while a member is in trouble.
-const troubleRefresh = 30 * time.Second
+// unhealthyRefresh is how often certificates and advertised URLs are checked while a member is
+// unhealthy.
+const unhealthyRefresh = 30 * time.Second
 
-// situation is what the checks that are rarely repeated depend on.
-type situation struct {
+// recheckState is the cluster state that Recheck watches for changes.
+type recheckState struct {
 	at        time.Time
 	connected time.Time // when the newest connection to a member was opened
 	list      []cluster.ListedMember
-	troubled  []memberState
+	unhealthy []memberState
 }
 
-func (s situation) memberDown() bool {
-	return slices.ContainsFunc(s.troubled, func(m memberState) bool { return m.down })
+func (s recheckState) memberDown() bool {
+	return slices.ContainsFunc(s.unhealthy, func(m memberState) bool { return m.down })
 }
 
-// Recheck makes the next RefreshCertificates and RefreshAdvertised start over if a member has
-// restarted, failed or recovered, if the member list has changed, or after maxAge. It reports
-// whether members may have other settings now.
+// Recheck expires the cached results of RefreshCertificates and RefreshAdvertised if a member has
+// restarted, failed or recovered, if the member list has changed, or if maxAge has passed. It
+// reports whether the members' configuration may have changed.
 //
-// A restart between two rounds shows only in that the connection is new.
-func (c *Observer) Recheck(v *cluster.Verdict, maxAge time.Duration) (reconfigured bool) {
-	now := situation{at: time.Now()}
-	for _, e := range c.targets() {
-		if since := e.ConnectedSince(); since.After(now.connected) {
-			now.connected = since
+// A new connection is treated as a restart, because a restart between two rounds leaves no other
+// trace.
+func (o *Observer) Recheck(v *cluster.Verdict, maxAge time.Duration) (reconfigured bool) {
+	state := recheckState{at: time.Now()}
+	for _, e := range o.memberEndpoints() {
+		if since := e.ConnectedSince(); since.After(state.connected) {
+			state.connected = since
 		}
 	}
 	for i := range v.Members {
 		if m := &v.Members[i]; m.Troubled() {
-			now.troubled = append(now.troubled, memberStateOf(m))
+			state.unhealthy = append(state.unhealthy, memberStateOf(m))
 		}
 	}
-	if len(now.troubled) > 0 || !v.Up {
-		maxAge = min(maxAge, troubleRefresh)
+	if len(state.unhealthy) > 0 || !v.Up {
+		maxAge = min(maxAge, unhealthyRefresh)
 	}
 
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	now.list = c.peers
-	before := c.checked
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	state.list = o.peers
+	before := o.lastRecheck
 	if before.at.IsZero() {
-		c.checked = now
+		o.lastRecheck = state
 		return false
 	}
 
-	reconfigured = now.connected.After(before.connected) || !reflect.DeepEqual(now.list, before.list)
-	changed := reconfigured || !slices.Equal(now.troubled, before.troubled)
-	if changed || now.at.Sub(before.at) >= maxAge {
-		c.checked, c.advertisedAt = now, time.Time{}
-		c.dialer.ExpireCertificates(v.Up && !now.memberDown())
+	reconfigured = state.connected.After(before.connected) || !reflect.DeepEqual(state.list, before.list)
+	changed := reconfigured || !slices.Equal(state.unhealthy, before.unhealthy)
+	if changed || state.at.Sub(before.at) >= maxAge {
+		o.lastRecheck, o.advertisedAt = state, time.Time{}
+		o.dialer.ExpireCertificates(v.Up && !state.memberDown())
 	}
 	return reconfigured
 }

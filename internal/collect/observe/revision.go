@@ -11,56 +11,56 @@ import (
 )
 
 const (
-	// checkPatience is how long a check of the revision may begin passes that are optional.
-	checkPatience = time.Second
-	// checkLimit bounds the whole check. Two passes over five members take 20 round trips.
-	checkLimit = 8 * time.Second
+	// revisionCheckBudget is the time after which a revision check starts no more optional passes.
+	revisionCheckBudget = time.Second
+	// revisionCheckTimeout bounds the whole check. Two passes over five members take 20 round trips.
+	revisionCheckTimeout = 8 * time.Second
 )
 
-// Mark returns the highest revision that the cluster has returned, with the findings about it.
-func (c *Observer) Mark() cluster.RevisionMark {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.mark
+// Mark returns the cluster's revision high-water mark and the related findings.
+func (o *Observer) Mark() cluster.RevisionMark {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.mark
 }
 
-// Resume continues from the mark of an earlier process.
-func (c *Observer) Resume(stored cluster.RevisionMark) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.mark = c.mark.Resume(stored)
+// Resume merges in a revision high-water mark saved by a previous process or Observer.
+func (o *Observer) Resume(stored cluster.RevisionMark) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.mark = o.mark.Resume(stored)
 }
 
-// checkRevisions compares the revisions of a round with the mark, and returns the new findings.
-// It makes requests only to confirm a suspicion. These have a deadline of their own: one member
-// that hangs can use up the time of every round.
+// checkRevisions compares the round's revisions with the high-water mark and returns any new
+// findings. It sends requests only to confirm a suspicious revision. These requests have a separate
+// deadline, because one hanging member could use up the deadline of every round.
 func (r *round) checkRevisions(result *Round) []cluster.RevisionFinding {
 	check := r.mark.Check(result.Observation, &result.Verdict)
 	if check.NeedsPass(false) {
-		r.confirm(&check, result.Verdict.MainCluster)
+		r.confirmRevisions(&check, result.Verdict.MainCluster)
 	}
 
-	r.c.mu.Lock()
-	defer r.c.mu.Unlock()
-	mark, news := r.c.mark.Next(&check, time.Now())
-	r.c.mark = mark
-	return news
+	r.observer.mu.Lock()
+	defer r.observer.mu.Unlock()
+	mark, newFindings := r.observer.mark.Next(&check, time.Now())
+	r.observer.mark = mark
+	return newFindings
 }
 
-// confirm makes the passes that the check needs.
-func (r *round) confirm(check *cluster.RevisionCheck, of cluster.ID) {
+// confirmRevisions runs confirmation passes until the check needs no more.
+func (r *round) confirmRevisions(check *cluster.RevisionCheck, clusterID cluster.ID) {
 	began := time.Now()
-	ctx, cancel := context.WithTimeout(r.c.ctx, checkLimit)
+	ctx, cancel := context.WithTimeout(r.observer.ctx, revisionCheckTimeout)
 	defer cancel()
 
-	members := &revisionReader{cluster: of, endpoints: map[cluster.ID]*endpoint{}}
+	members := &revisionReader{cluster: clusterID, endpoints: map[cluster.ID]*endpoint{}}
 	for id, url := range check.Endpoints {
-		if i := slices.IndexFunc(r.asked, func(q *question) bool { return q.e.URL == url }); i >= 0 {
-			members.endpoints[id] = r.asked[i].e
+		if i := slices.IndexFunc(r.queries, func(q *query) bool { return q.endpoint.URL == url }); i >= 0 {
+			members.endpoints[id] = r.queries[i].endpoint
 		}
 	}
 
-	for check.NeedsPass(time.Since(began) > checkPatience) {
+	for check.NeedsPass(time.Since(began) > revisionCheckBudget) {
 		check.Passes = append(check.Passes, members.pass(ctx))
 	}
 }
@@ -73,22 +73,23 @@ type revisionReader struct {
 	endpoints map[cluster.ID]*endpoint
 }
 
-// left returns the members that have not failed.
-func (r *revisionReader) left() []cluster.ID {
+// remaining returns the members that have not failed.
+func (r *revisionReader) remaining() []cluster.ID {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return slices.Sorted(maps.Keys(r.endpoints))
 }
 
-// pass reads each member in turn and, right after each, all the others at once.
+// pass runs one confirmation pass. For each member, it reads that member's revision and then reads
+// all the others concurrently.
 func (r *revisionReader) pass(ctx context.Context) (pass []cluster.Comparison) {
-	for _, id := range r.left() {
+	for _, id := range r.remaining() {
 		first, ok := r.read(ctx, id)
 		if !ok {
 			continue
 		}
 
-		others := slices.DeleteFunc(r.left(), func(other cluster.ID) bool { return other == id })
+		others := slices.DeleteFunc(r.remaining(), func(other cluster.ID) bool { return other == id })
 		readings := make([]cluster.Reading, len(others))
 		var wg sync.WaitGroup
 		for i, other := range others {
@@ -102,8 +103,9 @@ func (r *revisionReader) pass(ctx context.Context) (pass []cluster.Comparison) {
 	return pass
 }
 
-// read returns the revision of a member, or zero and false. etcd denies a read only after the
-// member has caught up, so a Status that follows it is no older than the read would have been.
+// read returns the member's current revision, or false on failure. If the read is denied, it uses
+// Status instead. This is safe because etcd checks permissions only after the member has caught up,
+// so the Status is at least as recent as the read would have been.
 func (r *revisionReader) read(ctx context.Context, id cluster.ID) (cluster.Reading, bool) {
 	r.mu.Lock()
 	e := r.endpoints[id]

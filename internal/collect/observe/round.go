@@ -10,7 +10,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// round is one round of questions to all endpoints of a cluster.
+// round is one set of concurrent requests to all endpoints of a cluster.
 //
 // Status and the linearizable read are sent together on each open connection, and
 // one endpoint is also asked for the member list. In a healthy cluster that is
@@ -18,89 +18,90 @@ import (
 // list from a better source, a second Status, a second pass) happens only if the
 // first answers call for it.
 type round struct {
-	c          *Observer
-	start      time.Time
-	prior      cluster.Claim
-	remembered []cluster.ListedMember
-	mark       cluster.RevisionMark // from before the first request
-	// rivals are the cluster IDs of the last round that saw more than one.
-	rivals []cluster.ID
-	// missing are advertised addresses that are tried in the background, each
-	// with its last failure.
-	missing []cluster.Answer
-	pauses  background.Pauses // of this process, while the round runs
+	observer    *Observer
+	start       time.Time
+	prevLeader  cluster.Claim
+	prevMembers []cluster.ListedMember
+	mark        cluster.RevisionMark // the high-water mark before the round's first request
+	// conflictingIDs are the cluster IDs of the last round that saw more than one.
+	conflictingIDs []cluster.ID
+	// unreachable holds the last failure of each advertised address that is being retried in the
+	// background instead of in this round.
+	unreachable []cluster.Answer
+	pauses      background.Pauses // pauses of this process during the round
 
-	mu     sync.Mutex // guards the fields below
-	asked  []*question
-	second []*question // the second pass
-	lists  []cluster.MemberList
-	over   *Round // nil until the round is over
+	mu            sync.Mutex // guards the fields below
+	queries       []*query
+	secondQueries []*query // the second pass
+	lists         []cluster.MemberList
+	final         *Round // nil until the round is over
 }
 
-// question is what one endpoint is asked in one pass, and its answer.
-type question struct {
-	e                *endpoint
-	answer           cluster.Answer
-	statusAt, readAt time.Time // when sent; zero if answered or not sent
-	// checkOnly is set if the member already has an endpoint. This question only checks, for
-	// later rounds, whether the member also answers here.
+// query tracks the requests to one endpoint in one pass, and their results.
+type query struct {
+	endpoint                 *endpoint
+	answer                   cluster.Answer
+	statusSentAt, readSentAt time.Time // zero unless the request is pending
+	// checkOnly is true if the member already has another endpoint. The query only tests this address
+	// for later rounds and does not affect the verdict.
 	checkOnly bool
 }
 
-func (c *Observer) startRound() startedRound {
-	c.begun.Add(1)
-	r := &round{c: c, start: time.Now()}
+func (o *Observer) startRound() startedRound {
+	o.roundsStarted.Add(1)
+	r := &round{observer: o, start: time.Now()}
 	r.pauses.Saw(r.start)
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	r.prior, r.remembered, r.rivals, r.mark = c.claim, c.list, c.rivals, c.mark
-	for _, e := range c.endpoints {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	r.prevLeader, r.prevMembers, r.conflictingIDs, r.mark = o.leader, o.list, o.conflictingIDs, o.mark
+	for _, e := range o.endpoints {
 		if e.standby {
 			continue
 		}
-		if q := r.newQuestion(e); q.answer.StatusFailure == nil {
-			e.rounds++
-			r.asked = append(r.asked, q)
+		if q := r.newQuery(e); q.answer.StatusFailure == nil {
+			e.activeRounds++
+			r.queries = append(r.queries, q)
 		} else {
-			r.missing = append(r.missing, q.answer)
+			r.unreachable = append(r.unreachable, q.answer)
 		}
 	}
 	return r
 }
 
-// newQuestion returns the question for an endpoint before it is sent: a caller
-// that looks at the round meanwhile sees it as unanswered. An endpoint that is
-// still being tried in the background is not asked; its question carries the last
-// failure. On the host of a member it is asked, because that failure would be evidence.
-func (r *round) newQuestion(e *endpoint) *question {
+// newQuery prepares the query for an endpoint. The query starts out as pending, so partial results
+// show it as unanswered.
+//
+// If the endpoint is still being retried in the background, the query carries its last failure and
+// should not be sent. This does not apply when we run on a member's host, because the failure then
+// counts against the member and must be current.
+func (r *round) newQuery(e *endpoint) *query {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	q := &question{
-		e: e,
+	q := &query{
+		endpoint: e,
 		answer: cluster.Answer{
-			Endpoint: e.URL, Configured: !e.Advertised, Wanted: e.wanted, Last: e.last, Former: e.former,
-			Reached: e.search.found, Balanced: e.balanced, Scattered: e.scattered,
+			Endpoint: e.URL, Configured: !e.Advertised, Wanted: e.expectedMember, Last: e.last, Former: e.prevCluster,
+			Reached: e.search.found, Balanced: e.balanced, Scattered: e.balancedPerCall,
 		},
 	}
-	if f := e.search.failure; e.Advertised && f != nil && r.c.opts.Vantage == cluster.Anywhere {
+	if f := e.search.failure; e.Advertised && f != nil && r.observer.opts.Vantage == cluster.Anywhere {
 		q.answer.StatusFailure = f
 		q.answer.Read = cluster.Read{Outcome: cluster.ReadFailed, Failure: *f}
 		return q
 	}
-	q.statusAt = time.Now()
-	q.readAt = q.statusAt
+	q.statusSentAt = time.Now()
+	q.readSentAt = q.statusSentAt
 	return q
 }
 
-// run executes the whole round: the first pass, the follow-up questions and the
-// judgement.
+// run executes the whole round: the first pass, any follow-up requests and the verdict.
 func (r *round) run(ctx context.Context) {
-	var watching sync.WaitGroup
-	defer watching.Wait()
+	var pauseWatcher sync.WaitGroup
+	defer pauseWatcher.Wait()
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
-	watching.Go(func() { r.pauses.Watch(ctx) })
-	detach := context.AfterFunc(r.c.ctx, stop) // Close ends the round
+	pauseWatcher.Go(func() { r.pauses.Watch(ctx) })
+	detach := context.AfterFunc(r.observer.ctx, stop) // Close ends the round
 	defer detach()
 
 	r.firstPass(ctx)
@@ -108,37 +109,38 @@ func (r *round) run(ctx context.Context) {
 	if endpoints := cluster.EndpointsToRecheck(r.observation()); endpoints != nil {
 		r.secondPass(ctx, endpoints)
 	}
-	result := judged(r.observation())
+	result := judgeRound(r.observation())
 	r.mu.Lock()
-	r.over = &result
+	r.final = &result
 	r.mu.Unlock()
 	found := r.checkRevisions(&result)
-	r.c.learn(r, result.Verdict)
-	r.c.release(r.asked)
-	if r.c.opts.OnRound != nil {
-		r.c.opts.OnRound(Round{Observation: result.Observation, Verdict: result.Verdict, Found: found})
+	r.observer.updateFromRound(r, result.Verdict)
+	r.observer.release(r.queries)
+	if r.observer.opts.OnRound != nil {
+		r.observer.opts.OnRound(Round{Observation: result.Observation, Verdict: result.Verdict, NewFindings: found})
 	}
 }
 
-// firstPass asks all endpoints that are known.
+// firstPass queries all known endpoints and fetches the member list.
 func (r *round) firstPass(ctx context.Context) {
 	var wg sync.WaitGroup
-	for _, q := range r.asked {
-		wg.Go(func() { r.ask(ctx, q) })
+	for _, q := range r.queries {
+		wg.Go(func() { r.send(ctx, q) })
 	}
-	if lister := r.lister(); lister != nil {
-		r.askListOrAnother(ctx, lister)
+	if source := r.memberListSource(); source != nil {
+		r.fetchMemberListWithFallback(ctx, source)
 	}
 
-	// Without a quorum, the reads take all the time that diagnose has, so the peers cannot wait for their end.
-	if r.c.opts.Vantage != cluster.Anywhere {
+	// Without a quorum, the reads use up the diagnose command's whole deadline. If they are slow,
+	// query the discovered peers without waiting for them.
+	if r.observer.opts.Vantage != cluster.Anywhere {
 		done := make(chan struct{})
-		late := time.AfterFunc(roundGrace, func() {
+		timer := time.AfterFunc(roundGrace, func() {
 			defer close(done)
-			r.askDiscovered(ctx, r.membership())
+			r.queryDiscovered(ctx, r.membership())
 		})
 		defer func() {
-			if !late.Stop() {
+			if !timer.Stop() {
 				<-done
 			}
 		}()
@@ -149,105 +151,105 @@ func (r *round) firstPass(ctx context.Context) {
 // result implements startedRound.
 func (r *round) result() Round {
 	r.mu.Lock()
-	over := r.over
+	final := r.final
 	r.mu.Unlock()
-	if over != nil {
-		return *over
+	if final != nil {
+		return *final
 	}
-	return judged(r.observation())
+	return judgeRound(r.observation())
 }
 
-// followUp asks whatever the first answers left open: the member list, if the
-// first endpoint did not return it or is not confirmed; members in the list that
-// no endpoint reached; and Status again, if members disagree on the leader.
+// followUp sends the requests that the first pass showed to be necessary. It repeats Status calls
+// that may be stale, fetches the member list if there is no confirmed one, detects load balancers,
+// and queries listed members that have no endpoint yet.
 func (r *round) followUp(ctx context.Context) {
 	m := r.membership()
-	staleStatus, listers := r.staleStatus(), r.betterListers(m)
+	staleStatus, listSources := r.staleStatus(), r.betterMemberListSources(m)
 	var wg sync.WaitGroup
 	for _, q := range staleStatus {
-		wg.Go(func() { r.statusAgain(ctx, q) })
+		wg.Go(func() { r.refreshStatus(ctx, q) })
 	}
-	for _, q := range listers {
-		wg.Go(func() { r.askList(ctx, q) })
+	for _, q := range listSources {
+		wg.Go(func() { r.fetchMemberList(ctx, q) })
 	}
 	wg.Wait()
-	if len(staleStatus)+len(listers) > 0 {
+	if len(staleStatus)+len(listSources) > 0 {
 		m = r.membership()
 	}
 
 	if balanced := r.detectBalancers(ctx, m); balanced {
 		m = r.membership()
 	}
-	if asked := r.askDiscovered(ctx, m); !asked {
+	if discovered := r.queryDiscovered(ctx, m); !discovered {
 		return
 	}
 	for _, q := range r.staleStatus() { // the members just found may disagree
-		wg.Go(func() { r.statusAgain(ctx, q) })
+		wg.Go(func() { r.refreshStatus(ctx, q) })
 	}
 	wg.Wait()
 }
 
-// askDiscovered asks the listed members that have no endpoint yet, and reports whether there were any.
-func (r *round) askDiscovered(ctx context.Context, m cluster.Membership) bool {
+// queryDiscovered queries the listed members that have no endpoint yet, and reports whether there
+// were any.
+func (r *round) queryDiscovered(ctx context.Context, m cluster.Membership) bool {
 	var wg sync.WaitGroup
-	found := r.c.discover(m)
+	found := r.observer.discover(m)
 	for _, e := range found {
-		q := r.newQuestion(e)
-		q.checkOnly = m.Covers(e.wanted)
+		q := r.newQuery(e)
+		q.checkOnly = m.Covers(e.expectedMember)
 		r.mu.Lock()
-		r.asked = append(r.asked, q)
+		r.queries = append(r.queries, q)
 		r.mu.Unlock()
-		wg.Go(func() { r.ask(ctx, q) })
+		wg.Go(func() { r.send(ctx, q) })
 	}
 	wg.Wait()
 	return len(found) > 0
 }
 
-// membership returns the members of the cluster, as far as the answers so far
-// show.
+// membership returns the cluster's membership according to the responses so far.
 func (r *round) membership() cluster.Membership { return cluster.Judge(r.observation()).Membership() }
 
-// ask sends Status and the linearizable read together.
-func (r *round) ask(ctx context.Context, q *question) {
-	readCtx, cancelRead := context.WithTimeout(ctx, r.c.opts.LinearizableTimeout)
+// send issues the Status call and the linearizable read concurrently, and stores the results in q.
+func (r *round) send(ctx context.Context, q *query) {
+	readCtx, cancelRead := context.WithTimeout(ctx, r.observer.opts.LinearizableTimeout)
 	defer cancelRead()
 	now := time.Now()
 	r.mu.Lock()
-	q.statusAt, q.readAt = now, now
+	q.statusSentAt, q.readSentAt = now, now
 	r.mu.Unlock()
 
 	var wg sync.WaitGroup
-	var giveUp *time.Timer
+	var cancelTimer *time.Timer
 	wg.Go(func() {
 		st, fail := r.status(ctx, q)
-		r.withoutOurPause(fail)
+		r.subtractProcessPause(fail)
 		r.mu.Lock()
 		q.answer.Status, q.answer.StatusFailure = st, fail
-		q.statusAt = time.Time{}
+		q.statusSentAt = time.Time{}
 		r.mu.Unlock()
 		if fail != nil && fail.Reason.Down() {
-			// A member that is down will not confirm anything. Its read is given
-			// up as soon as it has lasted long enough to count.
-			giveUp = time.AfterFunc(time.Until(now.Add(cluster.MinReadWait+50*time.Millisecond)), cancelRead)
+			// The member is down, so its read will not succeed. Cancel the read as soon as it has waited
+			// long enough to count as evidence against a quorum.
+			cancelTimer = time.AfterFunc(time.Until(now.Add(cluster.MinReadWait+50*time.Millisecond)), cancelRead)
 		}
 	})
-	read := q.e.ConfirmingRead(readCtx)
-	r.withoutOurPause(&read.Failure)
+	read := q.endpoint.ConfirmingRead(readCtx)
+	r.subtractProcessPause(&read.Failure)
 	r.mu.Lock()
 	q.answer.Read = read
-	q.readAt = time.Time{}
+	q.readSentAt = time.Time{}
 	r.mu.Unlock()
 	wg.Wait()
-	if giveUp != nil {
-		giveUp.Stop()
+	if cancelTimer != nil {
+		cancelTimer.Stop()
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	checkIdentity(&q.answer)
 }
 
-// checkIdentity discards the answer if another member answered at an advertised address,
-// and records when Status and the read came from different members.
+// checkIdentity turns the answer into a failure if the wrong member responded at an advertised
+// address. It also sets Balanced if Status and the read came from different members.
 func checkIdentity(a *cluster.Answer) {
 	id := a.Identity()
 	if from := a.Read.From; from.Member != 0 && from != id {
@@ -261,70 +263,70 @@ func checkIdentity(a *cluster.Answer) {
 	a.Read = cluster.Read{Outcome: cluster.ReadFailed, Failure: f}
 }
 
-// observation returns the answers so far. Unanswered calls count as timeouts
-// after the time waited.
+// observation returns the responses so far. A pending call is reported as a timeout, with the time
+// that it has waited.
 func (r *round) observation() cluster.Observation {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	now := time.Now()
-	o := cluster.Observation{
-		Cluster: r.c.opts.Cluster.Name, Start: r.start, End: now,
-		Lists: slices.Clone(r.lists), Remembered: r.remembered, Rivals: r.rivals, Vantage: r.c.opts.Vantage,
+	obs := cluster.Observation{
+		Cluster: r.observer.opts.Cluster.Name, Start: r.start, End: now,
+		Lists: slices.Clone(r.lists), Remembered: r.prevMembers, Rivals: r.conflictingIDs, Vantage: r.observer.opts.Vantage,
 	}
-	for _, q := range r.asked {
+	for _, q := range r.queries {
 		if !q.checkOnly {
-			o.Answers = append(o.Answers, r.answerSoFar(q, now))
+			obs.Answers = append(obs.Answers, r.partialAnswer(q, now))
 		}
 	}
-	o.Answers = append(o.Answers, r.missing...)
-	for _, q := range r.second {
-		o.Second = append(o.Second, r.answerSoFar(q, now))
+	obs.Answers = append(obs.Answers, r.unreachable...)
+	for _, q := range r.secondQueries {
+		obs.Second = append(obs.Second, r.partialAnswer(q, now))
 	}
-	return o
+	return obs
 }
 
-func (r *round) answerSoFar(q *question, now time.Time) cluster.Answer {
+func (r *round) partialAnswer(q *query, now time.Time) cluster.Answer {
 	a := q.answer
-	if !q.statusAt.IsZero() {
-		a.StatusFailure = &cluster.Failure{Reason: cluster.ReasonTimeout, Text: "no response yet", After: now.Sub(q.statusAt)}
-		r.withoutOurPause(a.StatusFailure)
+	if !q.statusSentAt.IsZero() {
+		a.StatusFailure = &cluster.Failure{Reason: cluster.ReasonTimeout, Text: "no response yet", After: now.Sub(q.statusSentAt)}
+		r.subtractProcessPause(a.StatusFailure)
 	}
-	if !q.readAt.IsZero() {
+	if !q.readSentAt.IsZero() {
 		a.Read = cluster.Read{Outcome: cluster.ReadFailed, Failure: cluster.Failure{
-			Reason: cluster.ReasonTimeout, Text: "no response yet", After: now.Sub(q.readAt),
+			Reason: cluster.ReasonTimeout, Text: "no response yet", After: now.Sub(q.readSentAt),
 		}}
-		r.withoutOurPause(&a.Read.Failure)
+		r.subtractProcessPause(&a.Read.Failure)
 	}
 	checkIdentity(&a)
 	return a
 }
 
-// staleStatus returns the endpoints whose Status may be older than their read, as
-// the two were sent together. That matters if the read ran in another term, or if
-// the leader differs from that of the last round or of another member. It also
-// returns members whose read failed: they have had seconds to notice that their
+// staleStatus returns the queries whose Status should be requested again. Status and the read are
+// sent together, so Status may predate an election that the read waited for. We suspect this if the
+// read ran in a different term, or if the leader differs between members or from the last round.
+// Queries whose read failed are included too, because the member may since have noticed that its
 // leader is gone.
 //
-// A new leader is not in doubt if all members agree on it and their reads ran in
-// its term: a Status from before the election would show the previous term.
-func (r *round) staleStatus() []*question {
+// A new leader needs no second Status if all members agree on it and their reads ran in its term. A
+// Status from before the election would show the previous term.
+func (r *round) staleStatus() []*query {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
 	claims := map[cluster.Claim]bool{}
 	newer := true
-	for _, q := range r.asked {
+	for _, q := range r.queries {
 		if c, ok := q.answer.Claim(); ok {
 			claims[c] = true
-			newer = newer && c.Term > r.prior.Term && q.answer.Read.Term == c.Term
+			newer = newer && c.Term > r.prevLeader.Term && q.answer.Read.Term == c.Term
 		}
 	}
-	if r.prior.Leader != 0 && !newer {
-		claims[r.prior] = true
+	if r.prevLeader.Leader != 0 && !newer {
+		claims[r.prevLeader] = true
 	}
 
-	var staleStatus []*question
-	for _, q := range r.asked {
+	var staleStatus []*query
+	for _, q := range r.queries {
 		st, read := q.answer.Status, q.answer.Read
 		switch {
 		case st == nil:
@@ -337,95 +339,96 @@ func (r *round) staleStatus() []*question {
 	return staleStatus
 }
 
-func (r *round) statusAgain(ctx context.Context, q *question) {
+func (r *round) refreshStatus(ctx context.Context, q *query) {
 	ctx, cancel := context.WithTimeout(ctx, followUpTimeout)
 	defer cancel()
-	st, fail := q.e.Status(ctx)
-	r.withoutOurPause(fail)
+	st, fail := q.endpoint.Status(ctx)
+	r.subtractProcessPause(fail)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	switch {
 	case q.answer.Status == nil:
 	case st != nil && st.MemberID == q.answer.Status.MemberID:
 		q.answer.Status = st
-	case fail != nil && goneSince(fail) && !q.answer.Read.Confirmed():
-		// It answered when the round began, and went away before its read was
-		// served. The newer answer counts.
+	case fail != nil && wentDown(fail) && !q.answer.Read.Confirmed():
+		// The member responded at the start of the round but went down before serving the read. Use the
+		// newer result.
 		q.answer.Status, q.answer.StatusFailure = nil, fail
 	}
 }
 
-// goneSince reports whether a second Status failed because the member is down,
+// wentDown reports whether a second Status failed because the member is down,
 // rather than because we did not wait long enough.
-func goneSince(f *cluster.Failure) bool {
+func wentDown(f *cluster.Failure) bool {
 	return f.Reason.Down() && (f.Reason != cluster.ReasonTimeout || f.After >= followUpTimeout*9/10)
 }
 
-// secondPass makes the second pass, which starts after the first has ended.
+// secondPass queries the given endpoints again to confirm a suspected split brain. It must not
+// start until the first pass has finished.
 func (r *round) secondPass(ctx context.Context, endpoints []string) {
 	ctx, cancel := context.WithTimeout(ctx, followUpTimeout)
 	defer cancel()
 
 	var wg sync.WaitGroup
 	r.mu.Lock()
-	for _, q := range r.asked {
-		if slices.Contains(endpoints, q.e.URL) {
-			r.second = append(r.second, r.newQuestion(q.e))
+	for _, q := range r.queries {
+		if slices.Contains(endpoints, q.endpoint.URL) {
+			r.secondQueries = append(r.secondQueries, r.newQuery(q.endpoint))
 		}
 	}
-	second := slices.Clone(r.second)
+	second := slices.Clone(r.secondQueries)
 	r.mu.Unlock()
 
 	for _, q := range second {
 		wg.Go(func() {
-			r.ask(ctx, q)
+			r.send(ctx, q)
 			r.mu.Lock()
 			read, st := q.answer.Read, q.answer.Status
 			r.mu.Unlock()
 			if st != nil && read.Confirmed() && read.Term != st.Term {
-				r.statusAgain(ctx, q)
+				r.refreshStatus(ctx, q)
 			}
 		})
 	}
 	wg.Wait()
 }
 
-// lister returns the endpoint to ask for the member list in the first pass: the
+// memberListSource returns the endpoint to ask for the member list in the first pass: the
 // one whose list was accepted last, otherwise the first.
-func (r *round) lister() *question {
-	r.c.mu.Lock()
-	url := r.c.lister
-	r.c.mu.Unlock()
-	for _, q := range r.asked {
-		if q.e.URL == url {
+func (r *round) memberListSource() *query {
+	r.observer.mu.Lock()
+	url := r.observer.memberListURL
+	r.observer.mu.Unlock()
+	for _, q := range r.queries {
+		if q.endpoint.URL == url {
 			return q
 		}
 	}
-	if len(r.asked) == 0 {
+	if len(r.queries) == 0 {
 		return nil
 	}
-	return r.asked[0]
+	return r.queries[0]
 }
 
-// askListOrAnother asks for the member list and, if that endpoint does not return
-// one, asks all others at once. Waiting until the first pass is over may be too
-// late: without a quorum its reads take all the time that a scrape has.
-func (r *round) askListOrAnother(ctx context.Context, first *question) {
-	if listed := r.askList(ctx, first); listed {
+// fetchMemberListWithFallback requests the member list from one endpoint and, if that fails, from
+// all the others concurrently. The fallback cannot wait for the first pass to finish, because
+// without a quorum the reads use up the scrape's whole deadline.
+func (r *round) fetchMemberListWithFallback(ctx context.Context, first *query) {
+	if listed := r.fetchMemberList(ctx, first); listed {
 		return
 	}
 	var wg sync.WaitGroup
-	for _, q := range r.asked {
+	for _, q := range r.queries {
 		if q != first {
-			wg.Go(func() { r.askList(ctx, q) })
+			wg.Go(func() { r.fetchMemberList(ctx, q) })
 		}
 	}
 	wg.Wait()
 }
 
-// askList asks for the member list and reports whether it got one.
-func (r *round) askList(ctx context.Context, q *question) bool {
-	l, fail := q.e.MemberList(ctx, maxMembers)
+// fetchMemberList asks for the member list and reports whether it got one.
+func (r *round) fetchMemberList(ctx context.Context, q *query) bool {
+	l, fail := q.endpoint.MemberList(ctx, maxMembers)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if fail != nil {
@@ -436,15 +439,15 @@ func (r *round) askList(ctx context.Context, q *question) bool {
 	return true
 }
 
-// betterListers returns the endpoints to ask for the member list after the first
-// pass. There are none if a confirmed member has returned it. Otherwise one
-// confirmed member is enough. If no member is confirmed, all that answer are
-// asked, because the most advanced view is wanted.
+// betterMemberListSources returns the endpoints to ask for the member list after the first pass. It
+// returns none if we already have a confirmed list, and otherwise prefers a single confirmed
+// member. If no member is confirmed, it returns all responding members so that the most up-to-date
+// list can be chosen.
 //
-// All are also asked if the list of a confirmed member could not be decoded: in
-// some versions of etcd, one name that is not valid UTF-8 spoils the whole list
-// of every member; in others it does not. Learners reject the call.
-func (r *round) betterListers(m cluster.Membership) []*question {
+// It also returns all responding members if a confirmed member's list could not be decoded. A name
+// with invalid UTF-8 breaks every member's list in some etcd versions, but not in others. Learners
+// are skipped because they reject the call.
+func (r *round) betterMemberListSources(m cluster.Membership) []*query {
 	if m.Confirmed {
 		return nil
 	}
@@ -456,21 +459,21 @@ func (r *round) betterListers(m cluster.Membership) []*question {
 		returned[l.Endpoint] = true
 	}
 	seen := map[cluster.Identity]bool{}
-	undecodable := slices.ContainsFunc(r.asked, func(q *question) bool {
+	undecodable := slices.ContainsFunc(r.queries, func(q *query) bool {
 		return q.answer.ListFailure != nil && q.answer.Read.Confirmed()
 	})
 
-	var answering []*question
-	for _, q := range r.asked {
+	var answering []*query
+	for _, q := range r.queries {
 		id, read := q.answer.Identity(), q.answer.Read
 		switch {
-		case returned[q.e.URL], q.answer.ListFailure != nil, read.Outcome == cluster.ReadNotApplicable,
+		case returned[q.endpoint.URL], q.answer.ListFailure != nil, read.Outcome == cluster.ReadNotApplicable,
 			!q.answer.Answered(), id.Member != 0 && (id.Cluster != m.Main || seen[id]):
 			continue
 		}
 		seen[id] = true
 		if read.Confirmed() && !undecodable {
-			return []*question{q}
+			return []*query{q}
 		}
 		answering = append(answering, q)
 	}

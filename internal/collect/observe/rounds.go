@@ -10,48 +10,49 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
 )
 
-// roundGrace is the age at which a running round no longer delays the next one,
-// which then starts beside it.
+// roundGrace is how long a running round can delay the next one. After that, the two run
+// concurrently.
 const roundGrace = 250 * time.Millisecond
 
-// minRoundTime is the minimum time that a round gets. A caller with less time
-// leaves before the end. If the round were cut short with that caller, every
-// member would look silent to all the others.
+// minRoundTime is the minimum timeout of a round. A caller with a shorter deadline returns early
+// while the round continues. If the round were cancelled instead, its result would show every
+// member as unresponsive.
 const minRoundTime = time.Second
 
-// overlapGrace replaces roundGrace if two rounds are running. With it, nobody waits much longer
-// than for one round, even if members hang and each takes five seconds.
+// overlapGrace replaces roundGrace while two or more rounds are running. It spaces the rounds so
+// that no caller waits much longer than one round, even if members hang and every round takes five
+// seconds.
 const overlapGrace = 1250 * time.Millisecond
 
 // maxRounds is how many rounds may run at once.
 const maxRounds = 5
 
-// maxOverrun is how long after its deadline a round is still shown to callers that arrived after
-// it began. Its requests have ended by then, so its answers only get older.
+// maxOverrun is how long past its deadline a round's partial results may still be given to callers
+// that arrived after it began. By then its requests have finished, so the results are only getting
+// staler.
 const maxOverrun = 2 * time.Second
 
-// startedRound is a round that has started.
+// startedRound is the scheduler's interface to a round.
 type startedRound interface {
-	// run asks the questions and returns when all are answered or ctx ends.
+	// run sends the requests and returns when all have finished or ctx ends.
 	run(ctx context.Context)
 	// result returns the finished round, or the answers so far.
 	result() Round
 }
 
-// rounds is the second step on the way of a scrape, which collector/batch.go explains.
+// roundScheduler is the second stage of the scrape path. See collector/batch.go for an overview.
 //
-// It shares rounds among callers without ever returning an old one. A caller
-// that arrives while a round is running waits for the next, together with all
-// others that arrive meanwhile. If the running round takes long, the next one
-// starts beside it. Only a caller that has to leave before its round can start
-// gets the answers so far of the newest running round, unless that is stuck.
-type rounds struct {
+// It lets concurrent callers share a round without serving stale results. Callers that arrive while
+// a round is running all wait for the next one. If the running round is slow, the next one starts
+// concurrently. A caller whose deadline expires before its round starts gets the partial results of
+// the newest running round, unless that round is stuck.
+type roundScheduler struct {
 	start func() startedRound
 	grace time.Duration
 
 	mu     sync.Mutex     // guards the fields below
 	active []*sharedRound // running, oldest first
-	next   *sharedRound   // not started
+	next   *sharedRound   // the round that new callers join; not yet started
 	timer  *time.Timer    // starts next; nil if not set
 	wg     sync.WaitGroup
 	closed bool
@@ -61,16 +62,17 @@ type rounds struct {
 type sharedRound struct {
 	began    time.Time
 	deadline time.Time     // the latest deadline of the waiting callers
-	r        startedRound  // nil until it starts
+	round    startedRound  // nil until it starts
 	done     chan struct{} // closed when the round has ended, or will never start
 }
 
-// cutoff returns when the requests of a round that has started are cancelled.
+// cutoff returns the time at which the round's requests are cancelled. The round must have started.
 func (r *sharedRound) cutoff() time.Time {
 	return r.began.Add(max(r.deadline.Sub(r.began), minRoundTime))
 }
 
-func (s *rounds) get(ctx context.Context) Round {
+// get joins the next round and returns its result. See Observer.Observe.
+func (s *roundScheduler) get(ctx context.Context) Round {
 	deadline, ok := ctx.Deadline()
 	if !ok {
 		deadline = time.Now().Add(etcd.LocalTimeout + etcd.LinearizableTimeout)
@@ -79,40 +81,41 @@ func (s *rounds) get(ctx context.Context) Round {
 	s.mu.Lock()
 	if s.closed || ctx.Err() != nil {
 		s.mu.Unlock()
-		return unanswered()
+		return emptyRound()
 	}
 	if s.next == nil {
 		s.next = &sharedRound{done: make(chan struct{})}
 	}
-	mine := s.next
-	if deadline.After(mine.deadline) {
-		mine.deadline = deadline
+	joined := s.next
+	if deadline.After(joined.deadline) {
+		joined.deadline = deadline
 	}
 	s.advance()
 	s.mu.Unlock()
 
 	select {
-	case <-mine.done:
+	case <-joined.done:
 	case <-ctx.Done():
 	}
 	s.mu.Lock()
-	r := mine.r
+	r := joined.round
 	s.mu.Unlock()
 	if r != nil {
 		return r.result()
 	}
 
-	// Ours never started, which does not mean that the members are silent.
-	if other, running := s.soFar(); running {
+	// Our round never started. Use a running round if there is one, because the members may well be
+	// responding.
+	if other, running := s.partial(); running {
 		return other
 	}
-	return unanswered()
+	return emptyRound()
 }
 
-// soFar returns the answers so far of the newest running round, if there is one. A round that is
-// well past its deadline does not count. If such rounds leave no room for another one, the result
-// has no answers and says that they are stuck.
-func (s *rounds) soFar() (Round, bool) {
+// partial returns the partial result of the newest running round, ignoring a round that is more
+// than maxOverrun past its deadline. If overdue rounds occupy all maxRounds slots, it returns an
+// empty result marked UnknownStuck.
+func (s *roundScheduler) partial() (Round, bool) {
 	s.mu.Lock()
 	running := len(s.active)
 	if running == 0 {
@@ -124,25 +127,25 @@ func (s *rounds) soFar() (Round, bool) {
 
 	switch {
 	case time.Since(newest.cutoff()) <= maxOverrun:
-		return newest.r.result(), true
+		return newest.round.result(), true
 	case running == maxRounds:
 		return Round{Verdict: cluster.Verdict{QuorumUnknown: cluster.UnknownStuck}}, true
 	}
 	return Round{}, false
 }
 
-// unanswered returns an empty round, for callers that come too late to ask any
-// member.
-func unanswered() Round {
+// emptyRound returns the result for a caller that ran out of time before any member could be
+// queried.
+func emptyRound() Round {
 	now := time.Now()
-	r := judged(cluster.Observation{Start: now, End: now})
+	r := judgeRound(cluster.Observation{Start: now, End: now})
 	r.Verdict.QuorumUnknown = cluster.UnknownDeadlineTooShort
 	return r
 }
 
 // advance starts the next round if it may start now, or arranges for it to start
-// later. The caller holds mu.
-func (s *rounds) advance() {
+// later. The caller must hold mu.
+func (s *roundScheduler) advance() {
 	if s.next == nil || len(s.active) >= maxRounds || s.closed {
 		return // the end of a running round calls advance again
 	}
@@ -163,13 +166,13 @@ func (s *rounds) advance() {
 		close(r.done)
 		return
 	}
-	r.began, r.r = time.Now(), s.start()
+	r.began, r.round = time.Now(), s.start()
 	s.active = append(s.active, r)
 	s.wg.Go(func() { s.run(r) })
 }
 
-// advanceIn calls advance after d. The caller holds mu.
-func (s *rounds) advanceIn(d time.Duration) {
+// advanceIn calls advance after d. The caller must hold mu.
+func (s *roundScheduler) advanceIn(d time.Duration) {
 	if s.timer != nil {
 		return
 	}
@@ -183,10 +186,10 @@ func (s *rounds) advanceIn(d time.Duration) {
 	})
 }
 
-func (s *rounds) run(r *sharedRound) {
+func (s *roundScheduler) run(r *sharedRound) {
 	ctx, cancel := context.WithDeadline(context.Background(), r.cutoff())
 	defer cancel()
-	r.r.run(ctx)
+	r.round.run(ctx)
 	close(r.done)
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -195,7 +198,7 @@ func (s *rounds) run(r *sharedRound) {
 }
 
 // close prevents further rounds, and returns when the running ones have ended.
-func (s *rounds) close() {
+func (s *roundScheduler) close() {
 	s.mu.Lock()
 	if s.next != nil && !s.closed {
 		close(s.next.done)

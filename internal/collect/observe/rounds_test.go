@@ -34,7 +34,7 @@ func (r *timed) result() Round {
 
 // roundLog records shared rounds with given durations.
 type roundLog struct {
-	rounds rounds
+	rounds roundScheduler
 	begin  time.Time
 
 	mu     sync.Mutex // guards the fields below

@@ -65,13 +65,13 @@ func TestRoundThatNeverBegan(t *testing.T) {
 func TestSoFar(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newRoundLog(time.Second)
-		if _, ok := l.rounds.soFar(); ok || len(l.starts) != 0 {
+		if _, ok := l.rounds.partial(); ok || len(l.starts) != 0 {
 			t.Error("SoFar returned a result although no round is running")
 		}
 		var asking sync.WaitGroup
 		asking.Go(func() { l.rounds.get(t.Context()) })
 		time.Sleep(500 * ms)
-		if r, ok := l.rounds.soFar(); !ok || !r.Start.Equal(l.begin) || len(l.starts) != 1 {
+		if r, ok := l.rounds.partial(); !ok || !r.Start.Equal(l.begin) || len(l.starts) != 1 {
 			t.Errorf("%+v, %t, after %d rounds", r, ok, len(l.starts))
 		}
 		asking.Wait()

@@ -8,38 +8,40 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// status asks a member for its Status, and tells a slow member from one that is down.
+// status requests a member's Status, and distinguishes a slow member from one that is down.
 //
-// Status waits for the member's database, twice, and each commit locks that for two syncs. With
-// syncs of half a second it therefore times out now and then. The member list comes from memory.
-// So a member whose Status is late is asked for the list, and if it answers, it is alive and gets as
-// long as a linearizable read. A member that has used that up gets no more until it returns a Status
-// again: one whose disk hangs for good is down.
-func (r *round) status(ctx context.Context, q *question) (*cluster.Status, *cluster.Failure) {
-	usual, longest := r.c.opts.LocalTimeout, r.c.opts.LinearizableTimeout
-	extended, cancel := context.WithTimeout(ctx, longest)
+// Status accesses the member's database twice, and every commit locks the database for two syncs.
+// If a sync takes half a second, Status therefore times out occasionally. MemberList is served from
+// memory, so we use it as a liveness check when Status is late. If it succeeds, the Status timeout
+// is extended to that of a linearizable read.
+//
+// Once a member has used up this extension, it gets no further one until it returns a Status again.
+// A member whose disk hangs permanently is thus reported as down.
+func (r *round) status(ctx context.Context, q *query) (*cluster.Status, *cluster.Failure) {
+	normalTimeout, maxTimeout := r.observer.opts.LocalTimeout, r.observer.opts.LinearizableTimeout
+	extended, cancel := context.WithTimeout(ctx, maxTimeout)
 	defer cancel()
 
 	var lateStatus *cluster.Status
 	var lateFailure *cluster.Failure
 	done := make(chan struct{})
-	late := time.AfterFunc(usual/4, func() {
+	timer := time.AfterFunc(normalTimeout/4, func() {
 		defer close(done)
-		if longest > usual && q.e.hasWaitLeft(longest) && q.e.alive(extended) {
+		if maxTimeout > normalTimeout && q.endpoint.hasStatusBudget(maxTimeout) && q.endpoint.alive(extended) {
 			r.setAlive(q, true)
-			lateStatus, lateFailure = q.e.StatusUntil(extended)
+			lateStatus, lateFailure = q.endpoint.StatusUntil(extended)
 		}
 	})
 
 	began := time.Now()
-	st, fail := q.e.Status(ctx)
+	st, fail := q.endpoint.Status(ctx)
 	r.mu.Lock()
 	slow := q.answer.Alive && fail != nil && fail.Reason == cluster.ReasonTimeout
 	r.mu.Unlock()
 	if !slow {
 		cancel()
 	}
-	if !late.Stop() {
+	if !timer.Stop() {
 		<-done
 	}
 
@@ -49,39 +51,41 @@ func (r *round) status(ctx context.Context, q *question) (*cluster.Status, *clus
 			fail.After = time.Since(began)
 		}
 	}
-	q.e.addWait(fail, slow)
-	r.setAlive(q, slow && fail != nil && fail.Reason == cluster.ReasonTimeout && q.e.hasWaitLeft(longest))
+	q.endpoint.recordStatusWait(fail, slow)
+	r.setAlive(q, slow && fail != nil && fail.Reason == cluster.ReasonTimeout && q.endpoint.hasStatusBudget(maxTimeout))
 	return st, fail
 }
 
 // setAlive records whether the member is known to be alive while its Status is missing.
-func (r *round) setAlive(q *question, alive bool) {
+func (r *round) setAlive(q *query, alive bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	q.answer.Alive = alive
 }
 
-// addWait adds up the waits for the Status of a slow member, as a short scrape ends each of them
-// early. Any result other than a timeout resets the sum.
-func (e *endpoint) addWait(fail *cluster.Failure, slow bool) {
+// recordStatusWait accumulates the time spent waiting for a slow member's Status across rounds,
+// because a short scrape timeout may cut each wait short. Any result other than a timeout resets
+// the total.
+func (e *endpoint) recordStatusWait(fail *cluster.Failure, slow bool) {
 	switch {
 	case fail == nil || fail.Reason != cluster.ReasonTimeout:
-		e.unanswered.Store(0)
+		e.statusWait.Store(0)
 	case slow:
-		e.unanswered.Add(int64(fail.After))
+		e.statusWait.Add(int64(fail.After))
 	}
 }
 
-// hasWaitLeft reports whether the member has a noticeable part of the longest wait left.
-func (e *endpoint) hasWaitLeft(longest time.Duration) bool {
-	return time.Duration(e.unanswered.Load()) < longest*9/10
+// hasStatusBudget reports whether the member has used less than 90% of its extended Status timeout.
+func (e *endpoint) hasStatusBudget(maxTimeout time.Duration) bool {
+	return time.Duration(e.statusWait.Load()) < maxTimeout*9/10
 }
 
-// alive reports whether the member answers a request that does not need its database, even if only
-// to reject it. Behind a proxy the answer may come from another member.
+// alive reports whether the member responds to MemberList, which does not need the database. A
+// rejection counts as a response. It returns false behind a proxy, where the response could come
+// from another member.
 func (e *endpoint) alive(ctx context.Context) bool {
 	e.mu.Lock()
-	last, shared := e.last.Member, e.balanced || e.scattered
+	last, shared := e.last.Member, e.balanced || e.balancedPerCall
 	e.mu.Unlock()
 	if shared {
 		return false

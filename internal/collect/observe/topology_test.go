@@ -87,7 +87,7 @@ func TestBehindALoadBalancer(t *testing.T) {
 				}
 			}
 			if turn == 0 { // next, another member is behind it
-				st, _ := c.current()[0].Status(t.Context())
+				st, _ := c.currentEndpoints()[0].Status(t.Context())
 				f.Server(int(uint64(st.MemberID) - f.Server(0).ID)).Kill()
 				etcdtest.Eventually(t, 20*time.Second, "a member answers through the load balancer", func() bool {
 					v := judge(t, c)
@@ -180,7 +180,7 @@ func TestEachCallBalanced(t *testing.T) {
 		c := newObserver(t, f.Endpoints()[:1], func(o *Options) { o.Cluster.DiscoverMembers = false })
 		etcdtest.Eventually(t, 10*time.Second, "the proxy is recognized", func() bool {
 			judge(t, c)
-			return c.current()[0].isScattered()
+			return c.currentEndpoints()[0].isScattered()
 		})
 		for range 10 {
 			expect{
@@ -194,7 +194,7 @@ func TestEachCallBalanced(t *testing.T) {
 func (e *endpoint) isScattered() bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	return e.scattered
+	return e.balancedPerCall
 }
 
 // TestRestoredWhileWatched: a cluster is restored from a snapshot under its old

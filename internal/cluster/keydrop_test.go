@@ -37,7 +37,7 @@ func replayKeys(h *KeyHistory, steps ...keyStep) (falls []string, now time.Time)
 				readings[i].At = now
 			}
 
-			if f, found := h.Record(readings, KeyFallLimits{Fraction: 0.1, Keys: 100}); found {
+			if f, found := h.Record(readings, KeyDropLimits{Fraction: 0.1, Keys: 100}); found {
 				text := fmt.Sprintf("%d@%d %d@%d", f.Before.Keys, f.Before.Revision, f.After.Keys, f.After.Revision)
 				if f.Continued {
 					text += " in all"

@@ -11,7 +11,7 @@ import (
 // A problem begins when it is first seen, survives a moment out of sight, and begins
 // anew after it was over.
 func TestProblemsHaveABeginning(t *testing.T) {
-	var p problems
+	var p findingTracker
 	began := time.Now()
 	for _, c := range []struct{ at, since time.Duration }{
 		{0, 0},
@@ -23,7 +23,7 @@ func TestProblemsHaveABeginning(t *testing.T) {
 		if c.at == 50*time.Second { // another problem does not matter
 			reasons[1].ID = check.MemberUnknown
 		}
-		p.date(reasons, began.Add(c.at))
+		p.setSince(reasons, began.Add(c.at))
 		if got := reasons[0].Since.Sub(began); got != c.since {
 			t.Errorf("after %v: since %v, want %v", c.at, got, c.since)
 		}
@@ -48,11 +48,11 @@ func TestAFinishedRoundEndsProblems(t *testing.T) {
 		"the round could not tell": {time.Second, []check.Finding{{Severity: cluster.SeverityUnknown}}, 0},
 		"the round is older":       {-time.Second, nil, 0},
 	} {
-		var p problems
-		p.date([]check.Finding{down}, first)
-		p.end(c.reasons, first.Add(c.began))
+		var p findingTracker
+		p.setSince([]check.Finding{down}, first)
+		p.forgetResolved(c.reasons, first.Add(c.began))
 		again := []check.Finding{down}
-		p.date(again, first.Add(30*time.Second))
+		p.setSince(again, first.Add(30*time.Second))
 		if got := again[0].Since.Sub(first); got != c.since {
 			t.Errorf("%s: since %v, want %v", name, got, c.since)
 		}

@@ -4,9 +4,9 @@ import (
 	"slices"
 )
 
-// StrayEndpoints returns the configured endpoints that do not answer although every member does.
-// Each is an outdated address, or a member that was meant to be there: one that never joined, or
-// was removed. etcd itself misses no such member, so only the configuration can show it.
+// StrayEndpoints returns the configured endpoints that are down even though all members are up.
+// Each is either an outdated address, or belongs to a member that never joined or was removed. etcd
+// does not know about such a member, so only our configuration reveals that it is missing.
 func (v *Verdict) StrayEndpoints() []string {
 	missing := func(m Member) bool { return !IsTrue(m.Up) }
 	if !IsFalse(v.MembershipStale) || v.Truncated || slices.ContainsFunc(v.Members, missing) {

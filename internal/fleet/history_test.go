@@ -31,8 +31,8 @@ func (p partly) Past(_ context.Context, s store.Span) (store.Past, error) {
 func TestRefillIsComplete(t *testing.T) {
 	t.Parallel()
 	for _, partial := range []bool{false, true} {
-		m := &monitor{opts: Options{Archive: partly{partial: partial}}, store: store.New(store.Options{}), refills: make(chan struct{}, 1)}
-		m.refill(t.Context(), time.Second)
+		m := &monitor{opts: Options{Archive: partly{partial: partial}}, store: store.New(store.Options{}), historyLoadSlots: make(chan struct{}, 1)}
+		m.loadHistory(t.Context(), time.Second)
 		if n := len(m.store.Points(time.Time{})); n == 0 != partial {
 			t.Errorf("partial %v: %d points", partial, n)
 		}
@@ -54,12 +54,12 @@ func TestRefillsTakeTurns(t *testing.T) {
 		defer f.Stop()
 		began := time.Now()
 		var wg sync.WaitGroup
-		for range 5 * maxRefills {
+		for range 5 * maxHistoryLoads {
 			m, err := f.newMonitor(config.Cluster{Endpoints: []string{"http://127.0.0.1:1"}}, config.History{})
 			etcdtest.OK(t, err)
 			wg.Go(func() {
 				defer m.close()
-				m.refill(t.Context(), time.Second)
+				m.loadHistory(t.Context(), time.Second)
 			})
 		}
 		wg.Wait()

@@ -17,60 +17,63 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 )
 
-// monitor monitors one cluster.
+// monitor holds the connections, state and background work for one cluster.
 type monitor struct {
-	name      string
-	log       *slog.Logger
-	observer  *observe.Observer
-	metrics   *membermetrics.Reader // reads the members' own metrics; see follow
-	store     *store.Memory
-	discovery *discovery      // nil if the endpoints are configured
-	opts      Options         // of the fleet
-	base      context.Context // for work that may outlive a caller
-	slots     chan struct{}   // limits concurrent fetches of members' metrics
-	refills   chan struct{}   // the same for history from the archive
-	size      *size           // of the whole fleet
-	turn      time.Duration   // see size.turn
+	name             string
+	log              *slog.Logger
+	observer         *observe.Observer
+	metrics          *membermetrics.Reader // reads the members' /metrics; see metricsReader
+	store            *store.Memory
+	discovery        *discovery      // nil if the endpoints are configured
+	opts             Options         // the Fleet's options
+	baseCtx          context.Context // for work that may outlive a caller
+	fetchSlots       chan struct{}   // limits concurrent fetches of members' metrics
+	historyLoadSlots chan struct{}   // limits concurrent history loads from the archive
+	size             *fleetSize      // shared by all monitors
+	startOffset      time.Duration   // see fleetSize.nextStartOffset
 
-	configured func() []string // the names of all clusters
+	clusterNames func() []string // the names of all clusters
 
-	labels   labels
-	quorum   lastQuorum
-	readings readings
-	recent   recent
-	problems problems
-	mark     storedMark
-	blind    blindLog
-	stalls   *stalls
-	causes   causes
-	terms    terms
-	pauses   *background.Pauses // of the whole fleet
+	labels       memberLabels
+	quorum       quorumCache
+	readings     metricWindows
+	cache        viewCache
+	findings     findingTracker
+	mark         storedMark
+	blindSpotLog blindSpotLogger
+	stalls       *stallTracker
+	causes       causeTracker
+	terms        termTracker
+	pauses       *background.Pauses // pauses of this process; shared by all monitors
 
-	keyCounts keyCounts
+	keyCounts keyCountTracker
 
-	users sync.WaitGroup // callers that are using the monitor, and its background work
+	refs sync.WaitGroup // counts the callers and background tasks that are using the monitor
 
-	stop  context.CancelFunc // ends the background work; nil before start. Fleet.mu guards it and ended.
-	ended chan struct{}      // closed when that work has ended
+	// Fleet.mu guards stop and ended. Calling stop cancels the background work. Both are nil
+	// until start is called.
+	stop  context.CancelFunc
+	ended chan struct{} // closed when the background work has finished
 
-	queued  atomic.Pointer[chan struct{}] // closed when the first round may begin; nil from then on
-	retired atomic.Bool                   // no longer configured
+	admitted atomic.Pointer[chan struct{}] // closed when the first round may begin; nil from then on
+	retired  atomic.Bool                   // no longer configured
 
 	finder      backup.Finder // only monitorBackups uses it
 	objectStore objectStore   // only monitorBackups uses it
 
-	askedKubernetes time.Time   // only digest uses it
-	kubernetesDue   atomic.Bool // the cluster may have other data since then
+	kubernetesCheckedAt time.Time   // only refreshDigests uses it
+	kubernetesDue       atomic.Bool // forces a new detection, because the cluster's data may have been replaced
 
-	refilled bool // the history of earlier processes was loaded; only run uses it
+	historyLoaded bool // only loadHistory uses it
 
-	// sampling is held for reading while a probe's result is recorded, and for writing while labels
-	// change. A result that followed the removal of its member would create series that never end.
-	sampling sync.RWMutex
+	// sampleMu is read-locked to record a probe result and write-locked to change the member labels.
+	// Without it, a result recorded just after its member was removed would recreate time series that
+	// nothing deletes.
+	sampleMu sync.RWMutex
 
-	recording sync.Mutex // held while a round is recorded; guards the fields below
-	lastState lastState
-	counted   int // members of this cluster that are included in size
+	recordMu    sync.Mutex // held while a round is recorded; guards the fields below
+	lastState   lastState
+	memberCount int // this cluster's contribution to the fleet size
 
 	mu       sync.Mutex     // guards the fields below
 	cfg      config.Cluster // thresholds and quota may change at run time
@@ -78,17 +81,17 @@ type monitor struct {
 	hash     *HashReport // nil until the first comparison
 	backups  *Backups    // nil if none are configured, and before the first check
 
-	kubernetes cluster.Opt[bool] // as in View
+	kubernetes cluster.Opt[bool] // see View.Kubernetes
 }
 
-func (f *Fleet) newMonitor(cfg config.Cluster, keep config.History) (*monitor, error) {
+func (f *Fleet) newMonitor(cfg config.Cluster, history config.History) (*monitor, error) {
 	o := f.opts
 	m := &monitor{
-		name: cfg.Name, cfg: cfg, log: o.Logger.With("cluster", cfg.Name), turn: f.size.turn(),
-		opts: o, base: f.base, slots: f.slots, refills: f.refills, size: &f.size, configured: f.Names,
-		store:  store.New(store.Options{Points: keep.Points, Changes: keep.Changes}),
-		stalls: newStalls(), pauses: &f.pauses,
-		quorum: lastQuorum{wake: make(chan struct{}, 1)},
+		name: cfg.Name, cfg: cfg, log: o.Logger.With("cluster", cfg.Name), startOffset: f.size.nextStartOffset(),
+		opts: o, baseCtx: f.baseCtx, fetchSlots: f.fetchSlots, historyLoadSlots: f.historyLoadSlots, size: &f.size, clusterNames: f.Names,
+		store:  store.New(store.Options{Points: history.Points, Changes: history.Changes}),
+		stalls: newStallTracker(), pauses: &f.pauses,
+		quorum: quorumCache{wake: make(chan struct{}, 1)},
 	}
 	observer, err := observe.New(observe.Options{
 		Cluster: cfg, Logger: o.Logger, Vantage: o.Vantages[cfg.Name], OnRound: m.record, Handshakes: f.handshakes,
@@ -107,27 +110,26 @@ func (f *Fleet) newMonitor(cfg config.Cluster, keep config.History) (*monitor, e
 func (m *monitor) close() {
 	m.metrics.Close()
 	m.observer.Close()
-	m.recording.Lock()
-	defer m.recording.Unlock()
-	m.count(0)
+	m.recordMu.Lock()
+	defer m.recordMu.Unlock()
+	m.setMemberCount(0)
 }
 
-// count sets the number of members that the cluster has. The caller holds
-// recording.
-func (m *monitor) count(members int) {
-	m.size.add(members - m.counted)
-	m.counted = members
+// setMemberCount updates this cluster's contribution to the fleet size. The caller must hold
+// recordMu.
+func (m *monitor) setMemberCount(members int) {
+	m.size.add(members - m.memberCount)
+	m.memberCount = members
 }
 
-// follow updates the reader of the members' own metrics with the current members,
-// and returns it.
-func (m *monitor) follow() *membermetrics.Reader {
+// metricsReader returns the member metrics reader, after updating it with the current members.
+func (m *monitor) metricsReader() *membermetrics.Reader {
 	cfg, _ := m.settings()
 	m.metrics.FollowMembers(cfg, m.observer)
 	return m.metrics
 }
 
-// apply applies new settings of the same cluster.
+// apply updates the monitor's settings in place after a reload.
 func (m *monitor) apply(cfg config.Cluster, s Settings) {
 	if m.discovery == nil {
 		if err := m.observer.SetEndpoints(cfg.Endpoints); err != nil {
@@ -135,7 +137,7 @@ func (m *monitor) apply(cfg config.Cluster, s Settings) {
 		}
 	}
 	m.store.Resize(s.History.Points, s.History.Changes)
-	defer m.forgetView()
+	defer m.invalidateView()
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.cfg, m.schedule = cfg, s.Schedule
@@ -152,14 +154,14 @@ func (m *monitor) settings() (config.Cluster, Schedule) {
 func (m *monitor) config() config.Cluster {
 	cfg, _ := m.settings()
 	if m.discovery != nil {
-		cfg.Endpoints = m.discovery.last()
+		cfg.Endpoints = m.discovery.lastEndpoints()
 	}
 	return cfg
 }
 
-// observe waits for a round that starts after the call. If ctx ends first, it
-// returns a verdict on the answers so far. Start is zero if it is not the cluster's turn yet,
-// or if its rounds are stuck.
+// observe waits for a round that starts after the call and returns its verdict. If ctx ends first,
+// the verdict is based on the responses so far. The verdict's Start is zero if the cluster is still
+// queued for its first round or its rounds are stuck.
 func (m *monitor) observe(ctx context.Context) cluster.Verdict {
 	if !m.awaitAdmission(ctx) {
 		return cluster.Verdict{QuorumUnknown: cluster.UnknownDeadlineTooShort}
@@ -173,8 +175,8 @@ func (m *monitor) observe(ctx context.Context) cluster.Verdict {
 // caller.
 func (m *monitor) record(r observe.Round) {
 	v := r.Verdict
-	m.recording.Lock()
-	defer m.recording.Unlock()
+	m.recordMu.Lock()
+	defer m.recordMu.Unlock()
 
 	t := transition{after: v, answers: r.Answers, endpoints: len(m.config().Endpoints), lastState: m.lastState}
 	t.before, _ = m.store.Latest()
@@ -182,17 +184,17 @@ func (m *monitor) record(r observe.Round) {
 	t.quorum = m.quorum.record(v)
 
 	m.relabel(v)
-	m.count(len(m.labels.all()))
+	m.setMemberCount(len(m.labels.all()))
 	m.stalls.record(&v)
 	m.terms.record(&v)
 	m.recordReads(&v)
 
 	m.publish(t.events()...)
-	m.publish(revisionEvents(&v, r.Found)...)
-	m.keepMark()
+	m.publish(revisionEvents(&v, r.NewFindings)...)
+	m.persistMark()
 	_, schedule := m.settings()
-	m.observer.TryPeerPorts(&v, schedule.PeerPorts)
-	if !t.late() {
+	m.observer.CheckPeerPorts(&v, schedule.PeerPorts)
+	if !t.outOfOrder() {
 		m.lastState = m.lastState.next(v)
 	}
 }
@@ -201,26 +203,26 @@ func (m *monitor) record(r observe.Round) {
 func (m *monitor) view(v cluster.Verdict) View {
 	now := time.Now()
 	v.Cluster = m.name
-	v = m.quorum.complete(v)
+	v = m.quorum.fillIn(v)
 
 	m.mu.Lock()
 	cfg, schedule, kubernetes, hash, backups := m.cfg, m.schedule, m.kubernetes, m.hash, m.backups
 	m.mu.Unlock()
 
 	labels, sum := m.labels.all(), m.store.Summary(now)
-	recent := now.Add(-2 * schedule.MetricsInterval) // for values that are read every interval
+	cutoff := now.Add(-2 * schedule.MetricsInterval) // for values that are read every interval
 	view := View{
 		Verdict: v, Track: sum.Track, Growth: sum.Growth, Rejected: sum.Rejected, Quotas: m.metrics.Quotas(v.Members, cfg.QuotaBytes),
-		Digests: m.digests(recent, labels), Kubernetes: kubernetes, Hash: hash.among(labels),
+		Digests: m.digests(cutoff, labels), Kubernetes: kubernetes, Hash: hash.restrictedTo(labels),
 		Rounds: m.observer.Rounds(), RPCs: m.observer.Dialer().Calls(),
 		Thresholds: cfg.Thresholds.Effective(v.Voters.Get()),
 		Labels:     cfg.Labels, Discovery: m.discovery.report(), Backups: backups,
 		BackupsPending: backups == nil && cfg.Backups.Watched && cfg.Backups.Place != "",
 	}
-	view.Disks, view.Usage = m.readings.since(recent)
-	view.FewSyncs, view.Stalls = m.readings.fewSyncs(recent), m.stalls.all()
+	view.Disks, view.Usage = m.readings.since(cutoff)
+	view.FewSyncs, view.Stalls = m.readings.fewSyncs(cutoff), m.stalls.all()
 	view.anyGrowth = sum.AnyGrowth
-	view.KeysLost = m.keyCounts.lost(now, now.Sub(recent))
+	view.KeysLost = m.keyCounts.lost(now, now.Sub(cutoff))
 	if !v.Start.IsZero() {
 		view.SnapshotAge = now.Sub(v.Start)
 	}
@@ -233,14 +235,14 @@ func (m *monitor) view(v cluster.Verdict) View {
 	view.Config = m.config()
 	view.Configured, view.PeerPorts = view.Config.Endpoints, m.observer.PeerPorts(&v)
 	view.NewConnections = m.observer.NewConnections(&v)
-	view.Certificates = relevant(m.observer.Certificates(), now)
+	view.Certificates = relevantCertificates(m.observer.Certificates(), now)
 	for _, adv := range m.observer.Advertised() {
 		if label, ok := labels[adv.Member]; ok {
 			view.Advertised = append(view.Advertised, Advertised{Member: label, URL: adv.URL, Reachable: adv.Reachable})
 		}
 	}
 
-	// The figures of a member that is down would be old ones.
+	// Drop the figures of members that are down, because they are stale.
 	for i := range v.Members {
 		if id := v.Members[i].ID; cluster.IsFalse(v.Members[i].Up) {
 			delete(view.Disks, id)
@@ -254,20 +256,21 @@ func (m *monitor) view(v cluster.Verdict) View {
 	view.lastReads = m.causes.lastReads(&view)
 
 	view.Health = check.Assess(view.Evidence(now))
-	view.Cause = m.causes.explain(&view, cluster.IsTrue(m.terms.changed(now.Add(-causePeriod), v.Term)), now)
+	view.Cause = m.causes.explain(&view, cluster.IsTrue(m.terms.changed(now.Add(-causeWindow), v.Term)), now)
 	if view.Cause != nil {
 		view.Health = view.Health.With(check.CauseFindings(view.Cause, now)...)
 	}
 
 	if finished, _ := m.store.Latest(); finished.Start.Equal(v.Start) {
-		m.problems.end(view.Health.Findings, v.Start)
-		m.blind.update(m.log, view.BlindSpots)
+		m.findings.forgetResolved(view.Health.Findings, v.Start)
+		m.blindSpotLog.update(m.log, view.BlindSpots)
 	}
-	m.problems.date(view.Health.Findings, now)
+	m.findings.setSince(view.Health.Findings, now)
 	return view
 }
 
-// digests returns the members' own metrics. Those read before since are left out.
+// digests returns each member's digest and last fetch error. The metric values are omitted if they
+// are older than since.
 func (m *monitor) digests(since time.Time, labels map[cluster.ID]string) []Digest {
 	var out []Digest
 	for _, d := range m.metrics.Members() {

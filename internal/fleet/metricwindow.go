@@ -12,60 +12,60 @@ import (
 // are computed, once there is enough data. The maximum is twice that.
 const readingWindow = 5 * time.Minute
 
-// readings keeps the parts of the members' own metrics that show their current
+// metricWindows keeps the parts of the members' own metrics that show their current
 // load and disk latency. These are counters since the start of a member, so it
 // takes two readings to compute a rate.
-type readings struct {
+type metricWindows struct {
 	mu       sync.Mutex // guards the fields below
-	byMember map[cluster.ID]window
+	byMember map[cluster.ID]metricWindow
 }
 
-// window has the newest reading, the one it is compared with, and the one that
-// will replace the latter when it is old enough.
-type window struct {
-	base, next, last  reading
+// metricWindow is a sliding window over one member's counters. Rates are computed from base to
+// last. Once next is readingWindow old, it becomes the new base.
+type metricWindow struct {
+	base, next, last  metricReading
 	methods, versions []Rate // between base and last
-	// The least slow watchers that any reading had, from base on and from next on.
-	slow, nextSlow cluster.Opt[float64]
+	// The minimum number of slow watchers in any reading since base and since next, respectively.
+	slowWatchers, nextSlowWatchers cluster.Opt[float64]
 }
 
-type reading struct {
+type metricReading struct {
 	at                      time.Time
 	walFsync, backendCommit cluster.DigestHistogram
 	methods, versions       []requestCount
-	own                     float64 // requests that we have sent
+	fromMonitor             float64 // requests that we have sent
 
 	requests, failures, cpu, received, sent cluster.Opt[float64] // the counters behind Usage
 }
 
-// restartedSince reports whether a counter has started over. The syncs alone may not show that: a
-// member that serves only reads makes most of them when it starts.
-func (r *reading) restartedSince(before *reading) bool {
-	fell := func(from, to cluster.Opt[float64]) bool { return from.OK && to.OK && to.Or(0) < from.Or(0) }
-	return r.walFsync.Count < before.walFsync.Count || fell(before.requests, r.requests) || fell(before.cpu, r.cpu)
+// restartedSince reports whether any counter was reset. The fsync count alone is not enough: a
+// member that serves only reads does most of its fsyncs at startup, so the count may not decrease.
+func (r *metricReading) restartedSince(before *metricReading) bool {
+	decreased := func(from, to cluster.Opt[float64]) bool { return from.OK && to.OK && to.Or(0) < from.Or(0) }
+	return r.walFsync.Count < before.walFsync.Count || decreased(before.requests, r.requests) || decreased(before.cpu, r.cpu)
 }
 
-// etcdServices is how the names of etcd's own gRPC services begin.
-const etcdServices = "etcdserverpb."
+// etcdServicePrefix is the common prefix of etcd's gRPC service names.
+const etcdServicePrefix = "etcdserverpb."
 
 // Usage is the recent load of a member, per second. It covers the last 5 to 10
 // minutes, or the time since monitoring began if that is shorter.
 type Usage struct {
 	Requests cluster.Opt[float64] // without streams, as in the bundled rules
 	Failures cluster.Opt[float64] // requests that failed because of etcd, not the client
-	CPU      cluster.Opt[float64] // seconds: 1 is one core
-	Received cluster.Opt[float64] // bytes, since etcd 3.6
+	CPU      cluster.Opt[float64] // in cores
+	Received cluster.Opt[float64] // network bytes; requires etcd 3.6 or later
 	Sent     cluster.Opt[float64]
 
-	Methods  []Rate // what clients request, most frequent first
-	Versions []Rate // who does, by version of their etcd library
-	// SlowWatchers is how many watchers have been behind all the time. It is unknown until
-	// that is 5 minutes.
+	Methods  []Rate // request rates by method, highest first
+	Versions []Rate // request rates by client library version
+	// SlowWatchers is the minimum number of slow watchers over the whole period. It is unknown until
+	// the period is at least 5 minutes long.
 	SlowWatchers cluster.Opt[float64]
 }
 
-func readingOf(d cluster.Digest, own ownRequests) reading {
-	r := reading{at: d.At, own: own.total()}
+func readingOf(d cluster.Digest, fromMonitor monitorRequests) metricReading {
+	r := metricReading{at: d.At, fromMonitor: fromMonitor.total()}
 	for _, h := range d.Histograms {
 		switch h.Name {
 		case cluster.DigestWALFsync:
@@ -82,46 +82,47 @@ func readingOf(d cluster.Digest, own ownRequests) reading {
 	}
 
 	var requests, failures float64
-	r.methods, r.versions = requestCounts(d, own)
-	for _, t := range r.methods {
-		requests += t.all
-		failures += t.failed
+	r.methods, r.versions = requestCounts(d, fromMonitor)
+	for _, c := range r.methods {
+		requests += c.total
+		failures += c.failed
 	}
 	r.requests, r.failures = cluster.Known(requests), cluster.Known(failures)
 	return r
 }
 
-// streams are the methods that the bundled rules do not count as requests.
-var streams = []string{"Watch", "LeaseKeepAlive", "Snapshot"}
+// streamingMethods are the methods that the bundled rules do not count as requests.
+var streamingMethods = []string{"Watch", "LeaseKeepAlive", "Snapshot"}
 
 // record stores the digest of a member, and how many requests we have sent to it.
-func (r *readings) record(id cluster.ID, digest cluster.Digest, own ownRequests) {
+func (r *metricWindows) record(id cluster.ID, digest cluster.Digest, fromMonitor monitorRequests) {
 	if id == 0 || digest.At.IsZero() {
 		return
 	}
-	now, slow := readingOf(digest, own), digest.Value(cluster.DigestSlowWatchers)
+	current, slowWatchers := readingOf(digest, fromMonitor), digest.Value(cluster.DigestSlowWatchers)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	w := r.byMember[id]
-	if w.base.at.IsZero() || now.restartedSince(&w.last) {
-		w = window{base: now, next: now, slow: slow, nextSlow: slow}
+	if w.base.at.IsZero() || current.restartedSince(&w.last) {
+		w = metricWindow{base: current, next: current, slowWatchers: slowWatchers, nextSlowWatchers: slowWatchers}
 	}
-	w.slow, w.nextSlow = least(w.slow, slow), least(w.nextSlow, slow)
-	if now.at.Sub(w.next.at) >= readingWindow {
-		w.base, w.next = w.next, now
-		w.slow, w.nextSlow = w.nextSlow, slow
+	w.slowWatchers, w.nextSlowWatchers = minOpt(w.slowWatchers, slowWatchers), minOpt(w.nextSlowWatchers, slowWatchers)
+	if current.at.Sub(w.next.at) >= readingWindow {
+		w.base, w.next = w.next, current
+		w.slowWatchers, w.nextSlowWatchers = w.nextSlowWatchers, slowWatchers
 	}
-	w.last = now
-	seconds, sent := now.at.Sub(w.base.at).Seconds(), now.own-w.base.own
-	w.methods, w.versions = rates(w.base.methods, now.methods, sent, seconds), rates(w.base.versions, now.versions, sent, seconds)
+	w.last = current
+	seconds, sent := current.at.Sub(w.base.at).Seconds(), current.fromMonitor-w.base.fromMonitor
+	w.methods = clientRates(w.base.methods, current.methods, sent, seconds)
+	w.versions = clientRates(w.base.versions, current.versions, sent, seconds)
 	if r.byMember == nil {
-		r.byMember = map[cluster.ID]window{}
+		r.byMember = map[cluster.ID]metricWindow{}
 	}
 	r.byMember[id] = w
 }
 
-// least is unknown if either value is.
-func least(a, b cluster.Opt[float64]) cluster.Opt[float64] {
+// minOpt returns the smaller of two values. The result is unknown if either value is unknown.
+func minOpt(a, b cluster.Opt[float64]) cluster.Opt[float64] {
 	x, xKnown := a.Get()
 	y, yKnown := b.Get()
 	if !xKnown || !yKnown {
@@ -131,10 +132,10 @@ func least(a, b cluster.Opt[float64]) cluster.Opt[float64] {
 }
 
 // retain drops the readings of members that are not in the map.
-func (r *readings) retain(members map[cluster.ID]string) {
+func (r *metricWindows) retain(members map[cluster.ID]string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	maps.DeleteFunc(r.byMember, func(id cluster.ID, _ window) bool {
+	maps.DeleteFunc(r.byMember, func(id cluster.ID, _ metricWindow) bool {
 		_, ok := members[id]
 		return !ok
 	})
@@ -142,7 +143,7 @@ func (r *readings) retain(members map[cluster.ID]string) {
 
 // since returns the disk latencies and the usage of the members whose last
 // reading is newer than at.
-func (r *readings) since(at time.Time) (map[cluster.ID]cluster.Disk, map[cluster.ID]Usage) {
+func (r *metricWindows) since(at time.Time) (map[cluster.ID]cluster.Disk, map[cluster.ID]Usage) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	disks, usage := map[cluster.ID]cluster.Disk{}, map[cluster.ID]Usage{}
@@ -154,7 +155,7 @@ func (r *readings) since(at time.Time) (map[cluster.ID]cluster.Disk, map[cluster
 	return disks, usage
 }
 
-func (w window) disk() cluster.Disk {
+func (w metricWindow) disk() cluster.Disk {
 	return cluster.Disk{
 		WALFsync:         cluster.QuantileBetween(0.99, w.base.walFsync, w.last.walFsync),
 		WALFsyncP95:      cluster.QuantileBetween(0.95, w.base.walFsync, w.last.walFsync),
@@ -169,7 +170,7 @@ func (w window) disk() cluster.Disk {
 	}
 }
 
-func (w window) usage() Usage {
+func (w metricWindow) usage() Usage {
 	base, last := &w.base, &w.last
 	seconds := last.at.Sub(base.at).Seconds()
 	rate := func(from, to cluster.Opt[float64]) cluster.Opt[float64] {
@@ -185,7 +186,7 @@ func (w window) usage() Usage {
 		Methods: w.methods, Versions: w.versions,
 	}
 	if seconds >= readingWindow.Seconds() {
-		u.SlowWatchers = w.slow
+		u.SlowWatchers = w.slowWatchers
 	}
 	return u
 }

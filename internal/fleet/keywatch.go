@@ -16,17 +16,17 @@ import (
 )
 
 const (
-	// keysPause is the minimum time between two events about the same prefix.
+	// keyEventInterval is the minimum time between two events about the same prefix.
 	// Changes in between are summed up in the next event.
-	keysPause = 10 * time.Second
+	keyEventInterval = 10 * time.Second
 	// maxNamedKeys is the maximum number of keys named in an event.
 	maxNamedKeys = 5
 )
 
-// keyChanges sums up changes to keys with a prefix.
+// keyChanges summarises the changes to keys under one prefix.
 type keyChanges struct {
 	puts, deletes int
-	keys          []string // the first that changed, without duplicates, escaped
+	keys          []string // the first few distinct keys that changed, sanitised
 }
 
 func (k *keyChanges) add(changes []observe.KeyChange) {
@@ -52,7 +52,7 @@ func (k *keyChanges) event(prefix string) event {
 }
 
 // watchKeys publishes events when keys with one of the prefixes change, until ctx
-// ends. The first event comes at once, further ones at most every keysPause.
+// ends. The first event comes at once, further ones at most every keyEventInterval.
 func (m *monitor) watchKeys(ctx context.Context, prefixes []string) {
 	var wg sync.WaitGroup
 	for _, prefix := range prefixes {
@@ -65,13 +65,16 @@ func (m *monitor) watchKeys(ctx context.Context, prefixes []string) {
 				}
 			})
 		})
-		wg.Go(func() { sumUp(ctx, changes, func(k keyChanges) { m.publish(k.event(prefix).at(time.Now(), m.name)) }) })
+		wg.Go(func() {
+			batchKeyChanges(ctx, changes, func(k keyChanges) { m.publish(k.event(prefix).at(time.Now(), m.name)) })
+		})
 	}
 	wg.Wait()
 }
 
-// sumUp calls handle with the sum of the changes, until ctx ends.
-func sumUp(ctx context.Context, changes <-chan []observe.KeyChange, handle func(keyChanges)) {
+// batchKeyChanges aggregates changes and passes them to handle at most once per keyEventInterval,
+// until ctx ends.
+func batchKeyChanges(ctx context.Context, changes <-chan []observe.KeyChange, handle func(keyChanges)) {
 	var sum keyChanges
 	var pause <-chan time.Time // nil if there was no event recently
 	for {
@@ -88,7 +91,7 @@ func sumUp(ctx context.Context, changes <-chan []observe.KeyChange, handle func(
 		}
 		if sum.puts+sum.deletes > 0 {
 			handle(sum)
-			sum, pause = keyChanges{}, time.After(keysPause)
+			sum, pause = keyChanges{}, time.After(keyEventInterval)
 		}
 	}
 }

@@ -2,20 +2,20 @@ package cluster
 
 import "math"
 
-// quantileSamples is how many a 99th percentile needs. A slow member produces fewer, and this file
-// says what can be concluded from those.
-const quantileSamples = 100
+// minP99Samples is the number of samples needed for a 99th percentile. A slow member may produce
+// fewer, so the functions in this file estimate latency from small samples.
+const minP99Samples = 100
 
-// FewSince returns the observations since an earlier reading of the histogram, if they are too few
-// for QuantileBetween. Otherwise it returns none.
+// FewSince returns the observations since an earlier reading, but only if there are too few for
+// QuantileBetween. Otherwise it returns the zero value.
 func (h DigestHistogram) FewSince(before DigestHistogram) (few DigestIncrease) {
-	if h.Count > before.Count && h.Count < before.Count+quantileSamples {
+	if h.Count > before.Count && h.Count < before.Count+minP99Samples {
 		few.add(before, h)
 	}
 	return few
 }
 
-// MeanSince returns the mean of the observations since an earlier reading of the histogram; 0 without any.
+// MeanSince returns the mean of the observations since an earlier reading, or 0 if there are none.
 func (h DigestHistogram) MeanSince(before DigestHistogram) float64 {
 	if h.Count <= before.Count {
 		return 0
@@ -23,8 +23,8 @@ func (h DigestHistogram) MeanSince(before DigestHistogram) float64 {
 	return (h.Sum - before.Sum) / float64(h.Count-before.Count)
 }
 
-// Above counts the observations that certainly exceed limit: those in buckets that begin there or
-// later.
+// Above counts the observations that are certain to exceed limit, because their bucket's lower
+// bound is at least limit.
 func (i DigestIncrease) Above(limit float64) int {
 	for _, b := range i.Buckets {
 		if b.Upper >= limit {
@@ -34,9 +34,10 @@ func (i DigestIncrease) Above(limit float64) int {
 	return 0
 }
 
-// Longest estimates the mean of the observations in the highest bucket that has any; 0 without
-// observations. It is what remains of the sum if all others lie in the middle of their buckets.
-// That is far more precise than the bucket, and the only measure beyond the last one.
+// Longest estimates the mean of the observations in the highest non-empty bucket, or returns 0 if
+// there are none. It assumes that all other observations lie at the midpoints of their buckets and
+// subtracts them from the sum. This is far more precise than the bucket bounds, and also works for
+// the +Inf bucket.
 func (i DigestIncrease) Longest() float64 {
 	rest, lower, below := i.Sum, 0.0, uint64(0)
 	for _, b := range i.Buckets {
@@ -50,11 +51,12 @@ func (i DigestIncrease) Longest() float64 {
 	return max(rest/max(float64(i.Count-below), 1), lower)
 }
 
-// firstSyncBucket is the lowest bound of etcd's histograms of syncs, in seconds. Each further one is twice as high.
+// firstSyncBucket is the first bucket bound of etcd's disk sync histograms, in seconds. The bounds
+// double from there.
 const firstSyncBucket = 0.001
 
-// SyncAtLeast returns the lower bound of the bucket that holds a quantile of syncs. The samples may lie
-// anywhere in that bucket, so the buckets prove no more than this bound.
+// SyncAtLeast rounds an interpolated sync latency quantile down to the lower bound of its bucket.
+// Samples can lie anywhere in a bucket, so only that bound is certain.
 func SyncAtLeast(quantile float64) float64 {
 	if quantile <= firstSyncBucket {
 		return 0
@@ -65,11 +67,11 @@ func SyncAtLeast(quantile float64) float64 {
 // QuantileFloor returns the lowest value that the quantile q can have, given the buckets and the sum.
 // It is unknown without observations.
 //
-// The quantile is lowest if every observation that does not constrain it lies at the top of its
-// bucket. What is left of the sum then belongs to the observations that share the quantile's bucket
-// and do not exceed it, so the quantile is at least their mean. For example, 70 syncs below 1 ms and
-// 30 between 256 and 512 ms that add up to 14.77 s have a p99 of at least (14.77 - 0.07 - 0.512) / 29,
-// or 489 ms.
+// To find the bound, assume that all other observations are as large as their buckets allow. The
+// rest of the sum must come from the observations in the quantile's bucket, up to the quantile's
+// rank, so the quantile is at least their mean. For example, take 70 syncs below 1 ms and 30
+// between 256 and 512 ms, with a sum of 14.77 s. Their p99 is at least (14.77 - 0.07 - 0.512) / 29
+// s, or 489 ms.
 func QuantileFloor(q float64, i DigestIncrease) Opt[float64] {
 	if i.Count == 0 {
 		return Opt[float64]{}

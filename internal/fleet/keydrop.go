@@ -10,28 +10,28 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 )
 
-// keyCounts is the history of the number of keys, for concurrent use.
-type keyCounts struct {
+// keyCountTracker makes a cluster.KeyHistory safe for concurrent use.
+type keyCountTracker struct {
 	mu      sync.Mutex // guards history
 	history cluster.KeyHistory
 }
 
-func (k *keyCounts) record(readings []cluster.KeyReading, members map[cluster.ID]string, limits cluster.KeyFallLimits) (cluster.KeyFall, bool) {
+func (k *keyCountTracker) record(readings []cluster.KeyReading, members map[cluster.ID]string, limits cluster.KeyDropLimits) (cluster.KeyDrop, bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.history.Retain(members)
 	return k.history.Record(readings, limits)
 }
 
-func (k *keyCounts) lost(now time.Time, maxAge time.Duration) cluster.Opt[int64] {
+func (k *keyCountTracker) lost(now time.Time, maxAge time.Duration) cluster.Opt[int64] {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	return k.history.Lost(now, maxAge)
 }
 
-// countKeys looks for a sharp fall of the number of keys in the members' metrics, and publishes it.
-// It makes no request.
-func (m *monitor) countKeys() {
+// checkKeyCount publishes an event if the members' metrics show a sharp drop in the number of keys.
+// It sends no requests.
+func (m *monitor) checkKeyCount() {
 	latest, _ := m.store.Latest()
 	digests := m.metrics.Digests()
 	var readings []cluster.KeyReading
@@ -43,16 +43,16 @@ func (m *monitor) countKeys() {
 	}
 
 	cfg, _ := m.settings()
-	fall, found := m.keyCounts.record(readings, m.labels.all(), cluster.KeyFallLimits{
+	drop, found := m.keyCounts.record(readings, m.labels.all(), cluster.KeyDropLimits{
 		Fraction: cfg.Thresholds.Value(config.ThresholdKeysFallRatio), Keys: cfg.Thresholds.Value(config.ThresholdKeysFallMin),
 	})
 	if found {
-		m.forgetView()
-		m.publish(keyFallEvent(fall).at(time.Now(), m.name))
+		m.invalidateView()
+		m.publish(keyDropEvent(drop).at(time.Now(), m.name))
 	}
 }
 
-func keyFallEvent(f cluster.KeyFall) event {
+func keyDropEvent(f cluster.KeyDrop) event {
 	return newEvent(store.KeysFell, "", f.Describe(),
 		slog.Int64("keys_before", f.Before.Keys), slog.Int64("keys_after", f.After.Keys),
 		slog.Int64("revision_before", f.Before.Revision), slog.Int64("revision_after", f.After.Revision),

@@ -66,14 +66,14 @@ type reply struct{ Answer }
 
 // up: Status answered and the read was served.
 func up(m ID) reply {
-	who := Identity{c1, m}
+	labelOrID := Identity{c1, m}
 	return reply{Answer{
-		Endpoint: urlOf(m), Configured: true, Last: who,
+		Endpoint: urlOf(m), Configured: true, Last: labelOrID,
 		Status: &Status{
 			ClusterID: c1, MemberID: m, Version: "3.6.16",
 			RaftIndex: Known[uint64](100), Applied: Known[uint64](100), Revision: Known[int64](50),
 		},
-		Read: Read{Outcome: ReadServed, From: who, Revision: Known[int64](50)},
+		Read: Read{Outcome: ReadServed, From: labelOrID, Revision: Known[int64](50)},
 	}}
 }
 
@@ -239,22 +239,22 @@ type round struct{ Observation }
 
 // round returns the observation of these replies. The list comes from a
 // confirmed member or, if there is none, from any voter that answers.
-func (l list) round(said ...reply) round {
+func (l list) round(replies ...reply) round {
 	r := round{Observation{Cluster: "test", Start: time.Unix(1000, 0), End: time.Unix(1001, 0)}}
 	lister := -1
-	for i, s := range said {
+	for i, s := range replies {
 		r.Answers = append(r.Answers, s.Answer)
 		if s.Status == nil || s.Read.Outcome == ReadNotApplicable {
 			continue
 		}
-		if lister < 0 || s.confirmed() && !said[lister].confirmed() {
+		if lister < 0 || s.confirmed() && !replies[lister].confirmed() {
 			lister = i
 		}
 	}
 	if l != nil && lister >= 0 {
-		st := said[lister].Status
+		st := replies[lister].Status
 		returned := l.returnedBy(st.MemberID)
-		returned.Cluster, returned.Endpoint = st.ClusterID, said[lister].Endpoint
+		returned.Cluster, returned.Endpoint = st.ClusterID, replies[lister].Endpoint
 		r.Lists = []MemberList{returned}
 	}
 	return r
@@ -268,9 +268,9 @@ func (r round) lists(ls ...MemberList) round {
 
 // again adds the second pass, with these replies for the endpoints that it must
 // query.
-func (r round) again(said ...reply) round {
+func (r round) again(replies ...reply) round {
 	ask := EndpointsToRecheck(r.Observation)
-	for _, s := range said {
+	for _, s := range replies {
 		if slices.Contains(ask, s.Endpoint) {
 			r.Second = append(r.Second, s.Answer)
 		}

@@ -11,41 +11,41 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
 )
 
-// watchPause is the wait between the end of one watch and the start of the next,
+// watchRetryDelay is the wait between the end of one watch and the start of the next,
 // on another member.
-const watchPause = time.Second
+const watchRetryDelay = time.Second
 
 // KeyChange is a key that was written or deleted.
 type KeyChange struct {
-	Key     string // remote input
+	Key     string // untrusted input
 	Deleted bool
 }
 
 // WatchKeys calls handle with the changes to keys with the prefix, in order, from
 // now until ctx ends. If a member goes away the watch continues on the next one,
 // and misses only what etcd has compacted meanwhile.
-func (c *Observer) WatchKeys(ctx context.Context, prefix string, handle func([]KeyChange)) {
+func (o *Observer) WatchKeys(ctx context.Context, prefix string, handle func([]KeyChange)) {
 	var next etcd.Position
-	watch := request{subject: cluster.SubjectWatch, where: prefix}
-	defer c.misses.note(watch, nil)
+	watch := requestKey{subject: cluster.SubjectWatch, target: prefix}
+	defer o.failures.record(watch, nil)
 	deliver := func(events []*mvccpb.Event) {
-		c.misses.note(watch, nil)
+		o.failures.record(watch, nil)
 		if len(events) > 0 {
 			handle(changesOf(events))
 		}
 	}
 
-	for turn := 0; ctx.Err() == nil; turn++ {
-		if members := c.targets(); len(members) > 0 {
+	for attempt := 0; ctx.Err() == nil; attempt++ {
+		if members := o.memberEndpoints(); len(members) > 0 {
 			var err error
-			e := members[turn%len(members)]
+			e := members[attempt%len(members)]
 			next, err = e.Watch(ctx, prefix, next, deliver)
 			if ctx.Err() == nil {
-				c.misses.note(watch, e.Failure(err, time.Now()))
+				o.failures.record(watch, e.Failure(err, time.Now()))
 			}
-			c.opts.Logger.Debug("key watch ended", "cluster", c.opts.Cluster.Name, "endpoint", e.URL, "prefix", prefix, "err", err)
+			o.opts.Logger.Debug("key watch ended", "cluster", o.opts.Cluster.Name, "endpoint", e.URL, "prefix", prefix, "err", err)
 		}
-		background.Sleep(ctx, watchPause)
+		background.Sleep(ctx, watchRetryDelay)
 	}
 }
 

@@ -16,7 +16,7 @@ func TestSumUp(t *testing.T) {
 		changes := make(chan []observe.KeyChange)
 		began := time.Now()
 		var summaries []string
-		go sumUp(t.Context(), changes, func(k keyChanges) {
+		go batchKeyChanges(t.Context(), changes, func(k keyChanges) {
 			summaries = append(summaries, fmt.Sprintf("%v: %d puts, %d deletes, %d names", time.Since(began), k.puts, k.deletes, len(k.keys)))
 		})
 		changes <- []observe.KeyChange{{Key: "a"}}

@@ -7,9 +7,10 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/observe"
 )
 
-// fewSyncs returns the recent syncs of the members that had some, but too few of one kind for a 99th
-// percentile, and whose last reading is newer than at. It is nil if there are none.
-func (r *readings) fewSyncs(at time.Time) (few map[cluster.ID]cluster.Syncs) {
+// fewSyncs returns the recent syncs of members that had too few fsyncs or commits for a 99th
+// percentile. It skips members with no syncs, or with no reading after the given time. The result
+// is nil if no member qualifies.
+func (r *metricWindows) fewSyncs(at time.Time) (few map[cluster.ID]cluster.Syncs) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for id, w := range r.byMember {
@@ -25,8 +26,8 @@ func (r *readings) fewSyncs(at time.Time) (few map[cluster.ID]cluster.Syncs) {
 	return few
 }
 
-// readsOf returns the latency of linearizable reads, by member.
-func readsOf(v *View) map[cluster.ID]cluster.Latency {
+// linearizableReadLatencies returns the latency of linearizable reads, by member.
+func linearizableReadLatencies(v *View) map[cluster.ID]cluster.Latency {
 	reads := make(map[cluster.ID]cluster.Latency, len(v.Verdict.Members))
 	for _, l := range v.Latency {
 		if l.Op != observe.OpReadLinearizable {

@@ -1,0 +1,312 @@
+package cluster
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+)
+
+const (
+	// keyDropWindow is the period within which deletions add up to a single drop. Kubernetes takes
+	// minutes to empty a namespace.
+	keyDropWindow = 5 * time.Minute
+	// keyBaselineWindow is the period whose lowest key count serves as the baseline. Keys that are
+	// created and deleted within an hour, such as benchmark keys or a burst of Kubernetes Events,
+	// therefore do not count as a drop.
+	keyBaselineWindow = time.Hour + 2*keyDropWindow
+	// keyDropSettleTime is how long the key count must stop falling before a drop is considered over.
+	keyDropSettleTime = time.Minute
+	// KeyDropRetention is how long a drop is reported after its lowest point. The alerting rule
+	// extends this to an hour.
+	KeyDropRetention = 15 * time.Minute
+)
+
+// KeyCount is the number of keys that a cluster had at a revision.
+type KeyCount struct {
+	At       time.Time
+	Keys     int64
+	Revision int64
+}
+
+// KeyReading is a key count taken from one member's metrics.
+type KeyReading struct {
+	KeyCount
+
+	Member    ID
+	Cluster   ID
+	Started   Opt[float64] // when its process started, in Unix seconds
+	Confirmed bool         // the member served a linearizable read in the last round, so it is up to date
+}
+
+// KeyReadingOf extracts the key count from a member's digest. It returns false if the count or the
+// revision is missing or implausible.
+func KeyReadingOf(m *Member, d Digest) (KeyReading, bool) {
+	keys, hasKeys := d.Value(DigestKeys).Get()
+	revision, hasRevision := d.Value(DigestCurrentRevision).Get()
+	plausible := func(v float64) bool { return v >= 0 && v < 1<<62 }
+	if !hasKeys || !hasRevision || !plausible(keys) || !plausible(revision) {
+		return KeyReading{}, false
+	}
+
+	return KeyReading{
+		KeyCount: KeyCount{At: d.At, Keys: int64(keys), Revision: int64(revision)},
+		Member:   m.ID, Cluster: m.ClusterID, Started: d.Value(DigestStartTime), Confirmed: m.Read.Confirmed(),
+	}, true
+}
+
+// KeyDropLimits are the thresholds for reporting a drop in the key count. A drop must reach both.
+type KeyDropLimits struct {
+	Fraction float64 // relative to the lowest recent key count
+	Keys     float64
+}
+
+// reached reports whether the drop between the two key counts reaches both thresholds.
+func (l KeyDropLimits) reached(from, to int64) bool {
+	lost := float64(from - to)
+	return lost > 0 && lost >= l.Keys && lost/float64(from) >= l.Fraction
+}
+
+// KeyDrop is a sharp drop in the number of keys.
+type KeyDrop struct {
+	Before, After KeyCount
+	// Continued is true if this is the final report of a drop that grew after it was first reported.
+	Continued bool
+	// Replaced is true if the keys were not deleted, but the cluster was replaced by one with a
+	// different ID and fewer keys.
+	Replaced bool
+}
+
+// Lost returns the number of keys lost in the drop.
+func (f KeyDrop) Lost() int64 { return f.Before.Keys - f.After.Keys }
+
+// Describe explains the drop in one or two sentences.
+func (f KeyDrop) Describe() string {
+	if f.Replaced {
+		return fmt.Sprintf("The number of keys dropped from %d to %d, and the cluster has a new ID: "+
+			"it has lost its data, or was restored from an older backup.",
+			f.Before.Keys, f.After.Keys)
+	}
+
+	numbers := fmt.Sprintf("from %d to %d between revisions %d and %d", f.Before.Keys, f.After.Keys, f.Before.Revision, f.After.Revision)
+	if f.Continued {
+		return "The number of keys kept dropping, in total " + numbers + "."
+	}
+	return "The number of keys dropped " + numbers + ". If this was unintended, save a snapshot now, before the next compaction."
+}
+
+// KeyHistory tracks a cluster's key count and detects sharp drops. The zero value is ready to use.
+// It is not safe for concurrent use.
+type KeyHistory struct {
+	readAt  map[ID]time.Time  // when each member was last read, to skip duplicate readings
+	running map[ID]KeyReading // each member's last accepted reading, to detect restarts
+
+	cluster ID // the cluster that the counts belong to
+	// lastRestart holds the counts from just before and after the last full cluster restart.
+	lastRestart KeyDrop
+
+	// recent holds the counts within the last keyDropWindow, plus the count just before it.
+	recent []KeyCount
+	// minima is a monotonic queue over the older counts: each entry is lower than all later ones. The
+	// first entry is therefore the minimum, which is the baseline.
+	minima []KeyCount
+
+	drop     KeyDrop  // the latest drop; zero if there was none
+	reported KeyCount // the count when the drop was first reported; zero once the drop is over
+}
+
+// Record adds the members' latest readings and returns a drop if there is one to report. A drop is
+// reported as soon as it reaches the limits. If it keeps growing, it is reported again when it
+// ends.
+func (h *KeyHistory) Record(readings []KeyReading, limits KeyDropLimits) (KeyDrop, bool) {
+	readings = h.takeNewReadings(readings)
+	continuous := slices.DeleteFunc(slices.Clone(readings), func(r KeyReading) bool { return !h.keptRunning(r) })
+	if len(continuous) == 0 {
+		return h.recordRestart(readings, limits)
+	}
+
+	for _, r := range readings {
+		h.running[r.Member] = r
+	}
+
+	current := newestCount(continuous)
+	if current.Revision < h.recent[len(h.recent)-1].Revision { // All readings came from lagging members.
+		return KeyDrop{}, false
+	}
+
+	h.add(current)
+	if !h.reported.At.IsZero() {
+		return h.extendDrop(current)
+	}
+	return h.detectDrop(current, limits)
+}
+
+// Lost returns the number of keys lost in the latest drop, if that drop is more recent than
+// KeyDropRetention. Otherwise it returns 0 if the keys were counted within maxAge, and unknown if
+// they were not.
+func (h *KeyHistory) Lost(now time.Time, maxAge time.Duration) Opt[int64] {
+	switch {
+	case now.Sub(h.drop.After.At) < KeyDropRetention:
+		return Known(h.drop.Lost())
+	case len(h.recent) > 0 && now.Sub(h.recent[len(h.recent)-1].At) <= maxAge:
+		return Known[int64](0)
+	}
+	return Opt[int64]{}
+}
+
+// Retain forgets the members that are not in the map.
+func (h *KeyHistory) Retain(members map[ID]string) {
+	maps.DeleteFunc(h.readAt, func(id ID, _ time.Time) bool { return members[id] == "" })
+	maps.DeleteFunc(h.running, func(id ID, _ KeyReading) bool { return members[id] == "" })
+}
+
+// fresh returns the readings that have not been seen before and marks them as seen.
+func (h *KeyHistory) takeNewReadings(readings []KeyReading) (fresh []KeyReading) {
+	if h.readAt == nil {
+		h.readAt = map[ID]time.Time{}
+	}
+
+	for _, r := range readings {
+		if r.At.After(h.readAt[r.Member]) {
+			h.readAt[r.Member] = r.At
+			fresh = append(fresh, r)
+		}
+	}
+	return fresh
+}
+
+// keptRunning reports whether the member has not restarted since its last reading.
+func (h *KeyHistory) keptRunning(r KeyReading) bool {
+	last, known := h.running[r.Member]
+	return known && r.Cluster == last.Cluster && r.Started == last.Started && r.Revision >= last.Revision
+}
+
+// recordRestart handles readings in which every member is new or has just restarted. The cluster
+// may have been restored from a backup, so missing keys are not treated as deletions. The baseline
+// is kept, because a benchmark may be inflating the current count.
+//
+// If the cluster ID is unchanged, RevisionMark detects any data loss. Revisions are not comparable
+// across cluster IDs, so after an ID change we compare the key counts instead, no matter how long
+// the cluster was down.
+func (h *KeyHistory) recordRestart(readings []KeyReading, limits KeyDropLimits) (KeyDrop, bool) {
+	readings = slices.DeleteFunc(readings, func(r KeyReading) bool { return !r.Confirmed })
+	if len(readings) == 0 {
+		return KeyDrop{}, false
+	}
+
+	h.running = map[ID]KeyReading{}
+	for _, r := range readings {
+		h.running[r.Member] = r
+	}
+
+	change := KeyDrop{After: newestCount(readings), Replaced: readings[0].Cluster != h.cluster}
+	if len(h.recent) > 0 {
+		change.Before = h.recent[len(h.recent)-1]
+	}
+	// If a member keeps its member ID, we may read its metrics before a round reveals the new cluster
+	// ID. In that case, compare with the count from before that restart.
+	unreported := h.lastRestart.Lost() > 0 && !h.lastRestart.Replaced
+	if unreported && change.After.At.Sub(h.lastRestart.After.At) < keyDropSettleTime {
+		change.Before = h.lastRestart.Before
+	}
+	h.cluster, h.lastRestart = readings[0].Cluster, change
+
+	h.add(change.After)
+	drop, found := h.endDrop()
+	if change.Replaced && limits.reached(change.Before.Keys, change.After.Keys) {
+		h.drop = change
+		return change, true
+	}
+	return drop, found
+}
+
+// newestCount returns the count with the highest revision. On a tie it picks the highest count,
+// because a member's count restarts from 0 while it loads a snapshot from the leader.
+func newestCount(readings []KeyReading) KeyCount {
+	return slices.MaxFunc(readings, func(a, b KeyReading) int {
+		return cmp.Or(cmp.Compare(a.Revision, b.Revision), cmp.Compare(a.Keys, b.Keys))
+	}).KeyCount
+}
+
+// add appends a count, moves older counts into the baseline and discards expired ones.
+func (h *KeyHistory) add(current KeyCount) {
+	h.recent = append(h.recent, current)
+	h.advanceBaseline(current.At.Add(-keyDropWindow))
+
+	h.minima = slices.DeleteFunc(h.minima, func(c KeyCount) bool { return current.At.Sub(c.At) > keyBaselineWindow })
+	if len(h.minima) == 0 { // there is nothing to compare with
+		h.recent, h.minima = []KeyCount{current}, []KeyCount{current}
+	}
+}
+
+// advanceBaseline moves the counts taken up to the given time into the baseline.
+func (h *KeyHistory) advanceBaseline(until time.Time) {
+	for len(h.recent) > 1 && !h.recent[1].At.After(until) {
+		h.recent = h.recent[1:]
+		count := h.recent[0]
+		h.minima = append(slices.DeleteFunc(h.minima, func(c KeyCount) bool { return c.Keys >= count.Keys }), count)
+	}
+}
+
+// detectDrop compares the current count with the baseline, and starts a drop if it reaches the
+// limits.
+func (h *KeyHistory) detectDrop(current KeyCount, limits KeyDropLimits) (KeyDrop, bool) {
+	baseline := h.minima[0].Keys
+	if !limits.reached(baseline, current.Keys) {
+		return KeyDrop{}, false
+	}
+
+	h.drop, h.reported = KeyDrop{Before: h.dropStart(baseline), After: current}, current
+	return h.drop, true
+}
+
+// dropStart returns the last count taken before the drop began.
+func (h *KeyHistory) dropStart(baseline int64) KeyCount {
+	i := len(h.recent) - 1
+	for i > 0 && h.recent[i].Keys < baseline {
+		i--
+	}
+
+	// If the cluster had recently grown, the drop began above the baseline, so keep walking back.
+	// Stop at twice the baseline: a drop from higher than that is probably a benchmark cleaning up.
+	for i > 0 && h.recent[i-1].Keys > h.recent[i].Keys && h.recent[i-1].Keys <= 2*baseline {
+		i--
+	}
+
+	// etcd does not sample the key count and the revision atomically, so a reading can pair the count
+	// from before a deletion with the revision after it. Undeleting from that revision would miss the
+	// deleted keys, so go back one more reading.
+	if i > 0 && h.recent[i].Revision == h.recent[i+1].Revision {
+		i--
+	}
+	return h.recent[i]
+}
+
+// extendDrop updates a drop that has already been reported. It ends the drop once the count stops
+// falling or keyDropWindow has passed.
+func (h *KeyHistory) extendDrop(current KeyCount) (KeyDrop, bool) {
+	if current.Keys < h.drop.After.Keys {
+		h.drop.After = current
+	}
+
+	if current.At.Sub(h.drop.After.At) < keyDropSettleTime && current.At.Sub(h.reported.At) < keyDropWindow {
+		return KeyDrop{}, false
+	}
+	return h.endDrop()
+}
+
+// endDrop moves all counts into the baseline, so that the same drop is not detected again. It
+// returns the drop if more keys were lost after it was first reported.
+func (h *KeyHistory) endDrop() (KeyDrop, bool) {
+	h.advanceBaseline(h.recent[len(h.recent)-1].At)
+
+	reported := h.reported
+	h.reported = KeyCount{}
+	if reported.At.IsZero() || h.drop.After.Keys == reported.Keys {
+		return KeyDrop{}, false
+	}
+
+	h.drop.Continued = true
+	return h.drop, true
+}

@@ -1,0 +1,307 @@
+package observe
+
+import (
+	"maps"
+	"net"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
+)
+
+// This file discovers members that have no configured endpoint, using the client URLs in the member
+// list. Those URLs may be unreachable from here, for example behind NAT or a private load balancer.
+// If the first attempt fails, the address is retried in the background, where it cannot slow down a
+// scrape. Rounds use it once the member has responded there.
+
+// memberURL is a URL that a member advertises.
+type memberURL struct {
+	member cluster.ID
+	url    string
+}
+
+// searchInterval is the minimum time between two searches for one member.
+const searchInterval = 5 * time.Second
+
+// searchState tracks the attempts to reach a member at an advertised address.
+type searchState struct {
+	found   bool             // the member has responded here
+	failure *cluster.Failure // the last failure; nil if the member was found or not tried yet
+	down    bool             // the member did not respond to the last attempt
+	running bool             // a background search is in progress
+	ended   time.Time        // when the last background search ended
+}
+
+// record updates the state with the result of an attempt.
+func (s *searchState) record(a cluster.Answer) {
+	s.found = s.found || a.Answered() || a.Identity().Member != 0
+	s.failure = nil
+	if !s.found {
+		s.failure = a.StatusFailure
+	}
+	s.down = a.StatusFailure != nil && (a.StatusFailure.Reason.Down() || a.StatusFailure.Reason == cluster.ReasonWrongMember)
+}
+
+func (e *endpoint) searchResult() searchState {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return searchState{found: e.search.found, failure: e.search.failure}
+}
+
+// searchMembers continues the background search for members that were not found
+// at their advertised address. The caller must hold mu.
+func (o *Observer) searchMembers() {
+	shared := sharedAddresses(o.list)
+	for _, e := range o.endpoints {
+		i := slices.IndexFunc(o.list, func(l cluster.ListedMember) bool { return l.ID == e.expectedMember })
+		if !e.Advertised || i < 0 {
+			continue
+		}
+		urls := o.candidateURLs(o.list[i], shared)
+		e.mu.Lock()
+		// A member that is down at the address where it was found may respond at
+		// another of its URLs.
+		due := e.standby || e.search.failure != nil || e.search.down && len(urls) > 1
+		if due && !e.search.running && time.Since(e.search.ended) > searchInterval {
+			e.search.running = o.background.Go(func() { o.searchMember(e, urls) })
+		}
+		e.mu.Unlock()
+	}
+}
+
+// searchMember tries the member's URLs in order and switches to the first one at which the member
+// responds.
+func (o *Observer) searchMember(e *endpoint, urls []string) {
+	defer func() {
+		e.mu.Lock()
+		defer e.mu.Unlock()
+		e.search.running, e.search.ended = false, time.Now()
+	}()
+
+	for _, u := range urls {
+		candidate := e
+		if u != e.URL {
+			candidate = o.dialDiscovered(u, e.expectedMember)
+			if candidate == nil {
+				continue
+			}
+		}
+
+		st, fail := candidate.Status(o.ctx)
+		a := cluster.Answer{Wanted: e.expectedMember, Status: st, StatusFailure: fail}
+		checkIdentity(&a)
+		if a.Answered() {
+			o.adoptEndpoint(e, candidate)
+			return
+		}
+
+		if candidate != e {
+			candidate.Close()
+			continue
+		}
+		e.mu.Lock()
+		e.search.record(a)
+		e.mu.Unlock()
+	}
+}
+
+// adoptEndpoint makes rounds use the working endpoint instead of the old one. The two may be the
+// same endpoint.
+func (o *Observer) adoptEndpoint(old, working *endpoint) {
+	working.mu.Lock()
+	working.search.found, working.search.failure = true, nil
+	working.mu.Unlock()
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.searches[memberURL{working.expectedMember, working.URL}] = searchState{found: true}
+	working.standby = false
+	if working == old {
+		return
+	}
+	i := slices.Index(o.endpoints, old)
+	if i < 0 { // the member was removed, or the observer was closed
+		o.retire(working)
+		return
+	}
+	o.endpoints[i] = working
+	o.retire(old)
+}
+
+// candidateURLs returns the member's dialable client URLs, excluding addresses that all members
+// share. If the cluster uses TLS and no URL is dialable, it tries the http URLs with https. Members
+// sometimes advertise http by mistake, and clients with static endpoints never notice.
+func (o *Observer) candidateURLs(m cluster.ListedMember, shared map[string]int) []string {
+	urls := o.dialableURLs(m.ClientURLs)
+	if len(urls) == 0 && o.secure.Load() {
+		for _, u := range m.ClientURLs {
+			urls = append(urls, o.dialableURLs([]string{strings.Replace(u, "http://", "https://", 1)})...)
+		}
+	}
+	return slices.DeleteFunc(urls, func(u string) bool { return shared[cluster.HostPort(u)] > 0 })
+}
+
+// sharedAddresses returns the host:port pairs that all members advertise. Such an address can lead
+// to any member.
+func sharedAddresses(list []cluster.ListedMember) map[string]int {
+	advertisers, started := map[string]int{}, 0
+	for _, m := range list {
+		if !m.Started() {
+			continue
+		}
+		started++
+		seen := map[string]bool{}
+		for _, u := range m.ClientURLs {
+			if name := cluster.HostPort(u); name != "" && !seen[name] {
+				seen[name] = true
+				advertisers[name]++
+			}
+		}
+	}
+	maps.DeleteFunc(advertisers, func(_ string, members int) bool { return members < max(started, 2) })
+	return advertisers
+}
+
+// discover creates endpoints for listed members that have no configured endpoint. It returns those
+// that the calling round should query and later release. The member list is untrusted input, so
+// each address is validated again when it is dialled, and the responding member must be the
+// expected one.
+//
+// A member whose configured endpoint is down may have moved, so its advertised address is tried
+// too. This happens in the background, so that the attempt cannot change or delay the verdict on a
+// member that really is down.
+//
+// A member reached through an endpoint that it does not advertise is also tried once at its
+// advertised address. If the endpoint later turns out to be a load balancer, we need to know
+// whether the member was ever directly reachable.
+func (o *Observer) discover(m cluster.Membership) []*endpoint {
+	if !o.opts.Cluster.DiscoverMembers {
+		return nil
+	}
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if o.closed {
+		return nil
+	}
+
+	var found []*endpoint
+	shared := sharedAddresses(m.List)
+	for _, listed := range m.List {
+		if o.countDiscovered() >= maxDiscovered {
+			break
+		}
+		if slices.ContainsFunc(o.endpoints, func(e *endpoint) bool { return e.expectedMember == listed.ID }) {
+			continue
+		}
+
+		advertised := o.candidateURLs(listed, shared)
+		urls := slices.DeleteFunc(slices.Clone(advertised), func(u string) bool { return o.isConfiguredFor(u, listed.ID) })
+		if len(urls) == 0 {
+			continue
+		}
+		_, tried := o.searches[memberURL{listed.ID, urls[0]}]
+		if m.Covers(listed.ID) && (tried || len(urls) < len(advertised)) {
+			continue
+		}
+
+		e := o.dialDiscovered(urls[0], listed.ID)
+		if e == nil {
+			continue
+		}
+		prev := o.searches[memberURL{listed.ID, e.URL}]
+		e.search.found, e.search.failure = prev.found, prev.failure
+		o.endpoints = append(o.endpoints, e)
+		e.standby = m.Lost(listed.ID)
+		if !e.standby && prev.failure == nil {
+			e.activeRounds++
+			found = append(found, e)
+		}
+	}
+	return found
+}
+
+// isConfiguredFor reports whether u is already a configured endpoint for the member. The caller
+// must hold mu.
+func (o *Observer) isConfiguredFor(u string, id cluster.ID) bool {
+	return slices.ContainsFunc(o.endpoints, func(e *endpoint) bool {
+		e.mu.Lock()
+		defer e.mu.Unlock()
+		otherMember := e.balanced || e.last.Member != 0 && e.last.Member != id
+		return !e.Advertised && !otherMember && cluster.SameEndpoint(e.URL, u)
+	})
+}
+
+// countDiscovered counts the endpoints that come from a member list. The caller must hold mu.
+func (o *Observer) countDiscovered() int {
+	n := 0
+	for _, e := range o.endpoints {
+		if e.Advertised {
+			n++
+		}
+	}
+	return n
+}
+
+// dialDiscovered returns an endpoint for a member at a URL that it advertises, or
+// nil if the URL cannot be used.
+func (o *Observer) dialDiscovered(u string, id cluster.ID) *endpoint {
+	e, err := o.dial(etcd.Address{URL: u, Advertised: true}, id)
+	if err != nil {
+		o.opts.Logger.Debug("advertised endpoint cannot be used", "cluster", o.opts.Cluster.Name, "endpoint", u, "err", err)
+		return nil
+	}
+	return e
+}
+
+// dialableURLs returns the advertised URLs that we are willing to dial, in their
+// order. Loopback addresses are included only if there are no others.
+func (o *Observer) dialableURLs(urls []string) []string {
+	var remote, loopback []string
+	for _, raw := range urls {
+		u, err := url.Parse(raw)
+		if err != nil || u.User != nil || u.Port() == "" || u.Scheme != "http" && u.Scheme != "https" {
+			continue
+		}
+		if o.secure.Load() && u.Scheme != "https" {
+			continue // a cluster configured with TLS is never contacted without it
+		}
+		if strings.Contains(u.Hostname(), "%") {
+			continue // Either an IPv6 zone or an invalid host name.
+		}
+
+		canonical := u.Scheme + "://" + strings.ToLower(u.Host)
+		if net.ParseIP(u.Hostname()) != nil && etcd.Dialable(u.Host, o.allowLoopback.Load()) != nil {
+			continue
+		}
+		switch {
+		case !etcd.Loopback(canonical):
+			remote = append(remote, canonical)
+		case o.allowLoopback.Load():
+			loopback = append(loopback, canonical)
+		}
+	}
+
+	if len(remote) > 0 {
+		return remote
+	}
+	return loopback
+}
+
+// pruneDiscovered closes the discovered endpoints that are no longer needed, because the member was
+// removed, changed its address or is reachable through a configured endpoint.
+func (o *Observer) pruneDiscovered(m cluster.Membership) {
+	urls, shared := map[cluster.ID][]string{}, sharedAddresses(m.List)
+	for _, l := range m.List {
+		urls[l.ID] = o.candidateURLs(l, shared)
+	}
+	maps.DeleteFunc(o.searches, func(key memberURL, _ searchState) bool { return !slices.Contains(urls[key.member], key.url) })
+	o.endpoints = slices.DeleteFunc(o.endpoints, func(e *endpoint) bool {
+		if !e.Advertised || slices.Contains(urls[e.expectedMember], e.URL) && !m.Covers(e.expectedMember) {
+			return false
+		}
+		o.retire(e)
+		return true
+	})
+}
