@@ -5,15 +5,15 @@ import (
 	"time"
 )
 
-// Members that reject our requests. This is no evidence about the quorum, but
-// the answers that they do give count.
+// A rejected request is not evidence about the quorum, but the member's other responses still
+// count.
 func TestJudgeAccess(t *testing.T) { check(t, access) }
 
 // noLogin: no credentials, on etcd 3.5 and later.
-func noLogin(m ID) reply { return down(m, ReasonAuth).noMemberList(ReasonAuth).unseen() }
+func noLogin(m ID) reply { return down(m, ReasonAuth).noMemberList(ReasonAuth).neverSeen() }
 
 // refuses: the member ends the TLS handshake because of our certificate.
-func refuses(m ID) reply { return down(m, ReasonTLSClientCertRejected).unseen() }
+func refuses(m ID) reply { return down(m, ReasonTLSClientCertRejected).neverSeen() }
 
 var access = []row{
 	{"authentication, and no credentials", noList.round(noLogin(m1), noLogin(m2), noLogin(m3)), `
@@ -46,7 +46,7 @@ var access = []row{
 		m2 up 1, confirmed 0, partition 1, sees no leader
 		m3 up 0, confirmed 0, partition -, refused`},
 	// A login is a raft proposal: without a quorum, there is no token.
-	{"a password, no token yet, and the quorum lost", noList.round(noLogin(m1), killed(m2).unseen(), killed(m3).unseen()), `
+	{"a password, no token yet, and the quorum lost", noList.round(noLogin(m1), killed(m2).neverSeen(), killed(m3).neverSeen()), `
 		quorum - auth, claims -, split brain - -
 		voters -
 		http://m1:2379 auth
@@ -79,15 +79,15 @@ var access = []row{
 	},
 	// Only the member list shows which members exist.
 	{"Status is forbidden and the read is denied", noList.round(
-		up(m1).denied().noStatus(ReasonDenied).unseen(), up(m2).denied().noStatus(ReasonDenied).unseen(),
-		up(m3).denied().noStatus(ReasonDenied).unseen()).lists(three.returnedBy(m1)), `
+		up(m1).denied().noStatus(ReasonDenied).neverSeen(), up(m2).denied().noStatus(ReasonDenied).neverSeen(),
+		up(m3).denied().noStatus(ReasonDenied).neverSeen()).lists(three.returnedBy(m1)), `
 		quorum 1, leader unknown, claims -, split brain 0 0
 		voters 3, up -, confirmed 3, quorum size 2, tolerance 1
 		m1 up 1, confirmed 1, partition -, no Status, no Range, denied
 		m2 up -, confirmed 1, partition -, no Status, no Range, denied
 		m3 up -, confirmed 1, partition -, no Status, no Range, denied`},
 	{"a denied read, and the member is unknown", noList.round(
-		up(m1).denied().noStatus(ReasonDenied).noMemberList(ReasonDenied).unseen()), `
+		up(m1).denied().noStatus(ReasonDenied).noMemberList(ReasonDenied).neverSeen()), `
 		quorum 1, leader unknown, claims -, split brain - -
 		voters -
 		http://m1:2379 denied`},
@@ -129,7 +129,7 @@ var connections = []row{
 		http://m1:2379 tls_client_cert_rejected
 		http://m2:2379 tls_client_cert_rejected
 		http://m3:2379 tls_client_cert_rejected`},
-	{"one member rejects our certificate, and the others are dead", noList.round(refuses(m1), killed(m2).unseen(), killed(m3).unseen()), `
+	{"one member rejects our certificate, and the others are dead", noList.round(refuses(m1), killed(m2).neverSeen(), killed(m3).neverSeen()), `
 		quorum - tls, claims -, split brain - -, unreachable
 		voters -
 		http://m1:2379 tls_client_cert_rejected
@@ -148,25 +148,25 @@ var connections = []row{
 		m2 up -, confirmed -, partition -, tls
 		m3 up 0, confirmed 0, partition -, refused`},
 	{"a name that does not resolve, a black hole and a healthy member", three.round(
-		down(m1, ReasonDNS).unseen(), down(m2, ReasonTimeout).unseen(), up(m3).follows(m1, 2)), `
+		down(m1, ReasonDNS).neverSeen(), down(m2, ReasonTimeout).neverSeen(), up(m3).follows(m1, 2)), `
 		quorum 1, m1 leads in term 2, claims 0, split brain 0 0
 		voters 3, up 1, confirmed 1, quorum size 2, tolerance 0
 		m1 up 0, confirmed 0, partition -, dns
 		m2 up 0, confirmed 0, partition -, timeout
 		m3 up 1, confirmed 1, partition 0`},
 	{"an endpoint that never answered, and three healthy members", three.round(
-		up(m1).leads(2), up(m2).follows(m1, 2), up(m3).follows(m1, 2), down(m4, ReasonDNS).unseen()), `
+		up(m1).leads(2), up(m2).follows(m1, 2), up(m3).follows(m1, 2), down(m4, ReasonDNS).neverSeen()), `
 		quorum 1, m1 leads in term 2, claims 1, split brain 0 0
 		voters 3, up 3, confirmed 3, quorum size 2, tolerance 1
 		m1 up 1, confirmed 1, partition 0, leads
 		m2 up 1, confirmed 1, partition 0
 		m3 up 1, confirmed 1, partition 0
 		http://m4:2379 dns`},
-	{"a gRPC server other than etcd", noList.round(down(m1, ReasonUnimplemented).unseen()), `
+	{"a gRPC server other than etcd", noList.round(down(m1, ReasonUnimplemented).neverSeen()), `
 		quorum - no_answer, claims -, split brain - -, unreachable
 		voters -
 		http://m1:2379 unimplemented`},
-	{"a web server", noList.round(down(m1, ReasonInvalid).unseen()), `
+	{"a web server", noList.round(down(m1, ReasonInvalid).neverSeen()), `
 		quorum - no_answer, claims -, split brain - -, unreachable
 		voters -
 		http://m1:2379 invalid`},
@@ -177,7 +177,7 @@ var connections = []row{
 		m2 up 0, confirmed 0, partition -, refused
 		m3 up 0, confirmed 0, partition -, refused`},
 	{"another member answers at an advertised address", three.round(
-		up(m1).leaderless(2), killed(m2), down(m3, ReasonWrongMember).learned()), `
+		up(m1).leaderless(2), killed(m2), down(m3, ReasonWrongMember).discovered()), `
 		quorum - inconclusive, claims 0, split brain 0 0
 		voters 3, up -, confirmed -, quorum size 2, tolerance -, stale
 		m1 up 1, confirmed 0, partition 0, sees no leader
@@ -185,7 +185,7 @@ var connections = []row{
 		m3 up -, confirmed -, partition -, not configured, wrong_member`},
 }
 
-// A distant member that had no time to answer is not down, also beside one that answered.
+// A distant member that had no time to respond is not down, even if another member did respond.
 func TestHurriedMember(t *testing.T) {
 	for after, want := range map[time.Duration]Opt[bool]{100 * time.Millisecond: {}, 2 * time.Second: Known(false)} {
 		distant := frozen(m2)

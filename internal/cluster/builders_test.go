@@ -100,7 +100,7 @@ func (s reply) status(change func(*Status)) reply {
 	return s
 }
 
-// follows that leader in that term.
+// follows sets the leader and term that the member reports.
 func (s reply) follows(leader ID, term uint64) reply {
 	s = s.status(func(st *Status) { st.Leader, st.Term = leader, term })
 	if s.Read.Outcome == ReadServed {
@@ -134,8 +134,7 @@ func (s reply) denied() reply {
 	return s
 }
 
-// servedBy: another member than the one that returned the Status served the
-// read.
+// servedBy makes the read come from a different member than the Status.
 func (s reply) servedBy(m ID) reply {
 	s.Read = up(m).Read
 	return s
@@ -167,8 +166,8 @@ func (s reply) on(endpoint string) reply {
 	return s
 }
 
-// unseen: no member has answered at the endpoint before.
-func (s reply) unseen() reply {
+// neverSeen: no member has answered at the endpoint before.
+func (s reply) neverSeen() reply {
 	s.Last = Identity{}
 	return s
 }
@@ -176,13 +175,13 @@ func (s reply) unseen() reply {
 // balanced: different members have answered at the endpoint.
 func (s reply) balanced() reply {
 	s.Balanced = true
-	return s.unseen()
+	return s.neverSeen()
 }
 
-// learned: not configured, but dialled as that member's advertised URL.
-func (s reply) learned() reply {
+// discovered: not configured, but dialled as that member's advertised URL.
+func (s reply) discovered() reply {
 	s.Configured, s.Wanted = false, s.Last.Member
-	return s.unseen()
+	return s.neverSeen()
 }
 
 // reached: the member has answered before at one of its advertised URLs.
@@ -266,9 +265,9 @@ func (r round) lists(ls ...MemberList) round {
 	return r
 }
 
-// again adds the second pass, with these replies for the endpoints that it must
+// secondPass adds the second pass, with these replies for the endpoints that it must
 // query.
-func (r round) again(replies ...reply) round {
+func (r round) secondPass(replies ...reply) round {
 	ask := EndpointsToRecheck(r.Observation)
 	for _, s := range replies {
 		if slices.Contains(ask, s.Endpoint) {
@@ -281,7 +280,7 @@ func (r round) again(replies ...reply) round {
 // repeated: the second pass has the same replies as the first.
 func (r round) repeated() round {
 	for _, a := range r.Answers {
-		r = r.again(reply{a})
+		r = r.secondPass(reply{a})
 	}
 	return r
 }

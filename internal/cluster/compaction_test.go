@@ -8,8 +8,8 @@ import (
 func TestCompaction(t *testing.T) {
 	const minute, day = 60.0, 24 * 3600.0
 	now := time.Unix(100*24*3600, 0)
-	// member has run for some seconds, compacted that long ago (0: not since it started), and got
-	// that many requests to compact.
+	// member builds a digest from the uptime, the time since the last compaction (0 for none) and the
+	// number of Compact requests.
 	member := func(runs, ago, requests float64) Digest {
 		last := float64(now.Unix()) - ago
 		if ago == 0 {

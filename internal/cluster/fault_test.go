@@ -60,7 +60,7 @@ var memberFaults = []row{
 		m1 up 1, confirmed 1, partition 0, leads
 		m2 up 0, confirmed 0, partition -, timeout
 		m3 up 1, confirmed 1, partition 0`},
-	// A defragmentation blocks its member like a freeze, and no other.
+	// A member that is defragmenting looks frozen. The other members are unaffected.
 	{"a member of three defragments", three.round(up(m1).leads(2), up(m2).follows(m1, 2), frozen(m3)), `
 		quorum 1, m1 leads in term 2, claims 1, split brain 0 0
 		voters 3, up 2, confirmed 2, quorum size 2, tolerance 0
@@ -71,8 +71,8 @@ var memberFaults = []row{
 		quorum - no_answer, claims -, split brain - -, unreachable
 		voters -
 		m1 up 0, confirmed 0, partition -, timeout`},
-	// Thawed, it follows the new leader and reports the old term, until it has
-	// applied an entry.
+	// After it resumes, the member follows the new leader but reports the old term until it applies an
+	// entry.
 	{"a frozen leader is thawed", three.round(up(m1).follows(m2, 2).hangs(), up(m2).leads(3), up(m3).follows(m2, 3)), `
 		quorum 1, m2 leads in term 3, claims 1, split brain 0 0
 		voters 3, up 3, confirmed 2, quorum size 2, tolerance 0
@@ -91,7 +91,7 @@ var memberFaults = []row{
 		m1 up 0, confirmed 0, partition -, refused
 		m2 up 0, confirmed 0, partition -, refused
 		m3 up 0, confirmed 0, partition -, refused`},
-	{"all members are stopped, and none was ever seen", noList.round(killed(m1).unseen(), killed(m2).unseen()), `
+	{"all members are stopped, and none was ever seen", noList.round(killed(m1).neverSeen(), killed(m2).neverSeen()), `
 		quorum - no_answer, claims -, split brain - -, unreachable
 		voters -
 		http://m1:2379 refused

@@ -55,14 +55,14 @@ func replyOf(labelOrID, what byte) reply {
 	}[int(what)%17]
 	switch labelOrID / 5 % 5 {
 	case 1:
-		s = s.unseen()
+		s = s.neverSeen()
 	case 2:
 		s = s.on(lb).balanced()
 	case 3:
-		s = s.learned()
+		s = s.discovered()
 		s.Reached = what&64 != 0
 	case 4:
-		s = s.on("http://proxy:2379").unseen()
+		s = s.on("http://proxy:2379").neverSeen()
 	}
 	return s
 }

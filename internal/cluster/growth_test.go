@@ -62,8 +62,8 @@ func TestGrowthOf(t *testing.T) {
 	}
 }
 
-// The file keeps its size, and a negative rate is a compaction. The usual tooth climbs by an average
-// of 20 bytes a second, and leaves 2.
+// The file size stays constant, and a negative rate represents a compaction. A typical cycle rises
+// by 20 bytes per second on average, with a net growth of 2.
 func TestGrowthOfTheSpaceInUse(t *testing.T) {
 	t.Parallel()
 	afterThreeCompactions := func(rates ...int64) []int64 {

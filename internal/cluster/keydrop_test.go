@@ -26,7 +26,7 @@ func allKeys(length time.Duration, keys, revision int64) keyStep {
 	return keysFor(length, keysAt(1, keys, revision), keysAt(2, keys, revision))
 }
 
-// replayKeys returns the falls that are reported, and the time of the last reading.
+// replayKeys returns the reported drops and the time of the last reading.
 func replayKeys(h *KeyHistory, steps ...keyStep) (falls []string, now time.Time) {
 	now = time.Unix(1e9, 0)
 	for _, step := range steps {
@@ -143,7 +143,7 @@ func TestKeysLost(t *testing.T) {
 	}
 }
 
-// A metric that is missing or impossible is no count of 0.
+// A missing or implausible metric must not be read as zero keys.
 func TestKeyReadingNeedsBothNumbers(t *testing.T) {
 	revision := DigestValue{Name: DigestCurrentRevision, Value: 7}
 	for _, values := range [][]DigestValue{

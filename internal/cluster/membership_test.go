@@ -7,7 +7,7 @@ func TestJudgeMembership(t *testing.T) { check(t, membership) }
 
 var membership = []row{
 	{"one endpoint of three members, the others discovered", three.round(
-		up(m1).leads(2).on("http://localhost:2379"), up(m2).follows(m1, 2).learned(), up(m3).follows(m1, 2).learned()), `
+		up(m1).leads(2).on("http://localhost:2379"), up(m2).follows(m1, 2).discovered(), up(m3).follows(m1, 2).discovered()), `
 		quorum 1, m1 leads in term 2, claims 1, split brain 0 0
 		voters 3, up 3, confirmed 3, quorum size 2, tolerance 1
 		m1 up 1, confirmed 1, partition 0, leads

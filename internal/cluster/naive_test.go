@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// Obvious formulas, each with an observation of real etcd for which it is
-// wrong. Judge is right.
+// Each row pairs a naive formula with a real etcd observation that the formula gets wrong and Judge
+// gets right.
 func TestNaiveFormulas(t *testing.T) {
 	for _, tt := range naive {
 		t.Run(tt.formula+"/"+tt.seen, func(t *testing.T) {
@@ -101,7 +101,7 @@ var naive = []naiveRow{
 	},
 	{
 		"a quorum is a majority of endpoints", majorityOfEndpoints, quorate,
-		"one of three behind a load balancer", three.round(up(m1).leaderless(2).on(lb).unseen()), true, true,
+		"one of three behind a load balancer", three.round(up(m1).leaderless(2).on(lb).neverSeen()), true, true,
 	},
 	{
 		"a quorum is a majority of endpoints", majorityOfEndpoints, quorate,
@@ -128,11 +128,11 @@ var naive = []naiveRow{
 		"two of three are killed", three.round(up(m1).leads(2).hangs(), killed(m2), killed(m3)), true, false,
 	},
 	{
-		"a leader is one that any member names", anyNamesLeader, led,
+		"a leader is one that any member names", anyNamesLeader, hasLeader,
 		"two of three were just killed", three.round(up(m1).leads(2).hangs(), killed(m2), killed(m3)), true, false,
 	},
 	{
-		"a leader is one that any member names", anyNamesLeader, led,
+		"a leader is one that any member names", anyNamesLeader, hasLeader,
 		"a learner still names the dead leader", three.learners(m4).round(
 			up(m1).leaderless(2), killed(m2), killed(m3), learner(m4).follows(m2, 2)), true, false,
 	},
@@ -163,9 +163,9 @@ func partitioned(v Verdict) Opt[bool] {
 	return is
 }
 
-func quorate(v Verdict) Opt[bool]  { return v.HasQuorum }
-func led(v Verdict) Opt[bool]      { return v.HasLeader }
-func tolerant(v Verdict) Opt[bool] { return Known(v.FailureTolerance.V > 0) }
+func quorate(v Verdict) Opt[bool]   { return v.HasQuorum }
+func hasLeader(v Verdict) Opt[bool] { return v.HasLeader }
+func tolerant(v Verdict) Opt[bool]  { return Known(v.FailureTolerance.V > 0) }
 
 // The naive formulas.
 

@@ -24,8 +24,8 @@ func TestOptMethods(t *testing.T) {
 	}
 }
 
-// The field V is 0 or false for a value that is unknown, so the whole repository reads it through
-// the functions of opt.go. The check needs no types, because no other field has that name.
+// Opt.V is 0 or false if the value is unknown, so all code must use the accessors in opt.go. This
+// check needs no type information, because no other field is named V.
 func TestOptIsReadThroughItsMethods(t *testing.T) {
 	const root = "../.."
 	files, checked := token.NewFileSet(), 0

@@ -75,7 +75,7 @@ var partitions = []row{
 		m1 up 1, confirmed 0, partition 0, sees no leader
 		m2 up 0, confirmed 0, partition -, timeout
 		m3 up 0, confirmed 0, partition -, timeout`},
-	{"we reach one isolated member and none of its peers", three.round(up(m1).leaderless(2), down(m2, ReasonDNS).unseen(), down(m3, ReasonDNS).unseen()), `
+	{"we reach one isolated member and none of its peers", three.round(up(m1).leaderless(2), down(m2, ReasonDNS).neverSeen(), down(m3, ReasonDNS).neverSeen()), `
 		quorum 0, claims 0, split brain 0 0
 		voters 3, up 1, confirmed 0, quorum size 2, tolerance -2, stale
 		m1 up 1, confirmed 0, partition 0, sees no leader

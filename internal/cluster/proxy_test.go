@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// Endpoints that lead to no single member, or to one that has another endpoint.
+// These cases cover proxies, load balancers and duplicate endpoints.
 func TestJudgeEndpoints(t *testing.T) { check(t, endpoints) }
 
 const lb = "http://lb:2379"
@@ -40,13 +40,13 @@ var endpoints = []row{
 		m1 up 1, confirmed 1, partition 0, leads, timeout`},
 	// The member that answers changes with each connection; the member list
 	// does not.
-	{"a load balancer, with m1 behind it now", three.round(up(m1).leads(2).on(lb).unseen()), `
+	{"a load balancer, with m1 behind it now", three.round(up(m1).leads(2).on(lb).neverSeen()), `
 		quorum 1, m1 leads in term 2, claims 1, split brain 0 0
 		voters 3, up -, confirmed -, quorum size 2, tolerance -
 		m1 up 1, confirmed 1, partition 0, leads
 		m2 up -, confirmed -, partition -, not configured
 		m3 up -, confirmed -, partition -, not configured`},
-	{"a load balancer, with m2 behind it now", three.round(up(m2).follows(m1, 2).on(lb).unseen()), `
+	{"a load balancer, with m2 behind it now", three.round(up(m2).follows(m1, 2).on(lb).neverSeen()), `
 		quorum 1, m1 leads in term 2, claims 0, split brain 0 0
 		voters 3, up -, confirmed -, quorum size 2, tolerance -
 		m1 up -, confirmed -, partition -, not configured
@@ -60,7 +60,7 @@ var endpoints = []row{
 		m2 up -, confirmed -, partition -, not configured
 		m3 up -, confirmed -, partition -, not configured`},
 	{"no member is down if a load balancer does not answer", three.round(
-		up(m1).leads(2), up(m2).follows(m1, 2), up(m3).follows(m1, 2), killed(m1).on(lb).unseen()), `
+		up(m1).leads(2), up(m2).follows(m1, 2), up(m3).follows(m1, 2), killed(m1).on(lb).neverSeen()), `
 		quorum 1, m1 leads in term 2, claims 1, split brain 0 0
 		voters 3, up 3, confirmed 3, quorum size 2, tolerance 1
 		m1 up 1, confirmed 1, partition 0, leads
@@ -68,11 +68,11 @@ var endpoints = []row{
 		m3 up 1, confirmed 1, partition 0
 		http://lb:2379 refused`},
 	{"grpc-proxy: a quorum of an unknown cluster", noList.round(
-		up(m2).follows(m1, 2).servedBy(m3).on("http://proxy:2379").unseen()).lists(fakeList()), `
+		up(m2).follows(m1, 2).servedBy(m3).on("http://proxy:2379").neverSeen()).lists(fakeList()), `
 		quorum 1, leader unknown, claims -, split brain 0 0
 		voters -`},
 	{"grpc-proxy without a quorum behind it: the quorum is unknown", noList.round(
-		up(m2).leaderless(2).on("http://proxy:2379").unseen()).lists(fakeList()), `
+		up(m2).leaderless(2).on("http://proxy:2379").neverSeen()).lists(fakeList()), `
 		quorum - proxy, claims -, split brain 0 0
 		voters -`},
 	{"a grpc-proxy beside the members' own endpoints", three.round(
@@ -94,7 +94,7 @@ var endpoints = []row{
 	{"an address that two members advertise belongs to neither", list{
 		{ID: m1, Name: "m1", ClientURLs: []string{"http://localhost:2379"}},
 		{ID: m2, Name: "m2", ClientURLs: []string{"http://localhost:2379"}},
-	}.round(up(m1).leads(2), killed(m2).unseen().on("http://localhost:2379")), `
+	}.round(up(m1).leads(2), killed(m2).neverSeen().on("http://localhost:2379")), `
 		quorum 1, m1 leads in term 2, claims 1, split brain 0 0
 		voters 2, up -, confirmed -, quorum size 2, tolerance -
 		m1 up 1, confirmed 1, partition 0, leads
@@ -106,7 +106,7 @@ func TestLoadBalancerAddsNoMembers(t *testing.T) {
 	var first []string
 	for _, s := range []reply{up(m1).leads(2), up(m2).follows(m1, 2), up(m3).follows(m1, 2)} {
 		var labels []string
-		for _, m := range Judge(three.round(s.on(lb).unseen()).Observation).Members {
+		for _, m := range Judge(three.round(s.on(lb).neverSeen()).Observation).Members {
 			labels = append(labels, m.Label)
 		}
 		if first == nil {

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// revisions plays the rounds of a cluster with the voters 1, 2 and 3.
+// revisions simulates the rounds of a cluster with voters 1, 2 and 3.
 type revisions struct {
 	mark    RevisionMark
 	cluster ID
@@ -131,7 +131,8 @@ func TestRevisionIsConfirmed(t *testing.T) {
 	}
 }
 
-// The member passes the mark between any two rounds, so only its Status gives it away.
+// The diverged member exceeds the high-water mark in every round, so only its Status reveals the
+// gap.
 func TestRevisionOfABusyCluster(t *testing.T) {
 	for missing, rounds := range map[int64]int{195: 2, 1: 6} {
 		r := newRevisions()

@@ -29,7 +29,7 @@ var splitBrains = []row{
 		m3 up 1, confirmed 1, partition 0`},
 	{"an election between two reads is over in the second pass", three.round(
 		up(m1).leads(2), up(m2).leads(3), up(m3).follows(m2, 3)).
-		again(up(m1).follows(m2, 3), up(m2).leads(3), up(m3).follows(m2, 3)), `
+		secondPass(up(m1).follows(m2, 3), up(m2).leads(3), up(m3).follows(m2, 3)), `
 		quorum 1, m2 leads in term 3, claims 2, split brain 0 0
 		voters 3, up 3, confirmed 3, quorum size 2, tolerance 1
 		m1 up 1, confirmed 1, partition 0, leads
@@ -37,14 +37,14 @@ var splitBrains = []row{
 		m3 up 1, confirmed 1, partition 0`},
 	{"elections in both passes: no two leaderships lasted", three.round(
 		up(m1).leads(2), up(m2).leads(3), up(m3).follows(m2, 3)).
-		again(up(m1).follows(m3, 4), up(m2).follows(m3, 4), up(m3).leads(4)), `
+		secondPass(up(m1).follows(m3, 4), up(m2).follows(m3, 4), up(m3).leads(4)), `
 		quorum 1, m2 leads in term 3, claims 2, split brain 0 0
 		voters 3, up 3, confirmed 3, quorum size 2, tolerance 1
 		m1 up 1, confirmed 1, partition 0, leads
 		m2 up 1, confirmed 1, partition 0, leads
 		m3 up 1, confirmed 1, partition 0`},
 	{"a deposed leader, whose read hangs in the second pass", forced.
-		again(up(m1).leads(2).hangs(), up(m2).leads(3), up(m3).follows(m2, 3)), `
+		secondPass(up(m1).leads(2).hangs(), up(m2).leads(3), up(m3).follows(m2, 3)), `
 		quorum 1, m2 leads in term 3, claims 2, split brain 0 0
 		voters 3, up 3, confirmed 3, quorum size 2, tolerance 1
 		m1 up 1, confirmed 1, partition 0, leads
@@ -69,7 +69,7 @@ var splitBrains = []row{
 		m1 up 1, confirmed 1, partition 0, leads
 		m1-a1 up 1, confirmed 1, partition 0, leads`},
 	{"one member at two addresses, re-elected between the looks", cloned.
-		again(up(m1).leads(3), up(m1).leads(3).on("http://x1:2379")), `
+		secondPass(up(m1).leads(3), up(m1).leads(3).on("http://x1:2379")), `
 		quorum 1, m1 leads in term 3, claims 1, split brain 0 0
 		voters 1, up 1, confirmed 1, quorum size 1, tolerance 0
 		m1 up 1, confirmed 1, partition 0, leads`},
@@ -79,7 +79,7 @@ var splitBrains = []row{
 		m1 up 1, confirmed 1, partition 0, leads
 		m1-a1 up 1, confirmed 1, partition 0, leads`},
 	{"one busy member at two addresses", copied.
-		again(up(m1).leads(3).revision(90), up(m1).leads(3).revision(70).on("http://x1:2379")), `
+		secondPass(up(m1).leads(3).revision(90), up(m1).leads(3).revision(70).on("http://x1:2379")), `
 		quorum 1, m1 leads in term 3, claims 1, split brain 0 0
 		voters 1, up 1, confirmed 1, quorum size 1, tolerance 0
 		m1 up 1, confirmed 1, partition 0, leads`},
@@ -161,7 +161,7 @@ var twoClusters = []row{
 		a2 up 0, confirmed 0, partition -, refused
 		a4 up 1, confirmed 1, partition 0, leads`},
 	{"discovered endpoints do not count", one.round(
-		up(m5).in(c2).leads(9), up(m1).leads(2).learned(), up(m2).follows(m1, 2).learned()).lists(started(m5).returnedIn(c2, m5)), `
+		up(m5).in(c2).leads(9), up(m1).leads(2).discovered(), up(m2).follows(m1, 2).discovered()).lists(started(m5).returnedIn(c2, m5)), `
 		quorum 1, m5 leads in term 9, claims 1, split brain 1 0, clusters [c1 c2], about c2
 		voters 1, up 1, confirmed 1, quorum size 1, tolerance 0
 		m5 up 1, confirmed 1, partition 0, leads`},

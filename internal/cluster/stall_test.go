@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// observed returns what one of etcd's histograms of the disk gains from n syncs of 1.5 ms and others
-// of these lengths, in seconds.
+// observed returns the increase of a disk histogram after n syncs of 1.5 ms, plus syncs of the
+// given durations in seconds.
 func observed(n int, lengths ...float64) DigestIncrease {
 	for range n {
 		lengths = append(lengths, 0.0015)

@@ -16,50 +16,50 @@ func (l list) with(m ListedMember) list { return append(l.started(), m) }
 
 var topologies = []row{
 	{"advertised addresses that are unreachable from here: a NAT, another network", three.round(
-		up(m1).leads(2), frozen(m2).learned(), killed(m3).learned()), `
+		up(m1).leads(2), frozen(m2).discovered(), killed(m3).discovered()), `
 		quorum 1, m1 leads in term 2, claims 1, split brain 0 0
 		voters 3, up -, confirmed -, quorum size 2, tolerance -
 		m1 up 1, confirmed 1, partition 0, leads
 		m2 up -, confirmed -, partition -, not configured, timeout
 		m3 up -, confirmed -, partition -, not configured, refused`},
 	{"a member is down if its discovered address used to work", three.round(
-		up(m1).leads(2), frozen(m2).learned().reached(), up(m3).follows(m1, 2).learned()), `
+		up(m1).leads(2), frozen(m2).discovered().reached(), up(m3).follows(m1, 2).discovered()), `
 		quorum 1, m1 leads in term 2, claims 1, split brain 0 0
 		voters 3, up 2, confirmed 2, quorum size 2, tolerance 0
 		m1 up 1, confirmed 1, partition 0, leads
 		m2 up 0, confirmed 0, partition -, not configured, timeout
 		m3 up 1, confirmed 1, partition 0, not configured`},
 	{"the one member that is reached through a NAT has no quorum: the others may have one", three.round(
-		up(m1).leaderless(2).on("http://nat:1"), frozen(m2).learned(), frozen(m3).learned()), `
+		up(m1).leaderless(2).on("http://nat:1"), frozen(m2).discovered(), frozen(m3).discovered()), `
 		quorum - unconfigured_members, claims 0, split brain 0 0
 		voters 3, up -, confirmed -, quorum size 2, tolerance -, stale
 		m1 up 1, confirmed 0, partition 0, sees no leader
 		m2 up -, confirmed -, partition -, not configured, timeout
 		m3 up -, confirmed -, partition -, not configured, timeout`},
 	{"the monitor was restarted without a quorum, and advertised addresses work", three.round(
-		up(m1).leaderless(2), frozen(m2).learned(), killed(m3).learned()), `
+		up(m1).leaderless(2), frozen(m2).discovered(), killed(m3).discovered()), `
 		quorum 0, claims 0, split brain 0 0
 		voters 3, up -, confirmed -, quorum size 2, tolerance -, stale
 		m1 up 1, confirmed 0, partition 0, sees no leader
 		m2 up -, confirmed -, partition -, not configured, timeout
 		m3 up -, confirmed -, partition -, not configured, refused`},
 	{"the same, but another member answers at one of the addresses", three.round(
-		up(m1).leaderless(2), killed(m2).learned(), down(m3, ReasonWrongMember).learned()), `
+		up(m1).leaderless(2), killed(m2).discovered(), down(m3, ReasonWrongMember).discovered()), `
 		quorum - inconclusive, claims 0, split brain 0 0
 		voters 3, up -, confirmed -, quorum size 2, tolerance -, stale
 		m1 up 1, confirmed 0, partition 0, sees no leader
 		m2 up -, confirmed -, partition -, not configured, refused
 		m3 up -, confirmed -, partition -, not configured, wrong_member`},
 	{"two members are dead, and others answer at the addresses that they advertise", three.round(
-		up(m1).leaderless(2), killed(m2), down(m2, ReasonWrongMember).on("http://other:1").learned(),
-		killed(m3), down(m3, ReasonWrongMember).on("http://other:2").learned().reached()), `
+		up(m1).leaderless(2), killed(m2), down(m2, ReasonWrongMember).on("http://other:1").discovered(),
+		killed(m3), down(m3, ReasonWrongMember).on("http://other:2").discovered().reached()), `
 		quorum 0, claims 0, split brain 0 0
 		voters 3, up 1, confirmed 0, quorum size 2, tolerance -2, stale
 		m1 up 1, confirmed 0, partition 0, sees no leader
 		m2 up 0, confirmed 0, partition -, refused, wrong_member
 		m3 up 0, confirmed 0, partition -, refused, wrong_member`},
 	{"five members behind a load balancer, none reachable directly", five.round(
-		up(m4).follows(m1, 2).on(lb).balanced(), frozen(m1).learned(), frozen(m2).learned(), frozen(m3).learned(), frozen(m5).learned()), `
+		up(m4).follows(m1, 2).on(lb).balanced(), frozen(m1).discovered(), frozen(m2).discovered(), frozen(m3).discovered(), frozen(m5).discovered()), `
 		quorum 1, m1 leads in term 2, claims -, split brain 0 0
 		voters 5, up -, confirmed -, quorum size 3, tolerance -
 		m1 up -, confirmed -, partition -, not configured, timeout
@@ -81,7 +81,7 @@ var topologies = []row{
 		m2 up -, confirmed -, partition -, not configured
 		m3 up -, confirmed -, partition -, not configured`},
 	{"dual stack: only one of two addresses works", three.round(
-		up(m1).leads(2).on("http://[2001:db8::1]:2379"), killed(m1).on("http://192.0.2.1:2379").unseen(),
+		up(m1).leads(2).on("http://[2001:db8::1]:2379"), killed(m1).on("http://192.0.2.1:2379").neverSeen(),
 		up(m2).follows(m1, 2), up(m3).follows(m1, 2)), `
 		quorum 1, m1 leads in term 2, claims 1, split brain 0 0
 		voters 3, up 3, confirmed 3, quorum size 2, tolerance 1

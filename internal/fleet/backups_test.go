@@ -69,7 +69,7 @@ func TestLogOfBackups(t *testing.T) {
 	}
 }
 
-// TestOwner: the last answers count while no member answers.
+// While no member is responding, backups are matched with the last known cluster identity.
 func TestOwner(t *testing.T) {
 	start := time.Date(2026, 5, 1, 3, 0, 0, 0, time.UTC)
 	member := func(id cluster.ID, revision int64) cluster.Member {

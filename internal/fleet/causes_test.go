@@ -19,7 +19,7 @@ type oneMember struct {
 	silent      bool    // its metrics cannot be read
 }
 
-// interval lets one pass in which reads take that long, and returns the cause at its end.
+// interval simulates one interval with the given read latency and returns the resulting cause.
 func (m *oneMember) interval(took time.Duration, reasons ...check.Finding) *cause.Verdict {
 	for range 10 {
 		m.now = m.now.Add(time.Second)
@@ -86,7 +86,7 @@ func TestIsolationEndsWithTheNextRound(t *testing.T) {
 	}
 }
 
-// A cluster that is slow by its health always gets an answer, if only that the cause is unknown.
+// If the health checks find the cluster slow, a cause is always reported, even if it is "unknown".
 func TestCauseOfPoorHealth(t *testing.T) {
 	m := oneMember{now: time.Now()}
 	m.interval(time.Millisecond)
@@ -111,7 +111,8 @@ func TestRestartIsNoSymptom(t *testing.T) {
 	}
 }
 
-// However long a member's metrics were missing, its counters are never compared with nothing.
+// After a gap of any length in a member's metrics, its counters must not be compared with an empty
+// baseline.
 func TestCountersAfterASilence(t *testing.T) {
 	for silence := range 20 {
 		m := oneMember{now: time.Now()}

@@ -13,7 +13,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 )
 
-// Whatever a member has too much of, the metrics that follow it are kept, and a loss is a blind spot.
+// If a member exposes too many series of one metric, later metrics are still kept, and the
+// truncation is reported as a blind spot.
 func TestCrowdedDigest(t *testing.T) {
 	const (
 		roundTrips = `etcd_network_peer_round_trip_time_seconds_count{To="%v"} 1` + "\n"

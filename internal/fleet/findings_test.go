@@ -8,8 +8,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
 
-// A problem begins when it is first seen, survives a moment out of sight, and begins
-// anew after it was over.
+// A finding keeps its start time through a brief absence, and gets a new one if it recurs after
+// being resolved.
 func TestProblemsHaveABeginning(t *testing.T) {
 	var p findingTracker
 	began := time.Now()

@@ -14,24 +14,24 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 )
 
-// partly is an archive that returns one point.
-type partly struct {
+// partialArchive is an archive that returns one point.
+type partialArchive struct {
 	store.Archive
 
 	partial bool
 }
 
-func (p partly) Past(_ context.Context, s store.Span) (store.Past, error) {
+func (p partialArchive) Past(_ context.Context, s store.Span) (store.Past, error) {
 	row := store.Row{At: s.To.Add(-time.Minute)}
 	row.Sums[store.Up] = store.SumOf(1)
 	return store.Past{Rows: []store.Row{row}, Partial: p.partial}, nil
 }
 
-// History with gaps is not loaded into memory, where nobody would see that it has them.
+// Partial history must not be cached in memory, because that would hide its gaps.
 func TestRefillIsComplete(t *testing.T) {
 	t.Parallel()
 	for _, partial := range []bool{false, true} {
-		m := &monitor{opts: Options{Archive: partly{partial: partial}}, store: store.New(store.Options{}), historyLoadSlots: make(chan struct{}, 1)}
+		m := &monitor{opts: Options{Archive: partialArchive{partial: partial}}, store: store.New(store.Options{}), historyLoadSlots: make(chan struct{}, 1)}
 		m.loadHistory(t.Context(), time.Second)
 		if n := len(m.store.Points(time.Time{})); n == 0 != partial {
 			t.Errorf("partial %v: %d points", partial, n)
@@ -40,11 +40,11 @@ func TestRefillIsComplete(t *testing.T) {
 }
 
 // slowArchive takes a second for each answer.
-type slowArchive struct{ partly }
+type slowArchive struct{ partialArchive }
 
 func (a slowArchive) Past(ctx context.Context, s store.Span) (store.Past, error) {
 	<-time.After(time.Second)
-	return a.partly.Past(ctx, s)
+	return a.partialArchive.Past(ctx, s)
 }
 
 // Hundreds of clusters that load their history at once would need hundreds of megabytes.
@@ -69,26 +69,26 @@ func TestRefillsTakeTurns(t *testing.T) {
 	})
 }
 
-// askedArchive calls a function for each request.
-type askedArchive struct {
-	partly
+// callbackArchive calls a function for each request.
+type callbackArchive struct {
+	partialArchive
 
 	asked func()
 }
 
-func (a askedArchive) Past(ctx context.Context, s store.Span) (store.Past, error) {
+func (a callbackArchive) Past(ctx context.Context, s store.Span) (store.Past, error) {
 	a.asked()
-	return a.partly.Past(ctx, s)
+	return a.partialArchive.Past(ctx, s)
 }
 
-// Loading history takes whole cores, which the first connections need.
+// Loading history is CPU-intensive, so it must wait for the first connections.
 func TestRefillsWaitForTheFirstRounds(t *testing.T) {
 	t.Parallel()
 	simulated.Run(t, func(t *testing.T) {
 		distant, ready := fake.New(t, 1), make(chan bool, 1)
 		distant.Server(0).Tell(fake.Script{Delay: 300 * time.Millisecond})
 		var f *Fleet
-		f = New(Options{Archive: askedArchive{asked: func() { ready <- f.Ready() }}})
+		f = New(Options{Archive: callbackArchive{asked: func() { ready <- f.Ready() }}})
 		defer f.Stop()
 		etcdtest.OK(t, f.Apply(settings(t, map[string]*fake.Cluster{"blue": distant})))
 		f.Start()

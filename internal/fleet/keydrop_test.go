@@ -17,19 +17,20 @@ import (
 func TestKeysFallOnEtcd(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
-	keysFallOnEtcd(t, "")
+	testKeyDropOnEtcd(t, "")
 }
 
 // TestSoakKeysFallOnReleases does the same with older releases.
 func TestSoakKeysFallOnReleases(t *testing.T) {
 	suite.Soak(t, "takes a minute")
 	for _, release := range []string{"3.4", "3.5", "3.6"} {
-		t.Run(release, func(t *testing.T) { keysFallOnEtcd(t, etcdtest.Binary(t, release)) })
+		t.Run(release, func(t *testing.T) { testKeyDropOnEtcd(t, etcdtest.Binary(t, release)) })
 	}
 }
 
-// keysFallOnEtcd takes a cluster through what only looks like a deletion, and then through a real one.
-func keysFallOnEtcd(t *testing.T, binary string) {
+// testKeyDropOnEtcd puts a cluster through events that resemble a mass deletion, and then through a
+// real one.
+func testKeyDropOnEtcd(t *testing.T, binary string) {
 	t.Helper()
 	ctx, c := t.Context(), etcdtest.New(t, etcdtest.Options{Members: 3, Binary: binary, LogLevel: "error"})
 	createKeys(t, c, "/kept/", 300)
@@ -131,7 +132,7 @@ func createKeys(t *testing.T, c *etcdtest.Cluster, prefix string, n int) {
 	}
 }
 
-// deleteKeys deletes a prefix, and returns the revision of that.
+// deleteKeys deletes a prefix and returns the revision of the deletion.
 func deleteKeys(t *testing.T, c *etcdtest.Cluster, prefix string) int64 {
 	t.Helper()
 	answer, err := c.Client(t, c.Endpoints()...).Delete(t.Context(), prefix, clientv3.WithPrefix())

@@ -70,21 +70,21 @@ func TestLateRoundChangesNoLabel(t *testing.T) {
 	}
 }
 
-// preempted is a Sink that is interrupted just before it records a sample.
-type preempted struct {
+// preemptedSink is a Sink that is interrupted just before it records a sample.
+type preemptedSink struct {
 	recorder
 
 	meanwhile func()
 }
 
-func (p *preempted) Observe(cluster, member, op string, took time.Duration) {
+func (p *preemptedSink) Observe(cluster, member, op string, took time.Duration) {
 	p.meanwhile()
 	p.recorder.Observe(cluster, member, op, took)
 }
 
 func TestNoSampleFollowsTheRemovalOfItsMember(t *testing.T) {
 	t.Parallel()
-	sink := &preempted{}
+	sink := &preemptedSink{}
 	f := New(Options{Sink: sink})
 	defer f.Stop()
 	m, err := f.newMonitor(config.Cluster{Name: "c", Endpoints: []string{"http://127.0.0.1:1"}}, config.History{})

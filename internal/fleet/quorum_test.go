@@ -7,7 +7,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// An earlier quorum stands in for a round that was too short only while nothing contradicts it.
+// A round that was too short uses the cached quorum state only if its own responses do not
+// contradict it.
 func TestEarlierQuorumStandsIn(t *testing.T) {
 	var unknown cluster.Opt[bool]
 	yes, no, began := cluster.Known(true), cluster.Known(false), time.Now()

@@ -52,9 +52,8 @@ func TestRecent(t *testing.T) {
 	})
 }
 
-// After two of three members have stopped to answer, a healthy cluster is reported
-// only from rounds that began shortly before the request. While nothing changes,
-// callers do not wait for members that do not answer.
+// After two of three members stop responding, only very recent rounds may report a healthy cluster.
+// While the outage lasts, callers do not wait for the unresponsive members.
 func TestGoodNewsIsRecent(t *testing.T) {
 	t.Parallel()
 	simulated.Run(t, func(t *testing.T) {
@@ -132,8 +131,8 @@ func TestOldViews(t *testing.T) {
 	}
 }
 
-// Distant members are not reported as down because another member, which is down, was
-// noticed before they could answer.
+// Detecting one failed member quickly must not cause distant members to be reported as down before
+// they can respond.
 func TestDistantMembersBesideADeadOne(t *testing.T) {
 	t.Parallel()
 	simulated.Run(t, func(t *testing.T) {

@@ -17,11 +17,11 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 )
 
-// noticed is how long an exporter may take to notice a change. It is far below the periodic checks.
-const noticed = 75 * time.Second
+// detectionTimeout is how long an exporter may take to notice a change. It is far below the periodic checks.
+const detectionTimeout = 75 * time.Second
 
-// changing is a cluster with TLS on five hosts, of which the first three are configured endpoints and have a member.
-type changing struct {
+// changingCluster is a cluster with TLS on five hosts, of which the first three are configured endpoints and have a member.
+type changingCluster struct {
 	t              *testing.T
 	ca             *etcdtest.CA
 	clients, peers *fake.Cluster // the two ports of each host
@@ -41,11 +41,11 @@ type changingFacts struct {
 	apart      bool   // the third host has formed a cluster of its own
 }
 
-func newChanging(t *testing.T) *changing {
+func newChangingCluster(t *testing.T) *changingCluster {
 	t.Helper()
 	ca, err := etcdtest.NewCA(t.TempDir(), "ca")
 	etcdtest.OK(t, err)
-	c := &changing{t: t, ca: ca, clients: fake.New(t, 5), peers: fake.New(t, 5)}
+	c := &changingCluster{t: t, ca: ca, clients: fake.New(t, 5), peers: fake.New(t, 5)}
 	c.facts = changingFacts{cluster: 1, members: [5]uint64{0xa000, 0xa001, 0xa002}, version: "3.5.30"}
 	for host := range 5 {
 		c.clients.Server(host).Secure(c.certificate("127.0.0.1", 400))
@@ -64,7 +64,7 @@ func newChanging(t *testing.T) *changing {
 	return c
 }
 
-func (c *changing) certificate(host string, days int) *tls.Config {
+func (c *changingCluster) certificate(host string, days int) *tls.Config {
 	pair, err := c.ca.Issue(etcdtest.Cert{Name: "etcd", Hosts: []string{host}, NotAfter: time.Now().AddDate(0, 0, days)})
 	etcdtest.OK(c.t, err)
 	secure, err := c.ca.Config(pair)
@@ -73,7 +73,7 @@ func (c *changing) certificate(host string, days int) *tls.Config {
 }
 
 // script makes a host answer according to the facts.
-func (c *changing) script(host int) fake.Script {
+func (c *changingCluster) script(host int) fake.Script {
 	clientURLs, peerURLs := c.clients.Endpoints(), c.peers.Endpoints()
 	identify := func(h *pb.ResponseHeader) changingFacts {
 		c.mu.Lock()
@@ -120,44 +120,44 @@ func (c *changing) script(host int) fake.Script {
 	}
 }
 
-func (c *changing) set(change func(*changingFacts)) {
+func (c *changingCluster) set(change func(*changingFacts)) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	change(&c.facts)
 }
 
-func (c *changing) setQuota(bytes int) {
+func (c *changingCluster) setQuota(bytes int) {
 	c.clients.Expose(fmt.Sprintf("etcd_debugging_mvcc_keys_total 1\netcd_server_quota_backend_bytes %d\n", bytes))
 }
 
-func (c *changing) wire(w fake.Wire, hosts ...int) {
+func (c *changingCluster) wire(w fake.Wire, hosts ...int) {
 	for _, host := range hosts {
 		etcdtest.OK(c.t, c.clients.Server(host).Wire(w))
 		etcdtest.OK(c.t, c.peers.Server(host).Wire(w))
 	}
 }
 
-func (c *changing) stop(hosts ...int) { c.wire(fake.Refuse, hosts...) }
+func (c *changingCluster) stop(hosts ...int) { c.wire(fake.Refuse, hosts...) }
 
 // restart is so quick that no round sees a member down.
-func (c *changing) restart(hosts ...int) { c.wire(fake.Serve, hosts...) }
+func (c *changingCluster) restart(hosts ...int) { c.wire(fake.Serve, hosts...) }
 
 // replace puts a member on the fourth host, instead of the one on the third.
-func (c *changing) replace(id uint64) {
+func (c *changingCluster) replace(id uint64) {
 	c.stop(2)
 	c.set(func(f *changingFacts) { f.members[2], f.members[3] = 0, id })
 }
 
-func (c *changing) loseQuorum() {
+func (c *changingCluster) loseQuorum() {
 	c.stop(1, 3)
 	c.clients.Server(0).Isolate()
 }
 
-func (c *changing) renewPeer()   { c.peers.Server(2).Secure(c.certificate("127.0.0.1", 500)) }
-func (c *changing) misnamePeer() { c.peers.Server(2).Secure(c.certificate("127.0.0.9", 500)) }
-func (c *changing) expirePeer()  { c.peers.Server(2).Secure(c.certificate("127.0.0.1", -1)) }
+func (c *changingCluster) renewPeer()   { c.peers.Server(2).Secure(c.certificate("127.0.0.1", 500)) }
+func (c *changingCluster) misnamePeer() { c.peers.Server(2).Secure(c.certificate("127.0.0.9", 500)) }
+func (c *changingCluster) expirePeer()  { c.peers.Server(2).Secure(c.certificate("127.0.0.1", -1)) }
 
-func (c *changing) exporter() *Fleet {
+func (c *changingCluster) exporter() *Fleet {
 	f := New(Options{})
 	c.t.Cleanup(f.Stop)
 	etcdtest.OK(c.t, f.Apply(c.settings))
@@ -167,8 +167,8 @@ func (c *changing) exporter() *Fleet {
 	return f
 }
 
-// statements returns what an exporter reports about the present. With inTrouble, it leaves out what one may rightly
-// remember of a member that is down.
+// statements returns what an exporter reports about the current state. If inTrouble is true, it
+// omits what a running exporter may legitimately remember about a member that is down.
 func statements(v View, inTrouble bool) (all []string) {
 	add := func(parts ...any) { all = append(all, fmt.Sprintln(parts...)) }
 	add("cluster", v.Verdict.ClusterIDs, v.Verdict.SplitBrain.ClusterID)
@@ -202,62 +202,62 @@ func statements(v View, inTrouble bool) (all []string) {
 
 var clusterChanges = []struct {
 	name           string
-	before, change func(*changing)
+	before, change func(*changingCluster)
 	inTrouble      bool
 }{
-	{name: "a restart with a renewed certificate", change: func(c *changing) {
+	{name: "a restart with a renewed certificate", change: func(c *changingCluster) {
 		c.renewPeer()
 		c.restart(2)
 	}},
-	{name: "a wrong certificate keeps a member from starting", inTrouble: true, change: func(c *changing) {
+	{name: "a wrong certificate keeps a member from starting", inTrouble: true, change: func(c *changingCluster) {
 		c.misnamePeer()
 		etcdtest.OK(c.t, c.clients.Server(2).Wire(fake.Hang))
 	}},
-	{name: "a wrong certificate cuts a running member off", change: func(c *changing) {
+	{name: "a wrong certificate cuts a running member off", change: func(c *changingCluster) {
 		c.misnamePeer()
 		c.clients.Server(2).Isolate()
 	}},
-	{name: "a wrong certificate is replaced without a restart", before: (*changing).misnamePeer, change: (*changing).renewPeer},
-	{name: "an expired certificate is replaced without a restart", before: (*changing).expirePeer, change: (*changing).renewPeer},
-	{name: "a member with a wrong certificate stops", inTrouble: true, before: (*changing).misnamePeer, change: func(c *changing) { c.stop(2) }},
-	{name: "a member with an expired certificate stops", inTrouble: true, before: (*changing).expirePeer, change: func(c *changing) { c.stop(2) }},
-	{name: "the other side of a split brain is stopped", inTrouble: true, before: func(c *changing) { c.facts.apart = true }, change: func(c *changing) {
+	{name: "a wrong certificate is replaced without a restart", before: (*changingCluster).misnamePeer, change: (*changingCluster).renewPeer},
+	{name: "an expired certificate is replaced without a restart", before: (*changingCluster).expirePeer, change: (*changingCluster).renewPeer},
+	{name: "a member with a wrong certificate stops", inTrouble: true, before: (*changingCluster).misnamePeer, change: func(c *changingCluster) { c.stop(2) }},
+	{name: "a member with an expired certificate stops", inTrouble: true, before: (*changingCluster).expirePeer, change: func(c *changingCluster) { c.stop(2) }},
+	{name: "the other side of a split brain is stopped", inTrouble: true, before: func(c *changingCluster) { c.facts.apart = true }, change: func(c *changingCluster) {
 		c.stop(2)
 	}},
-	{name: "a member returns", before: func(c *changing) { c.stop(2) }, change: func(c *changing) { c.restart(2) }},
-	{name: "a corrupt member is replaced", before: func(c *changing) { c.facts.corrupt = 0xa002 }, change: func(c *changing) {
+	{name: "a member returns", before: func(c *changingCluster) { c.stop(2) }, change: func(c *changingCluster) { c.restart(2) }},
+	{name: "a corrupt member is replaced", before: func(c *changingCluster) { c.facts.corrupt = 0xa002 }, change: func(c *changingCluster) {
 		c.stop(2)
-		time.Sleep(noticed)
+		time.Sleep(detectionTimeout)
 		c.replace(0xb000)
 	}},
-	{name: "a member moves", change: func(c *changing) {
+	{name: "a member moves", change: func(c *changingCluster) {
 		c.stop(2)
-		time.Sleep(noticed)
+		time.Sleep(detectionTimeout)
 		c.replace(0xa002)
 	}},
-	{name: "the quorum is lost after a removal", inTrouble: true, change: func(c *changing) {
+	{name: "the quorum is lost after a removal", inTrouble: true, change: func(c *changingCluster) {
 		c.replace(0)
-		time.Sleep(noticed)
+		time.Sleep(detectionTimeout)
 		c.loseQuorum()
 	}},
-	{name: "the quorum is lost before a removal was seen", inTrouble: true, change: func(c *changing) {
+	{name: "the quorum is lost before a removal was seen", inTrouble: true, change: func(c *changingCluster) {
 		c.replace(0)
 		c.loseQuorum()
 	}},
-	{name: "two members swap addresses", change: func(c *changing) {
+	{name: "two members swap addresses", change: func(c *changingCluster) {
 		c.set(func(f *changingFacts) { f.members[1], f.members[2] = f.members[2], f.members[1] })
 		c.restart(1, 2)
 	}},
-	{name: "a wrong advertised URL is removed", before: func(c *changing) { c.facts.alsoAt = "https://127.0.0.1:1" }, change: func(c *changing) {
+	{name: "a wrong advertised URL is removed", before: func(c *changingCluster) { c.facts.alsoAt = "https://127.0.0.1:1" }, change: func(c *changingCluster) {
 		c.set(func(f *changingFacts) { f.alsoAt = "" })
 		c.restart(0)
 	}},
-	{name: "another quota and version", change: func(c *changing) {
+	{name: "another quota and version", change: func(c *changingCluster) {
 		c.setQuota(4 << 30)
 		c.set(func(f *changingFacts) { f.version = "3.5.31" })
 		c.restart(0, 1, 2)
 	}},
-	{name: "a new cluster for Kubernetes", before: func(c *changing) { c.settings.Schedule.Digest = true }, change: func(c *changing) {
+	{name: "a new cluster for Kubernetes", before: func(c *changingCluster) { c.settings.Schedule.Digest = true }, change: func(c *changingCluster) {
 		c.set(func(f *changingFacts) {
 			f.cluster, f.members = 2, [5]uint64{1, 2, 3}
 			f.kubernetes = 1
@@ -270,7 +270,7 @@ func TestRunningExporterAgreesWithNewOne(t *testing.T) {
 	for _, tc := range clusterChanges {
 		t.Run(tc.name, func(t *testing.T) {
 			simulated.Run(t, func(t *testing.T) {
-				c := newChanging(t)
+				c := newChangingCluster(t)
 				if tc.before != nil {
 					tc.before(c)
 				}
@@ -280,7 +280,7 @@ func TestRunningExporterAgreesWithNewOne(t *testing.T) {
 				}
 
 				tc.change(c)
-				time.Sleep(noticed)
+				time.Sleep(detectionTimeout)
 				fresh := c.exporter()
 
 				got, want := statements(running.Latest()[0], tc.inTrouble), statements(fresh.Latest()[0], tc.inTrouble)
@@ -297,18 +297,18 @@ func TestRunningExporterAgreesWithNewOne(t *testing.T) {
 	}
 }
 
-// If nothing answers, a running exporter still has the members, but only the last ones.
+// If no member responds, a running exporter still lists the members from the latest member list.
 func TestFormerMembersAreNotMissed(t *testing.T) {
 	for name, id := range map[string]uint64{"removed": 1, "of a former cluster": 2} {
 		t.Run(name, func(t *testing.T) {
 			simulated.Run(t, func(t *testing.T) {
-				c := newChanging(t)
+				c := newChangingCluster(t)
 				running := c.exporter()
 				c.stop(1, 2)
 				c.set(func(f *changingFacts) { f.cluster, f.members = id, [5]uint64{0xa000} })
-				time.Sleep(noticed)
+				time.Sleep(detectionTimeout)
 				c.stop(0)
-				time.Sleep(noticed)
+				time.Sleep(detectionTimeout)
 
 				if members := running.Latest()[0].Verdict.Members; len(members) != 1 || members[0].Label != "ma000" {
 					t.Errorf("got %d members, want only ma000", len(members))
@@ -321,7 +321,7 @@ func TestFormerMembersAreNotMissed(t *testing.T) {
 // A member logs each connection to its peer port.
 func TestSteadyClusterIsNotRechecked(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
-		c := newChanging(t)
+		c := newChangingCluster(t)
 		c.exporter()
 		time.Sleep(11 * time.Minute)
 		if _, ever := c.peers.Server(0).Connections(); ever != 1 {

@@ -22,15 +22,15 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// marked is a fleet of one cluster that makes rounds only when it is asked.
-type marked struct {
+// revisionRig is a fleet of one cluster that makes rounds only when it is asked.
+type revisionRig struct {
 	*Fleet
 
 	t      *testing.T
 	events *store.Events
 }
 
-func newMarked(t *testing.T, o Options, endpoints []string, auth config.Auth) marked {
+func newRevisionRig(t *testing.T, o Options, endpoints []string, auth config.Auth) revisionRig {
 	t.Helper()
 	urls, err := config.ParseEndpoints(endpoints, false)
 	etcdtest.OK(t, err)
@@ -43,11 +43,11 @@ func newMarked(t *testing.T, o Options, endpoints []string, auth config.Auth) ma
 		}},
 		Schedule: Schedule{HealthInterval: time.Hour, MetricsInterval: time.Hour},
 	}))
-	return marked{f, t, o.Events}
+	return revisionRig{f, t, o.Events}
 }
 
 // until makes rounds until the View is as wanted.
-func (m marked) until(what string, wanted func(*View) bool) (v View) {
+func (m revisionRig) until(what string, wanted func(*View) bool) (v View) {
 	m.t.Helper()
 	etcdtest.Eventually(m.t, time.Minute, what, func() bool {
 		v = m.Views(m.t.Context())[0]
@@ -57,7 +57,7 @@ func (m marked) until(what string, wanted func(*View) bool) (v View) {
 }
 
 // readsAll makes rounds until one has read the revisions of that many members.
-func (m marked) readsAll(members int) View {
+func (m revisionRig) readsAll(members int) View {
 	m.t.Helper()
 	return m.until("the revisions of all members", func(v *View) bool {
 		return len(v.Mark.Read) == members && v.Verdict.VotersConfirmed == cluster.Known(members)
@@ -65,7 +65,7 @@ func (m marked) readsAll(members int) View {
 }
 
 // reports makes rounds until the cluster is unhealthy for that reason.
-func (m marked) reports(code, member string) {
+func (m revisionRig) reports(code, member string) {
 	m.t.Helper()
 	m.until(code, func(v *View) bool {
 		return v.Health.State == cluster.Unhealthy && slices.ContainsFunc(v.Health.Findings, func(r check.Finding) bool {
@@ -75,7 +75,7 @@ func (m marked) reports(code, member string) {
 }
 
 // found checks the events about the revision so far.
-func (m marked) found(when string, want ...string) {
+func (m revisionRig) found(when string, want ...string) {
 	m.t.Helper()
 	events, _ := m.events.List(store.EventFilter{Types: []store.EventType{store.RevisionWentBack, store.MemberDataDiffers}})
 	var got []string
@@ -116,7 +116,7 @@ func revisionOfEtcd(t *testing.T, binary string, roleless bool) {
 	old, err := c.Snapshot(ctx)
 	etcdtest.OK(t, err)
 	etcdtest.OK(t, c.Put(ctx, 200, 1))
-	m := newMarked(t, Options{}, c.Endpoints(), auth)
+	m := newRevisionRig(t, Options{}, c.Endpoints(), auth)
 	v := m.readsAll(3)
 	if denied := v.Verdict.Members[0].Read.Outcome == cluster.ReadDenied; denied != roleless || v.Mark.Revision != 221 {
 		t.Fatalf("the read is denied: %v; %+v", denied, v.Mark)
@@ -161,7 +161,7 @@ func TestRevisionOfBusyEtcd(t *testing.T) {
 	etcdtest.OK(t, c.Member(1).DropRevisions(t.Context(), 50))
 	defer c.Load(t, 8, 10)()
 
-	m := newMarked(t, Options{}, c.Endpoints(), config.Auth{})
+	m := newRevisionRig(t, Options{}, c.Endpoints(), config.Auth{})
 	m.until("the finding", func(v *View) bool {
 		etcdtest.Eventually(t, time.Minute, "the member to pass the mark", func() bool {
 			st, err := c.Member(1).Status(t.Context())
@@ -175,7 +175,7 @@ func TestRevisionOfBusyEtcd(t *testing.T) {
 func TestRevisionCostsNoRequests(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		c := fake.New(t, 3)
-		m := newMarked(t, Options{}, c.Endpoints(), config.Auth{})
+		m := newRevisionRig(t, Options{}, c.Endpoints(), config.Auth{})
 		m.readsAll(3)
 		before := c.Calls()
 		for range 10 {
@@ -194,7 +194,7 @@ func TestSoakRevisionCosts(t *testing.T) {
 	suite.Soak(t, "needs the whole machine")
 	c := etcdtest.New(t, etcdtest.Options{LogLevel: "error"})
 	stop := c.Load(t, 16, 10)
-	m := newMarked(t, Options{}, c.Endpoints(), config.Auth{})
+	m := newRevisionRig(t, Options{}, c.Endpoints(), config.Auth{})
 	first, last := m.readsAll(3), View{}
 	for range 300 {
 		last = m.Views(t.Context())[0]
@@ -209,7 +209,7 @@ func TestSoakRevisionCosts(t *testing.T) {
 
 func TestRevisionMarkSurvivesAReload(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
-		m := newMarked(t, Options{}, fake.New(t, 3).Endpoints(), config.Auth{})
+		m := newRevisionRig(t, Options{}, fake.New(t, 3).Endpoints(), config.Auth{})
 		m.monitors[0].observer.Resume(cluster.RevisionMark{Cluster: fake.ClusterID, Revision: 500})
 		m.reports("revision_went_back", "")
 		reload := func(endpoints []string) View {
@@ -252,7 +252,7 @@ func TestRevisionMarkArrivesLate(t *testing.T) {
 		mark, err := store.MarkRecord("test", time.Now(), cluster.RevisionMark{Cluster: fake.ClusterID, Revision: 500})
 		etcdtest.OK(t, err)
 		archive := &lateArchive{mark: mark}
-		m := newMarked(t, Options{Archive: archive, Records: archive}, fake.New(t, 3).Endpoints(), config.Auth{})
+		m := newRevisionRig(t, Options{Archive: archive, Records: archive}, fake.New(t, 3).Endpoints(), config.Auth{})
 		m.Start()
 		if m.readsAll(3); archive.kept.Load() > 0 {
 			t.Error("the stored mark was overwritten before it was read")
@@ -276,8 +276,8 @@ func TestSoakRevision(t *testing.T) {
 	revisionWalk(t, 200)
 }
 
-// revisionWalk disturbs a cluster under load in ways that lose no data, while root and a user
-// without a role make rounds that overlap. Neither may find anything.
+// revisionWalk injects faults that lose no data into a cluster under load. Meanwhile, root and a
+// user without roles run overlapping rounds. Neither may report a finding.
 func revisionWalk(t *testing.T, steps int) {
 	t.Helper()
 	random := suite.Random(t)
@@ -286,9 +286,9 @@ func revisionWalk(t *testing.T, steps int) {
 		Auth: etcdtest.Auth{RootPassword: "root", Users: []etcdtest.User{{Name: "monitor", Password: "secret"}}},
 	})
 	stopLoad := c.Load(t, 4, 10)
-	fleets := []marked{
-		newMarked(t, Options{}, c.Endpoints(), config.Auth{Username: "root", Password: "root"}),
-		newMarked(t, Options{}, c.Endpoints(), config.Auth{Username: "monitor", Password: "secret"}),
+	fleets := []revisionRig{
+		newRevisionRig(t, Options{}, c.Endpoints(), config.Auth{Username: "root", Password: "root"}),
+		newRevisionRig(t, Options{}, c.Endpoints(), config.Auth{Username: "monitor", Password: "secret"}),
 	}
 
 	ctx, stop := context.WithCancel(t.Context())

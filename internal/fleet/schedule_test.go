@@ -22,8 +22,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 )
 
-// scheduled is a fleet that monitors fake members on simulated time, with the default schedule.
-type scheduled struct {
+// scheduleRig is a fleet that monitors fake members on simulated time, with the default schedule.
+type scheduleRig struct {
 	*Fleet
 
 	t        *testing.T
@@ -32,10 +32,10 @@ type scheduled struct {
 	events   *store.Events
 }
 
-// newScheduled returns after half a minute of monitoring, between two rounds.
-func newScheduled(t *testing.T, members int, digest bool) *scheduled {
+// newScheduleRig returns after half a minute of monitoring, between two rounds.
+func newScheduleRig(t *testing.T, members int, digest bool) *scheduleRig {
 	t.Helper()
-	s := &scheduled{t: t, members: fake.New(t, members), events: store.NewEvents(0, time.Now(), nil)}
+	s := &scheduleRig{t: t, members: fake.New(t, members), events: store.NewEvents(0, time.Now(), nil)}
 	s.Fleet = New(Options{Events: s.events})
 	t.Cleanup(s.Stop)
 
@@ -53,15 +53,15 @@ func newScheduled(t *testing.T, members int, digest bool) *scheduled {
 }
 
 // work shows the activity so far with many quick syncs, and lets time pass.
-func (s *scheduled) work(length time.Duration) {
+func (s *scheduleRig) work(length time.Duration) {
 	s.activity.Sync(500, 3*time.Millisecond, 6*time.Millisecond) // in the middle of their buckets, as estimates assume
 	s.members.Expose(s.activity.Metrics())
 	time.Sleep(length)
 }
 
-// hold makes the last member delay its reads, or only the linearizable ones. The time begins with
-// the first probe that shows it. hold returns before the answers arrive.
-func (s *scheduled) hold(length time.Duration, onlyLinearizable bool) {
+// hold makes the last member delay all reads, or only linearizable ones. The delay starts with the
+// first affected probe, and hold returns before the responses arrive.
+func (s *scheduleRig) hold(length time.Duration, onlyLinearizable bool) {
 	began, ended := make(chan struct{}), make(chan struct{})
 	begin := sync.OnceFunc(func() { close(began) })
 	last := s.members.Server(len(s.members.Servers()) - 1)
@@ -79,7 +79,7 @@ func (s *scheduled) hold(length time.Duration, onlyLinearizable bool) {
 	close(ended)
 }
 
-func (s *scheduled) wantEvents(kind store.EventType, want string) {
+func (s *scheduleRig) wantEvents(kind store.EventType, want string) {
 	s.t.Helper()
 	var got []string
 	events, _ := s.events.List(store.EventFilter{Types: []store.EventType{kind}})
@@ -96,7 +96,7 @@ func (s *scheduled) wantEvents(kind store.EventType, want string) {
 	}
 }
 
-func (s *scheduled) wantReasons(want ...check.ID) {
+func (s *scheduleRig) wantReasons(want ...check.ID) {
 	s.t.Helper()
 	var got []check.ID
 	for _, r := range s.Latest()[0].Health.Reasons() {
@@ -108,7 +108,7 @@ func (s *scheduled) wantReasons(want ...check.ID) {
 	}
 }
 
-// TestLengthOfStalls tests that a wait is an event from two seconds, and degrades the cluster from four.
+// A delay of two seconds produces an event, and a delay of four also degrades the cluster.
 func TestLengthOfStalls(t *testing.T) {
 	t.Parallel()
 	const ms = time.Millisecond
@@ -119,28 +119,28 @@ func TestLengthOfStalls(t *testing.T) {
 	for name, c := range map[string]struct {
 		members   int
 		noMetrics bool
-		fault     func(*scheduled)
+		fault     func(*scheduleRig)
 		event     string
 		cause     cluster.StallCause
 		degraded  bool
 	}{
-		"just too short": {members: 1, fault: func(s *scheduled) { s.hold(1999*ms, false) }},
+		"just too short": {members: 1, fault: func(s *scheduleRig) { s.hold(1999*ms, false) }},
 		"just too short to degrade": {
-			members: 1, fault: func(s *scheduled) { s.hold(3900*ms, false) }, cause: cluster.StallOther,
+			members: 1, fault: func(s *scheduleRig) { s.hold(3900*ms, false) }, cause: cluster.StallOther,
 			event: "fake-0 map[cause:other election:false leases_expired:0 seconds:3.9]",
 		},
 		"a paused process": {
-			members: 1, fault: func(s *scheduled) { s.hold(long, false) }, cause: cluster.StallOther, degraded: true,
+			members: 1, fault: func(s *scheduleRig) { s.hold(long, false) }, cause: cluster.StallOther, degraded: true,
 			event: "fake-0 map[cause:other election:false leases_expired:0 seconds:5]",
 		},
 		"a follower, without metrics": {
-			members: 3, noMetrics: true, fault: func(s *scheduled) { s.hold(long, true) }, cause: cluster.StallUnknown, degraded: true,
+			members: 3, noMetrics: true, fault: func(s *scheduleRig) { s.hold(long, true) }, cause: cluster.StallUnknown, degraded: true,
 			event: "fake-2 map[cause:unknown election:false seconds:5]",
 		},
-		"syncs that are just too short": {members: 1, fault: func(s *scheduled) { s.activity.Sync(1, 1024*ms, 2048*ms) }},
+		"syncs that are just too short": {members: 1, fault: func(s *scheduleRig) { s.activity.Sync(1, 1024*ms, 2048*ms) }},
 		"a disk, with consequences": {
 			members: 1, cause: cluster.StallDisk, degraded: true,
-			fault: func(s *scheduled) {
+			fault: func(s *scheduleRig) {
 				s.hold(long, false)
 				s.activity.Sync(1, long, long)
 				s.activity.LeasesExpired = 2
@@ -148,14 +148,14 @@ func TestLengthOfStalls(t *testing.T) {
 			},
 			event: "fake-0 map[cause:disk election:true leases_expired:2 seconds:5]",
 		},
-		"a defragmentation": {members: 1, fault: func(s *scheduled) {
+		"a defragmentation": {members: 1, fault: func(s *scheduleRig) {
 			s.hold(long, false)
 			s.activity.Defragmentations = []time.Duration{long}
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			simulated.Run(t, func(t *testing.T) {
-				s := newScheduled(t, c.members, !c.noMetrics)
+				s := newScheduleRig(t, c.members, !c.noMetrics)
 				c.fault(s)
 				s.work(30 * time.Second)
 
@@ -180,7 +180,7 @@ func TestSlowMemberIsNotDown(t *testing.T) {
 	t.Parallel()
 	simulated.Run(t, func(t *testing.T) {
 		const commit = 2600 * time.Millisecond
-		s := newScheduled(t, 1, true)
+		s := newScheduleRig(t, 1, true)
 		committed := time.Now().Add(commit)
 		s.members.Server(0).Tell(fake.Script{Before: func(ctx context.Context, method string) error {
 			if method != "Cluster/MemberList" { // That comes from memory.
@@ -208,7 +208,7 @@ func TestSlowMemberIsNotDown(t *testing.T) {
 func TestKeysFall(t *testing.T) {
 	t.Parallel()
 	simulated.Run(t, func(t *testing.T) {
-		s := newScheduled(t, 3, true)
+		s := newScheduleRig(t, 3, true)
 		s.activity.Keys, s.activity.Revision = 400, 2
 		s.work(30 * time.Second)
 
@@ -222,7 +222,7 @@ func TestKeysFall(t *testing.T) {
 func TestHashesAreComparedOnSchedule(t *testing.T) {
 	t.Parallel()
 	simulated.Run(t, func(t *testing.T) {
-		s := newScheduled(t, 3, true)
+		s := newScheduleRig(t, 3, true)
 		schedule := s.schedule
 		schedule.HashInterval = 20 * time.Second
 		etcdtest.OK(t, s.Apply(Settings{Clusters: s.Configs(), Schedule: schedule}))

@@ -58,7 +58,7 @@ func newStallRig(t *testing.T, members int, digest bool) *stallRig {
 	return r
 }
 
-// hold lets the member's disk stand still for that long, beginning with a write.
+// hold stalls the member's disk for the given time, starting with a write.
 func (r *stallRig) hold(m *etcdtest.Member, length time.Duration) {
 	r.Helper()
 	client := r.c.Client(r.T, m.Endpoint())
@@ -101,7 +101,8 @@ func (r *stallRig) stall(m *etcdtest.Member, length time.Duration, cause cluster
 	return found[0]
 }
 
-// TestStalls shows how a disk that stands still looks in real etcd. TestLengthOfStalls has the limits.
+// TestStalls checks that a stalled disk is detected on real etcd. TestLengthOfStalls checks the
+// thresholds.
 func TestStalls(t *testing.T) {
 	suite.Integration(t)
 	const six = 6 * time.Second

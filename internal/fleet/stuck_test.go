@@ -61,7 +61,7 @@ func TestStuckRoundsAreNotServed(t *testing.T) {
 	})
 }
 
-// The answers of a round that hung are as old as its start, however recently it has ended.
+// The age of a stuck round's results is measured from its start, not from its end.
 func TestHungRoundIsNoSubstitute(t *testing.T) {
 	var q quorumCache
 	now := time.Now()

@@ -39,7 +39,8 @@ func TestWrongAdvertisedURLShows(t *testing.T) {
 	})
 }
 
-// The URL of a member that was down at the check is not called wrong once the member is back.
+// A URL that was checked while its member was down must not be reported as wrong after the member
+// recovers.
 func TestAdvertisedURLOfAMemberThatReturns(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		f := newFake(t, 3)
@@ -58,9 +59,8 @@ func TestAdvertisedURLOfAMemberThatReturns(t *testing.T) {
 	})
 }
 
-// TestOthersAnswerAtAdvertisedURLs: two members die that advertise the addresses of
-// another cluster, as in a second site with the same private addresses. Whoever answers
-// there does not change the verdict.
+// Two members fail, and their advertised addresses lead to a different cluster, as when two sites
+// use the same private addresses. That cluster's responses must not change the verdict.
 func TestOthersAnswerAtAdvertisedURLs(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		f, other := newFake(t, 3), fake.Fleet(t, 2, 5)[1]

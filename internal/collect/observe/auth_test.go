@@ -64,7 +64,7 @@ func TestNoCredentials(t *testing.T) {
 
 	for name, c := range map[string]*Observer{"new": newObserver(t, e.Endpoints()), "already connected": before} {
 		v := judge(t, c)
-		unknowable(t, v, cluster.UnknownAuth)
+		wantAllUnknown(t, v, cluster.UnknownAuth)
 		allFailed(t, v, e.Endpoints(), cluster.ReasonAuth)
 		if !v.Up || v.HasLeader.OK || v.FailureTolerance.OK {
 			t.Errorf("%s: %s", name, summary(v))
@@ -102,7 +102,7 @@ func wrongPassword(t *testing.T, e *etcdtest.Cluster) {
 	c := newObserver(t, e.Endpoints(), as("watcher", password+"x"))
 	for range 10 {
 		v := judge(t, c)
-		unknowable(t, v, cluster.UnknownAuth)
+		wantAllUnknown(t, v, cluster.UnknownAuth)
 		allFailed(t, v, e.Endpoints(), cluster.ReasonAuth)
 		wantNoSecrets(t, v)
 		if !v.Up || !strings.Contains(v.Failed[0].Failure.Text, "log in as watcher") {

@@ -87,8 +87,8 @@ func TestGateway(t *testing.T) {
 	}
 }
 
-// TestGatewayWithPassword: a load balancer is recognized although only logged-in users may ask who
-// answers, so no member counts as the one behind it.
+// A load balancer must be detected even if identifying a member requires a login, so that its
+// endpoint is not attributed to one member.
 func TestGatewayWithPassword(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
@@ -99,9 +99,8 @@ func TestGatewayWithPassword(t *testing.T) {
 	expect{"quorum": true, "voters": 3, "voters_up": nil, "up m0": nil, "up m1": nil, "up m2": nil}.check(t, "through the gateway", judge(t, c))
 }
 
-// TestGRPCProxy: a proxy that sends each call to another member and returns its
-// own member list. Through it, a quorum can be proven, but not which cluster has
-// it, nor that it is lost.
+// The proxy sends each call to a different member and returns a synthetic member list. We can
+// confirm a quorum through it, but cannot identify the cluster or prove a quorum loss.
 func TestGRPCProxy(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()

@@ -123,8 +123,8 @@ func TestDeadlineOfTheBalancerCheck(t *testing.T) {
 	})
 }
 
-// A revision that went back is reported once more reads confirm it. Each of them may take two
-// seconds, and all together eight.
+// A rollback is reported once further reads confirm it. Each read may take two seconds, and the
+// whole check eight.
 func TestDeadlinesOfTheRevisionCheck(t *testing.T) {
 	for _, test := range []struct {
 		name     string
@@ -138,14 +138,14 @@ func TestDeadlinesOfTheRevisionCheck(t *testing.T) {
 	} {
 		simulate(t, test.name, func(t *testing.T) {
 			f := fake.New(t, 5)
-			tellAll(f, fake.Script{
+			scriptAll(f, fake.Script{
 				Status: func(r *pb.StatusResponse) { r.Header.Revision = 100 },
 				Range:  func(_ *pb.RangeRequest, r *pb.RangeResponse) { r.Header.Revision = 100 },
 			})
 			c := newObserver(t, f.Endpoints())
 			wantHealthy(t, c, 5)
 
-			tellAll(f, fake.Script{})
+			scriptAll(f, fake.Script{})
 			for _, s := range f.Servers()[:test.silent] {
 				s.Tell(fake.Script{Before: answersOnly(map[string]int{callRange: 1})})
 			}
@@ -157,7 +157,7 @@ func TestDeadlinesOfTheRevisionCheck(t *testing.T) {
 	}
 }
 
-// A request outside of rounds becomes a blind spot at its deadline.
+// A background request that times out becomes a blind spot.
 func TestDeadlinesOutsideOfRounds(t *testing.T) {
 	for _, test := range []struct {
 		subject cluster.Subject

@@ -14,8 +14,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// learned returns the endpoints that were not configured, by member.
-func learned(c *Observer) map[cluster.ID]*endpoint {
+// discoveredEndpoints returns the endpoints that were not configured, by member.
+func discoveredEndpoints(c *Observer) map[cluster.ID]*endpoint {
 	all := map[cluster.ID]*endpoint{}
 	for _, e := range c.currentEndpoints() {
 		if e.Advertised {
@@ -37,7 +37,7 @@ func TestDiscovery(t *testing.T) {
 		v.Learners != cluster.Known(1) || v.Unstarted != cluster.Known(1) || v.FailureTolerance != cluster.Known(0) {
 		t.Errorf("want three of four voters and a learner: %s", summary(v))
 	}
-	found := learned(c)
+	found := discoveredEndpoints(c)
 	for i, m := range e.Members() {
 		if _, ok := found[cluster.ID(m.ID())]; ok != (i > 0) {
 			t.Errorf("%s has an endpoint of its own: %v", m.Name(), ok)
@@ -51,7 +51,7 @@ func TestDiscovery(t *testing.T) {
 	etcdtest.OK(t, e.RemoveMember(t.Context(), 1))
 	etcdtest.Eventually(t, startsWithin, "the member is forgotten", func() bool {
 		v = judge(t, c)
-		return v.Voters == cluster.Known(3) && len(learned(c)) == 2
+		return v.Voters == cluster.Known(3) && len(discoveredEndpoints(c)) == 2
 	})
 	if slices.ContainsFunc(v.Members, func(m cluster.Member) bool { return m.ID == cluster.ID(gone.ID()) && m.Listed }) {
 		t.Errorf("the removed member is still listed: %s", summary(v))
@@ -100,10 +100,10 @@ func TestAdvertisedAddress(t *testing.T) {
 					t.Errorf("%s: failures %+v", test.advertised, v.Failed)
 				}
 			}
-			if n := asked(c); n != 2 {
+			if n := countQueried(c); n != 2 {
 				t.Errorf("%s: a round queries %d endpoints, want the two that lead to members", test.advertised, n)
 			}
-			if own := learned(c)[cluster.ID(wrong.ID)]; (own != nil) != (test.want != "") {
+			if own := discoveredEndpoints(c)[cluster.ID(wrong.ID)]; (own != nil) != (test.want != "") {
 				t.Errorf("%s: its endpoint is %+v", test.advertised, own)
 			}
 		}
@@ -117,8 +117,8 @@ func TestAdvertisedAddress(t *testing.T) {
 	})
 }
 
-// asked returns how many endpoints a new round asks.
-func asked(c *Observer) int {
+// countQueried returns how many endpoints a new round asks.
+func countQueried(c *Observer) int {
 	r := c.startRound().(*round)
 	defer c.release(r.queries)
 	return len(r.queries)
@@ -166,7 +166,7 @@ func TestMemberIsFoundAtAnyURL(t *testing.T) {
 		c := newObserver(t, urls[:1])
 		etcdtest.Eventually(t, 10*time.Second, "the member is found", func() bool { return healthy(judge(t, c), 3) })
 		wantHealthy(t, c, 3)
-		if e := learned(c)[cluster.ID(f.Server(1).ID)]; e == nil || e.URL != urls[1] {
+		if e := discoveredEndpoints(c)[cluster.ID(f.Server(1).ID)]; e == nil || e.URL != urls[1] {
 			t.Errorf("the member's endpoint is %+v, want %s", e, urls[1])
 		}
 	})
@@ -191,7 +191,7 @@ func TestPasswordStaysWithConfiguredEndpoints(t *testing.T) {
 
 // advertiseFake makes the members with these indexes advertise other client URLs, and the rest their own.
 func advertiseFake(f *fake.Cluster, urls map[int]string) {
-	tellAll(f, fake.Script{List: func(r *pb.MemberListResponse) {
+	scriptAll(f, fake.Script{List: func(r *pb.MemberListResponse) {
 		for i, url := range urls {
 			r.Members[i].ClientURLs = []string{url}
 		}

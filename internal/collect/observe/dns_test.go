@@ -17,8 +17,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 )
 
-// noNames returns a resolver that finds no name.
-func noNames() *net.Resolver {
+// emptyResolver returns a resolver that finds no name.
+func emptyResolver() *net.Resolver {
 	return resolver(func(m *dnsmessage.Message) { m.RCode = dnsmessage.RCodeNameError })
 }
 
@@ -85,7 +85,7 @@ func TestBadEndpointsAmongGoodOnes(t *testing.T) {
 		for bad := range want {
 			endpoints = append(endpoints, bad)
 		}
-		c := newObserver(t, endpoints, func(o *Options) { o.resolver = noNames() })
+		c := newObserver(t, endpoints, func(o *Options) { o.resolver = emptyResolver() })
 		for _, call := range []time.Duration{2 * trip, trip, trip} { // The first round has to connect.
 			v := wantHealthy(t, c, 3)
 			if v.Took != silence {
@@ -156,7 +156,7 @@ func TestSilentNameServer(t *testing.T) {
 		for range 2 {
 			v := judge(t, c)
 			allFailed(t, v, []string{"http://etcd.invalid:2379"}, cluster.ReasonDNS)
-			unknowable(t, v, cluster.UnknownNoAnswer)
+			wantAllUnknown(t, v, cluster.UnknownNoAnswer)
 			if !strings.Contains(v.Failed[0].Failure.Text, "name server") || v.Took != silence {
 				t.Errorf("the error is %q after %v", v.Failed[0].Failure.Text, v.Took)
 			}

@@ -57,9 +57,9 @@ func TestDualStack(t *testing.T) {
 	}
 }
 
-// TestOneNameSeveralAddresses: a name has one address for each of several members, and a
-// connection leads to one that accepts it. Names as of a headless service of Kubernetes do.
-// The others are not reachable from here, and not down.
+// One host name resolves to several members, as with a headless Kubernetes Service, and the
+// connection reaches one of them. The other members are unreachable from here, but must not be
+// reported as down.
 func TestOneNameSeveralAddresses(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()

@@ -41,8 +41,8 @@ func TestMembershipIsCountedFromTheList(t *testing.T) {
 
 func port(endpoint string) string { return endpoint[len(endpoint)-5:] }
 
-// If this host or a proxy is not permitted to connect, nothing is confirmed,
-// although etcd uses the same words when it denies a confirmed read.
+// A "permission denied" error from connecting must not be mistaken for etcd denying a read, which
+// has the same text and would confirm a quorum.
 func TestConnectionThatIsNotPermitted(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		f := fake.New(t, 1)

@@ -31,14 +31,14 @@ func FuzzDialable(f *testing.F) {
 			u.Scheme != "https" && (secure || u.Scheme != "http") {
 			t.Fatalf("%q gives %q: %v", raw, got, err)
 		}
-		if addr, err := netip.ParseAddr(u.Hostname()); err == nil && !harmless(addr, loopback) {
+		if addr, err := netip.ParseAddr(u.Hostname()); err == nil && !safeToDial(addr, loopback) {
 			t.Errorf("%q gives %q", raw, got)
 		}
 	})
 }
 
-// harmless implements the rule about addresses a second time, independently.
-func harmless(addr netip.Addr, loopback bool) bool {
+// safeToDial implements the rule about addresses a second time, independently.
+func safeToDial(addr netip.Addr, loopback bool) bool {
 	addr = addr.Unmap()
 	return !addr.IsUnspecified() && !addr.IsLinkLocalUnicast() && !addr.IsMulticast() &&
 		addr.WithZone("") != netip.MustParseAddr("fd00:ec2::254") && (loopback || !addr.IsLoopback())

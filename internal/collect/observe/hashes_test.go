@@ -19,16 +19,16 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// hashed records which members were asked for a hash, in order, and how many at
+// hashRecorder records which members were asked for a hash, in order, and how many at
 // once.
-type hashed struct {
+type hashRecorder struct {
 	mu        sync.Mutex // guards the fields below
 	order     []int
 	now, most int
 }
 
 // at returns the script with which member i responds when asked for its hash.
-func (h *hashed) at(i int, do func(context.Context) error) fake.Script {
+func (h *hashRecorder) at(i int, do func(context.Context) error) fake.Script {
 	return fake.Script{Before: func(ctx context.Context, method string) error {
 		if method != "Maintenance/HashKV" {
 			return nil
@@ -69,7 +69,7 @@ func TestHashesOneByOne(t *testing.T) {
 			f := fake.New(t, 3)
 			c := newObserver(t, f.Endpoints())
 			v := wantHealthy(t, c, 3)
-			var h hashed
+			var h hashRecorder
 			for i, do := range test.do {
 				f.Server(i).Tell(h.at(i, do))
 			}
@@ -109,7 +109,8 @@ func TestHashesOfEtcd(t *testing.T) {
 	})
 }
 
-// A member that is ahead may long have compacted the revision of the others. Another try would not help.
+// A member that is ahead may have compacted the other members' revision long ago, so retrying would
+// not help.
 func TestHashesOfDivergedMembers(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
@@ -136,7 +137,7 @@ func TestHashesUnderLoad(t *testing.T) {
 		f := fake.New(t, 3)
 		c := newObserver(t, f.Endpoints())
 		f.Server(0).Tell(fake.Script{Status: func(r *pb.StatusResponse) { r.Header.Revision += 3 }})
-		f.Server(1).Tell(new(hashed).at(1, func(context.Context) error { return rpctypes.ErrGRPCCompacted }))
+		f.Server(1).Tell(new(hashRecorder).at(1, func(context.Context) error { return rpctypes.ErrGRPCCompacted }))
 
 		if _, err := c.Hashes(t.Context(), wantHealthy(t, c, 3)); !errors.Is(err, ErrCompacted) {
 			t.Errorf("got %v, want a compaction", err)

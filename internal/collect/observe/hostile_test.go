@@ -14,9 +14,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 )
 
-// spared checks that the first member's behaviour did not affect the verdict on
+// wantOthersUnaffected checks that the first member's behaviour did not affect the verdict on
 // the cluster or on the two healthy members, and that the round waited for no timeout.
-func spared(t *testing.T, f *fake.Cluster, v cluster.Verdict) {
+func wantOthersUnaffected(t *testing.T, f *fake.Cluster, v cluster.Verdict) {
 	t.Helper()
 	othersComplete(t, f, v)
 	if v.Took > 10*trip {
@@ -46,8 +46,8 @@ func memberOf(v cluster.Verdict, id uint64) cluster.Member {
 	return v.Members[i]
 }
 
-// within checks that f leaves less than 32 MiB on the heap.
-func within(t *testing.T, f func()) {
+// wantBoundedHeap checks that f leaves less than 32 MiB on the heap.
+func wantBoundedHeap(t *testing.T, f func()) {
 	t.Helper()
 	before := heap()
 	f()
@@ -129,10 +129,10 @@ func TestMemberThatLies(t *testing.T) {
 			f := fake.New(t, 3)
 			f.Server(0).Tell(test.lie)
 			c := newObserver(t, f.Endpoints())
-			within(t, func() {
+			wantBoundedHeap(t, func() {
 				for range 3 {
 					v := judge(t, c)
-					spared(t, f, v)
+					wantOthersUnaffected(t, f, v)
 					test.then(t, v, memberOf(v, f.Server(0).ID))
 				}
 			})
@@ -171,11 +171,11 @@ func TestMemberListThatLies(t *testing.T) {
 			f := fake.New(t, 3)
 			f.Server(0).Tell(fake.Script{List: func(r *pb.MemberListResponse) { r.Members = append(r.Members, entries...) }})
 			var d dialled
-			c := newObserver(t, f.Endpoints(), func(o *Options) { o.control, o.resolver = d.control, noNames() })
-			within(t, func() {
+			c := newObserver(t, f.Endpoints(), func(o *Options) { o.control, o.resolver = d.control, emptyResolver() })
+			wantBoundedHeap(t, func() {
 				for range 4 {
 					v := judge(t, c)
-					spared(t, f, v)
+					wantOthersUnaffected(t, f, v)
 					wantSafeLabels(t, v)
 				}
 			})

@@ -33,8 +33,8 @@ func announce(w http.ResponseWriter, length int, compressed byte) {
 	w.(http.Flusher).Flush()
 }
 
-// bomb returns 40 MB of zeros, compressed.
-func bomb(t *testing.T) []byte {
+// compressionBomb returns 40 MB of zeros, compressed.
+func compressionBomb(t *testing.T) []byte {
 	t.Helper()
 	var b bytes.Buffer
 	z := gzip.NewWriter(&b)
@@ -44,14 +44,14 @@ func bomb(t *testing.T) []byte {
 	return bytes.Repeat(b.Bytes(), 40)
 }
 
-// crudeServer has either tcp or web.
-type crudeServer struct {
+// nonEtcdServer has either tcp or web.
+type nonEtcdServer struct {
 	tcp    func(net.Conn)
 	web    http.HandlerFunc
 	reason cluster.Reason
 }
 
-func (s crudeServer) start(t *testing.T) (url string) {
+func (s nonEtcdServer) start(t *testing.T) (url string) {
 	t.Helper()
 	if s.tcp != nil {
 		return fake.TCP(t, s.tcp)
@@ -59,9 +59,9 @@ func (s crudeServer) start(t *testing.T) (url string) {
 	return fake.Handler(t, s.web)
 }
 
-// crude returns servers that are not etcd members, and the reason expected for
+// nonEtcdServers returns servers that are not etcd members, and the reason expected for
 // each.
-func crude(t *testing.T) map[string]crudeServer {
+func nonEtcdServers(t *testing.T) map[string]nonEtcdServer {
 	t.Helper()
 	bytesOf := func(s string) func(net.Conn) {
 		return func(c net.Conn) {
@@ -70,8 +70,8 @@ func crude(t *testing.T) map[string]crudeServer {
 		}
 	}
 	goAway := string(fake.Preface) + string(fake.GoAway)
-	shrunk := bomb(t)
-	return map[string]crudeServer{
+	shrunk := compressionBomb(t)
+	return map[string]nonEtcdServer{
 		"HTTP/1": {tcp: bytesOf("HTTP/1.1 400 Bad Request\r\n\r\n"), reason: cluster.ReasonInvalid},
 		"a website": {web: func(w http.ResponseWriter, _ *http.Request) {
 			_, _ = io.WriteString(w, "<html>")
@@ -104,15 +104,15 @@ func newObserverWith(t *testing.T, f *fake.Cluster, url string) *Observer {
 
 // A server that is not a member does not affect the others, and costs us little.
 func TestServerThatIsNotAMember(t *testing.T) {
-	for name, test := range crude(t) {
+	for name, test := range nonEtcdServers(t) {
 		simulate(t, name, func(t *testing.T) {
 			f := fake.New(t, 3)
 			url := test.start(t)
 			c := newObserverWith(t, f, url)
-			within(t, func() {
+			wantBoundedHeap(t, func() {
 				for range 3 {
 					v := judge(t, c)
-					spared(t, f, v)
+					wantOthersUnaffected(t, f, v)
 					if got := reasons(v)[url]; got != test.reason {
 						t.Errorf("it failed because of %q, want %q: %+v", got, test.reason, v.Failed)
 					}
@@ -131,7 +131,7 @@ func TestAnswersOfGarbage(t *testing.T) {
 			f := fake.New(t, 3)
 			f.Server(0).Tell(fake.Script{Bytes: func(string, []byte) []byte { return []byte(answer) }})
 			v := judge(t, newObserver(t, f.Endpoints()))
-			spared(t, f, v)
+			wantOthersUnaffected(t, f, v)
 			if got := reasons(v)[f.Server(0).URL]; got != cluster.ReasonInvalid {
 				t.Errorf("it failed because of %q: %+v", got, v.Failed)
 			}
@@ -206,7 +206,7 @@ func TestUselessServerIsNotFlooded(t *testing.T) {
 			f := fake.New(t, 3)
 			c := newObserverWith(t, f, fake.TCP(t, count(serve)))
 			for range rounds {
-				spared(t, f, judge(t, c))
+				wantOthersUnaffected(t, f, judge(t, c))
 			}
 			// Each round has Status, the read and the member list; if in doubt,
 			// it asks once more.

@@ -175,7 +175,8 @@ func TestEtcdDoesNotLogNewConnections(t *testing.T) {
 	}
 }
 
-// wantSilentChecks waits for twenty checks in a row without a line, because a new member also logs by itself.
+// wantSilentChecks waits for twenty consecutive checks during which the member logs nothing. It has
+// to wait because a new member also logs startup messages.
 func wantSilentChecks(t *testing.T, c *Observer, m *etcdtest.Member) {
 	t.Helper()
 	log := func() string {

@@ -53,8 +53,8 @@ func newFake(t *testing.T, n int) *fake.Cluster {
 	return f
 }
 
-// tellAll gives all members the same script.
-func tellAll(f *fake.Cluster, script fake.Script) {
+// scriptAll gives all members the same script.
+func scriptAll(f *fake.Cluster, script fake.Script) {
 	for _, s := range f.Servers() {
 		s.Tell(script)
 	}

@@ -16,7 +16,7 @@ import (
 func TestPeerPortsAreTriedOnlyInTrouble(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		f := newFake(t, 3)
-		tellAll(f, fake.Script{List: func(r *pb.MemberListResponse) {
+		scriptAll(f, fake.Script{List: func(r *pb.MemberListResponse) {
 			for _, m := range r.Members {
 				m.PeerURLs = m.ClientURLs // Any port will do that closes with its member.
 			}

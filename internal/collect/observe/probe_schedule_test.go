@@ -111,7 +111,7 @@ func probeWrites(t *testing.T) {
 		s.want(t, m, OpWrite, 3, 0, "")
 	}
 
-	tellAll(f, fake.Script{Before: fake.Silent})
+	scriptAll(f, fake.Script{Before: fake.Silent})
 	wantTakes(t, 2*time.Second, stop)
 }
 

@@ -17,7 +17,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 )
 
-// Each probe that is due in a stall counts with the time that it waited, but few requests are sent.
+// Every probe that is due during a stall is recorded with its waiting time, although only a few
+// requests are sent.
 func TestProbeCountsTheSlotsOfAStall(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		f, c := readyToProbe(t, 1)

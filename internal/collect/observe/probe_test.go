@@ -98,7 +98,8 @@ var often = ProbeOptions{Interval: 2 * time.Second, Samples: 10, Key: "/etcd-mon
 
 const slot = 200 * ms
 
-// What probes cost real members, and leave in them. For their timing, see TestProbeSchedule.
+// This test checks the load that probes put on real members and the data that they leave behind.
+// TestProbeSchedule checks their timing.
 func TestProbes(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()

@@ -8,7 +8,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest/fake"
 )
 
-// No answer is read in these rounds. Whether that is held against the members depends on when we were paused.
+// No response is read in these rounds. Whether the timeouts count against the members depends on
+// when this process was paused.
 func TestADeadlineThatPassesInOurPauseProvesNothing(t *testing.T) {
 	for _, test := range []struct {
 		name   string
@@ -24,7 +25,7 @@ func TestADeadlineThatPassesInOurPauseProvesNothing(t *testing.T) {
 			f := newFake(t, 3)
 			c := newObserver(t, f.Endpoints())
 			wantHealthy(t, c, 3)
-			tellAll(f, fake.Script{Before: fake.Silent})
+			scriptAll(f, fake.Script{Before: fake.Silent})
 
 			r, _ := c.startRound().(*round)
 			r.pauses.Saw(time.Now().Add(test.paused))

@@ -11,14 +11,14 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// timed is a round that makes no calls and takes a given time.
-type timed struct {
+// timedRound is a round that makes no calls and takes a given time.
+type timedRound struct {
 	l     *roundLog
 	began time.Time
 	took  time.Duration
 }
 
-func (r *timed) run(ctx context.Context) {
+func (r *timedRound) run(ctx context.Context) {
 	whole := background.Sleep(ctx, r.took)
 	r.l.mu.Lock()
 	defer r.l.mu.Unlock()
@@ -28,7 +28,7 @@ func (r *timed) run(ctx context.Context) {
 	}
 }
 
-func (r *timed) result() Round {
+func (r *timedRound) result() Round {
 	return Round{Observation: cluster.Observation{Start: r.began, End: time.Now()}}
 }
 
@@ -52,7 +52,7 @@ func newRoundLog(took ...time.Duration) *roundLog {
 	l.rounds.start = func() startedRound {
 		l.mu.Lock()
 		defer l.mu.Unlock()
-		r := &timed{l: l, began: time.Now(), took: took[min(len(l.starts), len(took)-1)]}
+		r := &timedRound{l: l, began: time.Now(), took: took[min(len(l.starts), len(took)-1)]}
 		l.starts = append(l.starts, time.Since(l.begin))
 		l.flying++
 		l.most = max(l.most, l.flying)

@@ -69,7 +69,7 @@ var scenarios = []scenario{
 		want: expect{
 			"quorum": true, "leader": true, "voters_up": 2, "tolerance": 0, "up L": false, "split_leaders": false, "claims": 1,
 		},
-		// A real one still claims to be the leader, which must not be believed.
+		// A real member still claims to be the leader, and that claim must be ignored.
 		repair: expect{"quorum": true, "split_leaders": false, "partition A": false, "partition B": false},
 	},
 	{
@@ -190,7 +190,7 @@ func (s scenario) play(t *testing.T, on stage) time.Duration {
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), cmp.Or(s.scrape, 9500*ms))
 		defer cancel()
-		on.cast(want).check(t, when, c.Observe(ctx).Verdict)
+		on.resolveRoles(want).check(t, when, c.Observe(ctx).Verdict)
 	}
 	began := time.Now()
 	round("first round", c, s.want)

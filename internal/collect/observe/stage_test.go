@@ -14,7 +14,8 @@ import (
 // quota is that of the members of a stage, in bytes.
 const quota = 2 << 20
 
-// A stage is a cluster of three voters, real or fake, with the faults that both kinds have.
+// A stage is a real or fake cluster of three voters, with the faults that can be injected into
+// both.
 type stage struct {
 	endpoints []string
 	leader    int
@@ -70,8 +71,8 @@ func (s stage) each(roles string, do func(member int)) {
 	}
 }
 
-// cast replaces the roles in an expectation with the labels or endpoints of their members.
-func (s stage) cast(e expect) expect {
+// resolveRoles replaces the roles in an expectation with the labels or endpoints of their members.
+func (s stage) resolveRoles(e expect) expect {
 	out := expect{}
 	for name, want := range e {
 		switch fact, role, _ := strings.Cut(name, " "); {

@@ -131,7 +131,7 @@ func TestClientCertificates(t *testing.T) {
 			for range test.rounds {
 				v := judge(t, c)
 				allFailed(t, v, e.Endpoints(), test.want)
-				unknowable(t, v, cluster.UnknownTLS)
+				wantAllUnknown(t, v, cluster.UnknownTLS)
 				if rejected := test.want == cluster.ReasonTLSClientCertRejected; v.Up != rejected {
 					t.Errorf("up is %t: only a member that rejects our certificate has answered", v.Up)
 				}
@@ -233,7 +233,7 @@ func fails(t *testing.T, c *Observer, want cluster.Reason) {
 	if len(v.Members) != 1 || v.Up {
 		t.Errorf("want one known member in an unknown state: %s", summary(v))
 	}
-	unknowable(t, v, cluster.UnknownTLS)
+	wantAllUnknown(t, v, cluster.UnknownTLS)
 }
 
 // The wrong scheme is an error in our configuration, not a failure of etcd.
@@ -250,7 +250,7 @@ func TestWrongScheme(t *testing.T) {
 		for range 5 {
 			v := judge(t, c)
 			allFailed(t, v, []string{test.endpoint}, cluster.ReasonTLS)
-			unknowable(t, v, cluster.UnknownTLS)
+			wantAllUnknown(t, v, cluster.UnknownTLS)
 			if len(v.Failed) != 1 || !strings.Contains(v.Failed[0].Failure.Text, test.says) {
 				t.Errorf("failures are %+v, want %q", v.Failed, test.says)
 			}

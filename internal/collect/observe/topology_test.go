@@ -77,7 +77,7 @@ func TestBehindALoadBalancer(t *testing.T) {
 			for range 5 {
 				v := judge(t, c)
 				outside.check(t, "behind the load balancer", v)
-				if n := asked(c); n != 1 {
+				if n := countQueried(c); n != 1 {
 					t.Errorf("a round queries %d endpoints, although only one has ever answered", n)
 				}
 				for _, m := range v.Members {
@@ -98,7 +98,7 @@ func TestBehindALoadBalancer(t *testing.T) {
 	})
 }
 
-// TestSevenMembers: seven members stand three failures, and not a fourth one.
+// Seven members tolerate three failures, but not four.
 func TestSevenMembers(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		f := newFake(t, 7)
@@ -134,8 +134,8 @@ func TestOneNameForAllMembers(t *testing.T) {
 			v := judge(t, c)
 			expect{"quorum": true, "voters": 3, "voters_up": nil, "tolerance": nil, "up fake-0": true, "up fake-1": nil, "up fake-2": nil}.
 				check(t, "one name", v)
-			if len(v.Failed) > 0 || len(learned(c)) > 0 {
-				t.Errorf("failures %+v, learned %v", v.Failed, learned(c))
+			if len(v.Failed) > 0 || len(discoveredEndpoints(c)) > 0 {
+				t.Errorf("failures %+v, learned %v", v.Failed, discoveredEndpoints(c))
 			}
 		}
 	})
@@ -281,7 +281,7 @@ func TestMovedWhileWatched(t *testing.T) {
 		f.Server(2).Restart() // at its old address
 		advertiseFake(f, nil)
 		eventuallyHealthy(t, c)
-		if n := len(learned(c)); n > 0 {
+		if n := len(discoveredEndpoints(c)); n > 0 {
 			t.Errorf("%d endpoints were learned, although all members answer at the configured ones", n)
 		}
 	})

@@ -47,7 +47,7 @@ func TestPeersFromTheHostOfAMember(t *testing.T) {
 				}
 			}
 
-			// A failure of an earlier round must not stand for this one.
+			// A failure from an earlier round must not be reused in this round.
 			for i := range test.peers {
 				f.Server(2 - i).Thaw()
 				f.Server(2 - i).Restart()

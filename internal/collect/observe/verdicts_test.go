@@ -28,9 +28,9 @@ func allFailed(t *testing.T, v cluster.Verdict, endpoints []string, want cluster
 	}
 }
 
-// unknowable checks that the verdict claims nothing about the cluster: neither
+// wantAllUnknown checks that the verdict claims nothing about the cluster: neither
 // that there is a quorum nor that it is lost, and no member is up or down.
-func unknowable(t *testing.T, v cluster.Verdict, want cluster.Unknown) {
+func wantAllUnknown(t *testing.T, v cluster.Verdict, want cluster.Unknown) {
 	t.Helper()
 	unknownQuorum(t, v, want)
 	for _, m := range v.Members {
