@@ -111,6 +111,8 @@ func TestCtl(t *testing.T) {
 		{"", "get -- -", 0, "-\n-"},
 		{"", "cas --absent @/k @/v", 0, "true"},
 		{"", "get @/k", 0, "@/v"},
+		{"", "put help stored", 0, "OK"},
+		{"", "get help", 0, "help\nstored"},
 		{"", "cas @/k @/v debug=true", 0, "true"},
 		{"", "get @/k", 0, "debug=true"},
 		{"", "snapshot save " + dir + "/flags.db --no-proof --insecure-transport=false --insecure-skip-tls-verify=false --debug --hex=true --insecure-discovery --keepalive-time 3s --keepalive-timeout=9s --max-recv-bytes=9 --max-request-bytes=9 -w fields", 0, "Snapshot saved at " + dir + "/flags.db"},

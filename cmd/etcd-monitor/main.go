@@ -20,7 +20,6 @@ import (
 	"github.com/alecthomas/kingpin/v2"
 	"github.com/prometheus/common/version"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ctl"
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
@@ -46,9 +45,7 @@ func main() {
 // run is the whole program. The first interrupt shuts it down gracefully, the second kills
 // it. unknownVars are the warnings about variables that no command has.
 func run(args []string, stdout, stderr io.Writer, unknownVars ...config.Warning) int {
-	// @file stands for the arguments in that file, except for ctl, whose keys and values may
-	// begin with @.
-	kingpin.EnableFileExpansion = len(args) == 0 || args[0] != "ctl"
+	kingpin.EnableFileExpansion = false // argScanner expands @file arguments instead.
 
 	signals := []os.Signal{syscall.SIGTERM}
 	if !signal.Ignored(os.Interrupt) { // as it is in background jobs of a script
@@ -107,10 +104,6 @@ func dispatch(ctx context.Context, args []string, stdout, stderr io.Writer, unkn
 	if err := checkVariables(os.Environ()); err != nil {
 		return cli.Fail(stderr, cli.UsageError(err))
 	}
-	if len(args) > 0 && args[0] == "ctl" {
-		(&cli.Input{AsComments: true}).Print(stderr, unknownVars) // the output of some commands is passed to a shell
-		return ctl.Run(ctx, args[1:], stdout, stderr)
-	}
 
 	app, verbs := newApp(stdout, stderr)
 	ended := -1 // set if there is nothing left to do, as after --help or --version
@@ -121,10 +114,19 @@ func dispatch(ctx context.Context, args []string, stdout, stderr io.Writer, unkn
 		return cli.Fail(stderr, err)
 	}
 
-	name, err := parseWithFiles(ctx, app, args)
-	if err != nil && ctx.Err() != nil && errors.Is(err, context.Cause(ctx)) {
+	scanner := newArgScanner(app.Model())
+	args, err := scanner.normalize(ctx, args)
+	switch {
+	case err != nil && errors.Is(err, context.Cause(ctx)):
 		return cli.Fail(stderr, err)
+	case err != nil:
+		return cli.Fail(stderr, cli.UsageError(err))
+	case len(args) > 0 && args[0] == "ctl":
+		(&cli.Input{AsComments: true}).Print(stderr, unknownVars) // The output of some commands is piped to a shell.
+		return ctl.Run(ctx, args[1:], stdout, stderr)
 	}
+
+	name, err := cli.Parse(app, args)
 	if name != "serve" || ended >= 0 { // serve has them in its log
 		(&cli.Input{}).Print(stderr, unknownVars)
 	}
@@ -136,7 +138,7 @@ func dispatch(ctx context.Context, args []string, stdout, stderr io.Writer, unkn
 		return cli.Fail(stderr, err)
 	}
 	if err != nil {
-		return cli.Fail(stderr, cli.UsageError(cmp.Or(etcdToolError(args), cli.Suggest(app, err))))
+		return cli.Fail(stderr, cli.UsageError(cmp.Or(etcdToolError(args), scanner.subcommandError(), cli.Suggest(app, err))))
 	}
 
 	for _, v := range verbs {
@@ -145,15 +147,6 @@ func dispatch(ctx context.Context, args []string, stdout, stderr io.Writer, unkn
 		}
 	}
 	return cli.Fail(stderr, fmt.Errorf("unknown command %q", name))
-}
-
-// parseWithFiles is cli.Parse, which ends with ctx even if an @file is a pipe to which nobody
-// writes.
-func parseWithFiles(ctx context.Context, app *kingpin.Application, args []string) (string, error) {
-	if !slices.ContainsFunc(args, func(a string) bool { return strings.HasPrefix(a, "@") }) {
-		return cli.Parse(app, args)
-	}
-	return textfile.Await(ctx, func() (string, error) { return cli.Parse(app, args) })
 }
 
 // newApp declares all commands with their flags.

@@ -76,23 +76,29 @@ func (p *lineParser) parse(words []string) error {
 		return err
 	}
 
-	switch {
-	case words[0] == "etcdctl":
+	switch words[0] {
+	case "etcdctl":
 		p.seen[line] = parseCobra(etcdctlTree(), words[1:])
-	case words[0] == "etcdutl":
+	case "etcdutl":
 		p.seen[line] = parseCobra(etcdutlTree(), words[1:])
-	case len(words) > 1 && words[1] == "ctl":
-		p.seen[line] = parseWithCtl(words[2:])
 	default:
 		p.seen[line] = p.parseOwn(words[1:])
 	}
 	return p.seen[line]
 }
 
-// parseOwn parses a command other than ctl. The flags of serve get their values checked only
+// parseOwn parses an etcd-monitor command line. The flags of serve get their values checked only
 // with the configuration, so check config does that.
 func (p *lineParser) parseOwn(args []string) error {
 	app, _ := newApp(io.Discard, io.Discard)
+	args, err := newArgScanner(app.Model()).normalize(p.t.Context(), args)
+	if err != nil {
+		return err
+	}
+	if len(args) > 0 && args[0] == "ctl" {
+		return parseWithCtl(args[1:])
+	}
+
 	if slices.ContainsFunc(args, func(a string) bool { return strings.HasPrefix(a, "--completion-script-") }) {
 		_, err := app.ParseContext(args) // Parse would print the script to the real output
 		return err
@@ -136,6 +142,12 @@ func parseWithCtl(args []string) error {
 	own, args, err := ctl.Parse(args)
 	if own || err != nil {
 		return incomplete(err)
+	}
+	if len(args) > 0 && args[0] == "help" { // The topic must exist, but needs no arguments.
+		if err := parseWithCtl(args[1:]); !errors.Is(err, errIncomplete) {
+			return err
+		}
+		return nil
 	}
 
 	// A group such as "repair" may consist of our commands only.

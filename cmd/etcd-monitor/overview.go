@@ -25,7 +25,7 @@ Administer etcd-monitor:
   token       Create an access token for a program such as Prometheus
   version     Print the version
 
-Common flags:
+Common flags (before or after the command):
   --endpoints=URL,...          Client URLs of the members
   --cacert, --cert, --key      TLS certificate and key files
   --config.file=FILE           Configuration file (needed for several clusters)

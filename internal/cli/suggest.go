@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/alecthomas/kingpin/v2"
 
@@ -54,6 +55,12 @@ func Suggest(app *kingpin.Application, err error) error {
 			names = append(names, f.Name)
 		}
 	}
+	for _, c := range model.FlattenedCommands() {
+		if slices.ContainsFunc(c.Flags, func(f *kingpin.FlagModel) bool { return f.Name == m[1] }) {
+			names = append(names, m[1])
+		}
+	}
+
 	switch best := config.Nearest(m[1], names); best {
 	case "":
 		return err
@@ -73,4 +80,19 @@ func unknownCommand(model *kingpin.ApplicationModel, word string) error {
 		return fmt.Errorf("unknown command %q (did you mean %s?)", word, best)
 	}
 	return fmt.Errorf("unexpected argument %q", word)
+}
+
+// SubcommandError returns an error that lists the subcommands of a group. word is the unknown
+// subcommand that the user typed, or "" if the subcommand is missing.
+func SubcommandError(group *kingpin.CmdModel, word string) error {
+	var names []string
+	for _, c := range group.Commands {
+		names = append(names, c.Name)
+	}
+
+	list := strings.Join(names, ", ")
+	if word == "" {
+		return fmt.Errorf("%s requires a subcommand: use one of %s", group.FullCommand, list)
+	}
+	return fmt.Errorf("unknown command %q for %s: use one of %s", word, group.FullCommand, list)
 }

@@ -56,9 +56,9 @@ func (t *target) run(ctx context.Context, args []string, stdout, stderr io.Write
 	case words[0] == "raw":
 		return t.runInEtcdctl(ctx, slices.Concat(flags, words[1:]), stdout, stderr)
 	case words[0] == "help":
-		if c, _ := findCommand(words[1:]); c != nil {
-			return c.run(ctx, t, []string{"--help"}, stdout, stderr)
-		}
+		return t.help(ctx, words[1:], stdout, stderr)
+	case len(words) > 1 && words[1] == "help" && isGroup(words[0]): // After any other command, "help" is an argument.
+		return t.help(ctx, slices.Concat(words[:1], words[2:]), stdout, stderr)
 	}
 
 	if c, rest := findCommand(words); c != nil {
@@ -68,21 +68,58 @@ func (t *target) run(ctx context.Context, args []string, stdout, stderr io.Write
 		return cli.Fail(stderr, cli.UsageError(err))
 	}
 
-	if _, more := splitFlags(words[1:]); len(more) == 0 && words[0] != "--" { // the help of a group, if it is one
-		group := fullName("", words[0])
-		list := ourCommands(group + " ")
-		_, _ = io.WriteString(stdout, list)
-
-		// etcdctl would reject a group that only we have.
-		onlyOurs := list != "" && !slices.Contains(etcdctlCommands(), group)
-		if onlyOurs && asksForHelp(words) {
+	_, more := splitFlags(words[1:])
+	if len(more) == 0 {
+		_, _ = io.WriteString(stdout, ourCommands(fullName("", words[0])+" "))
+	}
+	if isAddedGroup(words[0]) {
+		switch {
+		case len(more) > 0: // checkName lets only "help" through.
+			return t.help(ctx, slices.Concat(words[:1], more[1:]), stdout, stderr)
+		case asksForHelp(words):
 			return cli.ExitOK
 		}
+		return cli.Fail(stderr, fmt.Errorf("ctl %s requires a subcommand", words[0]))
 	}
+
 	if fullName("", words[0]) == "make-mirror" {
 		args = keepPrefix(args)
 	}
 	return t.runInEtcdctl(ctx, args, stdout, stderr)
+}
+
+// help prints the help for a command or a group of commands. It does not read the configuration.
+func (t *target) help(ctx context.Context, topic []string, stdout, stderr io.Writer) int {
+	_, topic = splitFlags(topic)
+	if len(topic) == 0 || topic[0] == "raw" {
+		return t.usage(ctx, stdout, stderr)
+	}
+	if c, _ := findCommand(topic); c != nil {
+		return c.run(ctx, t, []string{"--help"}, stdout, stderr)
+	}
+
+	if len(topic) == 1 || isAddedGroup(topic[0]) {
+		_, _ = io.WriteString(stdout, ourCommands(fullName("", topic[0])+" "))
+	}
+	if isAddedGroup(topic[0]) {
+		return cli.ExitOK
+	}
+
+	// Pass on only the command names, because etcdctl's help command rejects other commands' flags.
+	if i := slices.IndexFunc(topic, func(word string) bool { return strings.HasPrefix(word, "-") }); i >= 0 {
+		topic = topic[:i]
+	}
+	return etcdctl(ctx, os.Environ(), slices.Concat([]string{"help"}, topic), nil, stdout, stderr)
+}
+
+// isGroup reports whether word is a command that has subcommands.
+func isGroup(word string) bool {
+	return isAddedGroup(word) || len(nextWords(fullName("", word)+" ", etcdctlCommands())) > 0
+}
+
+// isAddedGroup reports whether word is a group of commands that etcdctl does not have, such as "repair".
+func isAddedGroup(word string) bool {
+	return ourCommands(word+" ") != "" && !slices.Contains(etcdctlCommands(), word)
 }
 
 func asksForHelp(args []string) bool {
