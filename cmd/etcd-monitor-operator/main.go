@@ -82,7 +82,7 @@ func run(ctx context.Context, args []string, stderr io.Writer) error {
 	o.Logger = logger
 	var named bool
 	if o.Lease.Namespace, o.Lease.Name, named = strings.Cut(*lease, "/"); !named {
-		return fmt.Errorf("--lease: %q is not NAMESPACE/NAME", *lease)
+		return fmt.Errorf("--lease: %q must have the form NAMESPACE/NAME", *lease)
 	}
 	host, err := os.Hostname()
 	if err != nil {
@@ -103,7 +103,7 @@ func run(ctx context.Context, args []string, stderr io.Writer) error {
 func server(account string) (*rest.Config, error) {
 	host, port := os.Getenv("KUBERNETES_SERVICE_HOST"), os.Getenv("KUBERNETES_SERVICE_PORT")
 	if host == "" || port == "" {
-		return nil, errors.New("KUBERNETES_SERVICE_HOST and KUBERNETES_SERVICE_PORT are not set: this program runs in a pod")
+		return nil, errors.New("KUBERNETES_SERVICE_HOST and KUBERNETES_SERVICE_PORT are not set: the operator must run in a Kubernetes pod")
 	}
 	token := filepath.Join(account, "token")
 	if _, err := os.Stat(token); err != nil {

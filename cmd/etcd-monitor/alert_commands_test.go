@@ -130,7 +130,7 @@ func TestCommandsOfAlertsReachOnlyTheirCluster(t *testing.T) {
 
 	refused := func(where string) {
 		for _, line := range lines {
-			if out, code := paste(line); code == 0 || !strings.Contains(out, "run this on the host of its exporter") {
+			if out, code := paste(line); code == 0 || !strings.Contains(out, "run this command on the exporter's host") {
 				t.Errorf("%s %s: exit code %d: %s", line, where, code, out)
 			}
 		}

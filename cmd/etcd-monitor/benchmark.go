@@ -101,7 +101,7 @@ func (f *benchmarkFlags) run(ctx context.Context, kind string, stdout, stderr io
 	f.settings.Warn(stderr,
 		cli.NoEffect{When: true, Flags: "benchmark-enabled benchmark-interval", Why: "only serve runs benchmarks on a schedule"},
 		cli.NoEffect{When: true, Flags: "member-metrics", Why: "a benchmark always tries to read the members' own metrics"},
-		cli.NoEffect{When: true, Flags: "platform", Why: "a benchmark prints no steps"},
+		cli.NoEffect{When: true, Flags: "platform", Why: "benchmarks do not print platform-specific commands"},
 	)
 
 	file, err := f.settings.use(ctx, stderr, append([]string{"benchmark.pushgateway", "benchmark.slo"}, clusterSections...)...)
@@ -215,7 +215,7 @@ func (f *benchmarkFlags) print(r printable, stdout io.Writer) error {
 		write = r.WriteJSON
 	}
 	if err := write(stdout); err != nil {
-		return fmt.Errorf("standard output: %w", err)
+		return fmt.Errorf("cannot write to standard output: %w", err)
 	}
 	return nil
 }

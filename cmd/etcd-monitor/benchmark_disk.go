@@ -88,11 +88,11 @@ func (f *diskFlags) diskConfig() (diskbench.Config, error) {
 	}
 	switch {
 	case c.Duration <= 0:
-		return c, errors.New("--duration: must be more than 0")
+		return c, errors.New("--duration: must be greater than 0")
 	case c.Timeout <= 0:
-		return c, errors.New("--timeout: must be more than 0")
+		return c, errors.New("--timeout: must be greater than 0")
 	case c.P99 <= 0:
-		return c, errors.New("--slo-p99-ms: must be more than 0")
+		return c, errors.New("--slo-p99-ms: must be greater than 0")
 	}
 	return c, nil
 }
@@ -117,7 +117,7 @@ func (f *diskFlags) destination(ctx context.Context, stderr io.Writer) (to diskD
 
 	f.settings.Warn(stderr, f.push.noEffect(to.gateway)...)
 	if to.gateway.URL == "" {
-		f.settings.Warn(stderr, cli.NoEffect{When: true, Flags: "config.file cluster cluster.name disk-name", Why: "benchmark disk needs it only for a Pushgateway"})
+		f.settings.Warn(stderr, cli.NoEffect{When: true, Flags: "config.file cluster cluster.name disk-name", Why: "benchmark disk uses it only when pushing to a Pushgateway"})
 		return to, nil
 	}
 
@@ -128,7 +128,7 @@ func (f *diskFlags) destination(ctx context.Context, stderr io.Writer) (to diskD
 	name := f.name
 	if name == "" {
 		if name, err = os.Hostname(); err != nil {
-			return to, fmt.Errorf("set --disk-name, because the name of this host is unknown: %w", err)
+			return to, fmt.Errorf("cannot determine the host name (set --disk-name instead): %w", err)
 		}
 	}
 	to.cluster, to.kind = cluster.Name, "disk-"+name

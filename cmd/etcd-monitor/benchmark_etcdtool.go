@@ -37,7 +37,7 @@ func etcdToolError(args []string) error {
 		return nil
 	}
 
-	return fmt.Errorf("%s: this is the syntax of etcd's own benchmark tool. Here, a write benchmark is:\n"+
+	return fmt.Errorf("%s: this is the syntax of etcd's own benchmark tool. To run a write benchmark with etcd-monitor, use:\n"+
 		"  etcd-monitor benchmark write --connections=10 --clients=10 --ops=10000 --value-size=256\n"+
 		"Note that --clients is per connection. For a table of equivalents, see %s",
 		strings.Join(foreign, ", "), docs.URL+equivalentsPage)

@@ -119,7 +119,7 @@ func applyOverrides(all []*override, c *benchmark.Config) error {
 // noEffect returns the flags that have no effect on the run c.
 func (f *benchmarkFlags) noEffect(c benchmark.Config, configured config.Benchmark) []cli.NoEffect {
 	among := func(types ...string) bool { return slices.Contains(types, c.Type) }
-	other := "the type of the benchmark is " + c.Type
+	other := "the benchmark type is " + c.Type
 	return []cli.NoEffect{
 		{When: c.Type != configured.Type, Flags: "benchmark-type", Why: other},
 		{When: !among(benchmark.Mixed), Flags: "read-ratio", Why: other},
@@ -132,12 +132,12 @@ func (f *benchmarkFlags) noEffect(c benchmark.Config, configured config.Benchmar
 		{When: among(benchmark.Delete) && c.Ops > 0 && !f.find.on, Flags: "key-space", Why: "there is one key for each operation, unless --duration is given"},
 
 		{When: !f.find.on, Flags: "find-from find-most find-step", Why: "it needs --find-rate"},
-		{When: f.find.on, Flags: "ops benchmark-ops duration rate", Why: "--find-rate chooses the rates, and runs each for --find-step"},
+		{When: f.find.on, Flags: "ops benchmark-ops duration rate", Why: "--find-rate chooses the rates and tests each one for --find-step"},
 		{When: f.find.on, Flags: "slo-read-throughput slo-write-throughput", Why: "--find-rate searches for the throughput"},
 
-		{When: f.settings.Has("duration"), Flags: "ops benchmark-ops", Why: "--duration replaces it"},
-		{When: f.settings.Has("ops"), Flags: "benchmark-ops", Why: "--ops replaces it"},
-		{When: f.settings.Has("endpoint-mode"), Flags: "target-leader", Why: "--endpoint-mode replaces it"},
+		{When: f.settings.Has("duration"), Flags: "ops benchmark-ops", Why: "--duration overrides it"},
+		{When: f.settings.Has("ops"), Flags: "benchmark-ops", Why: "--ops overrides it"},
+		{When: f.settings.Has("endpoint-mode"), Flags: "target-leader", Why: "--endpoint-mode overrides it"},
 		{When: c.Keep, Flags: "cleanup-timeout", Why: "--no-cleanup keeps the keys"},
 	}
 }

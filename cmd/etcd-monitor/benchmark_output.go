@@ -58,9 +58,9 @@ func gatewayURL(s string) (string, error) {
 	u, err := url.Parse(s)
 	switch {
 	case err != nil, u.Scheme != "http" && u.Scheme != "https", u.Hostname() == "":
-		return "", errors.New("is not a URL like https://pushgateway:9091")
+		return "", errors.New("must be a URL such as https://pushgateway:9091")
 	case u.User != nil:
-		return "", errors.New("contains a user name or password: " +
+		return "", errors.New("the URL must not contain a user name or password: " +
 			"use --pushgateway.username and --pushgateway.password-file instead")
 	}
 	return s, nil
@@ -98,18 +98,18 @@ func (f *pushFlags) check(g benchmark.Gateway) error {
 func (f *pushFlags) noEffect(g benchmark.Gateway) []cli.NoEffect {
 	return []cli.NoEffect{
 		{When: g.URL == "", Flags: "pushgateway.* !pushgateway.url prometheus.*", Why: "it needs --pushgateway.url or benchmark.pushgateway.url"},
-		{When: len(g.Naming.Site.OfClusters) == 0, Flags: "prometheus.keep-labels", Why: "no cluster has one of these labels"},
+		{When: len(g.Naming.Site.OfClusters) == 0, Flags: "prometheus.keep-labels", Why: "no cluster has any of these labels"},
 		{
 			When:  strings.HasPrefix(g.URL, "http://"),
 			Flags: "pushgateway.ca-file pushgateway.cert-file pushgateway.key-file pushgateway.insecure-skip-verify",
-			Why:   "the URL of the Pushgateway is http",
+			Why:   "the Pushgateway URL does not use https",
 		},
-		{When: g.InsecureSkipVerify, Flags: "pushgateway.ca-file", Why: "the certificate of the Pushgateway is not verified"},
+		{When: g.InsecureSkipVerify, Flags: "pushgateway.ca-file", Why: "the Pushgateway's certificate is not verified"},
 		{When: g.Username == "", Flags: "pushgateway.password-file", Why: "it needs --pushgateway.username"},
 		{
 			When:  f.delete,
 			Flags: "* !pushgateway.* !prometheus.* pushgateway.expected-interval !config.file !cluster !cluster.name !benchmark-type !disk-name",
-			Why:   "--pushgateway.delete runs no benchmark",
+			Why:   "--pushgateway.delete does not run a benchmark",
 		},
 	}
 }
@@ -203,7 +203,7 @@ func addCompare(benchmarkCmd *kingpin.CmdClause, in *cli.Input) verb {
 	cmd.Flag("allow-differences", "Compare the results even if they were measured with different settings.").NoEnvar().BoolVar(&differ)
 
 	return verb{name: cmd.FullCommand(), run: func(ctx context.Context, stdout, stderr io.Writer) error {
-		in.Warn(stderr, cli.NoEffect{When: true, Flags: "* !allowed !allow-differences", Why: "compare only reads two files, and prints text"})
+		in.Warn(stderr, cli.NoEffect{When: true, Flags: "* !allowed !allow-differences", Why: "compare only reads two files and prints text"})
 
 		a, err := textfile.Await(ctx, func() (benchmark.Report, error) { return readReport(before) })
 		if err != nil {

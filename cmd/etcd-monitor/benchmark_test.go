@@ -48,14 +48,14 @@ func TestBenchmarkMistakes(t *testing.T) {
 		"benchmark write --pushgateway.expected-interval=5x": `--pushgateway.expected-interval: "5x" is not a duration`,
 		"benchmark write --pushgateway.delete":               "--pushgateway.delete needs a Pushgateway",
 		"benchmark write --push-required":                    "--push-required needs a Pushgateway",
-		"benchmark write --cluster=other":                    `there is no cluster "other", use one of default`,
+		"benchmark write --cluster=other":                    `there is no cluster "other": use one of default`,
 		"benchmark write --timeout=5":                        `--timeout: "5" has no unit (write 5s)`,
 		"benchmark compare only-one":                         "AFTER",
 		"--run-benchmark --benchmark-type=fly":               "--benchmark-type",
 		"--run-benchmark --benchmark-ops=0":                  "--benchmark-ops",
 		"benchmark write --endpoints=http://":                "--endpoints",
 		"benchmark watch --value-size=4":                     "value size",
-		"benchmark write --pushgateway.url=gateway:9091":     "--pushgateway.url: is not a URL like https://",
+		"benchmark write --pushgateway.url=gateway:9091":     "--pushgateway.url: must be a URL such as https://",
 	} {
 		code, _, errs := commandLine(t.Context(), line)
 		if code != cli.ExitUsage || !strings.Contains(errs, want) {

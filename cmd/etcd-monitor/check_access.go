@@ -28,7 +28,7 @@ func printAccess(w io.Writer, f *config.File) {
 		row(anybody, "nothing", "")
 	}
 	if access.Reading == config.Authenticated {
-		row("anyone who has logged in or shown a password, token or certificate", "read", "all")
+		row("anyone who has logged in or presented a password, token or certificate", "read", "all")
 	}
 
 	changers := 0
@@ -57,7 +57,7 @@ func printAccess(w io.Writer, f *config.File) {
 	} // otherwise a proxy on this host makes all requests look local
 
 	fmt.Fprint(w, display.Aligned(table.String()))
-	fmt.Fprintln(w, "If serve runs with --web.config.file, callers also need the password or certificate that it asks for.")
+	fmt.Fprintln(w, "If serve runs with --web.config.file, callers also need the password or certificate that this file requires.")
 }
 
 func subjects(b *config.Binding) []string {
@@ -98,5 +98,5 @@ func whyClosed(access config.Access, adminEnabled bool) string {
 	case !slices.ContainsFunc(access.Bindings, func(b config.Binding) bool { return b.Role.Includes(config.Operator) }):
 		return "(api.auth.bindings has no operator)"
 	}
-	return "(no cluster that an operator may change has operations)"
+	return "(none of the operators' clusters has operations credentials)"
 }

@@ -98,7 +98,7 @@ func (c *checkPrometheus) run(ctx context.Context, stdout, stderr io.Writer) err
 		return err
 	}
 
-	limited, cancel := context.WithTimeoutCause(ctx, c.timeout, fmt.Errorf("no answer within the --timeout of %s", c.timeout))
+	limited, cancel := context.WithTimeoutCause(ctx, c.timeout, fmt.Errorf("timed out after %s (--timeout)", c.timeout))
 	defer cancel()
 	report, err := promcheck.Check(limited, c.options)
 	if ctx.Err() != nil {
@@ -109,11 +109,11 @@ func (c *checkPrometheus) run(ctx context.Context, stdout, stderr io.Writer) err
 	}
 
 	if err := c.print(stdout, &report); err != nil {
-		return fmt.Errorf("standard output: %w", err)
+		return fmt.Errorf("cannot write to standard output: %w", err)
 	}
 	for _, e := range exits {
 		if e.state == report.Health {
-			return cli.ExitError(e.code, fmt.Errorf("the health of the monitoring is %s", e.state))
+			return cli.ExitError(e.code, fmt.Errorf("the monitoring health is %s", e.state))
 		}
 	}
 	return nil

@@ -14,7 +14,7 @@ import (
 func printRemedies(w io.Writer, f *config.File) {
 	r := f.Remediation()
 	if why := whyUnchanged(r); why != "" {
-		fmt.Fprintf(w, "Remedies change nothing: %s.\n", why)
+		fmt.Fprintf(w, "Remedies will not change any cluster: %s.\n", why)
 		return
 	}
 
@@ -39,15 +39,15 @@ func whyUnchanged(r config.Remediation) string {
 	case !r.Enabled:
 		return "remediation.enabled is false"
 	case r.DryRun:
-		return "remediation.dry_run is true, so policies only propose"
+		return "remediation.dry_run is true, so policies only make proposals"
 	case !slices.ContainsFunc(r.Policies, func(p config.Policy) bool { return p.Acts() }):
-		return "no policy has the mode act or approve"
+		return "no policy has its mode set to act or approve"
 	}
 	return ""
 }
 
 func howItActs(p config.Policy, obstacles []config.Obstacle) string {
-	how := "by itself"
+	how := "automatically"
 	if p.Mode == config.Approve {
 		how = "on approval"
 	}

@@ -25,13 +25,13 @@ api: {enable_admin: true, auth: {bindings: [{role: operator, users: ["password:a
 	for remediation, want := range map[string]string{
 		"{enabled: true, dry_run: false, " + policies: `Remedies, at least 30m apart on each cluster:
 CLUSTER|POLICY|ACTS|ACTION|WHEN|LIMITS
-east|nospace|by itself|repair_nospace|nospace for 1m|at most 2 in 24h
+east|nospace|automatically|repair_nospace|nospace for 1m|at most 2 in 24h
 east|nightly|on approval|defragment|reclaimable > 0.3 for 30m|at most 1 in 24h, within 22:00-05:30
 west|nospace|never (see warning)|repair_nospace|nospace for 1m|at most 2 in 24h
 lab|-|never|-|-|nothing is changed
 `,
-		"{enabled: true, " + policies:     "Remedies change nothing: remediation.dry_run is true, so policies only propose.\n",
-		"{enabled: true, dry_run: false}": "Remedies change nothing: no policy has the mode act or approve.\n",
+		"{enabled: true, " + policies:     "Remedies will not change any cluster: remediation.dry_run is true, so policies only make proposals.\n",
+		"{enabled: true, dry_run: false}": "Remedies will not change any cluster: no policy has its mode set to act or approve.\n",
 	} {
 		write(t, file, clusters+"remediation: "+remediation+"\n")
 		code, out, errs := command(t, "check", "config", file)

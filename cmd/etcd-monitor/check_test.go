@@ -25,8 +25,8 @@ const openToAll = `WHO                         MAY                  CLUSTERS
 anyone who can reach :8080  read                 all
 nobody                      change anything      (api.enable_admin is false)
 programs on this host       reload; send alerts
-If serve runs with --web.config.file, callers also need the password or certificate that it asks for.
-Remedies change nothing: remediation.enabled is false.
+If serve runs with --web.config.file, callers also need the password or certificate that this file requires.
+Remedies will not change any cluster: remediation.enabled is false.
 `
 
 // TestCheckConfigAccess: check config prints who has access to what.

@@ -105,7 +105,7 @@ func (f *diagnoseFlags) run(ctx context.Context, stdout, stderr io.Writer) error
 		stdout = cli.Direct(stdout)
 	}
 	if err := diagnose.Write(stdout, f.format, colours, reports...); err != nil {
-		return fmt.Errorf("standard output: %w", err)
+		return fmt.Errorf("cannot write to standard output: %w", err)
 	}
 	return healthError(reports)
 }
@@ -147,7 +147,7 @@ func (f *diagnoseFlags) readLogs(ctx context.Context, file *config.File, stderr 
 		return check.Logs{}, nil
 	}
 	if _, err := cli.SelectCluster(app.SettingsOf(file, nil).Clusters, f.cluster); err != nil {
-		return check.Logs{}, cli.UsageError(fmt.Errorf("--log is for one cluster: %w", err))
+		return check.Logs{}, cli.UsageError(fmt.Errorf("--log requires a single cluster: %w", err))
 	}
 
 	report, err := readLogs(ctx, logs.New(time.Now()), f.logs, stderr)
@@ -166,8 +166,8 @@ func (s *settings) ctl(c config.Cluster) string {
 // unusedThresholds returns the thresholds that a report about a few seconds does not compare with.
 func unusedThresholds() []cli.NoEffect {
 	return []cli.NoEffect{
-		{When: true, Flags: strings.Join(config.RuleFlags(), " "), Why: "only the alerting rules use this threshold, which get it from serve"},
-		{When: true, Flags: "threshold.keys-fall-ratio threshold.keys-fall-min", Why: "only serve follows the number of keys"},
+		{When: true, Flags: strings.Join(config.RuleFlags(), " "), Why: "only the alerting rules use this threshold, so set it on the serve command"},
+		{When: true, Flags: "threshold.keys-fall-ratio threshold.keys-fall-min", Why: "only the serve command tracks the number of keys"},
 	}
 }
 

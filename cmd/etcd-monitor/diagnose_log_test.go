@@ -71,8 +71,8 @@ func TestBadLogsFailBeforeTheObservation(t *testing.T) {
 		}{
 			{args: "--endpoints=" + at + " --log=absent.log", want: "absent.log: no such file", code: 1},
 			{args: "--endpoints=" + at + " --log=" + other, want: "contains no etcd log lines", code: 1},
-			{args: "--endpoints=" + at + " --log=" + other + " --log=" + other, want: "named twice", code: 2},
-			{args: "--config.file=" + two + " --log=" + other, want: "--log is for one cluster", code: 2},
+			{args: "--endpoints=" + at + " --log=" + other + " --log=" + other, want: "specified twice", code: 2},
+			{args: "--config.file=" + two + " --log=" + other, want: "--log requires a single cluster", code: 2},
 			{args: "--config.file=" + two + " --cluster=b --log=" + other, want: "contains no etcd log lines", code: 1},
 		} {
 			var out, errs bytes.Buffer

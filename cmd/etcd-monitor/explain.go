@@ -49,7 +49,7 @@ func (f *explainFlags) run(ctx context.Context, stdout, stderr io.Writer) error 
 	}
 
 	if err := explain.Write(stdout, f.format, report); err != nil {
-		return fmt.Errorf("standard output: %w", err)
+		return fmt.Errorf("cannot write to standard output: %w", err)
 	}
 	return nil
 }
@@ -64,7 +64,7 @@ func (f *explainFlags) read(ctx context.Context, stderr io.Writer) (logs.Report,
 		return readLogs(ctx, analysis, []string{"-"}, stderr)
 	}
 
-	const otherwise = "Name a log file, or pipe a log into this command: journalctl -u etcd | etcd-monitor explain"
+	const otherwise = "Specify a log file, or pipe a log into this command: journalctl -u etcd | etcd-monitor explain"
 	here := local.Look(ctx)
 	hosts := cli.Clusters(ctx, here)
 	if len(hosts) == 0 {
@@ -78,9 +78,9 @@ func (f *explainFlags) read(ctx context.Context, stderr io.Writer) (logs.Report,
 	report, err := logOf(ctx, analysis, local.Recent, hosts[0].Members...)
 	switch {
 	case err != nil && report.Summary == "":
-		return report, fmt.Errorf("the log of %s: %w. %s", m.Describe(), err, otherwise)
+		return report, fmt.Errorf("cannot read the log of %s: %w. %s", m.Describe(), err, otherwise)
 	case err != nil:
-		fmt.Fprintf(stderr, "%sa part of the log of %s: %v\n", cli.WarningPrefix, m.Describe(), err)
+		fmt.Fprintf(stderr, "%scannot read part of the log of %s: %v\n", cli.WarningPrefix, m.Describe(), err)
 	}
 
 	fmt.Fprintf(stderr, "etcd-monitor: reading the log of %s on this host\n", m.Describe())
@@ -88,7 +88,7 @@ func (f *explainFlags) read(ctx context.Context, stderr io.Writer) (logs.Report,
 		fmt.Fprintln(stderr, cli.WarningPrefix+d.Text)
 	}
 	for _, other := range hosts[1:] {
-		fmt.Fprintf(stderr, "%sthe log of %s, of another cluster, is not read\n", cli.WarningPrefix, other.Members[0].Describe())
+		fmt.Fprintf(stderr, "%sskipping the log of %s, which belongs to another cluster\n", cli.WarningPrefix, other.Members[0].Describe())
 	}
 	return report, nil
 }
@@ -136,12 +136,12 @@ func sizeOfLogs(names []string) (int64, error) {
 			return 0, fmt.Errorf("%s: %w", name, textfile.Reason(err))
 		}
 		if info.IsDir() {
-			return 0, fmt.Errorf("%s is a directory: name the logs in it", name)
+			return 0, fmt.Errorf("%s is a directory: specify the log files in it", name)
 		}
 
 		for _, other := range seen {
 			if os.SameFile(info, other) {
-				return 0, cli.UsageError(fmt.Errorf("%s is named twice, so its lines would count twice", name))
+				return 0, cli.UsageError(fmt.Errorf("%s is specified twice: remove the duplicate so that its lines are counted only once", name))
 			}
 		}
 		seen = append(seen, info)

@@ -28,7 +28,7 @@ func TestExplain(t *testing.T) {
 		{stdin: "hello\n", want: "contains no etcd log lines", code: 1},
 		{args: log + " absent.log", want: "absent.log: no such file", code: 1},
 		{args: ".", want: "is a directory", code: 1},
-		{args: log + " " + log, want: "named twice", code: 2},
+		{args: log + " " + log, want: "specified twice", code: 2},
 	} {
 		cmd := suite.Command(t, os.Args[0], strings.Fields("explain "+c.args)...)
 		cmd.Env, cmd.Stdin = append(os.Environ(), "RUN_AS_PROGRAM=1"), strings.NewReader(c.stdin)

@@ -46,6 +46,6 @@ func (grpcLog) Write(p []byte) (int, error) {
 		level = slog.LevelInfo
 	}
 
-	slog.Log(context.Background(), level, "message of gRPC", "detail", strings.TrimSpace(string(p[len(header):])))
+	slog.Log(context.Background(), level, "gRPC log message", "detail", strings.TrimSpace(string(p[len(header):])))
 	return len(p), nil
 }

@@ -54,7 +54,7 @@ func addHistory(app *kingpin.Application) []verb {
 	}
 }
 
-var errNoStorage = errors.New("no database is configured: use --storage.path, or --config.file with a section storage")
+var errNoStorage = errors.New("no database is configured: use --storage.path, or --config.file with a storage section")
 
 // withHistory opens the configured database. A file is created unless it must exist.
 func withHistory(ctx context.Context, s *settings, exists bool, stderr io.Writer, do func(*sql.History, *config.File) error) error {

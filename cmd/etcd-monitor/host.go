@@ -69,8 +69,8 @@ func (s *settings) lookAtHost(ctx context.Context, file *config.File) (*config.F
 			}
 		}
 		if !m.GetsLogin() && (base.Auth.Enabled() || base.TLS.Enabled) {
-			h.Notes = append(slices.Clip(h.Notes), "Your login and certificates were not used for "+m.Describe()+
-				", whose addresses another user can choose. If you trust it, name it with --endpoints.")
+			h.Notes = append(slices.Clip(h.Notes), "Your credentials and certificates were not used for "+m.Describe()+
+				", because another user can change its addresses. If you trust this member, specify it with --endpoints.")
 		}
 		byName[c.Name] = h
 	}

@@ -81,7 +81,7 @@ func (h *onHost) addLogOf(ctx context.Context, m *host.Member, running *logs.Pro
 		if running != nil && running.Serves { // Nothing is amiss with the host.
 			notes = &report.Evidence.Notes
 		}
-		*notes = append(*notes, fmt.Sprintf("The log of %s was not read: %v.", m.Name(), err))
+		*notes = append(*notes, fmt.Sprintf("The log of %s could not be read: %v.", m.Name(), err))
 	}
 	h.logs = h.logs.WithOwn(report.Evidence, m.Name())
 	m.Version = cmp.Or(m.Version, h.logs.Members[len(h.logs.Members)-1].Version)
@@ -104,7 +104,7 @@ func (h *onHost) addContainers(ctx context.Context, v *cluster.Verdict, withLogs
 		h.Containers[i].Member = member
 
 		if member != "" && err != nil {
-			h.Notes = append(h.Notes, fmt.Sprintf("The log of the container %s was not read: %v.", c.Name, err))
+			h.Notes = append(h.Notes, fmt.Sprintf("The log of container %s could not be read: %v.", c.Name, err))
 		} else if member != "" && withLogs {
 			h.logs = h.logs.WithOwn(report.Evidence, member)
 		}
@@ -141,9 +141,9 @@ func logOf(ctx context.Context, analysis *logs.Analysis, amount local.Amount, me
 
 	report, err := analysis.Report()
 	if err != nil {
-		return logs.Report{Evidence: check.Logs{Fatal: analysis.FatalLines()}}, cmp.Or(failure, errors.New("it has no line of etcd"))
+		return logs.Report{Evidence: check.Logs{Fatal: analysis.FatalLines()}}, cmp.Or(failure, errors.New("no etcd log lines were found"))
 	}
 	return report, failure
 }
 
-var errNoLog = errors.New("none was found, or it is empty")
+var errNoLog = errors.New("the log is missing or empty")

@@ -256,7 +256,7 @@ func TestFlagsThatDependOnOthers(t *testing.T) {
 		"check config --benchmark-ops=5":                                           "it needs --run-benchmark",
 		"check config --config.file=" + filepath.Join(repo, "config.example.yaml"): "",
 
-		"benchmark write --ops=5 --duration=1s" + stop:                                    "--ops: has no effect: --duration replaces it",
+		"benchmark write --ops=5 --duration=1s" + stop:                                    "--ops: has no effect: --duration overrides it",
 		"benchmark write --find-rate --slo-p99-ms=5 --rate=5" + stop:                      "--rate: has no effect",
 		"benchmark write --find-rate --slo-p99-ms=5 --find-from=200" + stop:               "",
 		"benchmark write --benchmark-type=write --benchmark-ops=5" + stop:                 "",

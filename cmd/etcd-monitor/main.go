@@ -94,7 +94,7 @@ func runContext(ctx context.Context, args []string, stdout, stderr io.Writer, un
 	out := cli.NewOutput(stdout)
 	code := dispatch(ctx, args, out, stderr, unknownVars)
 	if err := out.Err(); err != nil && code == cli.ExitOK {
-		return cli.Fail(stderr, fmt.Errorf("standard output: %w", err))
+		return cli.Fail(stderr, fmt.Errorf("cannot write to standard output: %w", err))
 	}
 	return code
 }

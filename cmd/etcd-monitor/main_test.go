@@ -34,10 +34,10 @@ func TestMistakes(t *testing.T) {
 	}{
 		{"--nonsense", 2, "unknown long flag '--nonsense'"},
 		{"--endpoint=a:1", 2, "did you mean --endpoints?"},
-		{"--user=root:pw", 2, "use --username with --password-file, or the variable ETCDCTL_USER"},
+		{"--user=root:pw", 2, "use --username with --password-file, or set ETCDCTL_USER"},
 		{"diagnose --ca-file=x", 2, "use --cacert"},
 		{"ctl defrag --data-dir=/var/lib/etcd", 2, "use etcdutl defrag"},
-		{"ctl snapshot restore f --name=m1", 2, "restores nothing itself"},
+		{"ctl snapshot restore f --name=m1", 2, "only prints the etcdutl commands"},
 		{"frobnicate", 2, "frobnicate"},
 		{"--endpoints=http://", 2, "--endpoints: endpoint \"http://\": the host is missing"},
 		{"--endpoints=a:0", 2, "--endpoints: endpoint \"a:0\": port"},

@@ -99,7 +99,7 @@ func TestManualPagerDutyAlone(t *testing.T) {
 	} {
 		_, stderr := renderRouting(t, strings.Fields(c.channels), c.more)
 		for _, severity := range config.Severities {
-			if strings.Contains(stderr, "severity "+severity+" reach only the log") != strings.Contains(c.want, severity) {
+			if strings.Contains(stderr, "severity "+severity+" will only be written to etcd-monitor's log") != strings.Contains(c.want, severity) {
 				t.Errorf("%s %s: want warnings for %q, got:\n%s", c.channels, c.more, c.want, stderr)
 			}
 		}

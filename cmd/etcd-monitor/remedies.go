@@ -39,7 +39,7 @@ func addRemediesReset(remedies *kingpin.CmdClause) verb {
 		s.Warn(stderr, cli.NoEffect{
 			When:  c.Operations.Enabled,
 			Flags: "cert key username password-file",
-			Why:   "the login for operations in the configuration replaces it",
+			Why:   "the configured operations credentials override it",
 		})
 		if c, err = cli.WithEndpoints(ctx, c); err != nil {
 			return err
@@ -53,7 +53,7 @@ func addRemediesReset(remedies *kingpin.CmdClause) verb {
 		if err := cluster.Forget(ctx); err != nil {
 			return fmt.Errorf("cluster %s: %w", c.Name, err)
 		}
-		_, err = fmt.Fprintf(stdout, "The last remedies of cluster %s are forgotten.\n", c.Name)
+		_, err = fmt.Fprintf(stdout, "Cleared the record of recent remedies for cluster %s.\n", c.Name)
 		return err
 	}}
 }

@@ -60,7 +60,7 @@ func parseTime(s string) (time.Time, error) {
 	}
 	ago, err := config.ParseDuration(s)
 	if err != nil || ago < 0 {
-		return time.Time{}, errors.New("is neither a time such as 2026-01-31T12:00:00Z nor a duration such as 7d")
+		return time.Time{}, errors.New("must be a timestamp such as 2026-01-31T12:00:00Z or a duration such as 7d")
 	}
 	return time.Now().Add(-ago), nil
 }
@@ -174,7 +174,7 @@ func printProposal(w io.Writer, p *remedy.Proposal) error {
 		fmt.Fprintf(&b, "  steps: %s\n", strings.Join(steps, ", "))
 	}
 	for _, why := range p.Held {
-		fmt.Fprintf(&b, "  not then: %s\n", why)
+		fmt.Fprintf(&b, "  blocked: %s\n", why)
 	}
 	_, err := io.WriteString(w, b.String())
 	return err

@@ -23,12 +23,12 @@ func (r *testRemedies) summary(past *remedy.Replay) string {
 	asked := r.to.Sub(r.from).Round(time.Minute)
 	switch {
 	case past.Gaps > 0:
-		fmt.Fprintf(&b, "  The history has %s, and covers %s of these %s.\n", display.Count(past.Gaps, "gap"), inMinutes(past.Length), inMinutes(asked))
+		fmt.Fprintf(&b, "  The history has %s and covers %s of the requested %s.\n", display.Count(past.Gaps, "gap"), inMinutes(past.Length), inMinutes(asked))
 	case asked-past.Length > 2*past.Interval:
-		fmt.Fprintf(&b, "  The history covers only %s of these %s.\n", inMinutes(past.Length), inMinutes(asked))
+		fmt.Fprintf(&b, "  The history covers only %s of the requested %s.\n", inMinutes(past.Length), inMinutes(asked))
 	}
 	if len(past.Now.Verdict.Members) == 0 {
-		b.WriteString("  The cluster does not answer now, so its versions are unknown, and its quotas unless db_quota_bytes is set.\n")
+		b.WriteString("  The cluster is not responding, so its versions are unknown. Its quotas are also unknown unless db_quota_bytes is set.\n")
 	}
 
 	for _, c := range past.Coverage() {
@@ -89,7 +89,7 @@ func coverageText(c *remedy.Coverage) string {
 	}
 
 	if c.Idle > 0 {
-		idle := "for " + inMinutes(c.Idle) + ", its conditions were fulfilled, but " + c.Policy.Action + " had nothing to do"
+		idle := "for " + inMinutes(c.Idle) + ", its conditions were met, but " + c.Policy.Action + " had nothing to do"
 		if c.Policy.Action == "defragment" {
 			idle += ": see min_gain and min_quota_share in maintenance.defragment"
 		}
@@ -126,7 +126,7 @@ func appliedNowhere(r config.Remediation, clusters []config.Cluster) []string {
 	for i, p := range r.Own() {
 		applies := func(c config.Cluster) bool { return r.Skips(i, c.Name, c.Labels) == "" }
 		if p.Mode != config.Off && !slices.ContainsFunc(clusters, applies) {
-			lines = append(lines, "the policy "+p.Name+" applies to no cluster, so it was not tested")
+			lines = append(lines, "the policy "+p.Name+" does not apply to any cluster, so it was not tested")
 		}
 	}
 	return lines

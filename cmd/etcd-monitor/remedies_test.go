@@ -31,10 +31,10 @@ func TestRemediesTest(t *testing.T) {
 		}
 		for _, want := range []string{
 			"  east: Policy fragmentation would defragment, because reclaimable is 0.49 (reclaimable > 0.3)\n",
-			"not then: m1 runs etcd of an unknown version: It is not known whether this version can be defragmented safely.\n",
+			"blocked: m1 runs etcd of an unknown version: It is not known whether this version can be defragmented safely.\n",
 			"\neast: 1 proposal in 121 points of history from ",
-			"  The history covers only 2h1m of these 5h.\n",
-			"  The cluster does not answer now",
+			"  The history covers only 2h1m of the requested 5h.\n",
+			"  The cluster is not responding",
 			"  fragmentation: 1 proposal in 2h1m\n",
 			"  nospace: not tested\n    for 2h1m: the history has no events of that time, so alarms are unknown\n",
 		} {
@@ -48,7 +48,7 @@ func TestRemediesTest(t *testing.T) {
 			t.Error(out)
 		}
 		for args, want := range map[string]string{
-			"--from=1h --to=2h": "--from must be before --to", "--from=yesterday": "is neither a time such as", "--cluster=west": "there is no cluster",
+			"--from=1h --to=2h": "--from must be before --to", "--from=yesterday": "must be a timestamp such as", "--cluster=west": "there is no cluster",
 		} {
 			code, _, errs := command(t, append([]string{"remedies", "test", "--config.file=" + file}, strings.Fields(args)...)...)
 			if code != cli.ExitUsage || !strings.Contains(errs, want) {
@@ -91,7 +91,7 @@ func TestRemediesTestOfOwnPolicies(t *testing.T) {
 		`{name: fragmentation, when: reclaimable > 20s}`: {cli.ExitFailed, `.when: "reclaimable > 20s" has a limit`},
 		`{name: fragmentation, when: for 3h}`:            {exitUntested, "too short"},
 		`{name: fragmentation, mode: "off"}`:             {exitUntested, "  fragmentation: not tested, because its mode is off\n"},
-		`{name: database, labels: {env: prod}}`:          {exitUntested, "the policy database applies to no cluster"},
+		`{name: database, labels: {env: prod}}`:          {exitUntested, "the policy database does not apply to any cluster"},
 	} {
 		t.Run(policy, func(t *testing.T) {
 			simulated.Run(t, func(t *testing.T) {

@@ -19,7 +19,7 @@ func addRender(app *kingpin.Application) []verb {
 	in.Record(cmd)
 	withoutLinks := func(v verb) verb {
 		return verb{name: v.name, run: func(ctx context.Context, stdout, stderr io.Writer) error {
-			in.Warn(stderr, cli.NoEffect{When: true, Flags: "runbook-base-url", Why: "only rules and dashboards have the links to runbooks"})
+			in.Warn(stderr, cli.NoEffect{When: true, Flags: "runbook-base-url", Why: "only rules and dashboards link to runbooks"})
 			return v.run(ctx, stdout, stderr)
 		}}
 	}

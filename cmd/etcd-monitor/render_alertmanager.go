@@ -60,7 +60,7 @@ func (r *renderAlertmanager) run(ctx context.Context, stdout, stderr io.Writer) 
 		return err
 	}
 	if c.ExternalURL() == nil && c.Alerts().Console.Enabled {
-		fmt.Fprintf(stderr, "%sAlertmanager will send alerts for the log to %s: set api.external_url if etcd-monitor has another address\n",
+		fmt.Fprintf(stderr, "%sAlertmanager will send alerts to etcd-monitor at %s for logging: set api.external_url if this address is wrong\n",
 			cli.WarningPrefix, exporter)
 	}
 	warnOfConsole(stderr, c, exporter)
@@ -106,7 +106,7 @@ func delivery(stderr io.Writer, c *config.File, exporter *url.URL, secretsDir st
 	}
 
 	for _, severity := range unroutedSeverities(c) {
-		fmt.Fprintf(stderr, "%salerts of severity %s reach only the log of etcd-monitor: "+
+		fmt.Fprintf(stderr, "%salerts of severity %s will only be written to etcd-monitor's log: "+
 			"enable Slack, e-mail or the webhook, or set alerts.routes.%[2]s\n", cli.WarningPrefix, severity)
 	}
 	return d, err
@@ -120,7 +120,7 @@ func warnOfConsole(stderr io.Writer, c *config.File, exporter *url.URL) {
 		return
 	}
 
-	fmt.Fprintf(stderr, "%setcd-monitor will reject the alerts that Alertmanager sends for its log, because they have no token: "+
+	fmt.Fprintf(stderr, "%setcd-monitor will reject the alerts that Alertmanager sends it for logging, because no token is configured: "+
 		"set alertmanager.webhook_token_file, or set alerts.console.enabled to false\n", cli.WarningPrefix)
 }
 

@@ -36,7 +36,7 @@ func addRenderAll(render *kingpin.CmdClause, runbooks *string) verb {
 
 func (r *renderAll) run(ctx context.Context, stdout, stderr io.Writer) error {
 	if r.out == "" {
-		return cli.UsageError(errors.New("--out is required: it names the directory to write to"))
+		return cli.UsageError(errors.New("--out is required: specify the output directory"))
 	}
 	b, err := r.bundle(ctx, stderr)
 	if err != nil {
@@ -58,7 +58,7 @@ func (r *renderAll) run(ctx context.Context, stdout, stderr io.Writer) error {
 
 	if b.Config.ExternalURL() == nil {
 		fmt.Fprintf(stderr, "%sPrometheus and Alertmanager will look for etcd-monitor at %s: "+
-			"set api.external_url or --web.external-url if it has another address\n", cli.WarningPrefix, b.Exporter)
+			"set api.external_url or --web.external-url if this address is wrong\n", cli.WarningPrefix, b.Exporter)
 	}
 	if b.HasChannels() {
 		warnOfConsole(stderr, b.Config, b.Exporter)

@@ -18,7 +18,7 @@ func addRenderConfig(parent *kingpin.CmdClause) verb {
 
 	return printVerb(cmd, func(ctx context.Context, stderr io.Writer) ([]byte, error) {
 		if !s.local {
-			return nil, cli.UsageError(errors.New("--local is required. For an etcd on another host, begin with config.example.yaml"))
+			return nil, cli.UsageError(errors.New("--local is required; for an etcd on another host, start from config.example.yaml"))
 		}
 		file, err := s.use(ctx, stderr)
 		if err != nil {

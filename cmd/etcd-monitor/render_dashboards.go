@@ -24,7 +24,7 @@ func addRenderDashboards(render *kingpin.CmdClause, runbooks *string) verb {
 	s := addSiteSettings(cmd, append([]string{"prometheus.etcd_selector"}, labelKeys...)...)
 
 	return verb{name: cmd.FullCommand(), run: func(ctx context.Context, stdout, stderr io.Writer) error {
-		s.Warn(stderr, cli.NoEffect{When: *name != "" && *name != "native", Flags: "prometheus.etcd-selector", Why: "it is for the dashboard native"})
+		s.Warn(stderr, cli.NoEffect{When: *name != "" && *name != "native", Flags: "prometheus.etcd-selector", Why: "it applies only to the native dashboard"})
 		c, err := s.use(ctx, stderr, "prometheus")
 		if err != nil {
 			return err
@@ -38,14 +38,14 @@ func addRenderDashboards(render *kingpin.CmdClause, runbooks *string) verb {
 
 		switch {
 		case *out != "" && *name != "":
-			return cli.UsageError(errors.New("use either NAME, to print one dashboard, or --out, to write all"))
+			return cli.UsageError(errors.New("NAME and --out cannot be combined: use NAME to print one dashboard, or --out to write them all"))
 		case *out != "":
 			return writeDashboards(stdout, all, *out, render)
 		}
 
 		text, err := render(*name)
 		if errors.Is(err, fs.ErrNotExist) {
-			return cli.UsageError(fmt.Errorf("there is no dashboard %q: use one of %s, or --out DIR for all", *name, names(all)))
+			return cli.UsageError(fmt.Errorf("there is no dashboard %q: use one of %s, or --out DIR to write them all", *name, names(all)))
 		}
 		if err == nil {
 			_, err = stdout.Write(text)

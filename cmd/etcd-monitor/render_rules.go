@@ -70,7 +70,7 @@ func ruleSetVerb(cmd *kingpin.CmdClause, runbooks *string, format func(string, r
 
 	return printVerb(cmd, func(ctx context.Context, stderr io.Writer) ([]byte, error) {
 		s.Warn(stderr, cli.NoEffect{
-			When: *name != rules.Native, Flags: "prometheus.etcd-selector native-limit.*", Why: "it is for the rule set native",
+			When: *name != rules.Native, Flags: "prometheus.etcd-selector native-limit.*", Why: "it applies only to the native rule set",
 		})
 		c, err := s.use(ctx, stderr, "prometheus")
 		if err != nil {
@@ -82,10 +82,10 @@ func ruleSetVerb(cmd *kingpin.CmdClause, runbooks *string, format func(string, r
 		case err != nil:
 			return nil, err
 		case *name == rules.APIServer && len(o.Quotas) == 0:
-			return nil, cli.UsageError(errors.New("--quota is required, because the API server does not report the quota of etcd: " +
-				"use your provider's limit, or 2GiB, etcd's default, if it is unknown"))
+			return nil, cli.UsageError(errors.New("--quota is required, because the API server does not report etcd's quota: " +
+				"use your provider's limit, or 2GiB (etcd's default) if you do not know the limit"))
 		case *name != rules.APIServer && len(o.Quotas) > 0:
-			return nil, cli.UsageError(fmt.Errorf("--quota is only for the rule set apiserver: %s reads the quota from metrics", *name))
+			return nil, cli.UsageError(fmt.Errorf("--quota applies only to the apiserver rule set: the %s rules read the quota from metrics", *name))
 		}
 		return format(*name, o)
 	})

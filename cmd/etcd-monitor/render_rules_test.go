@@ -19,7 +19,7 @@ func TestRenderRules(t *testing.T) {
 		{args: []string{"render", "prometheusrule", "apiserver", "--quota=prod=2GiB"}, stdout: ` label_replace(vector(2147483648), "name", "prod", "", "")`},
 		{args: []string{"render", "rules", "apiserver"}, code: 2, stderr: "--quota is required"},
 		{args: []string{"render", "rules", "apiserver", "--quota=8GB"}, code: 2, stderr: `--quota: "8GB" is not a size`},
-		{args: []string{"render", "rules", "--quota=8GiB"}, code: 2, stderr: "only for the rule set apiserver"},
+		{args: []string{"render", "rules", "--quota=8GiB"}, code: 2, stderr: "only to the apiserver rule set"},
 		{args: []string{"check", "rules", "../../rules/etcd-apiserver.rules.yml"}, stdout: "SUCCESS"},
 		{args: []string{"render", "rules", "mixin"}, code: 2, stderr: "exporter,native"},
 		{

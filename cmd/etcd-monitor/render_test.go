@@ -42,7 +42,7 @@ func TestRenderDashboardsErrors(t *testing.T) {
 		{nil, 2, "benchmark, cluster, fleet, member, native, or --out DIR"},
 		{[]string{"none"}, 2, `no dashboard "none"`},
 		{[]string{"../dashboards"}, 2, "no dashboard"},
-		{[]string{"fleet", "--out=" + file}, 2, "use either NAME"},
+		{[]string{"fleet", "--out=" + file}, 2, "NAME and --out cannot be combined"},
 		{[]string{"--out=" + file}, 1, file},
 	} {
 		code, out, errs := command(t, append([]string{"render", "dashboards"}, c.args...)...)

@@ -68,7 +68,7 @@ func (f *serveFlags) run(ctx context.Context, stdout, stderr io.Writer) error {
 	if f.benchmark {
 		f.settings.Print(stderr, unknownVars)
 		const unused = "* !run-benchmark !local !config.file !benchmark-type !benchmark-ops !prometheus.cluster-label !prometheus.keep-labels !"
-		f.settings.Warn(stderr, cli.NoEffect{When: true, Flags: unused + strings.Join(clusterFlags(), " !"), Why: "--run-benchmark does not serve"})
+		f.settings.Warn(stderr, cli.NoEffect{When: true, Flags: unused + strings.Join(clusterFlags(), " !"), Why: "--run-benchmark does not start the server"})
 		return (&benchmarkFlags{settings: f.settings, format: "text"}).run(ctx, "", stdout, stderr)
 	}
 
@@ -126,7 +126,7 @@ func (f *serveFlags) serve(ctx context.Context, c app.Configuration, log *server
 		log.Info("using the etcd on this host", "found", f.settings.found)
 	}
 	if hint := cli.LocalHint(ctx, c.File, false); hint != "" {
-		log.Warn("the default endpoint does not answer", "hint", hint)
+		log.Warn("default endpoint is not responding", "hint", hint)
 	}
 
 	if err := runReloading(ctx, a, log.Logger, hangups); err != nil {
@@ -166,7 +166,7 @@ const reloadTimeout = 20 * time.Second
 // reload is load for a server that is running.
 func (f *serveFlags) reload(ctx context.Context) (app.Configuration, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, reloadTimeout,
-		fmt.Errorf("the files and directories that %s names did not respond within %s", f.settings.file, reloadTimeout))
+		fmt.Errorf("cannot access the files and directories referenced in %s: timed out after %s", f.settings.file, reloadTimeout))
 	defer cancel()
 	return f.load(ctx, config.Reload)
 }
@@ -185,7 +185,7 @@ func (f *serveFlags) ignored(c *config.File) []config.Warning {
 	systemd := f.web.WebSystemdSocket != nil && *f.web.WebSystemdSocket
 	list := f.settings.Ignored(
 		cli.NoEffect{When: f.settings.file == "" && f.poll > 0, Flags: "config.poll-interval", Why: "it needs --config.file"},
-		cli.NoEffect{When: systemd, Flags: "web.listen-address api-host api-port", Why: "--web.systemd-socket replaces it"},
+		cli.NoEffect{When: systemd, Flags: "web.listen-address api-host api-port", Why: "--web.systemd-socket overrides it"},
 		cli.NoEffect{When: !c.Benchmark().Enabled && !c.API().Admin, Flags: "benchmark-type benchmark-ops", Why: "it needs --run-benchmark, --benchmark-enabled or --web.enable-admin-api"},
 		cli.NoEffect{When: !c.Dashboards(), Flags: "prometheus.etcd-selector", Why: "features.grafana_dashboards is false"},
 		// The exceptions also decide what is measured, for the page and the API, or are keys.
@@ -194,7 +194,7 @@ func (f *serveFlags) ignored(c *config.File) []config.Warning {
 
 	const variable = "ETCD_MONITOR_WEB_LISTEN_ADDRESS"
 	if _, source := c.ListenAddress(); os.Getenv(variable) != "" && !f.listen && source != config.Default {
-		list = append(list, cli.NoEffectWarning(config.Origin{Source: config.Environment, Name: variable}, "api.host and api.port replace it; use --web.listen-address"))
+		list = append(list, cli.NoEffectWarning(config.Origin{Source: config.Environment, Name: variable}, "api.host and api.port override it; use --web.listen-address"))
 	}
 	return list
 }

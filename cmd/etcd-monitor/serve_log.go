@@ -100,6 +100,6 @@ func withinExitWait(step func() error) error {
 	case err := <-done:
 		return err
 	case <-time.After(exitWait):
-		return fmt.Errorf("the log is still blocked after %s", exitWait)
+		return fmt.Errorf("cannot close the log: still blocked after %s", exitWait)
 	}
 }

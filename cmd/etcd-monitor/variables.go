@@ -38,7 +38,7 @@ func unknownVariables(environ []string) []config.Warning {
 			continue
 		}
 
-		why := "no command has this variable"
+		why := "no command uses this variable"
 		if best := config.Nearest(name, known); best != "" {
 			why += " (did you mean " + best + "?)"
 		}
@@ -70,7 +70,7 @@ func checkVariables(environ []string) error {
 	var found []error
 	for _, v := range environ {
 		if name, value, _ := strings.Cut(v, "="); strings.HasPrefix(name, "ETCD_MONITOR_") && textfile.Quoted(value) {
-			found = append(found, fmt.Errorf("%s: the quotes around the value are part of it, as docker --env-file does not remove them: write the value without quotes", name))
+			found = append(found, fmt.Errorf("%s: the quotes around the value must be removed (docker --env-file keeps them as part of the value)", name))
 		}
 	}
 	return errors.Join(found...)

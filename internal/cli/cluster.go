@@ -44,7 +44,7 @@ func SelectCluster(clusters []config.Cluster, name string) (config.Cluster, erro
 	if name == "" {
 		return config.Cluster{}, fmt.Errorf("--cluster is required, because the configuration has several clusters: %s", strings.Join(names, ", "))
 	}
-	return config.Cluster{}, fmt.Errorf("--cluster: there is no cluster %q, use one of %s, or run this on the host of its exporter",
+	return config.Cluster{}, fmt.Errorf("--cluster: there is no cluster %q: use one of %s, or run this command on the exporter's host",
 		name, strings.Join(names, ", "))
 }
 
@@ -57,8 +57,8 @@ func WrongHost(err error, file, name string) error {
 	if _, missing := os.Stat(file); !errors.Is(missing, fs.ErrNotExist) {
 		return err
 	}
-	return fmt.Errorf("%s: no such file or directory, so this host does not know the cluster %q: "+
-		"run this on the host of its exporter, with the configuration file or the flags that the exporter has", file, name)
+	return fmt.Errorf("%s: no such file or directory, so cluster %q is not configured on this host: "+
+		"run this command on the exporter's host, using the same configuration file or flags as the exporter", file, name)
 }
 
 // WithEndpoints looks up the endpoints of a cluster that has them in a file or in DNS.

@@ -49,11 +49,11 @@ func LocalMembers(ctx context.Context, file *config.File) (_ *config.File, _ map
 
 		switch {
 		case m.Connection.Denied != "" && clusters[i].TLS.CertFile == "", m.Connection.Endpoint == "" && len(h.Denied) > 0:
-			return nil, nil, "", fmt.Errorf("--local: this user may not read the files of %s: use sudo", m.Describe())
+			return nil, nil, "", fmt.Errorf("--local: permission denied reading the files of %s: use sudo", m.Describe())
 		case m.Connection.Endpoint == "" && m.Voters().Or(0) < 2:
-			return nil, nil, "", fmt.Errorf("--local: the settings of %s have no address that can be reached: see etcd-monitor diagnose", m.Describe())
+			return nil, nil, "", fmt.Errorf("--local: no reachable address is configured for %s: run etcd-monitor diagnose", m.Describe())
 		case m.Foreign, strings.HasPrefix(clusters[i].TLS.CAFile, host.Pinned):
-			return nil, nil, "", fmt.Errorf("--local: no unit or manifest describes %s: name it with --endpoints=%s", m.Describe(), m.Connection.Endpoint)
+			return nil, nil, "", fmt.Errorf("--local: no systemd unit or manifest was found for %s: to connect to it anyway, use --endpoints=%s", m.Describe(), m.Connection.Endpoint)
 		}
 		found = strings.TrimSpace(found + " " + h.Summary(clusters[i]) + Doubts(h))
 	}
@@ -89,7 +89,7 @@ func Doubts(h *host.Host) (text string) {
 func NoMember(here *host.Host) error {
 	switch {
 	case len(here.Denied) > 0:
-		return fmt.Errorf("this user may not read %s: use sudo", here.Denied[0])
+		return fmt.Errorf("permission denied reading %s: use sudo", here.Denied[0])
 	case here.NoEtcd != "":
 		return errors.New(strings.TrimSuffix(here.NoEtcd, "."))
 	}
@@ -102,7 +102,8 @@ func LocalHint(ctx context.Context, file *config.File, encrypted bool) string {
 	if file.NamesEndpoints() || DefaultAnswers(ctx, encrypted || file.Clusters()[0].TLS.Enabled) {
 		return ""
 	}
-	return "No etcd answers at " + config.DefaultEndpoint + ", which is the default. To use the etcd on this host, add --local; for another, --endpoints."
+	return "No etcd is responding at the default endpoint, " + config.DefaultEndpoint +
+		". Set --endpoints, or add --local to use the etcd on this host."
 }
 
 // answerLimit is enough for one round trip through a tunnel, and leaves half of the second in which diagnose

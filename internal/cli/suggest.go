@@ -21,11 +21,11 @@ var (
 // for all unknown flags of a command.
 var replaced = map[string]string{
 	"--ca-file": "use --cacert", "--trusted-ca-file": "use --cacert", "--cert-file": "use --cert", "--key-file": "use --key",
-	"--user":     "use --username with --password-file, or the variable ETCDCTL_USER",
-	"--password": "use --password-file, or the variable ETCDCTL_PASSWORD",
+	"--user":     "use --username with --password-file, or set ETCDCTL_USER",
+	"--password": "use --password-file, or set ETCDCTL_PASSWORD",
 
-	"ctl defrag --data-dir": "for a member that is stopped, use etcdutl defrag",
-	"ctl snapshot restore":  "this command restores nothing itself; it prints the etcdutl commands for that",
+	"ctl defrag --data-dir": "to defragment a stopped member, use etcdutl defrag",
+	"ctl snapshot restore":  "this command only prints the etcdutl commands that restore the backup",
 }
 
 // Suggest adds to an error about an unknown flag or command which one was probably meant.

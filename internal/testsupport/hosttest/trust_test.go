@@ -90,7 +90,7 @@ func TestAStrangerGetsNoCertificateOfRoot(t *testing.T) {
 
 	m.Run("chmod a+r " + pki + "healthcheck-client.key")
 	m.expect(diagnose, 0, "bobs (process", "!/proc/self", "!ctl --local")
-	m.expect("etcd-monitor ctl --local put a b", 1, "no unit or manifest describes")
+	m.expect("etcd-monitor ctl --local put a b", 1, "no systemd unit or manifest was found")
 }
 
 func TestAStrangerLeadsToNoOtherHost(t *testing.T) {
@@ -107,7 +107,7 @@ func TestAStrangerLeadsToNoOtherHost(t *testing.T) {
 
 	// It does not get the login of root either.
 	out := m.expect("ETCDCTL_USER=root:the-secret "+diagnose, 0, "using http://127.0.0.1:3379", "!run curl", "!authentication is off",
-		"Your login and certificates were not used")
+		"Your credentials and certificates were not used")
 	if connections := m.Run("ss -Htan dst 198.51.100.1"); connections != "" {
 		t.Errorf("it has connected to the other host:\n%s\n%s", connections, out)
 	}
@@ -224,7 +224,7 @@ func TestWhatASystemUserOwnsIsEvidence(t *testing.T) {
 	}
 
 	// It can now choose where a login would go.
-	m.expect("ETCDCTL_USER=root:the-secret "+diagnose, 4, "Your login and certificates were not used")
+	m.expect("ETCDCTL_USER=root:the-secret "+diagnose, 4, "Your credentials and certificates were not used")
 
 	// No installer has given it anything in a directory that all can write.
 	m.expect("mount -t tmpfs none /tmp; mv "+manifest+" /tmp; "+diagnose, 4, "is not trusted", "!Found")
