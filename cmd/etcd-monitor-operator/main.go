@@ -1,5 +1,5 @@
-// Command etcd-monitor-operator lets etcd-monitor monitor the clusters that EtcdCluster
-// objects in Kubernetes describe. It runs beside etcd-monitor in one pod.
+// Command etcd-monitor-operator configures etcd-monitor to monitor the clusters described by EtcdCluster
+// objects in Kubernetes. It runs in the same pod as etcd-monitor.
 package main
 
 import (
@@ -58,7 +58,7 @@ func run(ctx context.Context, args []string, stderr io.Writer) error {
 		"/-/ready and /metrics. Default: none.").StringVar(&o.Listen)
 	lease := app.Flag("lease", "Lease used to elect the instance that writes object status, "+
 		"as NAMESPACE/NAME.").Default("kube-system/etcd-monitor").String()
-	account := app.Flag("service-account", "Directory containing the token and ca.crt files for "+
+	serviceAccountDir := app.Flag("service-account", "Directory containing the token and ca.crt files for "+
 		"the API server.").Default("/var/run/secrets/kubernetes.io/serviceaccount").String()
 	log := logging.Options{Writer: stderr}
 	app.Flag("log.level", "Log level: debug, info, warn or error.").Default("info").StringVar(&log.Level)
@@ -80,8 +80,8 @@ func run(ctx context.Context, args []string, stderr io.Writer) error {
 	defer logging.Capture(logger)()
 	klog.SetSlogLogger(logger)
 	o.Logger = logger
-	var named bool
-	if o.Lease.Namespace, o.Lease.Name, named = strings.Cut(*lease, "/"); !named {
+	var hasNamespace bool
+	if o.Lease.Namespace, o.Lease.Name, hasNamespace = strings.Cut(*lease, "/"); !hasNamespace {
 		return fmt.Errorf("--lease: %q must have the form NAMESPACE/NAME", *lease)
 	}
 	host, err := os.Hostname()
@@ -89,7 +89,7 @@ func run(ctx context.Context, args []string, stderr io.Writer) error {
 		return err
 	}
 	o.Lease.Identity = host + "_" + rand.Text()
-	if o.API, err = server(*account); err != nil {
+	if o.API, err = inClusterConfig(*serviceAccountDir); err != nil {
 		return err
 	}
 	if len(o.Namespaces) == 0 {
@@ -98,21 +98,21 @@ func run(ctx context.Context, args []string, stderr io.Writer) error {
 	return errors.Join(operator.Run(ctx, o), flush())
 }
 
-// server returns how to reach the API server from a pod. client-go reads the token again
-// when it changes.
-func server(account string) (*rest.Config, error) {
+// inClusterConfig returns the configuration for connecting to the API server from a pod. client-go reloads the
+// token when it changes.
+func inClusterConfig(serviceAccountDir string) (*rest.Config, error) {
 	host, port := os.Getenv("KUBERNETES_SERVICE_HOST"), os.Getenv("KUBERNETES_SERVICE_PORT")
 	if host == "" || port == "" {
 		return nil, errors.New("KUBERNETES_SERVICE_HOST and KUBERNETES_SERVICE_PORT are not set: the operator must run in a Kubernetes pod")
 	}
-	token := filepath.Join(account, "token")
+	token := filepath.Join(serviceAccountDir, "token")
 	if _, err := os.Stat(token); err != nil {
 		return nil, err
 	}
 	return &rest.Config{
 		Host: "https://" + net.JoinHostPort(host, port), BearerTokenFile: token,
-		TLSClientConfig: rest.TLSClientConfig{CAFile: filepath.Join(account, "ca.crt")},
+		TLSClientConfig: rest.TLSClientConfig{CAFile: filepath.Join(serviceAccountDir, "ca.crt")},
 		UserAgent:       "etcd-monitor-operator/" + version.Version,
-		QPS:             100, Burst: 200, // The Secrets of 1,000 objects are read within ten seconds.
+		QPS:             100, Burst: 200, // This is enough to read the Secrets for 1,000 objects in ten seconds.
 	}, nil
 }

@@ -90,7 +90,7 @@ func TestCommandForEventsFollowsTheExportersAddress(t *testing.T) {
 	} {
 		file := filepath.Join(t.TempDir(), "monitor.yml")
 		etcdtest.OK(t, os.WriteFile(file, []byte("api: "+api), 0o600))
-		_, rendered, _ := command(t, "render", "rules", "--config.file="+file)
+		_, rendered, _ := runCommand(t, "render", "rules", "--config.file="+file)
 
 		asksForEvents := func(line string) bool {
 			return strings.Contains(line, " "+want+" ") && strings.HasSuffix(line, "'cluster=it%27s'")
@@ -120,7 +120,7 @@ func TestCommandsOfAlertsReachOnlyTheirCluster(t *testing.T) {
 	}
 
 	configure("default")
-	_, rendered, _ := command(t, "render", "rules", "--config.file="+file)
+	_, rendered, _ := runCommand(t, "render", "rules", "--config.file="+file)
 	lines := commandsForCluster(t, rendered, "default")
 	for _, line := range lines {
 		if out, code := paste(line); code != 0 && code != exitDegraded { // A busy machine makes the member slow.

@@ -19,9 +19,9 @@ import (
 
 // Exit codes of a benchmark, in addition to the common ones.
 const (
-	exitMissed    = 3 // an SLO was missed, or a result got worse
-	exitErrors    = 4 // too many operations failed
-	exitNotPushed = 5 // the results could not be pushed, and --push-required was given
+	exitSLOMissed     = 3 // an SLO was missed, or a result got worse
+	exitTooManyErrors = 4 // too many operations failed
+	exitNotPushed     = 5 // the results could not be pushed, and --push-required was given
 )
 
 type benchmarkFlags struct {
@@ -52,14 +52,13 @@ func newBenchmarkFlags(cmd *kingpin.CmdClause) *benchmarkFlags {
 	return f
 }
 
-// addBenchmark adds the command benchmark, with a subcommand for each type of load, one
-// for a disk and one that compares results.
-func addBenchmark(app *kingpin.Application) []verb {
+// addBenchmark adds the benchmark command, with one subcommand per workload plus run, disk and compare.
+func addBenchmark(app *kingpin.Application) []command {
 	cmd := app.Command("benchmark", "Run a benchmark against etcd. "+
 		"The benchmark writes keys under a dedicated prefix and deletes them afterwards.")
 	f := newBenchmarkFlags(cmd)
 
-	var verbs []verb
+	var commands []command
 	for _, t := range []struct{ name, help string }{
 		{name: benchmark.Write, help: "Benchmark writes to sequential or random keys."},
 		{name: benchmark.Read, help: "Benchmark reads. The keys are written before the measurement."},
@@ -72,16 +71,16 @@ func addBenchmark(app *kingpin.Application) []verb {
 		{name: benchmark.Watch, help: "Benchmark how long a write takes to reach watchers."},
 	} {
 		sub := cmd.Command(t.name, t.help)
-		verbs = append(verbs, verb{name: sub.FullCommand(), run: func(ctx context.Context, stdout, stderr io.Writer) error {
+		commands = append(commands, command{name: sub.FullCommand(), run: func(ctx context.Context, stdout, stderr io.Writer) error {
 			return f.run(ctx, t.name, stdout, stderr)
 		}})
 	}
 
 	sub := cmd.Command("run", "Run the benchmark type set in the configuration (the default).").Default()
-	verbs = append(verbs, verb{name: sub.FullCommand(), run: func(ctx context.Context, stdout, stderr io.Writer) error {
+	commands = append(commands, command{name: sub.FullCommand(), run: func(ctx context.Context, stdout, stderr io.Writer) error {
 		return f.run(ctx, "", stdout, stderr)
 	}})
-	return append(verbs, addDisk(cmd, f), addCompare(cmd, &f.settings.Input))
+	return append(commands, addDisk(cmd, f), addCompare(cmd, &f.settings.Input))
 }
 
 // config combines the flags with the configuration.
@@ -104,7 +103,7 @@ func (f *benchmarkFlags) run(ctx context.Context, kind string, stdout, stderr io
 		cli.NoEffect{When: true, Flags: "platform", Why: "benchmarks do not print platform-specific commands"},
 	)
 
-	file, err := f.settings.use(ctx, stderr, append([]string{"benchmark.pushgateway", "benchmark.slo"}, clusterSections...)...)
+	file, err := f.settings.loadAndWarn(ctx, stderr, append([]string{"benchmark.pushgateway", "benchmark.slo"}, clusterSections...)...)
 	if err != nil {
 		return err
 	}
@@ -127,9 +126,9 @@ func (f *benchmarkFlags) run(ctx context.Context, kind string, stdout, stderr io
 	if err := f.checkOutput(); err != nil {
 		return err
 	}
-	unmeasured := benchmark.Report{Cluster: c.Cluster.Name, Type: c.Type}
+	emptyReport := benchmark.Report{Cluster: c.Cluster.Name, Type: c.Type}
 	if c.Cluster, err = cli.WithEndpoints(ctx, c.Cluster); err != nil {
-		return f.finish(ctx, unmeasured, gateway, err, stdout, stderr)
+		return f.finish(ctx, emptyReport, gateway, err, stdout, stderr)
 	}
 
 	log, flush, err := logging.New(logging.Options{Writer: stderr, Level: "warn", Format: "logfmt"})
@@ -155,24 +154,24 @@ func (f *benchmarkFlags) run(ctx context.Context, kind string, stdout, stderr io
 		}
 	}
 
-	report.Cluster, report.Type = c.Cluster.Name, c.Type // not set if nothing was measured
+	report.Cluster, report.Type = c.Cluster.Name, c.Type // These fields are empty if the run failed before measuring anything.
 	return f.finish(ctx, report, gateway, err, stdout, stderr)
 }
 
-// finish prints, stores and pushes the results, and returns an error with the exit code.
-// Each step is done even if another one fails. failure is the error of an incomplete run.
-func (f *benchmarkFlags) finish(ctx context.Context, r benchmark.Report, g benchmark.Gateway, failure error, stdout, stderr io.Writer) error {
-	r = r.Conclude(ctx, failure)
+// finish prints, stores and pushes the results, and returns an error that carries the exit code. Every step is
+// attempted even if another fails. runErr is non-nil if the run did not complete.
+func (f *benchmarkFlags) finish(ctx context.Context, r benchmark.Report, g benchmark.Gateway, runErr error, stdout, stderr io.Writer) error {
+	r = r.Conclude(ctx, runErr)
 
 	var outputErr error
 	if r.Schema != "" {
 		outputErr = errors.Join(f.print(r, stdout), f.store(r))
 	}
 	pushErr := pushReport(ctx, g, r, stderr)
-	return errors.Join(f.exitError(ctx, r, failure, pushErr), outputErr)
+	return errors.Join(f.exitError(ctx, r, runErr, pushErr), outputErr)
 }
 
-// pushReport pushes a report if there is a Pushgateway, and prints where it went or why it did not.
+// pushReport pushes a report if a Pushgateway is configured, and prints the destination or the error.
 func pushReport(ctx context.Context, g benchmark.Gateway, r benchmark.Report, stderr io.Writer) error {
 	if g.URL == "" {
 		return nil
@@ -186,24 +185,24 @@ func pushReport(ctx context.Context, g benchmark.Gateway, r benchmark.Report, st
 	return nil
 }
 
-// exitError derives the exit code from the outcome and from whether it was pushed.
-func (f *benchmarkFlags) exitError(ctx context.Context, r benchmark.Report, failure, pushErr error) error {
+// exitError returns an error whose exit code reflects the outcome of the run and of the push.
+func (f *benchmarkFlags) exitError(ctx context.Context, r benchmark.Report, runErr, pushErr error) error {
 	switch {
 	case r.Outcome == benchmark.OutcomeInterrupted:
-		return cli.Interrupted(ctx, failure)
+		return cli.Interrupted(ctx, runErr)
 	case r.Outcome == benchmark.OutcomeFailed:
-		return failure
+		return runErr
 	case r.Outcome == benchmark.OutcomeTooManyErrors:
-		return cli.ExitError(exitErrors, fmt.Errorf("%s (--max-error-rate)", r.Reason))
+		return cli.ExitError(exitTooManyErrors, fmt.Errorf("%s (--max-error-rate)", r.Reason))
 	case r.Outcome != benchmark.OutcomePassed:
-		return cli.ExitError(exitMissed, errors.New(r.Reason))
+		return cli.ExitError(exitSLOMissed, errors.New(r.Reason))
 	case pushErr != nil && f.push.required:
 		return cli.ExitError(exitNotPushed, errors.New("the results could not be pushed"))
 	}
 	return nil
 }
 
-// printable is the report about a cluster or a disk.
+// printable is implemented by the cluster and disk benchmark reports.
 type printable interface {
 	WriteText(to io.Writer) error
 	WriteJSON(to io.Writer) error

@@ -15,8 +15,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/diskbench"
 )
 
-// diskUses are the flags that benchmark disk reads. The others are about a load on a cluster.
-const diskUses = "!force !disk-name !duration !timeout !slo-p99-ms !format !output !quiet " +
+// diskFlagExceptions exempts the flags that the disk benchmark uses from the "has no effect" warning.
+const diskFlagExceptions = "!force !disk-name !duration !timeout !slo-p99-ms !format !output !quiet " +
 	"!pushgateway.* !prometheus.* !push-required !config.file !cluster !cluster.name"
 
 type diskFlags struct {
@@ -24,10 +24,10 @@ type diskFlags struct {
 
 	dir   string
 	force bool
-	name  string // "" means the name of the host
+	name  string // defaults to the host name
 }
 
-func addDisk(benchmarkCmd *kingpin.CmdClause, common *benchmarkFlags) verb {
+func addDisk(benchmarkCmd *kingpin.CmdClause, common *benchmarkFlags) command {
 	cmd := benchmarkCmd.Command("disk", "Measure whether a disk is fast enough for etcd by writing and syncing the way etcd's write-ahead "+
 		"log does. etcd itself is not required. The test runs for --duration (default: 30s). "+
 		"The exit code is 3 if the 99th percentile sync latency exceeds --slo-p99-ms (default: 10).")
@@ -37,22 +37,22 @@ func addDisk(benchmarkCmd *kingpin.CmdClause, common *benchmarkFlags) verb {
 	cmd.Flag("force", "Run even if a running member is using the disk. This can cause leader elections.").NoEnvar().BoolVar(&f.force)
 	cmd.Flag("disk-name", "Name of the disk in the Pushgateway, where the type label is set to disk-NAME. "+
 		"Default: this host's name.").NoEnvar().StringVar(&f.name)
-	return verb{name: cmd.FullCommand(), run: f.run}
+	return command{name: cmd.FullCommand(), run: f.run}
 }
 
 func (f *diskFlags) run(ctx context.Context, stdout, stderr io.Writer) error {
-	f.settings.Warn(stderr, cli.NoEffect{When: true, Flags: "* " + diskUses, Why: "benchmark disk only writes to a directory"})
+	f.settings.Warn(stderr, cli.NoEffect{When: true, Flags: "* " + diskFlagExceptions, Why: "benchmark disk only writes to a directory"})
 	c, err := f.diskConfig()
 	if err != nil {
 		return cli.UsageError(err)
 	}
 
-	to, err := f.destination(ctx, stderr)
+	dest, err := f.destination(ctx, stderr)
 	if err != nil {
 		return err
 	}
 	if f.push.delete {
-		return to.gateway.Delete(ctx, to.cluster, to.kind)
+		return dest.gateway.Delete(ctx, dest.cluster, dest.kind)
 	}
 	if err := f.checkOutput(); err != nil {
 		return err
@@ -66,25 +66,26 @@ func (f *diskFlags) run(ctx context.Context, stdout, stderr io.Writer) error {
 	report, err := diskbench.Run(ctx, c)
 	bar.clear()
 
-	return f.finishDisk(ctx, &report, to, err, stdout, stderr)
+	return f.finishDisk(ctx, &report, dest, err, stdout, stderr)
 }
 
-// diskConfig applies the flags to the defaults. The configuration has only targets for clusters.
+// diskConfig applies the flags to the defaults. It ignores the configuration file, whose SLOs apply only to
+// clusters.
 func (f *diskFlags) diskConfig() (diskbench.Config, error) {
-	given := benchmark.Config{Duration: diskbench.DefaultDuration, Timeout: diskbench.DefaultTimeout}
-	given.SLO.P99Seconds = diskbench.DefaultP99.Seconds()
+	options := benchmark.Config{Duration: diskbench.DefaultDuration, Timeout: diskbench.DefaultTimeout}
+	options.SLO.P99Seconds = diskbench.DefaultP99.Seconds()
 	for _, o := range f.overrides {
 		if o.name != "duration" && o.name != "timeout" && o.name != "slo-p99-ms" {
 			continue
 		}
-		if err := applyOverrides([]*override{o}, &given); err != nil {
+		if err := applyOverrides([]*override{o}, &options); err != nil {
 			return diskbench.Config{}, err
 		}
 	}
 
 	c := diskbench.Config{
-		Dir: f.dir, Force: f.force, Duration: given.Duration, Timeout: given.Timeout,
-		P99: time.Duration(given.SLO.P99Seconds * float64(time.Second)),
+		Dir: f.dir, Force: f.force, Duration: options.Duration, Timeout: options.Timeout,
+		P99: time.Duration(options.SLO.P99Seconds * float64(time.Second)),
 	}
 	switch {
 	case c.Duration <= 0:
@@ -97,57 +98,58 @@ func (f *diskFlags) diskConfig() (diskbench.Config, error) {
 	return c, nil
 }
 
-// diskDestination is a Pushgateway with the labels of a group. Its URL is empty if there is none.
+// diskDestination is a Pushgateway and the grouping labels to push with. The URL is empty if no Pushgateway is
+// configured.
 type diskDestination struct {
 	gateway       benchmark.Gateway
 	cluster, kind string
 }
 
-// destination returns where the results are pushed to. Each disk has a type of its own, so that
-// the result of one member does not replace that of another.
-func (f *diskFlags) destination(ctx context.Context, stderr io.Writer) (to diskDestination, err error) {
-	file, err := f.settings.use(ctx, stderr, "benchmark.pushgateway")
+// destination returns where to push the results. Each disk gets a separate type label, so that members do not
+// overwrite each other's results.
+func (f *diskFlags) destination(ctx context.Context, stderr io.Writer) (dest diskDestination, err error) {
+	file, err := f.settings.loadAndWarn(ctx, stderr, "benchmark.pushgateway")
 	if err != nil {
-		return to, err
+		return dest, err
 	}
-	to.gateway = f.push.gateway(file)
-	if err := f.push.check(to.gateway); err != nil {
-		return to, cli.UsageError(err)
+	dest.gateway = f.push.gateway(file)
+	if err := f.push.check(dest.gateway); err != nil {
+		return dest, cli.UsageError(err)
 	}
 
-	f.settings.Warn(stderr, f.push.noEffect(to.gateway)...)
-	if to.gateway.URL == "" {
+	f.settings.Warn(stderr, f.push.noEffect(dest.gateway)...)
+	if dest.gateway.URL == "" {
 		f.settings.Warn(stderr, cli.NoEffect{When: true, Flags: "config.file cluster cluster.name disk-name", Why: "benchmark disk uses it only when pushing to a Pushgateway"})
-		return to, nil
+		return dest, nil
 	}
 
 	cluster, err := cli.SelectCluster(file.Clusters(), f.cluster)
 	if err != nil {
-		return to, cli.UsageError(err)
+		return dest, cli.UsageError(err)
 	}
 	name := f.name
 	if name == "" {
 		if name, err = os.Hostname(); err != nil {
-			return to, fmt.Errorf("cannot determine the host name (set --disk-name instead): %w", err)
+			return dest, fmt.Errorf("cannot determine the host name (set --disk-name instead): %w", err)
 		}
 	}
-	to.cluster, to.kind = cluster.Name, "disk-"+name
-	return to, nil
+	dest.cluster, dest.kind = cluster.Name, "disk-"+name
+	return dest, nil
 }
 
-// finishDisk prints, pushes and stores the results, and returns an error with the exit code. The
-// file comes last, because it may be on a disk that hangs.
-func (f *diskFlags) finishDisk(ctx context.Context, r *diskbench.Report, to diskDestination, failure error, stdout, stderr io.Writer) error {
+// finishDisk prints, pushes and stores the results, and returns an error that carries the exit code. The
+// output file is written last, because it may be on a stalled disk.
+func (f *diskFlags) finishDisk(ctx context.Context, r *diskbench.Report, dest diskDestination, runErr error, stdout, stderr io.Writer) error {
 	measured := r.Schema != ""
 	var outputErr error
 	if measured {
 		outputErr = f.print(r, stdout)
 	}
-	result := r.ForPush(to.cluster, to.kind)
-	pushErr := pushReport(ctx, to.gateway, result, stderr)
+	result := r.ForPush(dest.cluster, dest.kind)
+	pushErr := pushReport(ctx, dest.gateway, result, stderr)
 	if measured {
 		outputErr = errors.Join(outputErr, f.store(r))
 	}
 
-	return errors.Join(f.exitError(ctx, result, failure, pushErr), outputErr)
+	return errors.Join(f.exitError(ctx, result, runErr, pushErr), outputErr)
 }

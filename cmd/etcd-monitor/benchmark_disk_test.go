@@ -51,7 +51,7 @@ func TestBenchmarkDiskIsPrintedStoredAndPushed(t *testing.T) {
 	output := filepath.Join(t.TempDir(), "disk.json")
 	code, stdout, stderr := commandLine(t.Context(), "benchmark disk --force --duration=500ms --timeout=1m --slo-p99-ms=0.000002 --format=json --disk-name=a --cluster.name=prod",
 		"--prometheus.cluster-label=etcd", "--output="+output, "--pushgateway.url="+gateway.URL, t.TempDir())
-	if code != exitMissed || len(pushes) != 1 || strings.Contains(stderr, "no effect") {
+	if code != exitSLOMissed || len(pushes) != 1 || strings.Contains(stderr, "no effect") {
 		t.Fatalf("exit code %d, %d pushes: %s", code, len(pushes), stderr)
 	}
 

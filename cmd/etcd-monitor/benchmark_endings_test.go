@@ -153,9 +153,9 @@ func (e ending) run(t *testing.T, gateway, cluster string, before earlierRun) bo
 func (e ending) checks(t *testing.T, cluster string, before earlierRun, inMemory bool) []any {
 	t.Helper()
 	passed := e.outcome == "passed"
-	failed := !passed && e.code != exitMissed
+	failed := !passed && e.code != exitSLOMissed
 	missed := e.outcome == "missed" || before.missed && !passed
-	measured := !failed || e.code == exitErrors
+	measured := !failed || e.code == exitTooManyErrors
 
 	metric := func(name string) string { return fmt.Sprintf("etcd_monitor_benchmark_%s{cluster=%q}", name, cluster) }
 	panel := func(title, reads string) string { return benchmarkQuery(t, title, reads, cluster) }
@@ -170,7 +170,7 @@ func (e ending) checks(t *testing.T, cluster string, before earlierRun, inMemory
 		expectSeries(panel("Objectives missed", "slo_met")+" == 1", missed),
 		expectSeries(panel("Last results", "slo_met")+" == 1", passed && !inMemory),
 		expectSeries(panel("Last results", "throughput"), measured),
-		expectSeries(panel("Last results", "failure")+" > 0", e.code == exitErrors),
+		expectSeries(panel("Last results", "failure")+" > 0", e.code == exitTooManyErrors),
 		expectSeries(fmt.Sprint(panel("Latency, p99", "p99_seconds"), " == ", earlierFigure), false),
 	}
 }

@@ -22,7 +22,7 @@ type override struct {
 	apply func(*benchmark.Config) error
 }
 
-// addOverride adds a flag whose text is parsed later, and then stored with set.
+// addOverride adds a flag. When the override is applied, parse converts the flag's value and set stores it.
 func addOverride[T any](cmd *kingpin.CmdClause, name, help string, parse func(string) (T, error), set func(*benchmark.Config, T)) *override {
 	o := &override{name: name}
 	_, o.IsSwitch = any(new(T)).(*bool)
@@ -59,9 +59,9 @@ func addOverrides(cmd *kingpin.CmdClause) []*override {
 		addOverride(cmd, "key-space", "Number of distinct keys. Default: one per operation for sequential writes, otherwise 10000.",
 			parseCount, func(c *config, n int64) { c.KeySpace = n }),
 		addOverride(cmd, "keys", "Key distribution: sequential, uniform or zipf. Default: sequential for writes, otherwise uniform.",
-			word, func(c *config, s string) { c.Distribution = s }),
+			parseString, func(c *config, s string) { c.Distribution = s }),
 		addOverride(cmd, "key-prefix", "Key prefix. Each run adds a unique part to it. Default: /benchmark-test.",
-			word, func(c *config, s string) { c.KeyPrefix = s }),
+			parseString, func(c *config, s string) { c.KeyPrefix = s }),
 		addOverride(cmd, "read-ratio", "Fraction of reads in a mixed benchmark. Default: 0.7.",
 			cli.Number, func(c *config, v float64) { c.ReadRatio = v }),
 		addOverride(cmd, "serializable", "Use serializable instead of linearizable reads. "+
@@ -80,7 +80,7 @@ func addOverrides(cmd *kingpin.CmdClause) []*override {
 			}
 		}),
 		addOverride(cmd, "endpoint-mode", "Members to connect to: all, leader or followers. Default: all.",
-			word, func(c *config, s string) { c.EndpointMode = s }),
+			parseString, func(c *config, s string) { c.EndpointMode = s }),
 		addOverride(cmd, "timeout", "Timeout for each call. Default: 5s.", cli.Duration(0), func(c *config, d time.Duration) { c.Timeout = d }),
 		addOverride(cmd, "cleanup", "Delete the benchmark's keys afterwards. Default: on.", cli.Bool, func(c *config, on bool) { c.Keep = !on }),
 		addOverride(cmd, "cleanup-timeout", "Timeout for the cleanup. After an interrupt, a tenth of this time is allowed. Default: 1m.",
@@ -93,7 +93,7 @@ func addOverrides(cmd *kingpin.CmdClause) []*override {
 			cli.Number, func(c *config, v float64) { c.MaxErrorRate = v }),
 		addOverride(cmd, "slo-profile", "Predefined SLOs: none or seed (40000 reads/s, "+
 			"20000 writes/s and a p99 latency of 100 ms). Default: none.",
-			profile, func(c *config, slo benchmark.SLO) { c.SLO = slo }),
+			parseSLOProfile, func(c *config, slo benchmark.SLO) { c.SLO = slo }),
 		addOverride(cmd, "slo-read-throughput", "Minimum reads per second.", cli.Number, func(c *config, v float64) { c.SLO.ReadThroughput = v }),
 		addOverride(cmd, "slo-write-throughput", "Minimum writes per second.", cli.Number, func(c *config, v float64) { c.SLO.WriteThroughput = v }),
 		addOverride(cmd, "slo-p99-ms", "Maximum 99th percentile latency in milliseconds.",
@@ -116,20 +116,20 @@ func applyOverrides(all []*override, c *benchmark.Config) error {
 	return nil
 }
 
-// noEffect returns the flags that have no effect on the run c.
+// noEffect returns the flags that have no effect on a benchmark with configuration c.
 func (f *benchmarkFlags) noEffect(c benchmark.Config, configured config.Benchmark) []cli.NoEffect {
-	among := func(types ...string) bool { return slices.Contains(types, c.Type) }
-	other := "the benchmark type is " + c.Type
+	typeIs := func(types ...string) bool { return slices.Contains(types, c.Type) }
+	wrongType := "the benchmark type is " + c.Type
 	return []cli.NoEffect{
-		{When: c.Type != configured.Type, Flags: "benchmark-type", Why: other},
-		{When: !among(benchmark.Mixed), Flags: "read-ratio", Why: other},
-		{When: !among(benchmark.Read, benchmark.Mixed, benchmark.Ranges, benchmark.CAS), Flags: "serializable", Why: other},
-		{When: !among(benchmark.Ranges), Flags: "range-size count-only", Why: other},
-		{When: !among(benchmark.Txns), Flags: "txn-ops", Why: other},
-		{When: !among(benchmark.Watch), Flags: "watchers", Why: other},
-		{When: among(benchmark.Lease), Flags: "keys key-space key-size value-size", Why: other},
-		{When: among(benchmark.Delete), Flags: "keys", Why: "each key is deleted once, in order"},
-		{When: among(benchmark.Delete) && c.Ops > 0 && !f.find.on, Flags: "key-space", Why: "there is one key for each operation, unless --duration is given"},
+		{When: c.Type != configured.Type, Flags: "benchmark-type", Why: wrongType},
+		{When: !typeIs(benchmark.Mixed), Flags: "read-ratio", Why: wrongType},
+		{When: !typeIs(benchmark.Read, benchmark.Mixed, benchmark.Ranges, benchmark.CAS), Flags: "serializable", Why: wrongType},
+		{When: !typeIs(benchmark.Ranges), Flags: "range-size count-only", Why: wrongType},
+		{When: !typeIs(benchmark.Txns), Flags: "txn-ops", Why: wrongType},
+		{When: !typeIs(benchmark.Watch), Flags: "watchers", Why: wrongType},
+		{When: typeIs(benchmark.Lease), Flags: "keys key-space key-size value-size", Why: wrongType},
+		{When: typeIs(benchmark.Delete), Flags: "keys", Why: "each key is deleted once, in order"},
+		{When: typeIs(benchmark.Delete) && c.Ops > 0 && !f.find.on, Flags: "key-space", Why: "there is one key for each operation, unless --duration is given"},
 
 		{When: !f.find.on, Flags: "find-from find-most find-step", Why: "it needs --find-rate"},
 		{When: f.find.on, Flags: "ops benchmark-ops duration rate", Why: "--find-rate chooses the rates and tests each one for --find-step"},
@@ -142,7 +142,7 @@ func (f *benchmarkFlags) noEffect(c benchmark.Config, configured config.Benchmar
 	}
 }
 
-func profile(s string) (benchmark.SLO, error) {
+func parseSLOProfile(s string) (benchmark.SLO, error) {
 	switch s {
 	case "none":
 		return benchmark.SLO{}, nil
@@ -163,8 +163,8 @@ func parseCount(s string) (int64, error) {
 	return n, nil
 }
 
-// word accepts any text: benchmark.Config.Validate checks it.
-func word(s string) (string, error) { return s, nil }
+// parseString accepts any string. benchmark.Config.Validate checks the value later.
+func parseString(s string) (string, error) { return s, nil }
 
 // findFlags configure the search for the highest rate.
 type findFlags struct {

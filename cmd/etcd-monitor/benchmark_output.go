@@ -33,7 +33,7 @@ type pushFlags struct {
 }
 
 func (f *pushFlags) add(cmd *kingpin.CmdClause) {
-	cli.SetFlag(cmd, &f.URL, "pushgateway.url", "", "URL of the Pushgateway to push the results to.", gatewayURL)
+	cli.SetFlag(cmd, &f.URL, "pushgateway.url", "", "URL of the Pushgateway to push the results to.", parseGatewayURL)
 	cmd.Flag("pushgateway.job", "Value of the job label. Default: etcd-monitor-benchmark.").StringVar(&f.Job)
 	cmd.Flag("pushgateway.username", "User name for basic authentication.").StringVar(&f.Username)
 	cmd.Flag("pushgateway.password-file", "File containing the password for basic authentication.").StringVar(&f.PasswordFile)
@@ -49,9 +49,9 @@ func (f *pushFlags) add(cmd *kingpin.CmdClause) {
 		"By default, a failed push only causes a warning.").NoEnvar().BoolVar(&f.required)
 }
 
-// gatewayURL checks the URL of the Pushgateway. It rejects credentials in the URL, because
+// parseGatewayURL checks the URL of the Pushgateway. It rejects credentials in the URL, because
 // URLs are displayed.
-func gatewayURL(s string) (string, error) {
+func parseGatewayURL(s string) (string, error) {
 	if s == "" {
 		return "", nil
 	}
@@ -84,17 +84,17 @@ func (f *pushFlags) gateway(file *config.File) benchmark.Gateway {
 
 // check rejects flags that have no effect without a Pushgateway.
 func (f *pushFlags) check(g benchmark.Gateway) error {
-	const lacking = " needs a Pushgateway: set --pushgateway.url or benchmark.pushgateway.url"
+	const needsGateway = " needs a Pushgateway: set --pushgateway.url or benchmark.pushgateway.url"
 	switch {
 	case g.URL == "" && f.delete:
-		return errors.New("--pushgateway.delete" + lacking)
+		return errors.New("--pushgateway.delete" + needsGateway)
 	case g.URL == "" && f.required:
-		return errors.New("--push-required" + lacking)
+		return errors.New("--push-required" + needsGateway)
 	}
 	return nil
 }
 
-// noEffect returns the flags that have no effect with that Pushgateway.
+// noEffect returns the flags that have no effect with the given Pushgateway settings.
 func (f *pushFlags) noEffect(g benchmark.Gateway) []cli.NoEffect {
 	return []cli.NoEffect{
 		{When: g.URL == "", Flags: "pushgateway.* !pushgateway.url prometheus.*", Why: "it needs --pushgateway.url or benchmark.pushgateway.url"},
@@ -114,17 +114,18 @@ func (f *pushFlags) noEffect(g benchmark.Gateway) []cli.NoEffect {
 	}
 }
 
-// checkOutput checks before the benchmark that the report can be stored.
+// checkOutput verifies that the report file can be written, so that a bad path fails before the benchmark
+// runs.
 func (f *benchmarkFlags) checkOutput() error {
 	if info, err := os.Stat(f.output); err == nil && info.IsDir() {
 		return fmt.Errorf("--output: %s is a directory", f.output)
 	}
-	return f.withTemporary((*os.File).Close)
+	return f.withTempFile((*os.File).Close)
 }
 
 // store writes the report to a file atomically.
 func (f *benchmarkFlags) store(r printable) error {
-	return f.withTemporary(func(tmp *os.File) error {
+	return f.withTempFile(func(tmp *os.File) error {
 		if err := errors.Join(r.WriteJSON(tmp), tmp.Chmod(0o644), tmp.Close()); err != nil {
 			return err
 		}
@@ -132,15 +133,16 @@ func (f *benchmarkFlags) store(r printable) error {
 	})
 }
 
-// withTemporary calls use with a temporary file in the directory of the report, if one is stored.
-func (f *benchmarkFlags) withTemporary(use func(*os.File) error) error {
+// withTempFile calls fn with a temporary file in the same directory as the report. It does nothing without
+// --output.
+func (f *benchmarkFlags) withTempFile(fn func(*os.File) error) error {
 	if f.output == "" {
 		return nil
 	}
 	tmp, err := os.CreateTemp(filepath.Dir(f.output), ".benchmark-*")
 	if err == nil {
-		defer func() { _ = os.Remove(tmp.Name()) }() // gone once it is renamed
-		err = use(tmp)
+		defer func() { _ = os.Remove(tmp.Name()) }() // This fails harmlessly if the file has been renamed.
+		err = fn(tmp)
 	}
 	if err != nil {
 		return fmt.Errorf("--output: %w", err)
@@ -191,18 +193,18 @@ func (p *progress) clear() {
 	}
 }
 
-func addCompare(benchmarkCmd *kingpin.CmdClause, in *cli.Input) verb {
+func addCompare(benchmarkCmd *kingpin.CmdClause, in *cli.Input) command {
 	cmd := benchmarkCmd.Command("compare", "Compare two results that were measured with the same settings. The exit code is 3 if the second is worse.")
 
 	var before, after string
 	var allowed float64
-	var differ bool
+	var allowDifferences bool
 	cmd.Arg("BEFORE", "Result file written by --output.").Required().StringVar(&before)
 	cmd.Arg("AFTER", "Result file to compare with the first one.").Required().StringVar(&after)
 	cli.SetFlag(cmd, &allowed, "allowed", "0.05", "Maximum allowed regression in each value, as a fraction.", cli.Number).NoEnvar()
-	cmd.Flag("allow-differences", "Compare the results even if they were measured with different settings.").NoEnvar().BoolVar(&differ)
+	cmd.Flag("allow-differences", "Compare the results even if they were measured with different settings.").NoEnvar().BoolVar(&allowDifferences)
 
-	return verb{name: cmd.FullCommand(), run: func(ctx context.Context, stdout, stderr io.Writer) error {
+	return command{name: cmd.FullCommand(), run: func(ctx context.Context, stdout, stderr io.Writer) error {
 		in.Warn(stderr, cli.NoEffect{When: true, Flags: "* !allowed !allow-differences", Why: "compare only reads two files and prints text"})
 
 		a, err := textfile.Await(ctx, func() (benchmark.Report, error) { return readReport(before) })
@@ -218,7 +220,7 @@ func addCompare(benchmarkCmd *kingpin.CmdClause, in *cli.Input) verb {
 		if err != nil {
 			return err
 		}
-		if len(c.Difference) > 0 && !differ {
+		if len(c.Difference) > 0 && !allowDifferences {
 			return fmt.Errorf("%s and %s were measured with different settings (use --allow-differences to compare them anyway):\n  %s",
 				before, after, strings.Join(c.Difference, "\n  "))
 		}
@@ -227,17 +229,17 @@ func addCompare(benchmarkCmd *kingpin.CmdClause, in *cli.Input) verb {
 			return err
 		}
 		if c.Regressed() {
-			return cli.ExitError(exitMissed, fmt.Errorf("%s is worse than %s", after, before))
+			return cli.ExitError(exitSLOMissed, fmt.Errorf("%s is worse than %s", after, before))
 		}
 		return nil
 	}}
 }
 
-// maxReport is the maximum size of a report, in bytes: enough for several days.
-const maxReport = 64 << 20
+// maxReportBytes limits the size of a report file. It is enough for a run lasting several days.
+const maxReportBytes = 64 << 20
 
 func readReport(name string) (benchmark.Report, error) {
-	text, err := textfile.Read(name, maxReport)
+	text, err := textfile.Read(name, maxReportBytes)
 	if err != nil {
 		return benchmark.Report{}, err
 	}

@@ -101,8 +101,8 @@ func TestBenchmark(t *testing.T) {
 		{"benchmark write --engine=grpc --ops=500", cli.ExitOK, []string{"write on cluster default, engine grpc", "500 operations", "closed loop", "bottleneck"}},
 		{"--run-benchmark --benchmark-type=mixed --benchmark-ops=1000", cli.ExitOK, []string{"mixed on cluster default", "self-check", "1000 operations", "SLO read_throughput: info"}},
 		{"benchmark read --engine=h2 --ops=500 --key-space=100 --slo-p99-ms=60000 --slo-error-rate=0", cli.ExitOK, []string{"SLO p99_latency: PASS", "SLO error_rate: PASS"}},
-		{"benchmark read --engine=h2 --ops=500 --key-space=100 --slo-read-throughput=1e9", exitMissed, []string{"SLO read_throughput: FAIL", "an SLO was missed"}},
-		{"benchmark write --engine=h2 --ops=500 --timeout=1ms --value-size=500000 --max-error-rate=0 --fuse-quota-share=0", exitErrors, []string{"of the operations failed"}},
+		{"benchmark read --engine=h2 --ops=500 --key-space=100 --slo-read-throughput=1e9", exitSLOMissed, []string{"SLO read_throughput: FAIL", "an SLO was missed"}},
+		{"benchmark write --engine=h2 --ops=500 --timeout=1ms --value-size=500000 --max-error-rate=0 --fuse-quota-share=0", exitTooManyErrors, []string{"of the operations failed"}},
 		{"benchmark write --engine=h2 --duration=1s --rate=200 --pushgateway.url=" + rejecting.URL + " --push-required --output=" + stored, exitNotPushed, []string{"open loop: 200 operations/s", "403", "could not be pushed"}},
 		{"benchmark write --engine=h2 --ops=500 --pushgateway.url=" + rejecting.URL, cli.ExitOK, []string{"warning", "403"}},
 		{"benchmark write --engine=h2 --endpoints=localhost:1", cli.ExitFailed, []string{"localhost:1", "refused"}},
@@ -173,7 +173,7 @@ func TestBenchmarkCompare(t *testing.T) {
 		want         string
 	}{
 		{"", same, cli.ExitOK, "+0.1 %"},
-		{"", slower, exitMissed, "WORSE"},
+		{"", slower, exitSLOMissed, "WORSE"},
 		{"", other, cli.ExitFailed, "engine: h2, then grpc"},
 		{"--allow-differences", other, cli.ExitOK, "different engine: h2, then grpc"},
 		{"", filepath.Join(dir, "absent.json"), cli.ExitFailed, "absent.json"},
@@ -244,7 +244,7 @@ func TestBenchmarkOutput(t *testing.T) {
 		want         string
 	}{
 		{"the directory has disappeared", filepath.Join(dir, "none", "x.json"), 0, &bytes.Buffer{}, cli.ExitFailed, "--output: "},
-		{"the directory has disappeared, and operations failed", filepath.Join(dir, "none", "x.json"), 4711, &bytes.Buffer{}, exitErrors, "--output: "},
+		{"the directory has disappeared, and operations failed", filepath.Join(dir, "none", "x.json"), 4711, &bytes.Buffer{}, exitTooManyErrors, "--output: "},
 		{"standard output is closed", filepath.Join(dir, "x.json"), 0, brokenPipe{}, cli.ExitFailed, "standard output: " + io.ErrClosedPipe.Error()},
 	} {
 		r.Operations.Failed = test.failed

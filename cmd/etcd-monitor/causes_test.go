@@ -58,7 +58,7 @@ func TestSoakCauses(t *testing.T) {
 // The other loads are in TestSoakLoads.
 func TestLoginsAreNoOtherCause(t *testing.T) {
 	suite.Alone(t)
-	namesNoFalseCause(t, incident.Loads[0], "", 1)
+	checkNoFalseCause(t, incident.Loads[0], "", 1)
 }
 
 // TestSoakLoads puts each load that no cause describes on one member and on three.
@@ -67,14 +67,14 @@ func TestSoakLoads(t *testing.T) {
 
 	for _, load := range incident.Loads {
 		for _, members := range []int{1, 3} {
-			t.Run(fmt.Sprintf("3.7/%s-%d", load.Name, members), func(t *testing.T) { namesNoFalseCause(t, load, "", members) })
-			t.Run(fmt.Sprintf("3.5/%s-%d", load.Name, members), func(t *testing.T) { namesNoFalseCause(t, load, etcdtest.Binary(t, "3.5"), members) })
+			t.Run(fmt.Sprintf("3.7/%s-%d", load.Name, members), func(t *testing.T) { checkNoFalseCause(t, load, "", members) })
+			t.Run(fmt.Sprintf("3.5/%s-%d", load.Name, members), func(t *testing.T) { checkNoFalseCause(t, load, etcdtest.Binary(t, "3.5"), members) })
 		}
 	}
 }
 
-// namesNoFalseCause holds every cause that diagnose and explain name against the load.
-func namesNoFalseCause(t *testing.T, load incident.Load, binary string, members int) {
+// checkNoFalseCause holds every cause that diagnose and explain name against the load.
+func checkNoFalseCause(t *testing.T, load incident.Load, binary string, members int) {
 	t.Helper()
 	c, begin := load.Start(t, binary, members)
 	password := filepath.Join(t.TempDir(), "password")

@@ -18,32 +18,32 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/run/app"
 )
 
-func addCheck(app *kingpin.Application) []verb {
+func addCheck(app *kingpin.Application) []command {
 	check := app.Command("check", "Validate configuration files, or check a running Prometheus. All problems are listed. "+
 		"When validating files, the exit code is 1 if any problem is found.")
-	return []verb{addCheckConfig(check), addCheckRules(check), addCheckAlertmanager(check), addCheckPrometheus(check)}
+	return []command{addCheckConfig(check), addCheckRules(check), addCheckAlertmanager(check), addCheckPrometheus(check)}
 }
 
 // checkConfig validates a configuration exactly as serve does.
 type checkConfig struct {
-	serve     *serveFlags
-	file      string
-	flagGiven bool
-	print     bool
+	serve       *serveFlags
+	file        string
+	fileFlagSet bool
+	print       bool
 }
 
-func addCheckConfig(check *kingpin.CmdClause) verb {
+func addCheckConfig(check *kingpin.CmdClause) command {
 	cmd := check.Command("config", "Validate a configuration file, together with any serve flags and the ETCD_MONITOR_* variables.")
 	c := &checkConfig{serve: newServeFlags(cmd)}
-	cmd.GetFlag("config.file").IsSetByUser(&c.flagGiven)
+	cmd.GetFlag("config.file").IsSetByUser(&c.fileFlagSet)
 	cmd.Flag("print", "Print every setting with its value and where it was set. Secrets are masked.").NoEnvar().BoolVar(&c.print)
 	cmd.Arg("FILE", "The configuration file, as an alternative to --config.file.").StringVar(&c.file)
-	return verb{name: cmd.FullCommand(), run: c.run}
+	return command{name: cmd.FullCommand(), run: c.run}
 }
 
 func (c *checkConfig) run(ctx context.Context, stdout, stderr io.Writer) error {
 	if c.file != "" {
-		if c.flagGiven && c.file != c.serve.settings.file {
+		if c.fileFlagSet && c.file != c.serve.settings.file {
 			return cli.UsageError(errors.New("use either FILE or --config.file, not both"))
 		}
 		c.serve.settings.file = c.file
@@ -62,7 +62,7 @@ func (c *checkConfig) run(ctx context.Context, stdout, stderr io.Writer) error {
 	}
 
 	for _, w := range append(loaded.Warnings, checkHistory(ctx, f)...) {
-		if w.Key != "" { // otherwise it is about the whole file
+		if w.Key != "" { // A warning without a key applies to the whole file.
 			w.Message = w.Key + ": " + w.Message
 		}
 		fmt.Fprintf(stderr, "%s: warning: %s\n", w.Origin, w.Message)
@@ -85,7 +85,7 @@ func (c *checkConfig) run(ctx context.Context, stdout, stderr io.Writer) error {
 	return nil
 }
 
-// check returns the errors that run would have with this configuration.
+// check returns the errors that the serve command would report on startup with this configuration.
 func (f *serveFlags) check(ctx context.Context, c app.Configuration) error {
 	if l := c.File.Logging(); l.Output == "file" {
 		if err := disk.Writable(l.File.Path); err != nil {

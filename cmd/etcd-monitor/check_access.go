@@ -19,7 +19,9 @@ func printAccess(w io.Writer, f *config.File) {
 	anybody := "anyone who can reach " + strings.TrimPrefix(address, "0.0.0.0")
 
 	table := &strings.Builder{}
-	row := func(who, may, clusters string) { fmt.Fprintf(table, "%s\t%s\t%s\n", who, may, clusters) }
+	row := func(who, permissions, clusters string) {
+		fmt.Fprintf(table, "%s\t%s\t%s\n", who, permissions, clusters)
+	}
 	row("WHO", "MAY", "CLUSTERS")
 
 	if access.Reading == config.Everybody {
@@ -31,30 +33,30 @@ func printAccess(w io.Writer, f *config.File) {
 		row("anyone who has logged in or presented a password, token or certificate", "read", "all")
 	}
 
-	changers := 0
+	operatorCount := 0
 	for _, b := range access.Bindings {
-		may := []string{"read"}
-		changes := changeable(f, &b)
-		if b.Role.Includes(config.Operator) && adminEnabled && len(changes) > 0 {
-			may = append(may, "change "+strings.Join(changes, ", "))
-			changers++
+		permissions := []string{"read"}
+		writable := writableClusters(f, &b)
+		if b.Role.Includes(config.Operator) && adminEnabled && len(writable) > 0 {
+			permissions = append(permissions, "change "+strings.Join(writable, ", "))
+			operatorCount++
 		}
 		if b.Role.Includes(config.Admin) {
-			may = append(may, "see the audit log")
+			permissions = append(permissions, "see the audit log")
 			if b.All() {
-				may = append(may, "reload")
+				permissions = append(permissions, "reload")
 			}
 		}
-		row(strings.Join(subjects(&b), ", "), strings.Join(may, "; "), clustersOf(&b))
+		row(strings.Join(subjects(&b), ", "), strings.Join(permissions, "; "), clustersOf(&b))
 	}
 
-	if changers == 0 {
-		row("nobody", "change anything", whyClosed(access, adminEnabled))
+	if operatorCount == 0 {
+		row("nobody", "change anything", readOnlyReason(access, adminEnabled))
 	}
 
 	if u := f.ExternalURL(); u == nil || !etcd.Loopback("http://"+address) || etcd.Loopback(u.String()) {
 		row("programs on this host", "reload; send alerts", "")
-	} // otherwise a proxy on this host makes all requests look local
+	} // Behind a local proxy, every request looks local, so local callers get no extra rights.
 
 	fmt.Fprint(w, display.Aligned(table.String()))
 	fmt.Fprintln(w, "If serve runs with --web.config.file, callers also need the password or certificate that this file requires.")
@@ -79,8 +81,8 @@ func clustersOf(b *config.Binding) string {
 	return strings.Join(list, ", ")
 }
 
-// changeable lists the clusters of a binding that have credentials for modifying them.
-func changeable(f *config.File, b *config.Binding) []string {
+// writableClusters returns the clusters covered by a binding that have operations credentials.
+func writableClusters(f *config.File, b *config.Binding) []string {
 	var names []string
 	for _, c := range f.Clusters() {
 		if _, ok := c.ForOperations(); ok && b.Covers(c.Name, c.Labels) {
@@ -90,8 +92,8 @@ func changeable(f *config.File, b *config.Binding) []string {
 	return names
 }
 
-// whyClosed names the first missing prerequisite.
-func whyClosed(access config.Access, adminEnabled bool) string {
+// readOnlyReason explains why no user can modify a cluster through the API.
+func readOnlyReason(access config.Access, adminEnabled bool) string {
 	switch {
 	case !adminEnabled:
 		return "(api.enable_admin is false)"

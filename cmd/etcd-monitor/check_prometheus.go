@@ -23,15 +23,15 @@ type checkPrometheus struct {
 	timeout  time.Duration
 }
 
-func addCheckPrometheus(check *kingpin.CmdClause) verb {
+func addCheckPrometheus(check *kingpin.CmdClause) command {
 	cmd := check.Command("prometheus", "Ask a running Prometheus, Thanos, Mimir or VictoriaMetrics which targets are down, "+
 		"which rules are missing, which alerts cannot fire, and where each alert would go. The check is read-only. "+
 		"Exit codes: 0 no problems, 1 the check failed, 2 invalid flags, 3 warnings, 4 critical problems, 5 not everything could be checked.")
-	return verb{name: cmd.FullCommand(), run: newCheckPrometheus(cmd).run}
+	return command{name: cmd.FullCommand(), run: newCheckPrometheus(cmd).run}
 }
 
 func newCheckPrometheus(cmd *kingpin.CmdClause) *checkPrometheus {
-	c := &checkPrometheus{settings: addSiteSettings(cmd, "prometheus")}
+	c := &checkPrometheus{settings: addOfflineSettings(cmd, "prometheus")}
 	cmd.Arg("URL", "URL of the server, without /api/v1.").Required().StringVar(&c.options.Prometheus.URL)
 	cli.SetFlag(cmd, &c.format, "format", "text", "Output format: text or json.", cli.OneOf("text", "json")).NoEnvar()
 	cli.SetFlag(cmd, &c.timeout, "timeout", "1m", "Timeout for the whole check.", cli.Duration(time.Second)).NoEnvar()
@@ -45,7 +45,8 @@ func newCheckPrometheus(cmd *kingpin.CmdClause) *checkPrometheus {
 	return c
 }
 
-// addServerFlags adds the flags for TLS and the login, which begin with the name of the program.
+// addServerFlags adds a server's TLS and authentication flags, prefixed with the program name, as in
+// --prometheus.username.
 func addServerFlags(cmd *kingpin.CmdClause, program string, s *promcheck.Server) {
 	flag := func(name, value, help string) *kingpin.FlagClause {
 		return cmd.Flag(strings.ToLower(program)+"."+name, fmt.Sprintf(help, program)).PlaceHolder(value).NoEnvar()
@@ -60,20 +61,20 @@ func addServerFlags(cmd *kingpin.CmdClause, program string, s *promcheck.Server)
 	flag("insecure-skip-verify", "", "Do not verify the certificate of %s.").BoolVar(&s.InsecureSkipVerify)
 }
 
-// checkServer rejects flags of a server that contradict each other, and warns of those without an effect.
+// checkServer rejects conflicting flags for a server, and warns about flags that have no effect.
 func (c *checkPrometheus) checkServer(stderr io.Writer, name string, s promcheck.Server) error {
 	if err := s.Validate(); err != nil {
 		return cli.UsageError(fmt.Errorf("%s: %w", name, err))
 	}
-	forTLS := fmt.Sprintf("%[1]s.ca-file %[1]s.cert-file %[1]s.key-file %[1]s.insecure-skip-verify", name)
+	tlsFlags := fmt.Sprintf("%[1]s.ca-file %[1]s.cert-file %[1]s.key-file %[1]s.insecure-skip-verify", name)
 	c.settings.Warn(stderr,
-		cli.NoEffect{When: strings.HasPrefix(strings.ToLower(s.URL), "http:"), Flags: forTLS, Why: "the URL does not begin with https"},
+		cli.NoEffect{When: strings.HasPrefix(strings.ToLower(s.URL), "http:"), Flags: tlsFlags, Why: "the URL does not begin with https"},
 		cli.NoEffect{When: s.InsecureSkipVerify, Flags: name + ".ca-file", Why: "the certificate is not verified"},
 	)
 	return nil
 }
 
-// load completes the options.
+// load validates the flags and fills in the options that come from the configuration.
 func (c *checkPrometheus) load(ctx context.Context, stderr io.Writer) error {
 	if err := c.checkServer(stderr, "prometheus", c.options.Prometheus); err != nil {
 		return err
@@ -85,7 +86,7 @@ func (c *checkPrometheus) load(ctx context.Context, stderr io.Writer) error {
 		return err
 	}
 
-	file, err := c.settings.use(ctx, stderr, "prometheus")
+	file, err := c.settings.loadAndWarn(ctx, stderr, "prometheus")
 	if err != nil {
 		return err
 	}
@@ -98,9 +99,9 @@ func (c *checkPrometheus) run(ctx context.Context, stdout, stderr io.Writer) err
 		return err
 	}
 
-	limited, cancel := context.WithTimeoutCause(ctx, c.timeout, fmt.Errorf("timed out after %s (--timeout)", c.timeout))
+	checkCtx, cancel := context.WithTimeoutCause(ctx, c.timeout, fmt.Errorf("timed out after %s (--timeout)", c.timeout))
 	defer cancel()
-	report, err := promcheck.Check(limited, c.options)
+	report, err := promcheck.Check(checkCtx, c.options)
 	if ctx.Err() != nil {
 		return cli.Interrupted(ctx, errors.New("interrupted"))
 	}
@@ -111,7 +112,7 @@ func (c *checkPrometheus) run(ctx context.Context, stdout, stderr io.Writer) err
 	if err := c.print(stdout, &report); err != nil {
 		return fmt.Errorf("cannot write to standard output: %w", err)
 	}
-	for _, e := range exits {
+	for _, e := range healthExitCodes {
 		if e.state == report.Health {
 			return cli.ExitError(e.code, fmt.Errorf("the monitoring health is %s", e.state))
 		}

@@ -10,11 +10,11 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// printRemedies prints which policies change which cluster.
+// printRemedies prints the remediation policies that are allowed to modify each cluster.
 func printRemedies(w io.Writer, f *config.File) {
 	r := f.Remediation()
-	if why := whyUnchanged(r); why != "" {
-		fmt.Fprintf(w, "Remedies will not change any cluster: %s.\n", why)
+	if reason := inactiveReason(r); reason != "" {
+		fmt.Fprintf(w, "Remedies will not change any cluster: %s.\n", reason)
 		return
 	}
 
@@ -22,19 +22,19 @@ func printRemedies(w io.Writer, f *config.File) {
 	table := &strings.Builder{}
 	fmt.Fprintln(table, "CLUSTER\tPOLICY\tACTS\tACTION\tWHEN\tLIMITS")
 	for _, c := range f.Clusters() {
-		acting := slices.DeleteFunc(r.For(c.Name, c.Labels), func(p config.Policy) bool { return !p.Acts() })
-		if len(acting) == 0 {
+		activePolicies := slices.DeleteFunc(r.For(c.Name, c.Labels), func(p config.Policy) bool { return !p.Acts() })
+		if len(activePolicies) == 0 {
 			fmt.Fprintf(table, "%s\t-\tnever\t-\t-\tnothing is changed\n", c.Name)
 		}
-		for _, p := range acting {
-			fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\t%s\n", c.Name, p.Name, howItActs(p, f.Obstacles(p, c)), p.Action, conditionOf(p), limitsOf(p, f.Defragment()))
+		for _, p := range activePolicies {
+			fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\t%s\n", c.Name, p.Name, describeMode(p, f.Obstacles(p, c)), p.Action, describeCondition(p), describeLimits(p, f.Defragment()))
 		}
 	}
 	fmt.Fprint(w, display.Aligned(table.String()))
 }
 
-// whyUnchanged returns why no policy may change any cluster, or "".
-func whyUnchanged(r config.Remediation) string {
+// inactiveReason explains why remediation cannot modify any cluster. It returns "" if it can.
+func inactiveReason(r config.Remediation) string {
 	switch {
 	case !r.Enabled:
 		return "remediation.enabled is false"
@@ -46,22 +46,22 @@ func whyUnchanged(r config.Remediation) string {
 	return ""
 }
 
-func howItActs(p config.Policy, obstacles []config.Obstacle) string {
-	how := "automatically"
+func describeMode(p config.Policy, obstacles []config.Obstacle) string {
+	mode := "automatically"
 	if p.Mode == config.Approve {
-		how = "on approval"
+		mode = "on approval"
 	}
 
 	switch {
 	case slices.ContainsFunc(obstacles, config.Obstacle.Certain):
 		return "never (see warning)"
 	case len(obstacles) > 0:
-		return how + " (see warning)"
+		return mode + " (see warning)"
 	}
-	return how
+	return mode
 }
 
-func conditionOf(p config.Policy) string {
+func describeCondition(p config.Policy) string {
 	var parts []string
 	if len(p.When.All) == 0 || p.Trigger == "nospace" {
 		parts = append(parts, p.Trigger)
@@ -72,7 +72,7 @@ func conditionOf(p config.Policy) string {
 	return strings.Join(parts, " and ") + " for " + config.FormatDuration(p.When.For)
 }
 
-func limitsOf(p config.Policy, d config.Defragment) string {
+func describeLimits(p config.Policy, d config.Defragment) string {
 	text := fmt.Sprintf("at most %d in 24h", p.PerDay)
 	if hours := p.Hours.String(); hours != "" {
 		text += ", within " + hours

@@ -34,7 +34,7 @@ lab|-|never|-|-|nothing is changed
 		"{enabled: true, dry_run: false}": "Remedies will not change any cluster: no policy has its mode set to act or approve.\n",
 	} {
 		write(t, file, clusters+"remediation: "+remediation+"\n")
-		code, out, errs := command(t, "check", "config", file)
+		code, out, errs := runCommand(t, "check", "config", file)
 		if got := regexp.MustCompile(`  +`).ReplaceAllString(out, "|"); code != cli.ExitOK || !strings.HasSuffix(got, want) {
 			t.Errorf("exit %d\n%s%s\nwant\n%s", code, got, errs, want)
 		}

@@ -16,15 +16,15 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/rules"
 )
 
-func addCheckRules(check *kingpin.CmdClause) verb {
+func addCheckRules(check *kingpin.CmdClause) command {
 	cmd := check.Command("rules", "Check Prometheus rule files or PrometheusRule objects for unknown etcd-monitor metrics, "+
 		"unknown severities, missing annotations and invalid templates. To check the expressions, also run promtool check rules.")
-	return checkFiles(cmd, func(file string, _ io.Writer) error { return rules.CheckRules(file, isMetric) })
+	return fileCheckCommand(cmd, func(file string, _ io.Writer) error { return rules.CheckRules(file, isMetric) })
 }
 
-func addCheckAlertmanager(check *kingpin.CmdClause) verb {
+func addCheckAlertmanager(check *kingpin.CmdClause) command {
 	cmd := check.Command("alertmanager", "Check Alertmanager configuration files, including problems that Alertmanager notices only when it sends an alert: missing secret files and failing templates. Run it on the Alertmanager host.")
-	return checkFiles(cmd, func(file string, stdout io.Writer) error {
+	return fileCheckCommand(cmd, func(file string, stdout io.Writer) error {
 		if err := rules.CheckAlertmanager(file); err != nil {
 			return err
 		}
@@ -35,20 +35,20 @@ func addCheckAlertmanager(check *kingpin.CmdClause) verb {
 	})
 }
 
-// checkFiles completes a command that checks all its files, even if one of them is invalid.
-func checkFiles(cmd *kingpin.CmdClause, check func(file string, stdout io.Writer) error) verb {
+// fileCheckCommand returns a command that runs check on each file argument and reports all failures.
+func fileCheckCommand(cmd *kingpin.CmdClause, check func(file string, stdout io.Writer) error) command {
 	files := cmd.Arg("FILE", "Files to check.").Required().Strings()
-	return verb{name: cmd.FullCommand(), run: func(ctx context.Context, stdout, _ io.Writer) error {
-		var failed []error
+	return command{name: cmd.FullCommand(), run: func(ctx context.Context, stdout, _ io.Writer) error {
+		var errs []error
 		for _, file := range *files {
 			_, err := textfile.Await(ctx, func() (struct{}, error) { return struct{}{}, check(file, stdout) })
 			if err != nil {
-				failed = append(failed, err)
+				errs = append(errs, err)
 				continue
 			}
 			fmt.Fprintf(stdout, "SUCCESS: %s\n", file)
 		}
-		return errors.Join(failed...)
+		return errors.Join(errs...)
 	}}
 }
 

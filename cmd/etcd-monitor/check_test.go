@@ -12,8 +12,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 )
 
-// command runs a command line and returns its exit code and output.
-func command(t *testing.T, args ...string) (code int, stdout, stderr string) {
+// runCommand runs a command line and returns its exit code and output.
+func runCommand(t *testing.T, args ...string) (code int, stdout, stderr string) {
 	t.Helper()
 	var out, errs bytes.Buffer
 	code = runContext(onNetwork(t), args, &out, &errs)
@@ -45,7 +45,7 @@ api:
       - {role: viewer, users: ["token:ci"], clusters: [lab]}
       - {role: operator, users: ["oidc:ann"], labels: {env: prod}}
 `)
-	_, out, errs := command(t, "check", "config", file)
+	_, out, errs := runCommand(t, "check", "config", file)
 	for _, want := range []string{
 		"anyone who can reach :8080 nothing\n", "group oidc:sre read; change east; see the audit log; reload all\n", "token:ci read lab\n", "oidc:ann read; change east env=prod\n",
 	} {
@@ -60,7 +60,7 @@ func TestCheckConfigAccessBehindProxy(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "monitor.yml")
 	for external, local := range map[string]bool{"http://localhost:8080": true, "https://monitor.example.com/etcd": false} {
 		write(t, file, "api: {host: 127.0.0.1, external_url: '"+external+"'}\n")
-		if _, out, errs := command(t, "check", "config", file); strings.Contains(out, "programs on this host") != local || errs != "" {
+		if _, out, errs := runCommand(t, "check", "config", file); strings.Contains(out, "programs on this host") != local || errs != "" {
 			t.Errorf("%s:\n%s%s", external, out, errs)
 		}
 	}
@@ -108,7 +108,7 @@ func TestCheckConfig(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			write(t, file, c.text)
 			for _, form := range [][]string{{"check", "config", file}, {"check", "config", "--config.file=" + file}} {
-				code, out, errs := command(t, append(form, c.args...)...)
+				code, out, errs := runCommand(t, append(form, c.args...)...)
 				out, errs = strings.ReplaceAll(out, file, "FILE"), strings.ReplaceAll(errs, file, "FILE")
 				if code != c.code || out != c.stdout || errs != c.stderr {
 					t.Errorf("exit %d\n%s%s, want %d\n%s%s", code, out, errs, c.code, c.stdout, c.stderr)
@@ -116,11 +116,11 @@ func TestCheckConfig(t *testing.T) {
 			}
 		})
 	}
-	code, _, errs := command(t, "check", "config", file+".none")
+	code, _, errs := runCommand(t, "check", "config", file+".none")
 	if code != 1 || errs != file+".none: no such file or directory\n" {
 		t.Errorf("no file: exit %d, %s", code, errs)
 	}
-	if code, _, errs = command(t, "check", "config", file, "--config.file=other"); code != 2 || !strings.Contains(errs, "not both") {
+	if code, _, errs = runCommand(t, "check", "config", file, "--config.file=other"); code != 2 || !strings.Contains(errs, "not both") {
 		t.Errorf("two files: exit %d, %s", code, errs)
 	}
 }
@@ -135,7 +135,7 @@ func TestCheckConfigPrint(t *testing.T) {
 	t.Setenv("ETCD_MONITOR_HEALTH_CHECK_INTERVAL", "30s")
 	t.Setenv("ETCD_MONITOR_PROBE_SAMPLES", "") // the same as not set
 	t.Setenv("ETCDCTL_ENDPOINTS", "c:1")       // ignored: the file has endpoints
-	code, out, errs := command(t, "check", "config", "--print", "--health-check-interval=40s", "--collector.hash", file)
+	code, out, errs := runCommand(t, "check", "config", "--print", "--health-check-interval=40s", "--collector.hash", file)
 	if code != 0 || errs != "" {
 		t.Fatalf("exit %d, %s", code, errs)
 	}
@@ -158,7 +158,7 @@ func TestCheckConfigPrint(t *testing.T) {
 		t.Errorf("printed:\n%s", out)
 	}
 	t.Setenv("ETCD_MONITOR_CONFIG_FILE", file)
-	if _, again, _ := command(t, "check", "config", "--print", "--health-check-interval=40s"); again != out {
+	if _, again, _ := runCommand(t, "check", "config", "--print", "--health-check-interval=40s"); again != out {
 		t.Errorf("with the file in a variable:\n%s", again)
 	}
 }

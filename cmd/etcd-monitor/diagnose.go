@@ -35,8 +35,8 @@ const (
 	exitHealthUnknown = 5
 )
 
-// exits maps health states to exit codes, worst first.
-var exits = []struct {
+// healthExitCodes maps health states to exit codes, worst first.
+var healthExitCodes = []struct {
 	state cluster.HealthState
 	code  int
 }{
@@ -55,7 +55,7 @@ type diagnoseFlags struct {
 	logs     []string
 }
 
-func addDiagnose(a *kingpin.Application) verb {
+func addDiagnose(a *kingpin.Application) command {
 	cmd := a.Command("diagnose", "Observe clusters for a few seconds, then print what is wrong and what to do next. "+
 		"If no endpoint is given, the command finds the etcd on this host and, if etcd is failing to start, reports why. "+
 		"Nothing is written to etcd. Exit codes: 0 healthy, 1 diagnosis failed, 2 invalid flags, 3 degraded, 4 unhealthy, 5 unknown. "+
@@ -69,25 +69,26 @@ func addDiagnose(a *kingpin.Application) verb {
 	cli.SetFlag(cmd, &f.duration, "duration", "5s", "How long to observe the clusters.", cli.Duration(2*time.Second)).NoEnvar()
 	cmd.Flag("log", "Use a member's log as additional evidence, in any format that the explain command accepts; - for standard input. "+
 		"Can be repeated. A log can reveal a cause but never changes the reported health.").PlaceHolder("FILE").NoEnvar().StringsVar(&f.logs)
-	return verb{name: cmd.FullCommand(), run: f.run}
+	return command{name: cmd.FullCommand(), run: f.run}
 }
 
 func (f *diagnoseFlags) run(ctx context.Context, stdout, stderr io.Writer) error {
 	f.settings.Warn(stderr, unusedThresholds()...)
-	file, err := f.settings.use(ctx, stderr, clusterSections...)
+	file, err := f.settings.loadAndWarn(ctx, stderr, clusterSections...)
 	if err != nil {
 		return cli.WrongHost(err, f.settings.file, f.cluster)
 	}
 
-	file, hosts := f.settings.lookAtHost(ctx, file)
-	logged, err := f.readLogs(ctx, file, stderr)
+	file, hosts := f.settings.discoverLocalClusters(ctx, file)
+	logEvidence, err := f.readLogs(ctx, file, stderr)
 	if err != nil {
 		return err
 	}
 
-	watched := time.Now()
+	observedSince := time.Now()
 
-	// The members' metrics are read three times, the last time well before the end.
+	// With this interval, the members' metrics are read three times, and the last read starts well before the
+	// observation ends.
 	monitor, err := startFleet(ctx, file, f.cluster, f.duration*2/5, hosts)
 	if err != nil {
 		return err
@@ -95,12 +96,12 @@ func (f *diagnoseFlags) run(ctx context.Context, stdout, stderr io.Writer) error
 	defer monitor.Stop()
 	monitor.AwaitTurns(ctx)
 
-	reports, err := f.observe(ctx, reporter{monitor: monitor, settings: f.settings, logged: logged, watched: watched, hosts: hosts})
+	reports, err := f.observe(ctx, reporter{monitor: monitor, settings: f.settings, logEvidence: logEvidence, observedSince: observedSince, hosts: hosts})
 	if err != nil {
 		return err
 	}
 
-	colours := f.format == "text" && colourful(stdout)
+	colours := f.format == "text" && useColour(stdout)
 	if colours {
 		stdout = cli.Direct(stdout)
 	}
@@ -110,20 +111,22 @@ func (f *diagnoseFlags) run(ctx context.Context, stdout, stderr io.Writer) error
 	return healthError(reports)
 }
 
-// lastRound bounds the last round of requests. It has the five seconds that it can take to confirm a lost quorum.
-const lastRound = 9 * time.Second
+// finalRoundTimeout limits the final round of requests. It allows for the five seconds that confirming a lost
+// quorum can take.
+const finalRoundTimeout = 9 * time.Second
 
-// observe watches the clusters for the duration. If nothing runs on this host, one round of requests is enough.
+// observe monitors the clusters for --duration and returns the reports. It returns after a single round if no
+// member is running on this host and the host checks already explain why.
 func (f *diagnoseFlags) observe(ctx context.Context, r reporter) ([]diagnose.Report, error) {
 	round := func() []diagnose.Report {
-		last, cancel := context.WithTimeout(ctx, lastRound)
+		roundCtx, cancel := context.WithTimeout(ctx, finalRoundTimeout)
 		defer cancel()
-		return r.reports(ctx, r.monitor.Views(last))
+		return r.reports(ctx, r.monitor.Views(roundCtx))
 	}
 
 	idle := r.hosts != nil && !f.hash
 	for _, c := range r.monitor.Configs() {
-		idle = idle && r.hosts[c.Name].nothingRuns()
+		idle = idle && r.hosts[c.Name].noMemberRunning()
 	}
 	if idle {
 		if reports := round(); !slices.ContainsFunc(reports, func(r diagnose.Report) bool { return !r.SettledByHost() }) {
@@ -132,7 +135,7 @@ func (f *diagnoseFlags) observe(ctx context.Context, r reporter) ([]diagnose.Rep
 	}
 
 	if f.hash {
-		r.failures = compareData(ctx, r.monitor)
+		r.hashErrors = compareData(ctx, r.monitor)
 	}
 	if !background.Sleep(ctx, f.duration) {
 		return nil, cli.Interrupted(ctx, errors.New("interrupted"))
@@ -140,8 +143,8 @@ func (f *diagnoseFlags) observe(ctx context.Context, r reporter) ([]diagnose.Rep
 	return round(), nil
 }
 
-// readLogs reads the logs of --log. That comes before the observation, so that bad input fails at once,
-// and so that no line is newer than what the members answer.
+// readLogs reads the files given with --log. It runs before the observation, so that bad input fails early and
+// no log line is newer than the members' responses.
 func (f *diagnoseFlags) readLogs(ctx context.Context, file *config.File, stderr io.Writer) (check.Logs, error) {
 	if len(f.logs) == 0 {
 		return check.Logs{}, nil
@@ -154,16 +157,16 @@ func (f *diagnoseFlags) readLogs(ctx context.Context, file *config.File, stderr 
 	return report.Evidence, err
 }
 
-// ctl returns the start of a command line of ctl for the cluster. It names the configuration
-// file, which may have a login for operations, unless flags override the connection.
-func (s *settings) ctl(c config.Cluster) string {
+// ctlPrefix returns the start of a ctl command line for the cluster. Unless flags override the connection, it
+// refers to the configuration file, which may contain operations credentials.
+func (s *settings) ctlPrefix(c config.Cluster) string {
 	if s.file == "" || s.overridesConnection() {
 		return c.Ctl()
 	}
 	return ctl.CommandLine(s.file, c)
 }
 
-// unusedThresholds returns the thresholds that a report about a few seconds does not compare with.
+// unusedThresholds returns the threshold flags that have no effect on diagnose and top.
 func unusedThresholds() []cli.NoEffect {
 	return []cli.NoEffect{
 		{When: true, Flags: strings.Join(config.RuleFlags(), " "), Why: "only the alerting rules use this threshold, so set it on the serve command"},
@@ -171,28 +174,28 @@ func unusedThresholds() []cli.NoEffect {
 	}
 }
 
-// compareData compares the members' data, for all clusters in parallel. It returns the
-// errors of incomplete comparisons, by cluster.
+// compareData compares the members' hashes, for all clusters in parallel. It returns an error message for each
+// cluster whose comparison could not be completed.
 func compareData(ctx context.Context, f *fleet.Fleet) map[string]string {
-	var mu sync.Mutex // guards failures
-	failures := map[string]string{}
-	var all sync.WaitGroup
+	var mu sync.Mutex // guards hashErrors
+	hashErrors := map[string]string{}
+	var wg sync.WaitGroup
 	for _, name := range f.Names() {
-		all.Go(func() {
+		wg.Go(func() {
 			if err := f.CompareHashes(ctx, name); err != nil {
 				mu.Lock()
 				defer mu.Unlock()
-				failures[name] = err.Error()
+				hashErrors[name] = err.Error()
 			}
 		})
 	}
-	all.Wait()
-	return failures
+	wg.Wait()
+	return hashErrors
 }
 
 // healthError returns an error with the exit code of the worst health state.
 func healthError(reports []diagnose.Report) error {
-	for _, e := range exits {
+	for _, e := range healthExitCodes {
 		if slices.ContainsFunc(reports, func(r diagnose.Report) bool { return r.Health == e.state }) {
 			return cli.ExitError(e.code, fmt.Errorf("the cluster health is %s", e.state))
 		}
@@ -200,19 +203,18 @@ func healthError(reports []diagnose.Report) error {
 	return nil
 }
 
-// networkKey is the key of a config.Network in the context of a command. No flag can name one,
-// and tests need it to run a whole command line on simulated time.
+// networkKey is the context key for a config.Network. Tests use it to run a whole command on a simulated
+// network and clock.
 type networkKey struct{}
 
-// startFleet starts to monitor the configured clusters, or one of them, with short intervals, as
-// it is only for a short time. interval is that of the members' own metrics. The caller must
-// call Stop.
+// startFleet starts monitoring the named cluster, or all clusters if clusterName is empty. interval sets how
+// often the members' health and metrics are polled. The caller must call Stop.
 func startFleet(
-	ctx context.Context, file *config.File, only string, interval time.Duration, hosts map[string]*onHost,
+	ctx context.Context, file *config.File, clusterName string, interval time.Duration, hosts map[string]*localCluster,
 ) (*fleet.Fleet, error) {
 	settings := app.SettingsOf(file, map[string]bool{"digest": true})
-	if only != "" {
-		c, err := cli.SelectCluster(settings.Clusters, only)
+	if clusterName != "" {
+		c, err := cli.SelectCluster(settings.Clusters, clusterName)
 		if err != nil {
 			return nil, cli.UsageError(err)
 		}
@@ -231,12 +233,12 @@ func startFleet(
 	vantages := map[string]cluster.Vantage{}
 	for name, h := range hosts {
 		vantages[name] = h.vantage()
-		if h.found && h.Members[0].Foreign { // The peer URLs in its member list may lead anywhere.
+		if h.discovered && h.Members[0].Foreign { // Do not dial peer URLs reported by an untrusted member.
 			options.PeerPorts = false
 		}
 	}
 
-	log := slog.New(slog.DiscardHandler) // the reports contain everything
+	log := slog.New(slog.DiscardHandler) // Problems appear in the reports, so no log is needed.
 	f := fleet.New(fleet.Options{Logger: log, Vantages: vantages})
 	if err := f.Apply(fleet.Settings{Clusters: settings.Clusters, Schedule: options, History: settings.History}); err != nil {
 		f.Stop()
@@ -246,14 +248,14 @@ func startFleet(
 	return f, nil
 }
 
-// reporter has what a report needs besides the View of its cluster.
+// reporter builds diagnostic reports from cluster views, logs and host information.
 type reporter struct {
-	monitor  *fleet.Fleet
-	settings *settings
-	logged   check.Logs
-	watched  time.Time          // when our requests began
-	hosts    map[string]*onHost // by cluster; nil if the host was not looked at
-	failures map[string]string  // of comparisons of the data, by cluster; nil if there was none
+	monitor       *fleet.Fleet
+	settings      *settings
+	logEvidence   check.Logs
+	observedSince time.Time                // when we started sending requests
+	hosts         map[string]*localCluster // by cluster name; nil if the host was not inspected
+	hashErrors    map[string]string        // by cluster name; nil without --hash
 }
 
 // reports creates a report for each View.
@@ -267,15 +269,15 @@ func (r reporter) reports(ctx context.Context, views []fleet.View) []diagnose.Re
 	for i, v := range views {
 		name := v.Verdict.Cluster
 		in := diagnose.Input{
-			View: v, Config: configs[name], Ctl: r.settings.ctl(configs[name]), Compared: r.failures != nil, HashFailure: r.failures[name], Logs: r.logged,
+			View: v, Config: configs[name], Ctl: r.settings.ctlPrefix(configs[name]), Compared: r.hashErrors != nil, HashFailure: r.hashErrors[name], Logs: r.logEvidence,
 		}
 
 		if h := r.hosts[name]; h != nil {
 			h.Claim(&v.Verdict)
-			in.Config.Site = h.siteOr(in.Config.Site)
-			h.searchFurther(ctx, &v, r.watched, r.logged)
+			in.Config.Site = h.siteOrDetected(in.Config.Site)
+			h.collectEvidence(ctx, &v, r.observedSince, r.logEvidence)
 			in.Host, in.Logs = h.Host, h.logs
-			if h.found {
+			if h.discovered {
 				in.Ctl = in.Config.Ctl()
 			}
 			in.Ctl = cmp.Or(h.ctlFor(&v.Verdict), in.Ctl)
@@ -287,8 +289,7 @@ func (r reporter) reports(ctx context.Context, views []fleet.View) []diagnose.Re
 	return reports
 }
 
-// colourful reports whether w is a terminal and the user has not disabled colours
-// (no-color.org).
-func colourful(w io.Writer) bool {
+// useColour reports whether w is a terminal and the user has not disabled colours (see no-color.org).
+func useColour(w io.Writer) bool {
 	return os.Getenv("NO_COLOR") == "" && os.Getenv("TERM") != "dumb" && cli.IsTerminal(w)
 }

@@ -18,8 +18,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// besides is what a fault of a real cluster is paired with.
-type besides struct {
+// pairedFaults are the conditions that each fault is combined with on a real cluster.
+type pairedFaults struct {
 	slowDisks, login, closedPorts bool
 }
 
@@ -36,20 +36,20 @@ var realFaults = map[string]func(c *etcdtest.Cluster, first, second *etcdtest.Me
 func TestDiagnoseALoginWithoutQuorum(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
-	diagnosePair(t, "two killed", besides{login: true})
+	diagnosePair(t, "two killed", pairedFaults{login: true})
 }
 
 // TestSoakPairs lets real etcd judge what TestDiagnoseSaysOnlyWhatIsTrue simulates.
 func TestSoakPairs(t *testing.T) {
 	suite.Soak(t, "takes five minutes on an idle machine")
 	for fault := range realFaults {
-		for _, b := range []besides{{slowDisks: true}, {login: true}, {closedPorts: true}, {slowDisks: true, login: true}} {
+		for _, b := range []pairedFaults{{slowDisks: true}, {login: true}, {closedPorts: true}, {slowDisks: true, login: true}} {
 			t.Run(fmt.Sprintf("%s/%+v", fault, b), func(t *testing.T) { diagnosePair(t, fault, b) })
 		}
 	}
 }
 
-func diagnosePair(t *testing.T, fault string, b besides) {
+func diagnosePair(t *testing.T, fault string, b pairedFaults) {
 	t.Helper()
 	options := etcdtest.Options{Proxied: true, ClientProxied: b.closedPorts, Fsync: b.slowDisks, LogLevel: "error"}
 	args := []string{"diagnose", "--format=json"}

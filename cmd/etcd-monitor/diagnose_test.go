@@ -28,9 +28,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// anySpeed keeps a busy machine, on which members are really slow, from changing the verdict.
+// relaxedThresholds keeps a busy machine, on which members are really slow, from changing the verdict.
 // TestDiagnoseSpeed has the default thresholds.
-const anySpeed = " --max-latency-ms=60000 --threshold.backend-commit-p99-seconds=1m" +
+const relaxedThresholds = " --max-latency-ms=60000 --threshold.backend-commit-p99-seconds=1m" +
 	" --threshold.wal-fsync-p99-seconds-warning=30s --threshold.wal-fsync-p99-seconds-critical=1m"
 
 // diagnosis runs diagnose, and checks its exit code and report.
@@ -41,7 +41,7 @@ func diagnosis(t *testing.T, code int, args string, want ...string) string {
 		args += " --duration=2s"
 	}
 	if simulated.Network(t) == nil {
-		args += anySpeed
+		args += relaxedThresholds
 	}
 
 	got := runContext(onNetwork(t), append([]string{"diagnose"}, strings.Fields(args)...), &out, &errs)

@@ -1,6 +1,6 @@
 package main
 
-// examples has a command line for the help of each command; "" is the program itself.
+// examples maps each command to the example shown in its help. The key "" is for the top-level help.
 var examples = map[string]string{
 	"":                   "etcd-monitor --endpoints=https://10.0.0.1:2379 --cacert=ca.pem --cert=client.pem --key=client-key.pem",
 	"serve":              "etcd-monitor serve --config.file=monitor.yml --web.listen-address=:8080",

@@ -27,7 +27,7 @@ type explainFlags struct {
 	platform string
 }
 
-func addExplain(a *kingpin.Application) verb {
+func addExplain(a *kingpin.Application) command {
 	cmd := a.Command("explain", "Read etcd's log and report why the cluster was slow or a member failed to start, "+
 		"along with a timeline and the expensive requests. No configuration or running member is required. "+
 		"Exit codes: 0 the log was read, 1 the log is unreadable or contains no etcd log lines or errors, 2 invalid flags.")
@@ -39,7 +39,7 @@ func addExplain(a *kingpin.Application) verb {
 	cmd.Arg("file", "Member logs from one cluster, optionally compressed with gzip, zstd or bzip2. "+
 		"With no file, or with -, standard input is read. "+
 		"If no file is given and standard input is a terminal, the log of the etcd on this host is read instead.").StringsVar(&f.files)
-	return verb{name: cmd.FullCommand(), run: f.run}
+	return command{name: cmd.FullCommand(), run: f.run}
 }
 
 func (f *explainFlags) run(ctx context.Context, stdout, stderr io.Writer) error {
@@ -64,21 +64,21 @@ func (f *explainFlags) read(ctx context.Context, stderr io.Writer) (logs.Report,
 		return readLogs(ctx, analysis, []string{"-"}, stderr)
 	}
 
-	const otherwise = "Specify a log file, or pipe a log into this command: journalctl -u etcd | etcd-monitor explain"
-	here := local.Look(ctx)
-	hosts := cli.Clusters(ctx, here)
+	const hint = "Specify a log file, or pipe a log into this command: journalctl -u etcd | etcd-monitor explain"
+	localHost := local.Look(ctx)
+	hosts := cli.Clusters(ctx, localHost)
 	if len(hosts) == 0 {
-		return logs.Report{}, cli.UsageError(fmt.Errorf("%w. %s", cli.NoMember(here), otherwise))
+		return logs.Report{}, cli.UsageError(fmt.Errorf("%w. %s", cli.NoMember(localHost), hint))
 	}
 
 	m := hosts[0].Members[0]
 	if f.platform == "" {
 		analysis.Site = m.Site
 	}
-	report, err := logOf(ctx, analysis, local.Recent, hosts[0].Members...)
+	report, err := analyseMemberLogs(ctx, analysis, local.Recent, hosts[0].Members...)
 	switch {
 	case err != nil && report.Summary == "":
-		return report, fmt.Errorf("cannot read the log of %s: %w. %s", m.Describe(), err, otherwise)
+		return report, fmt.Errorf("cannot read the log of %s: %w. %s", m.Describe(), err, hint)
 	case err != nil:
 		fmt.Fprintf(stderr, "%scannot read part of the log of %s: %v\n", cli.WarningPrefix, m.Describe(), err)
 	}
@@ -93,9 +93,10 @@ func (f *explainFlags) read(ctx context.Context, stderr io.Writer) (logs.Report,
 	return report, nil
 }
 
-// readLogs returns what the logs in these files show. A terminal gets the progress.
+// readLogs analyses the named log files. It shows progress if stderr is a terminal.
 func readLogs(ctx context.Context, analysis *logs.Analysis, names []string, stderr io.Writer) (logs.Report, error) {
-	// What is kept of a log is bounded, but by default the heap may grow to twice that.
+	// The analysis uses a bounded amount of memory, but the default GC setting would let the heap grow to twice
+	// that size.
 	previous := debug.SetGCPercent(30)
 	defer debug.SetGCPercent(previous)
 
@@ -109,7 +110,7 @@ func readLogs(ctx context.Context, analysis *logs.Analysis, names []string, stde
 		defer stop()
 	}
 
-	// A read from a pipe cannot be interrupted, so it is left behind.
+	// A read from a pipe cannot be interrupted, so Await abandons it if ctx is cancelled.
 	report, err := textfile.Await(ctx, func() (logs.Report, error) { return analyseLogs(ctx, analysis, names, progress) })
 	if err != nil {
 		return logs.Report{}, cli.Interrupted(ctx, err)
@@ -117,15 +118,15 @@ func readLogs(ctx context.Context, analysis *logs.Analysis, names []string, stde
 	return report, nil
 }
 
-// isStandardInput also accepts the empty string, which is what kingpin makes of "-".
+// isStandardInput reports whether a file argument refers to standard input.
 func isStandardInput(name string) bool { return name == "-" || name == "" }
 
-// sizeOfLogs returns the size of all files, or 0 if it is unknown. It finds wrong names before the
-// first file is read, which may take long.
+// sizeOfLogs returns the total size of the files, or 0 if it is unknown. It also rejects invalid file names up
+// front, because reading the logs can take a long time.
 func sizeOfLogs(names []string) (int64, error) {
 	var total int64
 	var seen []os.FileInfo
-	known := true
+	sizeKnown := true
 	for _, name := range names {
 		info, err := os.Stat(name)
 		if isStandardInput(name) {
@@ -145,10 +146,10 @@ func sizeOfLogs(names []string) (int64, error) {
 			}
 		}
 		seen = append(seen, info)
-		total, known = total+info.Size(), known && info.Mode().IsRegular()
+		total, sizeKnown = total+info.Size(), sizeKnown && info.Mode().IsRegular()
 	}
 
-	if !known {
+	if !sizeKnown {
 		return 0, nil
 	}
 	return total, nil

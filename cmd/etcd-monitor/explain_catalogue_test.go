@@ -39,7 +39,7 @@ func TestFacesAgreeOnLogs(t *testing.T) {
 			if leadsTo(c.ID, c.ID, len(check.All())) {
 				t.Error("it explains itself")
 			}
-			facesAgree(t, c.ID, examples[c.ID])
+			checkOutputsAgree(t, c.ID, examples[c.ID])
 		})
 	}
 }
@@ -48,7 +48,7 @@ func leadsTo(from, to check.ID, links int) bool {
 	return links == 0 || slices.ContainsFunc(from.Check().Explains, func(id check.ID) bool { return id == to || leadsTo(id, to, links-1) })
 }
 
-func facesAgree(t *testing.T, id check.ID, log string) {
+func checkOutputsAgree(t *testing.T, id check.ID, log string) {
 	now := time.Date(2026, 3, 4, 11, 13, 0, 0, time.UTC)
 	analysis := logs.New(now)
 	if err := analysis.Read("a.log", strings.NewReader(log)); err != nil {

@@ -12,14 +12,13 @@ import (
 	"google.golang.org/grpc/grpclog"
 )
 
-// forwardGRPCLog makes gRPC write to the default logger, which logging.Capture sets, instead of
-// to standard error. Its variables still select how much it writes. It must be called before
-// gRPC is used.
+// forwardGRPCLog redirects gRPC's log from standard error to the default slog logger. gRPC's environment
+// variables still control the level. It must be called before gRPC is used.
 func forwardGRPCLog() {
 	severity := strings.ToLower(os.Getenv("GRPC_GO_LOG_SEVERITY_LEVEL"))
-	verbosity, _ := strconv.Atoi(os.Getenv("GRPC_GO_LOG_VERBOSITY_LEVEL")) // 0 unless it is a number, as in gRPC
+	verbosity, _ := strconv.Atoi(os.Getenv("GRPC_GO_LOG_VERBOSITY_LEVEL")) // As in gRPC, an invalid value means 0.
 
-	// A writer also gets the lines of all higher severities.
+	// gRPC also sends each writer all messages of higher severity, so only one writer is set.
 	infos, warnings, errs := io.Discard, io.Discard, io.Discard
 	switch {
 	case severity == "info", os.Getenv("ETCD_CLIENT_DEBUG") != "":
@@ -32,10 +31,10 @@ func forwardGRPCLog() {
 	grpclog.SetLoggerV2(grpclog.NewLoggerV2WithVerbosity(infos, warnings, errs, verbosity))
 }
 
-// grpcHeader matches the time and the severity with which a line of gRPC begins.
+// grpcHeader matches the timestamp and severity at the start of a gRPC log line.
 var grpcHeader = regexp.MustCompile(`^[\d/]+ [\d:]+ [A-Z]+: `)
 
-// grpcLog passes lines of gRPC to the default logger.
+// grpcLog forwards gRPC log lines to the default logger.
 type grpcLog struct{}
 
 // Write implements io.Writer.

@@ -17,7 +17,7 @@ import (
 )
 
 // addHistory adds the commands that move history from one database to another.
-func addHistory(app *kingpin.Application) []verb {
+func addHistory(app *kingpin.Application) []command {
 	export := app.Command("export", "Export the stored history.")
 	format := export.Flag("format", "Output format: jsonl (one JSON object per line) or csv (for spreadsheets).").
 		Default(string(sql.JSONLines)).Enum(string(sql.JSONLines), string(sql.CSV))
@@ -27,7 +27,7 @@ func addHistory(app *kingpin.Application) []verb {
 	to := addSettings(importCmd, "storage")
 	file := importCmd.Arg("file", "File to import; - for standard input.").Default("-").String()
 
-	return []verb{
+	return []command{
 		{name: export.FullCommand(), run: func(ctx context.Context, stdout, stderr io.Writer) error {
 			return withHistory(ctx, from, true, stderr, func(h *sql.History, _ *config.File) error { return h.Export(ctx, stdout, sql.Format(*format)) })
 		}},
@@ -56,10 +56,11 @@ func addHistory(app *kingpin.Application) []verb {
 
 var errNoStorage = errors.New("no database is configured: use --storage.path, or --config.file with a storage section")
 
-// withHistory opens the configured database. A file is created unless it must exist.
-func withHistory(ctx context.Context, s *settings, exists bool, stderr io.Writer, do func(*sql.History, *config.File) error) error {
+// withHistory opens the configured database and calls fn. A missing database file is created unless mustExist
+// is set.
+func withHistory(ctx context.Context, s *settings, mustExist bool, stderr io.Writer, fn func(*sql.History, *config.File) error) error {
 	s.Warn(stderr, cli.NoEffect{When: true, Flags: "storage.prometheus-url", Why: "this command uses only the database"})
-	c, err := s.use(ctx, stderr, "storage")
+	c, err := s.loadAndWarn(ctx, stderr, "storage")
 	if err != nil {
 		return err
 	}
@@ -68,7 +69,7 @@ func withHistory(ctx context.Context, s *settings, exists bool, stderr io.Writer
 	if !storage.Writes() {
 		return cli.UsageError(errNoStorage)
 	}
-	if exists && storage.Path != "" {
+	if mustExist && storage.Path != "" {
 		if _, err := os.Stat(storage.Path); err != nil {
 			return err
 		}
@@ -78,5 +79,5 @@ func withHistory(ctx context.Context, s *settings, exists bool, stderr io.Writer
 	if err != nil {
 		return err
 	}
-	return errors.Join(do(h, c), h.Close())
+	return errors.Join(fn(h, c), h.Close())
 }

@@ -11,7 +11,7 @@ import (
 func TestExportOfNoFile(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "absent.db")
-	code, stdout, stderr := command(t, "export", "--storage.path="+file)
+	code, stdout, stderr := runCommand(t, "export", "--storage.path="+file)
 	if code != 1 || stdout != "" || !strings.Contains(stderr, file) {
 		t.Errorf("exit %d: %s%s", code, stdout, stderr)
 	}
@@ -33,7 +33,7 @@ func TestCheckConfigHistory(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		code, _, stderr := command(t, "check", "config", "--endpoints=http://127.0.0.1:2379", "--storage.path="+file)
+		code, _, stderr := runCommand(t, "check", "config", "--endpoints=http://127.0.0.1:2379", "--storage.path="+file)
 		if code != 0 || !strings.Contains(stderr, want) || want == "" && stderr != "" {
 			t.Errorf("exit %d: %s, want %s", code, stderr, want)
 		}

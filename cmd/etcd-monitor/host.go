@@ -14,53 +14,56 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
 
-// onHost is what this machine shows of one cluster.
-type onHost struct {
+// localCluster holds what was found on this host about one cluster.
+type localCluster struct {
 	*host.Host
 
-	found    bool   // the way to the cluster is that of a member here, and not the default
-	ctl      string // see ctlFor
-	recovers bool   // ctl --local leads to the member at the default endpoint
-	logs     check.Logs
-	read     []*host.Member // those that searchFurther has dealt with
+	discovered    bool   // the endpoints come from a local member's settings instead of the default
+	ctl           string // the start of suggested ctl commands; see ctlFor
+	localCtlWorks bool   // ctl --local would select the member at the default endpoint
+	logs          check.Logs
+	inspected     []*host.Member // the members that collectEvidence has already processed
 }
 
 const localCtl = "etcd-monitor ctl --local"
 
-// lookAtHost returns the configuration with the clusters of this host, and what that shows of each, unless the
-// user has named an endpoint.
-func (s *settings) lookAtHost(ctx context.Context, file *config.File) (*config.File, map[string]*onHost) {
+// discoverLocalClusters looks for etcd on this host. It returns the configuration with the discovered
+// clusters, and the details of each cluster by name. If the user has specified endpoints, it returns the
+// configuration unchanged.
+func (s *settings) discoverLocalClusters(ctx context.Context, file *config.File) (*config.File, map[string]*localCluster) {
 	if file.NamesEndpoints() {
 		return file, nil
 	}
-	base, here := file.Clusters()[0], local.Look(ctx)
+	base, localHost := file.Clusters()[0], local.Look(ctx)
 
-	// Scripts rely on what our releases said about the default endpoint.
-	hosts, there := cli.Clusters(ctx, here), here.MemberAt(host.DefaultSocket)
-	if defaultAnswers(ctx, there, base.TLS.Enabled) {
-		only := here.Running(there)
-		only.NoEtcd, only.Denied = "", nil
-		if there != nil && base.Site.Name == "" {
-			base.Site = there.Site
+	// Prefer the default endpoint if it responds, because existing scripts rely on that.
+	hosts, defaultMember := cli.Clusters(ctx, localHost), localHost.MemberAt(host.DefaultSocket)
+	if defaultEndpointResponds(ctx, defaultMember, base.TLS.Enabled) {
+		defaultHost := localHost.Running(defaultMember)
+		defaultHost.NoEtcd, defaultHost.Denied = "", nil
+		if defaultMember != nil && base.Site.Name == "" {
+			base.Site = defaultMember.Site
 		}
 
-		h := &onHost{Host: only, ctl: s.ctl(base)}
-		if there != nil { // Its peers may serve only with TLS. The files of a container are open only in this process.
-			if base = there.WithTLS(base); !there.InContainer {
-				h.ctl = s.ctl(base)
+		h := &localCluster{Host: defaultHost, ctl: s.ctlPrefix(base)}
+		if defaultMember != nil { // Use the member's certificates, because its peers may require TLS.
+			// A suggested command cannot use files inside a container, which only this process has open.
+			if base = defaultMember.WithTLS(base); !defaultMember.InContainer {
+				h.ctl = s.ctlPrefix(base)
 			}
 		}
-		h.recovers = len(hosts) == 1 && slices.Contains(hosts[0].Members, there) && s.file == "" && !s.overridesConnection()
-		return file.WithClusters([]config.Cluster{base}), map[string]*onHost{base.Name: h}
+		h.localCtlWorks = len(hosts) == 1 && slices.Contains(hosts[0].Members, defaultMember) && s.file == "" && !s.overridesConnection()
+		return file.WithClusters([]config.Cluster{base}), map[string]*localCluster{base.Name: h}
 	}
 	if len(hosts) == 0 {
-		return file, map[string]*onHost{base.Name: {Host: here.With(nil)}}
+		return file, map[string]*localCluster{base.Name: {Host: localHost.With(nil)}}
 	}
 
-	clusters, byName := host.Reach(hosts, base), map[string]*onHost{}
+	clusters, byName := host.Reach(hosts, base), map[string]*localCluster{}
 	for i, c := range clusters {
-		h := &onHost{Host: hosts[i], found: true}
-		// --local knows the peers of a stopped member from its data, which the steps may move away.
+		h := &localCluster{Host: hosts[i], discovered: true}
+		// For a stopped member, --local reads the peers from the data directory. The suggested steps may move that
+		// directory, so do not suggest --local in that case.
 		m := h.Members[0]
 		if !m.Foreign && !m.InContainer && (m.Process != nil || len(c.Endpoints) == 1) && s.file == "" && !s.overridesConnection() {
 			h.ctl = localCtl
@@ -77,60 +80,66 @@ func (s *settings) lookAtHost(ctx context.Context, file *config.File) (*config.F
 	return file.WithClusters(clusters), byName
 }
 
-// vantage trusts a member list only as far as the member that returns it.
-func (h *onHost) vantage() cluster.Vantage {
+// vantage returns where the cluster is being observed from. This determines how far the addresses in its
+// member list are trusted.
+func (h *localCluster) vantage() cluster.Vantage {
 	switch {
-	case len(h.Members) == 0, h.nothingRuns(), h.Members[0].OwnNetwork && h.unverified():
+	case len(h.Members) == 0, h.noMemberRunning(), h.Members[0].OwnNetwork && h.unverified():
 		return cluster.Anywhere
 	case h.unverified():
 		return cluster.SameNetwork
-	case h.found:
+	case h.discovered:
 		return cluster.BesideMember
 	}
 	return cluster.DefaultEndpoint
 }
 
-// unverified reports whether the member is known only from a process in a container, or from one of another user.
-func (h *onHost) unverified() bool { return h.Members[0].Foreign || h.Members[0].InContainer }
+// unverified reports whether the member was detected only from a process that runs in a container or belongs
+// to another user.
+func (h *localCluster) unverified() bool { return h.Members[0].Foreign || h.Members[0].InContainer }
 
-// ctlFor returns how a command of ctl reaches the cluster; "" if by its flags.
-func (h *onHost) ctlFor(v *cluster.Verdict) string {
-	// Without a quorum, the steps need the unit and the files of the member, which only --local passes on.
-	if h.recovers && h.vantage() == cluster.DefaultEndpoint && !cluster.IsTrue(v.HasQuorum) && len(v.List) > 1 {
+// ctlFor returns the start of a ctl command line for the cluster, or "" if the usual connection flags should
+// be used.
+func (h *localCluster) ctlFor(v *cluster.Verdict) string {
+	// Recovering from a lost quorum requires the member's systemd unit and file paths, which ctl only gets with
+	// --local.
+	if h.localCtlWorks && h.vantage() == cluster.DefaultEndpoint && !cluster.IsTrue(v.HasQuorum) && len(v.List) > 1 {
 		return localCtl
 	}
 	return h.ctl
 }
 
-func memberLabelled(v *cluster.Verdict, label string) *cluster.Member {
+func memberByLabel(v *cluster.Verdict, label string) *cluster.Member {
 	if i := slices.IndexFunc(v.Members, func(m cluster.Member) bool { return m.Label == label }); i >= 0 {
 		return &v.Members[i]
 	}
 	return nil
 }
 
-// defaultAnswers asks only if the settings of the member there leave a doubt. One with TLS would log the attempt.
-func defaultAnswers(ctx context.Context, there *host.Member, encrypted bool) bool {
-	if there == nil || there.InUse().Partial || there.Process.FileChanged {
+// defaultEndpointResponds reports whether etcd can be reached at the default endpoint. It connects only if the
+// member's settings are inconclusive, because a member that uses TLS would log the attempt.
+func defaultEndpointResponds(ctx context.Context, defaultMember *host.Member, encrypted bool) bool {
+	if defaultMember == nil || defaultMember.InUse().Partial || defaultMember.Process.FileChanged {
 		return cli.DefaultAnswers(ctx, encrypted)
 	}
-	return encrypted != there.ServesPlainly(host.DefaultSocket)
+	return encrypted != defaultMember.ServesPlainly(host.DefaultSocket)
 }
 
-// nothingRuns reports whether there is no point in watching, because the host has no member that could answer.
-func (h *onHost) nothingRuns() bool {
+// noMemberRunning reports whether this host has no running member to observe.
+func (h *localCluster) noMemberRunning() bool {
 	if len(h.Members) == 0 {
 		return h.NoEtcd != "" || len(h.Denied) > 0
 	}
 	return !slices.ContainsFunc(h.Members, func(m *host.Member) bool { return m.Process != nil })
 }
 
-// siteOr returns the given site if its platform is known, and otherwise that of a member here that has one.
-func (h *onHost) siteOr(given platform.Site) platform.Site {
+// siteOrDetected returns the configured site if its platform is known. Otherwise it falls back to the site of
+// a trusted local member.
+func (h *localCluster) siteOrDetected(configured platform.Site) platform.Site {
 	for _, m := range h.Members {
-		if !given.Known() && m.Site.Known() && !m.Foreign {
+		if !configured.Known() && m.Site.Known() && !m.Foreign {
 			return m.Site
 		}
 	}
-	return given
+	return configured
 }

@@ -17,68 +17,71 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/logs"
 )
 
-// searchFurther reads the logs of the members, unless the user has named logs. If one does not run, and neither
-// its files nor a log show why, it searches all of its data. watched is when our requests began.
-func (h *onHost) searchFurther(ctx context.Context, view *fleet.View, watched time.Time, named check.Logs) {
-	v, own := &view.Verdict, len(named.Members) == 0
-	if !own {
-		h.logs = named
+// collectEvidence reads the local members' logs, unless the user has supplied logs. If a member is stopped and
+// neither its files nor its log explain why, its whole data directory is scanned. observedSince is when we
+// started sending requests.
+func (h *localCluster) collectEvidence(ctx context.Context, view *fleet.View, observedSince time.Time, userLogs check.Logs) {
+	v, readHostLogs := &view.Verdict, len(userLogs.Members) == 0
+	if !readHostLogs {
+		h.logs = userLogs
 	}
 
 	for i, m := range h.Members {
-		if slices.Contains(h.read, m) {
+		if slices.Contains(h.inspected, m) {
 			continue
 		}
 
-		live := memberLabelled(v, m.Name())
-		serves := live != nil && (cluster.IsTrue(live.Confirmed) || (live.Learner && cluster.IsTrue(live.Up)))
-		m = local.Again(ctx, h.Host, m) // It may have crashed, or been restarted with other settings, while we watched.
-		h.Members[i], h.read = m, append(h.read, m)
+		observed := memberByLabel(v, m.Name())
+		serving := observed != nil && (cluster.IsTrue(observed.Confirmed) || (observed.Learner && cluster.IsTrue(observed.Up)))
+		m = local.Again(ctx, h.Host, m) // The member may have crashed or restarted during the observation.
+		h.Members[i], h.inspected = m, append(h.inspected, m)
 		if len(v.List) == 0 {
 			local.ReadMemberList(ctx, m)
 		}
 
-		if own && serves && len(v.List) == 1 && m.MayRunForced() {
+		if readHostLogs && serving && len(v.List) == 1 && m.MayRunForced() {
 			h.addForcedStarts(ctx, m)
 		}
-		if own {
-			h.addLogOf(ctx, m, h.processOf(m, view, watched, serves))
+		if readHostLogs {
+			h.addLogOf(ctx, m, h.processOf(m, view, observedSince, serving))
 		}
 
-		if !serves && m.Process == nil && h.logs.NeedsScan(m.Name(), check.StopsOnHost(h.Host, m, time.Now())) {
+		if !serving && m.Process == nil && h.logs.NeedsScan(m.Name(), check.StopsOnHost(h.Host, m, time.Now())) {
 			if err := local.Scan(ctx, m); err != nil {
 				h.Notes = append(h.Notes, err.Error()+".")
 			}
 		}
 	}
-	h.addContainers(ctx, v, own)
+	h.addContainers(ctx, v, readHostLogs)
 }
 
-// processOf returns what we have seen of a member beside its log; nil if it does not run.
-func (h *onHost) processOf(m *host.Member, view *fleet.View, watched time.Time, serves bool) *logs.Process {
-	if !serves && !local.Runs(m) {
+// processOf returns the observed state of a member's process, as context for analysing its log. It returns nil
+// if the member is not running.
+func (h *localCluster) processOf(m *host.Member, view *fleet.View, observedSince time.Time, serving bool) *logs.Process {
+	if !serving && !local.Runs(m) {
 		return nil
 	}
 
-	p := &logs.Process{Name: m.Name(), Watched: watched, Serves: serves, Healthy: view.Health.State == cluster.Healthy, OnHost: h.Has}
+	p := &logs.Process{Name: m.Name(), Watched: observedSince, Serves: serving, Healthy: view.Health.State == cluster.Healthy, OnHost: h.Has}
 	p.RejectsUs = slices.ContainsFunc(view.Verdict.Failed, func(f cluster.EndpointFailure) bool { return f.Failure.Reason.TLS() })
-	if m.Process != nil { // It may be hidden from us.
+	if m.Process != nil { // The process may not be visible to this user.
 		p.Started = m.Process.Started
 	}
 	return p
 }
 
-// addLogOf adds what a member has logged lately, or since its last start if it does not run.
-func (h *onHost) addLogOf(ctx context.Context, m *host.Member, running *logs.Process) {
+// addLogOf adds evidence from a member's log. It reads the last few minutes for a running member, and
+// everything since the last start for a stopped one.
+func (h *localCluster) addLogOf(ctx context.Context, m *host.Member, process *logs.Process) {
 	analysis, amount := logs.New(time.Now()), local.LastStart
-	if running != nil {
-		analysis.Process, amount = running, local.LastMinutes
+	if process != nil {
+		analysis.Process, amount = process, local.LastMinutes
 	}
 
-	report, err := logOf(ctx, analysis, amount, m)
+	report, err := analyseMemberLogs(ctx, analysis, amount, m)
 	if err != nil {
 		notes := &h.Notes
-		if running != nil && running.Serves { // Nothing is amiss with the host.
+		if process != nil && process.Serves { // The member is serving, so report this as a problem with the log, not the host.
 			notes = &report.Evidence.Notes
 		}
 		*notes = append(*notes, fmt.Sprintf("The log of %s could not be read: %v.", m.Name(), err))
@@ -87,18 +90,19 @@ func (h *onHost) addLogOf(ctx context.Context, m *host.Member, running *logs.Pro
 	m.Version = cmp.Or(m.Version, h.logs.Members[len(h.logs.Members)-1].Version)
 }
 
-// addContainers picks the containers that stand for a missing member: by their logs, or because nothing else can be meant.
-func (h *onHost) addContainers(ctx context.Context, v *cluster.Verdict, withLogs bool) {
-	nothingElse := !v.Up && !slices.ContainsFunc(h.Members, func(m *host.Member) bool { return m.Process != nil || m.Wanted })
+// addContainers matches containers to members that are down. A container matches if its log identifies the
+// member, or if the cluster is down and this host has no other candidate.
+func (h *localCluster) addContainers(ctx context.Context, v *cluster.Verdict, withLogs bool) {
+	noOtherCandidate := !v.Up && !slices.ContainsFunc(h.Members, func(m *host.Member) bool { return m.Process != nil || m.Wanted })
 	h.Containers = slices.Clone(h.Containers)
 	for i, c := range h.Containers {
 		if c.Member != "" {
 			continue
 		}
 
-		report, err := logOf(ctx, logs.New(time.Now()), local.LastStart, &host.Member{Log: c.Log})
+		report, err := analyseMemberLogs(ctx, logs.New(time.Now()), local.LastStart, &host.Member{Log: c.Log})
 		member := report.Evidence.MemberThatIsDown(v)
-		if member == "" && nothingElse {
+		if member == "" && noOtherCandidate {
 			member = c.Name
 		}
 		h.Containers[i].Member = member
@@ -111,39 +115,40 @@ func (h *onHost) addContainers(ctx context.Context, v *cluster.Verdict, withLogs
 	}
 }
 
-// addForcedStarts adds whether a member that serves has removed the others. That may be far back in its log.
-func (h *onHost) addForcedStarts(ctx context.Context, m *host.Member) {
+// addForcedStarts adds evidence that a serving member removed its peers by starting with --force-new-cluster.
+// That start may be far back in the log.
+func (h *localCluster) addForcedStarts(ctx context.Context, m *host.Member) {
 	amount := local.LastStart
 	if m.Forced != nil {
 		amount = local.Recent
 	}
 
-	report, _ := logOf(ctx, logs.New(time.Now()), amount, m) // Without a log, the setting is still reported.
+	report, _ := analyseMemberLogs(ctx, logs.New(time.Now()), amount, m) // The flag is reported even if the log cannot be read.
 	if forced := report.Evidence.ForcedStarts(m.Forced != nil); len(forced.Findings) > 0 {
 		h.logs = h.logs.WithOwn(forced, m.Name())
 	}
 }
 
-// logOf returns what the logs of members of this host show.
-func logOf(ctx context.Context, analysis *logs.Analysis, amount local.Amount, members ...*host.Member) (logs.Report, error) {
-	var failure error
-	read := 0
+// analyseMemberLogs reads and analyses the logs of local members.
+func analyseMemberLogs(ctx context.Context, analysis *logs.Analysis, amount local.Amount, members ...*host.Member) (logs.Report, error) {
+	var readErr error
+	excerptCount := 0
 	for _, m := range members {
 		excerpts, err := local.ReadLog(ctx, m, amount)
-		failure = cmp.Or(failure, err)
+		readErr = cmp.Or(readErr, err)
 		for _, e := range excerpts {
-			failure, read = cmp.Or(analysis.Read(e.Name, bytes.NewReader(e.Text)), failure), read+1
+			readErr, excerptCount = cmp.Or(analysis.Read(e.Name, bytes.NewReader(e.Text)), readErr), excerptCount+1
 		}
 	}
-	if read == 0 {
-		return logs.Report{}, cmp.Or(failure, errNoLog)
+	if excerptCount == 0 {
+		return logs.Report{}, cmp.Or(readErr, errNoLog)
 	}
 
 	report, err := analysis.Report()
 	if err != nil {
-		return logs.Report{Evidence: check.Logs{Fatal: analysis.FatalLines()}}, cmp.Or(failure, errors.New("no etcd log lines were found"))
+		return logs.Report{Evidence: check.Logs{Fatal: analysis.FatalLines()}}, cmp.Or(readErr, errors.New("no etcd log lines were found"))
 	}
-	return report, failure
+	return report, readErr
 }
 
 var errNoLog = errors.New("the log is missing or empty")

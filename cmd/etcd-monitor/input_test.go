@@ -194,9 +194,9 @@ func TestEveryFlagHasAnEffectOrAWarning(t *testing.T) {
 	suite.Rules(t) // It computes for ten seconds.
 	t.Chdir(t.TempDir())
 	t.Setenv("ETCDCTL_ENDPOINTS", "127.0.0.1:1")
-	app, verbs := newApp(io.Discard, io.Discard)
+	app, commands := newApp(io.Discard, io.Discard)
 
-	for _, v := range verbs {
+	for _, v := range commands {
 		first, second, _ := strings.Cut(v.name, " ")
 		cmd := app.GetCommand(first)
 		flags := cmd.Model().Flags
@@ -310,7 +310,7 @@ func TestUnknownVariables(t *testing.T) {
 func TestCheckFailsForWhatNeverWorked(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "monitor.yml")
 	write(t, file, "etcd: {endpoints: ['127.0.0.1:1']}\napi: {cors: {enabled: true, allowed_origins: ['a b']}}")
-	if code, _, stderr := command(t, "check", "config", file); code != cli.ExitFailed || !strings.Contains(stderr, "matches no page") {
+	if code, _, stderr := runCommand(t, "check", "config", file); code != cli.ExitFailed || !strings.Contains(stderr, "matches no page") {
 		t.Errorf("check config: exit %d\n%s", code, stderr)
 	}
 	if code, log := startAndStop(t, "--config.file="+file, "--web.listen-address=127.0.0.1:0"); code != cli.ExitOK || !strings.Contains(log, "matches no page") {

@@ -42,13 +42,13 @@ func main() {
 	os.Exit(run(os.Args[1:], cli.OnScreen(os.Stdout), cli.OnScreen(os.Stderr), unknownVars...))
 }
 
-// run is the whole program. The first interrupt shuts it down gracefully, the second kills
-// it. unknownVars are the warnings about variables that no command has.
+// run executes a command line and returns the exit code. The first interrupt shuts the program down
+// gracefully, and the second kills it. unknownVars contains warnings about unrecognised environment variables.
 func run(args []string, stdout, stderr io.Writer, unknownVars ...config.Warning) int {
 	kingpin.EnableFileExpansion = false // argScanner expands @file arguments instead.
 
 	signals := []os.Signal{syscall.SIGTERM}
-	if !signal.Ignored(os.Interrupt) { // as it is in background jobs of a script
+	if !signal.Ignored(os.Interrupt) { // Shell scripts start background jobs with SIGINT ignored.
 		signals = append(signals, os.Interrupt)
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), signals...)
@@ -57,24 +57,25 @@ func run(args []string, stdout, stderr io.Writer, unknownVars ...config.Warning)
 	return runContext(ctx, args, stdout, stderr, unknownVars...)
 }
 
-// verb is a command with its full name in kingpin.
-type verb struct {
+// command pairs a full command name, such as "check config", with the function that runs it.
+type command struct {
 	name string
 	run  cli.Action
 }
 
-// nothingToUndo are the commands that leave nothing to be cleaned up if they are cut short.
-var nothingToUndo = []string{"diagnose", "explain", "top", "check", "render"}
+// commandsWithoutCleanup lists the commands that are safe to abandon at any point.
+var commandsWithoutCleanup = []string{"diagnose", "explain", "top", "check", "render"}
 
-// promptly runs the command. One with nothing to undo is not awaited for long after a signal, whatever keeps it busy.
-func (v verb) promptly(ctx context.Context, stdout, stderr io.Writer) error {
-	const grace = 3 * time.Second
-	if first, _, _ := strings.Cut(v.name, " "); !slices.Contains(nothingToUndo, first) {
-		return v.run(ctx, stdout, stderr)
+// runInterruptibly runs the command. After a signal, a command that needs no cleanup gets a short grace period
+// and is then abandoned. Other commands are always waited for.
+func (c command) runInterruptibly(ctx context.Context, stdout, stderr io.Writer) error {
+	const gracePeriod = 3 * time.Second
+	if first, _, _ := strings.Cut(c.name, " "); !slices.Contains(commandsWithoutCleanup, first) {
+		return c.run(ctx, stdout, stderr)
 	}
 
 	done := make(chan error, 1)
-	go func() { done <- v.run(ctx, stdout, stderr) }()
+	go func() { done <- c.run(ctx, stdout, stderr) }()
 	select {
 	case err := <-done:
 		return err
@@ -84,12 +85,13 @@ func (v verb) promptly(ctx context.Context, stdout, stderr io.Writer) error {
 	select {
 	case err := <-done:
 		return err
-	case <-time.After(grace):
+	case <-time.After(gracePeriod):
 		return cli.Interrupted(ctx, errors.New("interrupted"))
 	}
 }
 
-// runContext runs a command line until ctx ends. It fails if the output could not be written.
+// runContext runs a command line until it finishes or ctx is cancelled. It returns a non-zero exit code if the
+// output could not be written.
 func runContext(ctx context.Context, args []string, stdout, stderr io.Writer, unknownVars ...config.Warning) int {
 	out := cli.NewOutput(stdout)
 	code := dispatch(ctx, args, out, stderr, unknownVars)
@@ -99,17 +101,17 @@ func runContext(ctx context.Context, args []string, stdout, stderr io.Writer, un
 	return code
 }
 
-// dispatch runs the command that args name.
+// dispatch parses args and runs the selected command.
 func dispatch(ctx context.Context, args []string, stdout, stderr io.Writer, unknownVars []config.Warning) int {
 	if err := checkVariables(os.Environ()); err != nil {
 		return cli.Fail(stderr, cli.UsageError(err))
 	}
 
-	app, verbs := newApp(stdout, stderr)
-	ended := -1 // set if there is nothing left to do, as after --help or --version
-	app.Terminate(func(code int) { ended = max(ended, code) })
+	app, commands := newApp(stdout, stderr)
+	exitCode := -1 // kingpin sets this if it handles the command line itself, as with --help or --version.
+	app.Terminate(func(code int) { exitCode = max(exitCode, code) })
 
-	if len(args) > 0 && args[0] == "--completion-bash" { // from the script that --help names
+	if len(args) > 0 && args[0] == "--completion-bash" { // The shell completion script passes this flag.
 		_, err := fmt.Fprintln(stdout, strings.Join(complete(app, args[1:]), "\n"))
 		return cli.Fail(stderr, err)
 	}
@@ -127,40 +129,40 @@ func dispatch(ctx context.Context, args []string, stdout, stderr io.Writer, unkn
 	}
 
 	name, err := cli.Parse(app, args)
-	if name != "serve" || ended >= 0 { // serve has them in its log
+	if name != "serve" || exitCode >= 0 { // The serve command logs these warnings itself.
 		(&cli.Input{}).Print(stderr, unknownVars)
 	}
 
-	if ended >= 0 {
-		return ended
+	if exitCode >= 0 {
+		return exitCode
 	}
-	if failed, ok := errors.AsType[*fs.PathError](err); ok && failed.Op == "write" { // kingpin prints its scripts itself
+	if pathErr, ok := errors.AsType[*fs.PathError](err); ok && pathErr.Op == "write" { // kingpin failed to print a completion script.
 		return cli.Fail(stderr, err)
 	}
 	if err != nil {
 		return cli.Fail(stderr, cli.UsageError(cmp.Or(etcdToolError(args), scanner.subcommandError(), cli.Suggest(app, err))))
 	}
 
-	for _, v := range verbs {
-		if v.name == name {
-			return cli.Fail(stderr, v.promptly(ctx, stdout, stderr))
+	for _, c := range commands {
+		if c.name == name {
+			return cli.Fail(stderr, c.runInterruptibly(ctx, stdout, stderr))
 		}
 	}
 	return cli.Fail(stderr, fmt.Errorf("unknown command %q", name))
 }
 
 // newApp declares all commands with their flags.
-func newApp(stdout, stderr io.Writer) (*kingpin.Application, []verb) {
+func newApp(stdout, stderr io.Writer) (*kingpin.Application, []command) {
 	app := cli.NewApp("Monitors etcd clusters: metrics for Prometheus, a status page, an API, and tools for diagnosis and benchmarks.",
 		overview, examples, stdout, stderr)
 	app.Version(version.Print("etcd-monitor")).VersionFlag.NoEnvar()
 	app.HelpFlag.Short('h').Help("Show help. With a command, show help for that command.").NoEnvar()
 	app.DefaultEnvars()
 
-	verbs := slices.Concat([]verb{addServe(app), addToken(app), addVersion(app)}, addCheck(app), addBenchmark(app), addRender(app),
-		addHistory(app), []verb{addDiagnose(app), addExplain(app), addTop(app)}, addRemedies(app))
+	commands := slices.Concat([]command{addServe(app), addToken(app), addVersion(app)}, addCheck(app), addBenchmark(app), addRender(app),
+		addHistory(app), []command{addDiagnose(app), addExplain(app), addTop(app)}, addRemedies(app))
 	addCtl(app)
-	return app, verbs
+	return app, commands
 }
 
 // addCtl adds ctl to the program's help. Kingpin does not parse its arguments,

@@ -6,9 +6,9 @@ import (
 	"github.com/prometheus/common/version"
 )
 
-// manPage corrects kingpin's template for --help-man. That puts the whole output of --version into
-// the title line, has no description for whatis, and lets a help text that begins with a period or an
-// apostrophe be taken for a request of roff.
+// manPage fixes three problems in kingpin's --help-man template. The title line contains the entire --version
+// output, there is no description for whatis, and roff treats help text starting with a full stop or an
+// apostrophe as a directive.
 func manPage(template string) string {
 	return strings.NewReplacer(
 		`.TH {{.App.Name}} 1 {{.App.Version}} "{{.App.Author}}"`, `.TH ETCD-MONITOR 1 "" "etcd-monitor `+version.Version+`"`,

@@ -37,26 +37,26 @@ func TestManualCommandLines(t *testing.T) {
 		}
 		for _, line := range source.lines {
 			text := strings.Join(line.words, " ")
-			if slices.Contains(onlyOf35, text) {
+			if slices.Contains(etcd35Commands, text) {
 				continue
 			}
-			if err := line.check(p); err != nil && (line.whole || !slices.Contains(notAdvice, text)) {
+			if err := line.check(p); err != nil && (line.whole || !slices.Contains(proseLookalikes, text)) {
 				t.Errorf("%s: %s: %v", line.where, text, err)
 			}
 		}
 	}
 }
 
-// onlyOf35 are commands that the tools linked into this test no longer have. The drill of v2 data
+// etcd35Commands are commands that the tools linked into this test no longer have. The drill of v2 data
 // runs each with the tools of 3.5.
-var onlyOf35 = []string{
+var etcd35Commands = []string{
 	"etcdctl ls --recursive /",
 	"etcdctl rm --recursive /coreos.com",
 	"etcdutl check v2store --data-dir=/var/lib/etcd",
 }
 
-// notAdvice are words in sentences that look like a command line, but are not meant to be run.
-var notAdvice = []string{
+// proseLookalikes are words in sentences that look like a command line, but are not meant to be run.
+var proseLookalikes = []string{
 	"etcdctl snapshot restore",           // of etcdctl 3.5, which the manual compares with ours
 	"etcd-monitor ctl defrag --data-dir", // a mistake for which we have a hint
 	"etcd-monitor benchmark pushes",      // "pushes" is the verb of the sentence

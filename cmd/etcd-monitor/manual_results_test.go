@@ -28,8 +28,8 @@ func TestManualExitCodes(t *testing.T) {
 			exitDegraded: "degraded", exitUnhealthy: "unhealthy", exitHealthUnknown: "the health is unknown",
 		}},
 		{"benchmarking.md", "Code | Meaning", map[int]string{
-			cli.ExitOK: "completed", cli.ExitFailed: "failed", cli.ExitUsage: "invalid flags", exitMissed: "an SLO was missed",
-			exitErrors: "more operations failed", exitNotPushed: "completed and saved, but the push failed",
+			cli.ExitOK: "completed", cli.ExitFailed: "failed", cli.ExitUsage: "invalid flags", exitSLOMissed: "an SLO was missed",
+			exitTooManyErrors: "more operations failed", exitNotPushed: "completed and saved, but the push failed",
 			cli.ExitInterrupted: "interrupted", cli.ExitTerminated: "interrupted or terminated",
 		}},
 	} {
@@ -51,7 +51,7 @@ func TestManualExitCodes(t *testing.T) {
 
 	manualSays(t, "ctl.md", fmt.Sprintf("`false` with exit code %d", ctl.ExitNotSwapped))
 	manualSays(t, "ctl.md", fmt.Sprintf("%d if there was not enough space to test it", ctl.ExitUntested))
-	manualSays(t, "benchmarking.md", fmt.Sprintf("| worse | %d |", exitMissed))
+	manualSays(t, "benchmarking.md", fmt.Sprintf("| worse | %d |", exitSLOMissed))
 }
 
 // TestManualErrors brings about the errors and warnings that configuration.md and
@@ -107,7 +107,7 @@ func TestManualSamples(t *testing.T) {
 
 	file := filepath.Join(dir, "monitor.yml")
 	write(t, file, "etcd: {name: east, endpoints: ['"+strings.Join(c.Endpoints(), "', '")+"'], db_quota_bytes: 1GiB}\nstorage: {path: history.db}\n")
-	remember(t, file, time.Now().Add(-3*time.Hour).Truncate(time.Minute))
+	storeHistory(t, file, time.Now().Add(-3*time.Hour).Truncate(time.Minute))
 	_, out, stderr = commandLine(t.Context(), "remedies test --from=5h", "--config.file="+file)
 	resembles(t, "remedies.md", "Policy fragmentation would", out+stderr)
 

@@ -135,7 +135,7 @@ func renderRouting(t *testing.T, on []string, more string) (file, stderr string)
 
 	dir := t.TempDir()
 	write(t, filepath.Join(dir, "monitor.yml"), text)
-	code, _, stderr := command(t, "render", "alertmanager", "--config.file="+filepath.Join(dir, "monitor.yml"), "--out="+dir)
+	code, _, stderr := runCommand(t, "render", "alertmanager", "--config.file="+filepath.Join(dir, "monitor.yml"), "--out="+dir)
 	if code != cli.ExitOK {
 		t.Fatalf("%s\nexit code %d: %s", text, code, stderr)
 	}

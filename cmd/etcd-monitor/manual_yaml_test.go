@@ -147,7 +147,7 @@ func (c *yamlChecker) ours(o yamlObject) error {
 
 // checksClean runs check config, and takes a warning for an error.
 func checksClean(t *testing.T, args ...string) error {
-	code, _, stderr := command(t, append([]string{"check", "config"}, args...)...)
+	code, _, stderr := runCommand(t, append([]string{"check", "config"}, args...)...)
 	if code != cli.ExitOK || stderr != "" {
 		return fmt.Errorf("check config exits with %d: %s", code, stderr)
 	}
@@ -187,7 +187,7 @@ func (c *yamlChecker) alertmanager(o yamlObject) error {
 	whole["receivers"], whole["templates"] = slices.Collect(maps.Values(receivers)), []any{templates}
 
 	file := c.save(c.files.replaceIn(whole, ""))
-	if code, _, stderr := command(c.t, "check", "alertmanager", file); code != cli.ExitOK {
+	if code, _, stderr := runCommand(c.t, "check", "alertmanager", file); code != cli.ExitOK {
 		return errors.New(stderr)
 	}
 	return runChecker(c.t, "amtool", "check-config", file)

@@ -1,6 +1,6 @@
 package main
 
-// overview is the list of commands in --help. With the lines above it, it must fit two screens.
+// overview is the list of commands in --help. The whole help text must fit on two screens.
 const overview = `
 Monitor:
   serve       Serve /metrics, the status page and the API (the default)

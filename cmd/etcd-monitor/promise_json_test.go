@@ -155,9 +155,9 @@ func TestEveryCommandHasItsJSONPromised(t *testing.T) {
 	}
 
 	for _, name := range names {
-		verb, _, _ := strings.Cut(name, " ")
+		command, _, _ := strings.Cut(name, " ")
 		hasRow := slices.ContainsFunc(jsonCommands, func(c jsonCommand) bool { return "ctl "+c.name == name })
-		if name != "ctl" && !hasRow && promisedElsewhere[verb]+promisedElsewhere[name] == "" && !slices.Contains(withoutFields, name) {
+		if name != "ctl" && !hasRow && promisedElsewhere[command]+promisedElsewhere[name] == "" && !slices.Contains(withoutFields, name) {
 			t.Errorf("%s: add it to jsonCommands, promisedElsewhere or withoutFields", name)
 		}
 	}

@@ -80,8 +80,8 @@ func TestAccepts(t *testing.T) {
 // exitCodes are the codes that scripts check.
 var exitCodes = map[string]int{
 	": success": cli.ExitOK, ": failure": cli.ExitFailed, ": invalid command line": cli.ExitUsage,
-	" of benchmark: missed a target":    exitMissed,
-	" of benchmark: too many errors":    exitErrors,
+	" of benchmark: missed a target":    exitSLOMissed,
+	" of benchmark: too many errors":    exitTooManyErrors,
 	" of benchmark: results not pushed": exitNotPushed,
 	" of benchmark: Ctrl-C":             cli.ExitInterrupted,
 	" of benchmark: SIGTERM":            cli.ExitTerminated,
@@ -96,7 +96,7 @@ var exitCodes = map[string]int{
 func addCommand(o promise.Offer, c *kingpin.CmdModel) {
 	o.Add(c.FullCommand, "")
 	for i, a := range c.Args {
-		o.Add(fmt.Sprintf("%s, argument %d", c.FullCommand, i+1), map[bool]string{true: "several"}[isSeveral(a)])
+		o.Add(fmt.Sprintf("%s, argument %d", c.FullCommand, i+1), map[bool]string{true: "several"}[isRepeatable(a)])
 	}
 	addFlags(o, c.FullCommand, c.FlagGroupModel)
 	for _, sub := range c.Commands {
@@ -155,8 +155,8 @@ func wordsOf(v kingpin.Value) []string {
 	return nil
 }
 
-// isSeveral reports whether an argument can be repeated.
-func isSeveral(a *kingpin.ArgModel) bool {
+// isRepeatable reports whether an argument can be repeated.
+func isRepeatable(a *kingpin.ArgModel) bool {
 	v, ok := a.Value.(interface{ IsCumulative() bool })
 	return ok && v.IsCumulative()
 }

@@ -11,20 +11,20 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 )
 
-func addRemedies(a *kingpin.Application) []verb {
+func addRemedies(a *kingpin.Application) []command {
 	remedies := a.Command("remedies", "Test or reset remediation policies.")
-	return []verb{addRemediesTest(remedies), addRemediesReset(remedies)}
+	return []command{addRemediesTest(remedies), addRemediesReset(remedies)}
 }
 
-func addRemediesReset(remedies *kingpin.CmdClause) verb {
+func addRemediesReset(remedies *kingpin.CmdClause) command {
 	cmd := remedies.Command("reset",
 		"Clear the record of a cluster's recent remedies so that policies that have failed too often can act again. Repair the cluster first.")
 	s := addSettings(cmd, "etcd")
 	name := cmd.Flag("cluster", "Name of the cluster, if several are configured.").NoEnvar().String()
 
-	return verb{name: cmd.FullCommand(), run: func(ctx context.Context, stdout, stderr io.Writer) error {
+	return command{name: cmd.FullCommand(), run: func(ctx context.Context, stdout, stderr io.Writer) error {
 		s.Warn(stderr, cli.NoEffect{When: true, Flags: "db-quota-bytes metrics-urls member-metrics", Why: "this command only deletes a key"})
-		file, err := s.use(ctx, stderr, clusterSections...)
+		file, err := s.loadAndWarn(ctx, stderr, clusterSections...)
 		if err != nil {
 			return err
 		}

@@ -24,28 +24,29 @@ import (
 // exitUntested is the exit code if a policy could not be tested.
 const exitUntested = 3
 
-// testRemedies shows what the remediation policies would have done.
-type testRemedies struct {
+// replayFlags holds the flags of "remedies test", which replays stored history through the remediation
+// policies.
+type replayFlags struct {
 	settings *settings
 	cluster  string
 	from, to time.Time
 }
 
-func addRemediesTest(remedies *kingpin.CmdClause) verb {
+func addRemediesTest(remedies *kingpin.CmdClause) command {
 	cmd := remedies.Command("test",
 		"Show what the remediation policies would have proposed in the past, based on the stored history. "+
 			"The command changes nothing and works even before remediation is enabled. "+
 			"It uses the current quotas, versions and thresholds. The exit code is 3 if a policy could not be tested.")
-	r := &testRemedies{settings: addSettings(cmd, "storage")}
+	r := &replayFlags{settings: addSettings(cmd, "storage")}
 	cmd.Flag("cluster", "Test only this cluster.").NoEnvar().StringVar(&r.cluster)
 	cli.SetFlag(cmd, &r.from, "from", "7d", "Start of the period, as a timestamp such as 2026-01-31T12:00:00Z or a "+
 		"duration before now.", parseTime).NoEnvar()
 	cli.SetFlag(cmd, &r.to, "to", "0s", "End of the period, as a timestamp or a duration before now.", parseTime).NoEnvar()
 
-	return verb{name: cmd.FullCommand(), run: func(ctx context.Context, stdout, stderr io.Writer) error {
+	return command{name: cmd.FullCommand(), run: func(ctx context.Context, stdout, stderr io.Writer) error {
 		return withHistory(ctx, r.settings, true, stderr, func(h *sql.History, c *config.File) error {
-			if mistakes := c.PolicyMistakes(); len(mistakes) > 0 {
-				return mistakes
+			if problems := c.PolicyMistakes(); len(problems) > 0 {
+				return problems
 			}
 			r.settings.WarnOfKeys(stderr, c, slices.Concat(clusterSections, []string{"remediation.policies"})...)
 			return r.run(ctx, h, c, stdout)
@@ -53,7 +54,7 @@ func addRemediesTest(remedies *kingpin.CmdClause) verb {
 	}}
 }
 
-// parseTime parses a time, or how long ago it was.
+// parseTime parses an RFC 3339 timestamp, or a duration before now.
 func parseTime(s string) (time.Time, error) {
 	if t, err := time.Parse(time.RFC3339, s); err == nil {
 		return t, nil
@@ -65,7 +66,7 @@ func parseTime(s string) (time.Time, error) {
 	return time.Now().Add(-ago), nil
 }
 
-func (r *testRemedies) run(ctx context.Context, h *sql.History, c *config.File, stdout io.Writer) error {
+func (r *replayFlags) run(ctx context.Context, h *sql.History, c *config.File, stdout io.Writer) error {
 	if !r.from.Before(r.to) {
 		return cli.UsageError(errors.New("--from must be before --to"))
 	}
@@ -79,25 +80,25 @@ func (r *testRemedies) run(ctx context.Context, h *sql.History, c *config.File, 
 	}
 	defer monitor.Stop()
 	monitor.AwaitTurns(ctx)
-	if !background.Sleep(ctx, 3*time.Second) { // until the members' own metrics are read, too
+	if !background.Sleep(ctx, 3*time.Second) { // Allow time for the members' metrics to be read.
 		return cli.Interrupted(ctx, ctx.Err())
 	}
-	last, cancel := context.WithTimeout(ctx, 9*time.Second)
+	viewCtx, cancel := context.WithTimeout(ctx, 9*time.Second)
 	defer cancel()
 
 	s, clusters := app.SettingsOf(c, nil).Remedies, c.Clusters()
 	s.Enabled, s.File = true, r.settings.file
-	untested := appliedNowhere(s.Remediation, clusters)
-	for _, view := range monitor.Views(last) {
+	untested := unusedPolicyErrors(s.Remediation, clusters)
+	for _, view := range monitor.Views(viewCtx) {
 		i := slices.IndexFunc(clusters, func(c config.Cluster) bool { return c.Name == view.Verdict.Cluster })
-		past := remedy.Replay{Settings: s, Now: view}
-		if err := r.replay(ctx, h, &past, clusters[i].QuotaBytes, stdout); err != nil {
+		replay := remedy.Replay{Settings: s, Now: view}
+		if err := r.replay(ctx, h, &replay, clusters[i].QuotaBytes, stdout); err != nil {
 			return fmt.Errorf("cluster %s: %w", view.Verdict.Cluster, err)
 		}
-		if _, err := io.WriteString(stdout, r.summary(&past)); err != nil {
+		if _, err := io.WriteString(stdout, r.summary(&replay)); err != nil {
 			return err
 		}
-		untested = append(untested, untestedOn(&past)...)
+		untested = append(untested, untestedPolicyErrors(&replay)...)
 	}
 
 	if len(untested) > 0 {
@@ -106,36 +107,37 @@ func (r *testRemedies) run(ctx context.Context, h *sql.History, c *config.File, 
 	return nil
 }
 
-// resolution is that of the history that is read. Policies need conditions that last at least as long.
+// resolution is the step at which history is replayed. Policy conditions must hold for at least this long.
 const resolution = time.Minute
 
-// replay prints what would have been proposed for one cluster. quota is that of the configuration.
-func (r *testRemedies) replay(ctx context.Context, h store.Archive, past *remedy.Replay, quota int64, stdout io.Writer) error {
-	if err := r.records(ctx, h, past); err != nil {
+// replay prints what the policies would have proposed for one cluster. quota is the configured database quota
+// in bytes.
+func (r *replayFlags) replay(ctx context.Context, h store.Archive, replay *remedy.Replay, quota int64, stdout io.Writer) error {
+	if err := r.loadRecords(ctx, h, replay); err != nil {
 		return err
 	}
 
-	interval := past.Interval
-	for from := r.from; from.Before(r.to); from = from.Add(24 * time.Hour) { // more would need much memory
+	interval := replay.Interval
+	for from := r.from; from.Before(r.to); from = from.Add(24 * time.Hour) { // Read one day at a time to limit memory use.
 		to := from.Add(24 * time.Hour)
 		if to.After(r.to) {
 			to = r.to
 		}
-		day, err := h.Past(ctx, store.Span{Cluster: past.Now.Verdict.Cluster, From: from, To: to, Step: resolution, Aggregate: store.Worst})
+		day, err := h.Past(ctx, store.Span{Cluster: replay.Now.Verdict.Cluster, From: from, To: to, Step: resolution, Aggregate: store.Worst})
 		if err != nil {
 			return err
 		}
 
-		past.Labels, past.Step = day.Labels, max(day.Step, resolution)
-		past.Interval = max(past.Step, interval)
+		replay.Labels, replay.Step = day.Labels, max(day.Step, resolution)
+		replay.Interval = max(replay.Step, interval)
 		for id := range day.Labels {
-			if _, known := past.Now.Quotas[id]; !known && quota > 0 {
-				past.Now.Quotas[id] = cluster.Quota{Bytes: float64(quota), Source: cluster.QuotaFromConfig}
+			if _, known := replay.Now.Quotas[id]; !known && quota > 0 {
+				replay.Now.Quotas[id] = cluster.Quota{Bytes: float64(quota), Source: cluster.QuotaFromConfig}
 			}
 		}
 
 		for _, p := range store.PointsOf(day.Rows) {
-			for _, proposal := range past.Next(p) {
+			for _, proposal := range replay.Next(p) {
 				if err := printProposal(stdout, &proposal); err != nil {
 					return err
 				}
@@ -145,21 +147,22 @@ func (r *testRemedies) replay(ctx context.Context, h store.Archive, past *remedy
 	return nil
 }
 
-// records reads the events and backups of the cluster. Later events show who was a learner.
-func (r *testRemedies) records(ctx context.Context, h store.Archive, past *remedy.Replay) error {
-	f := store.RecordFilter{Kind: store.EventKind, Clusters: []string{past.Now.Verdict.Cluster}, Limit: 100_000}
+// loadRecords loads the cluster's events and backups. It includes events after the replayed period, because
+// they reveal which members were learners.
+func (r *replayFlags) loadRecords(ctx context.Context, h store.Archive, replay *remedy.Replay) error {
+	f := store.RecordFilter{Kind: store.EventKind, Clusters: []string{replay.Now.Verdict.Cluster}, Limit: 100_000}
 	backups, err := h.Records(ctx, store.RecordFilter{Kind: store.BackupKind, Clusters: f.Clusters, Before: r.to, Limit: f.Limit})
 	if err != nil {
 		return err
 	}
-	past.Backups = slices.DeleteFunc(store.ValuesOf[store.Backup](backups), func(b store.Backup) bool { return b.Proven.IsZero() })
+	replay.Backups = slices.DeleteFunc(store.ValuesOf[store.Backup](backups), func(b store.Backup) bool { return b.Proven.IsZero() })
 
 	for _, kind := range remedy.HistoryEvents {
 		f.Subjects = append(f.Subjects, string(kind)+" ")
 	}
 	events, err := h.Records(ctx, f)
 	slices.Reverse(events)
-	past.Events = store.ValuesOf[store.Event](events)
+	replay.Events = store.ValuesOf[store.Event](events)
 	return err
 }
 
@@ -173,8 +176,8 @@ func printProposal(w io.Writer, p *remedy.Proposal) error {
 	if len(steps) > 0 {
 		fmt.Fprintf(&b, "  steps: %s\n", strings.Join(steps, ", "))
 	}
-	for _, why := range p.Held {
-		fmt.Fprintf(&b, "  blocked: %s\n", why)
+	for _, reason := range p.Held {
+		fmt.Fprintf(&b, "  blocked: %s\n", reason)
 	}
 	_, err := io.WriteString(w, b.String())
 	return err

@@ -11,41 +11,41 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// summary says what a replay has tested, and what it could not.
-func (r *testRemedies) summary(past *remedy.Replay) string {
+// summary describes which policies a replay tested and which it could not test.
+func (r *replayFlags) summary(replay *remedy.Replay) string {
 	var b strings.Builder
-	name := past.Now.Verdict.Cluster
-	fmt.Fprintf(&b, "%s: %s history from %s to %s\n", name, foundIn(past), r.from.UTC().Format(time.DateTime), r.to.UTC().Format(time.DateTime))
-	if past.Points == 0 {
+	name := replay.Now.Verdict.Cluster
+	fmt.Fprintf(&b, "%s: %s history from %s to %s\n", name, summaryHeadline(replay), r.from.UTC().Format(time.DateTime), r.to.UTC().Format(time.DateTime))
+	if replay.Points == 0 {
 		return b.String()
 	}
 
-	asked := r.to.Sub(r.from).Round(time.Minute)
+	requested := r.to.Sub(r.from).Round(time.Minute)
 	switch {
-	case past.Gaps > 0:
-		fmt.Fprintf(&b, "  The history has %s and covers %s of the requested %s.\n", display.Count(past.Gaps, "gap"), inMinutes(past.Length), inMinutes(asked))
-	case asked-past.Length > 2*past.Interval:
-		fmt.Fprintf(&b, "  The history covers only %s of the requested %s.\n", inMinutes(past.Length), inMinutes(asked))
+	case replay.Gaps > 0:
+		fmt.Fprintf(&b, "  The history has %s and covers %s of the requested %s.\n", display.Count(replay.Gaps, "gap"), formatMinutes(replay.Length), formatMinutes(requested))
+	case requested-replay.Length > 2*replay.Interval:
+		fmt.Fprintf(&b, "  The history covers only %s of the requested %s.\n", formatMinutes(replay.Length), formatMinutes(requested))
 	}
-	if len(past.Now.Verdict.Members) == 0 {
+	if len(replay.Now.Verdict.Members) == 0 {
 		b.WriteString("  The cluster is not responding, so its versions are unknown. Its quotas are also unknown unless db_quota_bytes is set.\n")
 	}
 
-	for _, c := range past.Coverage() {
+	for _, c := range replay.Coverage() {
 		b.WriteString(coverageText(&c))
 	}
-	for i, p := range past.Own() {
-		if why := past.Skips(i, name, past.Now.Labels); why != "" {
-			fmt.Fprintf(&b, "  %s: not tested, because %s\n", p.Name, why)
+	for i, p := range replay.Own() {
+		if reason := replay.Skips(i, name, replay.Now.Labels); reason != "" {
+			fmt.Fprintf(&b, "  %s: not tested, because %s\n", p.Name, reason)
 		}
 	}
 	return b.String()
 }
 
-// foundIn returns the words before "history" in the first line of a summary. They have "0 proposals"
-// only if every policy was tested.
-func foundIn(past *remedy.Replay) string {
-	proposals, tested, policies := 0, 0, past.Coverage()
+// summaryHeadline returns the part of the summary's first line that precedes the word "history". It reports "0
+// proposals" only if every policy was tested.
+func summaryHeadline(replay *remedy.Replay) string {
+	proposals, tested, policies := 0, 0, replay.Coverage()
 	for _, c := range policies {
 		proposals += c.Proposals
 		if c.Tested > 0 {
@@ -53,9 +53,9 @@ func foundIn(past *remedy.Replay) string {
 		}
 	}
 
-	points := display.Count(past.Points, "point") + " of"
+	points := display.Count(replay.Points, "point") + " of"
 	switch {
-	case past.Points == 0:
+	case replay.Points == 0:
 		return "no policy was tested, because there is no"
 	case proposals > 0, tested > 0 && tested == len(policies):
 		return display.Count(proposals, "proposal") + " in " + points
@@ -65,14 +65,14 @@ func foundIn(past *remedy.Replay) string {
 	return fmt.Sprintf("only %d of %d policies could be tested on %s", tested, len(policies), points)
 }
 
-// coverageText returns the lines about one policy.
+// coverageText formats the replay results for one policy.
 func coverageText(c *remedy.Coverage) string {
 	var result string
 	switch {
 	case c.Tested > 0 && c.Proposals > 0:
-		result = display.Count(c.Proposals, "proposal") + " in " + inMinutes(c.Tested)
+		result = display.Count(c.Proposals, "proposal") + " in " + formatMinutes(c.Tested)
 	case c.Tested > 0:
-		result = "nothing proposed in " + inMinutes(c.Tested)
+		result = "nothing proposed in " + formatMinutes(c.Tested)
 	case c.Proposals > 0:
 		result = "not tested, so " + display.Count(c.Proposals, "proposal") + " above may be wrong"
 	default:
@@ -85,11 +85,11 @@ func coverageText(c *remedy.Coverage) string {
 		prefix = "not tested for another "
 	}
 	for _, u := range c.Untested {
-		lines = append(lines, prefix+inMinutes(u.Length)+": "+u.Why)
+		lines = append(lines, prefix+formatMinutes(u.Length)+": "+u.Why)
 	}
 
 	if c.Idle > 0 {
-		idle := "for " + inMinutes(c.Idle) + ", its conditions were met, but " + c.Policy.Action + " had nothing to do"
+		idle := "for " + formatMinutes(c.Idle) + ", its conditions were met, but " + c.Policy.Action + " had nothing to do"
 		if c.Policy.Action == "defragment" {
 			idle += ": see min_gain and min_quota_share in maintenance.defragment"
 		}
@@ -98,11 +98,12 @@ func coverageText(c *remedy.Coverage) string {
 	return strings.Join(lines, "\n    ") + "\n"
 }
 
-func inMinutes(d time.Duration) string { return config.FormatDuration(d.Round(time.Minute)) }
+func formatMinutes(d time.Duration) string { return config.FormatDuration(d.Round(time.Minute)) }
 
-// untestedOn returns a line of the final error if a replay could not test a policy at all.
-func untestedOn(past *remedy.Replay) []string {
-	name, policies := past.Now.Verdict.Cluster, past.Coverage()
+// untestedPolicyErrors returns an error message if any of the cluster's policies could not be tested, or if
+// all are disabled.
+func untestedPolicyErrors(replay *remedy.Replay) []string {
+	name, policies := replay.Now.Verdict.Cluster, replay.Coverage()
 	var names []string
 	for _, c := range policies {
 		if c.Tested == 0 {
@@ -119,9 +120,9 @@ func untestedOn(past *remedy.Replay) []string {
 	return nil
 }
 
-// appliedNowhere returns a line of the final error for each policy of the configuration that is not
-// off, and yet applies to no cluster.
-func appliedNowhere(r config.Remediation, clusters []config.Cluster) []string {
+// unusedPolicyErrors returns an error message for each enabled user-defined policy that does not apply to any
+// cluster.
+func unusedPolicyErrors(r config.Remediation, clusters []config.Cluster) []string {
 	var lines []string
 	for i, p := range r.Own() {
 		applies := func(c config.Cluster) bool { return r.Skips(i, c.Name, c.Labels) == "" }

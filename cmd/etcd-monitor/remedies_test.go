@@ -25,7 +25,7 @@ func TestRemediesTest(t *testing.T) {
 	t.Parallel()
 	simulated.Run(t, func(t *testing.T) {
 		file, _ := withFragmentedHistory(t)
-		code, out, errs := command(t, "remedies", "test", "--config.file="+file, "--from=5h")
+		code, out, errs := runCommand(t, "remedies", "test", "--config.file="+file, "--from=5h")
 		if code != exitUntested || !strings.Contains(errs, "cluster east: could not test nospace, slow_leader, learner") {
 			t.Fatalf("exit %d, %s", code, errs)
 		}
@@ -43,14 +43,14 @@ func TestRemediesTest(t *testing.T) {
 			}
 		}
 
-		code, out, _ = command(t, "remedies", "test", "--config.file="+file, "--from=1m")
+		code, out, _ = runCommand(t, "remedies", "test", "--config.file="+file, "--from=1m")
 		if code != exitUntested || !strings.HasPrefix(out, "east: no policy was tested, because there is no history from ") {
 			t.Error(out)
 		}
 		for args, want := range map[string]string{
 			"--from=1h --to=2h": "--from must be before --to", "--from=yesterday": "must be a timestamp such as", "--cluster=west": "there is no cluster",
 		} {
-			code, _, errs := command(t, append([]string{"remedies", "test", "--config.file=" + file}, strings.Fields(args)...)...)
+			code, _, errs := runCommand(t, append([]string{"remedies", "test", "--config.file=" + file}, strings.Fields(args)...)...)
 			if code != cli.ExitUsage || !strings.Contains(errs, want) {
 				t.Errorf("%s: exit %d, %s", args, code, errs)
 			}
@@ -75,7 +75,7 @@ func withFragmentedHistory(t *testing.T) (file, text string) {
 	database, file := filepath.Join(dir, "history.db"), filepath.Join(dir, "monitor.yml")
 	text = "etcd: {name: east, endpoints: ['127.0.0.1:1'], db_quota_bytes: 1GiB}\nstorage: {path: " + database + "}\n"
 	write(t, file, text)
-	remember(t, file, time.Now().Add(-3*time.Hour).Truncate(time.Minute))
+	storeHistory(t, file, time.Now().Add(-3*time.Hour).Truncate(time.Minute))
 	return file, text
 }
 
@@ -98,9 +98,9 @@ func TestRemediesTestOfOwnPolicies(t *testing.T) {
 				file := filepath.Join(t.TempDir(), "monitor.yml")
 				write(t, file, "etcd: {name: east, endpoints: ['127.0.0.1:1'], db_quota_bytes: 1GiB}\nstorage: {path: history.db}\n"+
 					"remediation: {policies: ["+others+policy+"]}\n")
-				remember(t, file, time.Now().Add(-3*time.Hour).Truncate(time.Minute))
+				storeHistory(t, file, time.Now().Add(-3*time.Hour).Truncate(time.Minute))
 
-				code, out, errs := command(t, "remedies", "test", "--config.file="+file, "--from=5h")
+				code, out, errs := runCommand(t, "remedies", "test", "--config.file="+file, "--from=5h")
 				if code != c.code || !strings.Contains(out+errs, c.want) || code != cli.ExitOK && strings.Contains(out, "0 proposals") {
 					t.Errorf("exit %d, want %d and %q:\n%s%s", code, c.code, c.want, out, errs)
 				}
@@ -109,8 +109,8 @@ func TestRemediesTestOfOwnPolicies(t *testing.T) {
 	}
 }
 
-// remember stores two hours of history of a cluster with fragmented databases.
-func remember(t *testing.T, file string, from time.Time) {
+// storeHistory stores two hours of history of a cluster with fragmented databases.
+func storeHistory(t *testing.T, file string, from time.Time) {
 	t.Helper()
 	c, _, err := config.Load(file, config.Overrides{})
 	etcdtest.OK(t, err)
@@ -143,7 +143,7 @@ func TestRemediesResetFindsEndpoints(t *testing.T) {
 	c, dir := etcdtest.New(t, etcdtest.Options{Members: 1}), t.TempDir()
 	write(t, filepath.Join(dir, "targets.yml"), "- targets: ['"+c.Member(0).ClientURL()+"']\n")
 	write(t, filepath.Join(dir, "monitor.yml"), "etcd: {name: east, file: targets.yml}\n")
-	if code, out, errs := command(t, "remedies", "reset", "--config.file="+filepath.Join(dir, "monitor.yml")); code != cli.ExitOK {
+	if code, out, errs := runCommand(t, "remedies", "reset", "--config.file="+filepath.Join(dir, "monitor.yml")); code != cli.ExitOK {
 		t.Errorf("exit %d, %s%s", code, out, errs)
 	}
 }

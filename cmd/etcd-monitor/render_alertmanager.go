@@ -19,21 +19,21 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/rules"
 )
 
-// renderAlertmanager generates the configuration of Alertmanager from ours.
+// renderAlertmanager generates an Alertmanager configuration from etcd-monitor's configuration.
 type renderAlertmanager struct {
 	settings   *settings
 	out        string
 	secretsDir string
 }
 
-func addRenderAlertmanager(render *kingpin.CmdClause) verb {
+func addRenderAlertmanager(render *kingpin.CmdClause) command {
 	cmd := render.Command("alertmanager", "Generate an Alertmanager configuration from the alerts section of the configuration file. "+
 		"The result refers to secrets by file name and does not contain them.")
 	r := &renderAlertmanager{settings: addSettings(cmd, labelKeys...)}
 	cmd.Flag("out", "Write alertmanager.yml and the templates and secrets directories to this directory instead of printing the "+
 		"configuration. The secrets are taken from the configuration file.").PlaceHolder("DIR").NoEnvar().StringVar(&r.out)
 	addSecretsDir(cmd, &r.secretsDir)
-	return verb{name: cmd.FullCommand(), run: r.run}
+	return command{name: cmd.FullCommand(), run: r.run}
 }
 
 func addSecretsDir(cmd *kingpin.CmdClause, dir *string) {
@@ -46,7 +46,7 @@ func (r *renderAlertmanager) run(ctx context.Context, stdout, stderr io.Writer) 
 	if err != nil {
 		return err
 	}
-	c, err := r.settings.use(ctx, stderr, "alerts", "alertmanager", "prometheus")
+	c, err := r.settings.loadAndWarn(ctx, stderr, "alerts", "alertmanager", "prometheus")
 	if err != nil {
 		return err
 	}
@@ -55,7 +55,7 @@ func (r *renderAlertmanager) run(ctx context.Context, stdout, stderr io.Writer) 
 	if err != nil {
 		return err
 	}
-	d, err := delivery(stderr, c, exporter, secretsDir)
+	d, err := alertmanagerConfig(stderr, c, exporter, secretsDir)
 	if err != nil {
 		return err
 	}
@@ -63,7 +63,7 @@ func (r *renderAlertmanager) run(ctx context.Context, stdout, stderr io.Writer) 
 		fmt.Fprintf(stderr, "%sAlertmanager will send alerts to etcd-monitor at %s for logging: set api.external_url if this address is wrong\n",
 			cli.WarningPrefix, exporter)
 	}
-	warnOfConsole(stderr, c, exporter)
+	warnIfWebhookTokenMissing(stderr, c, exporter)
 
 	if r.out == "" {
 		_, err = stdout.Write(d.Config)
@@ -85,21 +85,23 @@ func (r *renderAlertmanager) run(ctx context.Context, stdout, stderr io.Writer) 
 	return nil
 }
 
-// secretsPath returns where Alertmanager will find the secrets that are written below out, "" if none are.
-func secretsPath(given, out string) (string, error) {
+// secretsPath returns the directory in which Alertmanager will look for secrets. It returns "" without --out,
+// because no secrets are written then.
+func secretsPath(flagValue, out string) (string, error) {
 	switch {
-	case given != "" && out == "":
+	case flagValue != "" && out == "":
 		return "", cli.UsageError(errors.New("--secrets-dir needs --out"))
-	case given != "" && !filepath.IsAbs(given):
-		return "", cli.UsageError(fmt.Errorf("--secrets-dir: %s is not an absolute path", given))
-	case given != "" || out == "":
-		return given, nil
+	case flagValue != "" && !filepath.IsAbs(flagValue):
+		return "", cli.UsageError(fmt.Errorf("--secrets-dir: %s is not an absolute path", flagValue))
+	case flagValue != "" || out == "":
+		return flagValue, nil
 	}
 	return filepath.Abs(filepath.Join(out, "secrets"))
 }
 
-// delivery returns the configuration of Alertmanager, and warns of alerts that it sends to no person.
-func delivery(stderr io.Writer, c *config.File, exporter *url.URL, secretsDir string) (*rules.Delivery, error) {
+// alertmanagerConfig generates the Alertmanager configuration, and warns about severities that would not
+// notify anyone.
+func alertmanagerConfig(stderr io.Writer, c *config.File, exporter *url.URL, secretsDir string) (*rules.Delivery, error) {
 	d, err := rules.Alertmanager(c.Alerts(), rules.DeliveryOptions{ConsoleURL: exporter.String(), SecretsDir: secretsDir, Site: c.Prometheus()})
 	if errors.Is(err, rules.ErrSecrets) {
 		return nil, fmt.Errorf("%w; use --out=DIR", err)
@@ -112,8 +114,9 @@ func delivery(stderr io.Writer, c *config.File, exporter *url.URL, secretsDir st
 	return d, err
 }
 
-// warnOfConsole warns if the exporter would reject what Alertmanager sends for its log, which shows only in that of Alertmanager.
-func warnOfConsole(stderr io.Writer, c *config.File, exporter *url.URL) {
+// warnIfWebhookTokenMissing warns if the exporter would reject Alertmanager's webhook calls for lack of a
+// token. That failure would otherwise be visible only in Alertmanager's log.
+func warnIfWebhookTokenMissing(stderr io.Writer, c *config.File, exporter *url.URL) {
 	console, host := c.Alerts().Console, exporter.Hostname()
 	local := host == "localhost" || net.ParseIP(host).IsLoopback()
 	if !console.Enabled || console.TokenFile != "" || local {
@@ -124,18 +127,18 @@ func warnOfConsole(stderr io.Writer, c *config.File, exporter *url.URL) {
 		"set alertmanager.webhook_token_file, or set alerts.console.enabled to false\n", cli.WarningPrefix)
 }
 
-// unroutedSeverities returns the severities that by default reach no person, although PagerDuty is
-// enabled and the user therefore expects to be notified.
+// unroutedSeverities returns the severities whose default route only logs the alert. They are reported only if
+// PagerDuty is enabled, because the user then expects notifications.
 func unroutedSeverities(c *config.File) []string {
 	alerts := c.Alerts()
-	var found []string
+	var unrouted []string
 	for _, severity := range config.Severities {
-		chosen := slices.ContainsFunc(c.Values(), func(v config.Value) bool { return v.Key == "alerts.routes."+severity })
-		if alerts.PagerDuty.Enabled && !chosen && slices.Equal(alerts.Routes[severity], []string{"console"}) {
-			found = append(found, severity)
+		hasRoute := slices.ContainsFunc(c.Values(), func(v config.Value) bool { return v.Key == "alerts.routes."+severity })
+		if alerts.PagerDuty.Enabled && !hasRoute && slices.Equal(alerts.Routes[severity], []string{"console"}) {
+			unrouted = append(unrouted, severity)
 		}
 	}
-	return found
+	return unrouted
 }
 
 // exporterURL is where Prometheus and Alertmanager can reach us. It is a guess if api.external_url is

@@ -16,7 +16,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/show/bundle"
 )
 
-// renderAll writes everything that one site needs.
+// renderAll writes all the Prometheus, Alertmanager and Grafana files for one installation.
 type renderAll struct {
 	settings   *settings
 	rules      ruleFlags
@@ -24,14 +24,14 @@ type renderAll struct {
 	secretsDir string
 }
 
-func addRenderAll(render *kingpin.CmdClause, runbooks *string) verb {
+func addRenderAll(render *kingpin.CmdClause, runbooks *string) command {
 	cmd := render.Command("all", "Write everything a site needs: the scrape job, rules, Alertmanager configuration, dashboards, "+
 		"and a filter for the series they use. Then print what to add to an existing Prometheus and Alertmanager.")
-	r := &renderAll{settings: addSiteSettings(cmd, "prometheus", "api.external_url"), rules: addRuleFlags(cmd, runbooks)}
+	r := &renderAll{settings: addOfflineSettings(cmd, "prometheus", "api.external_url"), rules: addRuleFlags(cmd, runbooks)}
 	cmd.Flag("out", "Write to this directory, which is created if it does not exist. Required.").
 		PlaceHolder("DIR").NoEnvar().StringVar(&r.out)
 	addSecretsDir(cmd, &r.secretsDir)
-	return verb{name: cmd.FullCommand(), run: r.run}
+	return command{name: cmd.FullCommand(), run: r.run}
 }
 
 func (r *renderAll) run(ctx context.Context, stdout, stderr io.Writer) error {
@@ -43,7 +43,7 @@ func (r *renderAll) run(ctx context.Context, stdout, stderr io.Writer) error {
 		return err
 	}
 
-	// Everything is rendered before anything is written, so that a mistake leaves the old files whole.
+	// Render everything before writing anything, so that an error leaves the existing files intact.
 	files, err := b.Files()
 	if err != nil {
 		return err
@@ -61,7 +61,7 @@ func (r *renderAll) run(ctx context.Context, stdout, stderr io.Writer) error {
 			"set api.external_url or --web.external-url if this address is wrong\n", cli.WarningPrefix, b.Exporter)
 	}
 	if b.HasChannels() {
-		warnOfConsole(stderr, b.Config, b.Exporter)
+		warnIfWebhookTokenMissing(stderr, b.Config, b.Exporter)
 	}
 	_, err = fmt.Fprintf(stdout, "Wrote %s to %s\n\n%s", display.Count(len(files), "file"), b.Dir, instructions)
 	return err
@@ -76,7 +76,7 @@ func (r *renderAll) bundle(ctx context.Context, stderr io.Writer) (b bundle.Bund
 		return b, err
 	}
 
-	if b.Config, err = r.settings.use(ctx, stderr, "prometheus", "alerts", "alertmanager"); err != nil {
+	if b.Config, err = r.settings.loadAndWarn(ctx, stderr, "prometheus", "alerts", "alertmanager"); err != nil {
 		return b, err
 	}
 	configFile, err := filepath.Abs(r.settings.file)
@@ -89,15 +89,15 @@ func (r *renderAll) bundle(ctx context.Context, stderr io.Writer) (b bundle.Bund
 	if b.Exporter, err = exporterURL(b.Config); err != nil {
 		return b, err
 	}
-	b.Delivery, err = delivery(stderr, b.Config, b.Exporter, secretsDir)
+	b.Delivery, err = alertmanagerConfig(stderr, b.Config, b.Exporter, secretsDir)
 	return b, err
 }
 
-// checkCommand returns the command that compares a Prometheus with the settings of this run.
+// checkCommand returns a "check prometheus" command line with the same settings as this command.
 func (r *renderAll) checkCommand(c *config.File) string {
 	alertmanager := "http://localhost:9093"
-	if known := c.Alertmanagers(); len(known) > 0 {
-		alertmanager = config.Masked(known[0])
+	if configured := c.Alertmanagers(); len(configured) > 0 {
+		alertmanager = config.Masked(configured[0])
 	}
 	words := []string{"etcd-monitor check prometheus http://localhost:9090", "--alertmanager.url=" + display.ShellQuote(alertmanager)}
 

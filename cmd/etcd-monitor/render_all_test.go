@@ -28,7 +28,7 @@ func renderSite(t *testing.T, configuration string, flags ...string) rendered {
 	t.Helper()
 	r := rendered{dir: filepath.Join(t.TempDir(), "a site: #1"), config: filepath.Join(t.TempDir(), "monitor.yml")}
 	write(t, r.config, configuration)
-	code, stdout, stderr := command(t, append([]string{"render", "all", "--out", r.dir, "--config.file", r.config}, flags...)...)
+	code, stdout, stderr := runCommand(t, append([]string{"render", "all", "--out", r.dir, "--config.file", r.config}, flags...)...)
 	if code != cli.ExitOK {
 		t.Fatalf("exit %d\n%s", code, stderr)
 	}
@@ -120,7 +120,7 @@ prometheus: {cluster_label: etcd, keep_labels: [cluster, team], etcd_selector: j
 	contains(t, r.read(t, "prometheus/scrape-members.yml"), []string{"https://etcd.example.com/monitor/sd"}, nil)
 
 	for _, name := range []string{"monitor", "native", "apiserver"} {
-		if code, _, stderr := command(t, "check", "rules", filepath.Join(r.dir, "prometheus/etcd-"+name+".rules.yml")); code != cli.ExitOK {
+		if code, _, stderr := runCommand(t, "check", "rules", filepath.Join(r.dir, "prometheus/etcd-"+name+".rules.yml")); code != cli.ExitOK {
 			t.Errorf("check rules: %s", stderr)
 		}
 	}
@@ -141,7 +141,7 @@ func TestRenderAllLeavesOtherAlertsAlone(t *testing.T) {
 	}
 
 	for i, file := range []string{own.existingAlertmanager(t), ours.existingAlertmanager(t)} {
-		if code, _, stderr := command(t, "check", "alertmanager", file); code != cli.ExitOK {
+		if code, _, stderr := runCommand(t, "check", "alertmanager", file); code != cli.ExitOK {
 			t.Errorf("check alertmanager: %s", stderr)
 		}
 		for labels, want := range map[string][2]string{
@@ -172,14 +172,14 @@ func TestRenderWithoutHelperAlerts(t *testing.T) {
 	} {
 		r := renderSite(t, "prometheus: {helper_alerts: "+c.value+"}\nalerts: {"+c.alerts+"}")
 		texts := map[string]string{"all": r.read(t, "prometheus/etcd-monitor.rules.yml") + r.read(t, "prometheus/etcd-native.rules.yml")}
-		for _, verb := range []string{"rules", "prometheusrule"} {
-			_, texts[verb], _ = command(t, "render", verb, "--config.file="+r.config)
+		for _, command := range []string{"rules", "prometheusrule"} {
+			_, texts[command], _ = runCommand(t, "render", command, "--config.file="+r.config)
 		}
 
-		for verb, text := range texts {
+		for command, text := range texts {
 			helpers, watchdogs := strings.Count(text, "severity: none"), strings.Count(text, "alert: EtcdMonitorWatchdog")
 			if helpers != c.watchdogs || watchdogs != c.watchdogs || !strings.Contains(text, "alert: EtcdQuorumLost") {
-				t.Errorf("render %s with %+v: %d helper alerts, %d watchdogs", verb, c, helpers, watchdogs)
+				t.Errorf("render %s with %+v: %d helper alerts, %d watchdogs", command, c, helpers, watchdogs)
 			}
 		}
 		if r.steps[1] != "" {
@@ -205,7 +205,7 @@ func TestRenderWarnsOfARejectedConsole(t *testing.T) {
 		"api: {external_url: 'http://[::1]:8080'}":           false,
 	} {
 		write(t, filepath.Join(dir, "monitor.yml"), configuration)
-		code, _, stderr := command(t, "render", "alertmanager", "--config.file="+filepath.Join(dir, "monitor.yml"))
+		code, _, stderr := runCommand(t, "render", "alertmanager", "--config.file="+filepath.Join(dir, "monitor.yml"))
 		if code != cli.ExitOK || strings.Contains(stderr, "will reject") != want {
 			t.Errorf("%s: exit %d\n%s", configuration, code, stderr)
 		}
@@ -219,7 +219,7 @@ func TestRenderAllWritesNothingAfterAMistake(t *testing.T) {
 		"--native-limit.db-quota-ratio-warning=0.99", "--prometheus.helper-alerts=off",
 	} {
 		dir := t.TempDir()
-		code, _, stderr := command(t, "render", "all", "--out", dir, mistake)
+		code, _, stderr := runCommand(t, "render", "all", "--out", dir, mistake)
 		if flag, _, _ := strings.Cut(mistake, "="); code == cli.ExitOK || !strings.Contains(stderr, flag) || len(filesIn(t, dir)) > 0 {
 			t.Errorf("%s: exit %d, %d files\n%s", mistake, code, len(filesIn(t, dir)), stderr)
 		}

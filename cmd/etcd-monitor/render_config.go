@@ -11,16 +11,16 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-func addRenderConfig(parent *kingpin.CmdClause) verb {
+func addRenderConfig(parent *kingpin.CmdClause) command {
 	cmd := parent.Command("config", "Print a configuration for the etcd on this host, for use in a permanent installation.")
-	s := addSiteSettings(cmd, "etcd.name", "etcd.platform", "storage.path")
+	s := addOfflineSettings(cmd, "etcd.name", "etcd.platform", "storage.path")
 	s.addLocal(cmd)
 
-	return printVerb(cmd, func(ctx context.Context, stderr io.Writer) ([]byte, error) {
+	return printCommand(cmd, func(ctx context.Context, stderr io.Writer) ([]byte, error) {
 		if !s.local {
 			return nil, cli.UsageError(errors.New("--local is required; for an etcd on another host, start from config.example.yaml"))
 		}
-		file, err := s.use(ctx, stderr)
+		file, err := s.loadAndWarn(ctx, stderr)
 		if err != nil {
 			return nil, err
 		}

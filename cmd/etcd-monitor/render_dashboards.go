@@ -16,16 +16,16 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 )
 
-func addRenderDashboards(render *kingpin.CmdClause, runbooks *string) verb {
+func addRenderDashboards(render *kingpin.CmdClause, runbooks *string) command {
 	cmd := render.Command("dashboards", "Print a Grafana dashboard, or write all dashboards to a directory.")
 	out := cmd.Flag("out", "Write all dashboards to this directory as NAME.json. "+
 		"The directory is created if it does not exist.").NoEnvar().PlaceHolder("DIR").String()
 	name := cmd.Arg("NAME", "Name of the dashboard to print.").String()
-	s := addSiteSettings(cmd, append([]string{"prometheus.etcd_selector"}, labelKeys...)...)
+	s := addOfflineSettings(cmd, append([]string{"prometheus.etcd_selector"}, labelKeys...)...)
 
-	return verb{name: cmd.FullCommand(), run: func(ctx context.Context, stdout, stderr io.Writer) error {
+	return command{name: cmd.FullCommand(), run: func(ctx context.Context, stdout, stderr io.Writer) error {
 		s.Warn(stderr, cli.NoEffect{When: *name != "" && *name != "native", Flags: "prometheus.etcd-selector", Why: "it applies only to the native dashboard"})
-		c, err := s.use(ctx, stderr, "prometheus")
+		c, err := s.loadAndWarn(ctx, stderr, "prometheus")
 		if err != nil {
 			return err
 		}
@@ -45,7 +45,7 @@ func addRenderDashboards(render *kingpin.CmdClause, runbooks *string) verb {
 
 		text, err := render(*name)
 		if errors.Is(err, fs.ErrNotExist) {
-			return cli.UsageError(fmt.Errorf("there is no dashboard %q: use one of %s, or --out DIR to write them all", *name, names(all)))
+			return cli.UsageError(fmt.Errorf("there is no dashboard %q: use one of %s, or --out DIR to write them all", *name, dashboardNames(all)))
 		}
 		if err == nil {
 			_, err = stdout.Write(text)
@@ -54,7 +54,7 @@ func addRenderDashboards(render *kingpin.CmdClause, runbooks *string) verb {
 	}}
 }
 
-func names(all []dashboards.Dashboard) string {
+func dashboardNames(all []dashboards.Dashboard) string {
 	var list []string
 	for _, d := range all {
 		list = append(list, d.Name)

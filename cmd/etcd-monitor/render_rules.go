@@ -20,7 +20,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/rules"
 )
 
-// ruleFlags are the settings of rules that are not in the configuration.
+// ruleFlags holds the rule options that can only be set by flags.
 type ruleFlags struct {
 	grafana, runbooks *string
 	quotas            *[]string
@@ -54,25 +54,26 @@ func (f ruleFlags) options(c *config.File, path string) (rules.Options, error) {
 		o.StatusPage = u.String()
 	}
 
-	// A pipe, a path in somebody's checkout and a file without clusters are of no use in the command of an alert.
-	lasting := filepath.IsAbs(path) && !strings.HasPrefix(path, "/dev/")
-	if info, err := os.Stat(path); err == nil && info.Mode().IsRegular() && lasting && c.NamesEndpoints() {
+	// Alerts suggest commands that refer to the configuration file. Include its path only if it will still work
+	// later: it must be an absolute path to a regular file that defines endpoints.
+	stablePath := filepath.IsAbs(path) && !strings.HasPrefix(path, "/dev/")
+	if info, err := os.Stat(path); err == nil && info.Mode().IsRegular() && stablePath && c.NamesEndpoints() {
 		o.ConfigFile = path
 	}
 	return o, nil
 }
 
-// ruleSetVerb completes a command that prints one rule set in a format.
-func ruleSetVerb(cmd *kingpin.CmdClause, runbooks *string, format func(string, rules.Options) ([]byte, error)) verb {
-	flags, s := addRuleFlags(cmd, runbooks), addSiteSettings(cmd, "prometheus", "api.external_url")
+// ruleSetCommand returns a command that prints one rule set, rendered by format.
+func ruleSetCommand(cmd *kingpin.CmdClause, runbooks *string, format func(string, rules.Options) ([]byte, error)) command {
+	flags, s := addRuleFlags(cmd, runbooks), addOfflineSettings(cmd, "prometheus", "api.external_url")
 	name := cmd.Arg("NAME", "Rule set: exporter uses etcd-monitor's metrics, native uses only etcd's own metrics, "+
 		"and apiserver uses only the Kubernetes API server's metrics.").Default(rules.Exporter).Enum(rules.Names...)
 
-	return printVerb(cmd, func(ctx context.Context, stderr io.Writer) ([]byte, error) {
+	return printCommand(cmd, func(ctx context.Context, stderr io.Writer) ([]byte, error) {
 		s.Warn(stderr, cli.NoEffect{
 			When: *name != rules.Native, Flags: "prometheus.etcd-selector native-limit.*", Why: "it applies only to the native rule set",
 		})
-		c, err := s.use(ctx, stderr, "prometheus")
+		c, err := s.loadAndWarn(ctx, stderr, "prometheus")
 		if err != nil {
 			return nil, err
 		}
@@ -91,25 +92,25 @@ func ruleSetVerb(cmd *kingpin.CmdClause, runbooks *string, format func(string, r
 	})
 }
 
-func addRenderRules(render *kingpin.CmdClause, runbooks *string) verb {
-	return ruleSetVerb(render.Command("rules", "Print the alerting rules for Prometheus."), runbooks, rules.Render)
+func addRenderRules(render *kingpin.CmdClause, runbooks *string) command {
+	return ruleSetCommand(render.Command("rules", "Print the alerting rules for Prometheus."), runbooks, rules.Render)
 }
 
-func addRenderPrometheusRule(render *kingpin.CmdClause, runbooks *string) verb {
+func addRenderPrometheusRule(render *kingpin.CmdClause, runbooks *string) command {
 	cmd := render.Command("prometheusrule", "Print the alerting rules as a PrometheusRule object for the Prometheus Operator.")
 	m := rules.Manifest{Labels: map[string]string{}}
 	cmd.Flag("name", "Name of the object.").NoEnvar().StringVar(&m.Name)
 	cmd.Flag("namespace", "Namespace of the object.").NoEnvar().StringVar(&m.Namespace)
 	cmd.Flag("label", "Label to add to the object, such as release=kube-prometheus. Prometheus uses labels to select rules. "+
 		"Can be repeated.").PlaceHolder("KEY=VALUE").NoEnvar().StringMapVar(&m.Labels)
-	return ruleSetVerb(cmd, runbooks, func(name string, o rules.Options) ([]byte, error) { return m.Render(name, o) })
+	return ruleSetCommand(cmd, runbooks, func(name string, o rules.Options) ([]byte, error) { return m.Render(name, o) })
 }
 
-func addRenderTemplates(render *kingpin.CmdClause) verb {
+func addRenderTemplates(render *kingpin.CmdClause) command {
 	cmd := render.Command("templates", "Print the notification templates for Alertmanager.")
-	s := addSiteSettings(cmd, "prometheus.cluster_label")
-	return printVerb(cmd, func(ctx context.Context, stderr io.Writer) (text []byte, err error) {
-		c, err := s.use(ctx, stderr, "prometheus")
+	s := addOfflineSettings(cmd, "prometheus.cluster_label")
+	return printCommand(cmd, func(ctx context.Context, stderr io.Writer) (text []byte, err error) {
+		c, err := s.loadAndWarn(ctx, stderr, "prometheus")
 		if err != nil {
 			return nil, err
 		}
@@ -124,15 +125,15 @@ func addRenderTemplates(render *kingpin.CmdClause) verb {
 	})
 }
 
-func addRenderRunbook(render *kingpin.CmdClause) verb {
+func addRenderRunbook(render *kingpin.CmdClause) command {
 	cmd := render.Command("runbook", "Print the runbook for an alert. Without a name, list all runbooks.")
 	name := cmd.Arg("ALERT", "Name of the alert, such as EtcdQuorumLost, "+
 		"or README for the prerequisites of the commands in all runbooks.").String()
-	return printVerb(cmd, func(context.Context, io.Writer) ([]byte, error) {
+	return printCommand(cmd, func(context.Context, io.Writer) ([]byte, error) {
 		switch *name {
 		case "":
 			return []byte(strings.Join(docs.Runbooks(), "\n") + "\n"), nil
-		case "README": // as runbooks call it
+		case "README": // The runbooks link to this page as README.
 			return docs.RunbookCommands(), nil
 		}
 		page, err := docs.Runbook(*name)

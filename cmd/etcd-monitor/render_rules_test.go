@@ -40,7 +40,7 @@ func TestRenderRules(t *testing.T) {
 		{args: []string{"check", "rules", "none.yml", "../../rules/etcd-native.rules.yml"}, code: 1, stdout: "SUCCESS: ../../rules/etcd-native", stderr: "none.yml: no such file"},
 		{args: []string{"check", "alertmanager", "none.yml"}, code: 1, stderr: "none.yml: no such file"},
 	} {
-		code, out, errs := command(t, c.args...)
+		code, out, errs := runCommand(t, c.args...)
 		if code != c.code || !strings.Contains(out, c.stdout) || !strings.Contains(errs, c.stderr) || c.code == 0 && errs != "" {
 			t.Errorf("%v: exit %d, want %d\n%.300s\n%s", c.args, code, c.code, out, errs)
 		}
@@ -59,15 +59,15 @@ alerts:
 `)
 	write(t, filepath.Join(dir, "key"), "k")
 
-	code, stdout, stderr := command(t, "render", "alertmanager", "--config.file="+file)
+	code, stdout, stderr := runCommand(t, "render", "alertmanager", "--config.file="+file)
 	if code != 1 || stdout != "" || !strings.Contains(stderr, "(alerts.slack.webhook_url); use --out=DIR") || strings.Contains(stderr, "s3cr3t") {
 		t.Errorf("a secret without --out: exit %d, %s%s", code, stdout, stderr)
 	}
-	if code, _, stderr := command(t, "render", "alertmanager", "--config.file="+file, "--secrets-dir=/x"); code != 2 || !strings.Contains(stderr, "needs --out") {
+	if code, _, stderr := runCommand(t, "render", "alertmanager", "--config.file="+file, "--secrets-dir=/x"); code != 2 || !strings.Contains(stderr, "needs --out") {
 		t.Errorf("--secrets-dir without --out: exit %d, %s", code, stderr)
 	}
 	for range 2 { // the second run replaces the files
-		code, stdout, stderr = command(t, "render", "alertmanager", "--config.file="+file, "--out="+out)
+		code, stdout, stderr = runCommand(t, "render", "alertmanager", "--config.file="+file, "--out="+out)
 		if code != 0 || !strings.Contains(stdout, "4 templates, 1 secret\n") || !strings.Contains(stderr, "http://localhost:8080") || strings.Contains(stdout+stderr, "s3cr3t") {
 			t.Fatalf("exit %d, %s%s", code, stdout, stderr)
 		}
@@ -84,12 +84,12 @@ alerts:
 	if err != nil || strings.Contains(string(config), "s3cr3t") || !strings.Contains(string(config), filepath.Join(dir, "key")) {
 		t.Errorf("configuration: %v\n%s", err, config)
 	}
-	if code, _, stderr := command(t, "check", "alertmanager", filepath.Join(out, "alertmanager.yml")); code != 0 {
+	if code, _, stderr := runCommand(t, "check", "alertmanager", filepath.Join(out, "alertmanager.yml")); code != 0 {
 		t.Errorf("check alertmanager rejects the generated file: %s", stderr)
 	}
 
 	// On the Alertmanager host, the secrets may be in another directory.
-	if code, _, stderr := command(t, "render", "alertmanager", "--config.file="+file, "--out="+out, "--secrets-dir=/etc/alertmanager/secrets"); code != 0 {
+	if code, _, stderr := runCommand(t, "render", "alertmanager", "--config.file="+file, "--out="+out, "--secrets-dir=/etc/alertmanager/secrets"); code != 0 {
 		t.Fatal(stderr)
 	}
 	if config, err = os.ReadFile(filepath.Join(out, "alertmanager.yml")); err != nil || !strings.Contains(string(config), "slack_api_url_file: /etc/alertmanager/secrets/slack_url\n") {
@@ -111,7 +111,7 @@ func TestRenderAlertmanagerStaysInside(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	code, _, _ := command(t, "render", "alertmanager", "--config.file="+file, "--out="+out)
+	code, _, _ := runCommand(t, "render", "alertmanager", "--config.file="+file, "--out="+out)
 	if text, err := os.ReadFile(elsewhere); code == 0 || err != nil || string(text) != "precious" {
 		t.Errorf("exit %d, the file elsewhere is %q, %v", code, text, err)
 	}

@@ -11,7 +11,7 @@ import (
 
 func TestRenderDashboards(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "a", "b")
-	code, out, errs := command(t, "render", "dashboards", "--out="+dir, "--runbook-base-url=https://wiki.example/etcd")
+	code, out, errs := runCommand(t, "render", "dashboards", "--out="+dir, "--runbook-base-url=https://wiki.example/etcd")
 	if code != 0 || errs != "" {
 		t.Fatalf("exit %d: %s%s", code, out, errs)
 	}
@@ -25,7 +25,7 @@ func TestRenderDashboards(t *testing.T) {
 			t.Errorf("%s does not link to the given runbooks", name)
 		}
 	}
-	code, out, _ = command(t, "render", "dashboards", "fleet")
+	code, out, _ = runCommand(t, "render", "dashboards", "fleet")
 	if want, err := dashboards.JSON("fleet", ""); err != nil || code != 0 || out != string(want) {
 		t.Errorf("exit %d, %v, %d bytes of %d", code, err, len(out), len(want))
 	}
@@ -45,7 +45,7 @@ func TestRenderDashboardsErrors(t *testing.T) {
 		{[]string{"fleet", "--out=" + file}, 2, "NAME and --out cannot be combined"},
 		{[]string{"--out=" + file}, 1, file},
 	} {
-		code, out, errs := command(t, append([]string{"render", "dashboards"}, c.args...)...)
+		code, out, errs := runCommand(t, append([]string{"render", "dashboards"}, c.args...)...)
 		if code != c.code || out != "" || !strings.Contains(errs, c.want) {
 			t.Errorf("%v: exit %d: %s%s", c.args, code, out, errs)
 		}

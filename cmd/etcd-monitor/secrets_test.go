@@ -100,7 +100,7 @@ func TestSecretsStaySecret(t *testing.T) {
 				t.Errorf("reload of bad file %d: %d", i, code)
 			}
 			c.absent(t, "the response to a reload", body)
-			_, out, errs := command(t, "check", "config", "--print", file)
+			_, out, errs := runCommand(t, "check", "config", "--print", file)
 			c.absent(t, "check config of a bad file", out+errs)
 		}
 		write(t, file, good)
@@ -112,7 +112,7 @@ func TestSecretsStaySecret(t *testing.T) {
 			t.Error("the log does not contain the settings")
 		}
 	}
-	_, out, errs := command(t, "check", "config", "--print", file)
+	_, out, errs := runCommand(t, "check", "config", "--print", file)
 	c.absent(t, "check config", out+errs)
 }
 
@@ -126,13 +126,13 @@ func TestFlagsLeakNoSecrets(t *testing.T) {
 	addCheck(app)
 	addBenchmark(app)
 	addRender(app)
-	for _, verb := range app.Model().FlattenedCommands() {
-		for _, flag := range verb.Flags {
+	for _, command := range app.Model().FlattenedCommands() {
+		for _, flag := range command.Flags {
 			url := "https://user:" + c.new("flag") + "@host.example:1"
-			_, out, errs := command(t, append(strings.Fields(verb.FullCommand), "--"+flag.Name+"="+url, "--mistake")...)
-			c.absent(t, verb.FullCommand+" --"+flag.Name, out+errs)
-			if k := slices.IndexFunc(config.Flags(), func(f config.Flag) bool { return f.Name == flag.Name }); k >= 0 && verb.FullCommand == "check config" {
-				_, out, errs := command(t, "check", "config", "--print", "--"+flag.Name+"="+url)
+			_, out, errs := runCommand(t, append(strings.Fields(command.FullCommand), "--"+flag.Name+"="+url, "--mistake")...)
+			c.absent(t, command.FullCommand+" --"+flag.Name, out+errs)
+			if k := slices.IndexFunc(config.Flags(), func(f config.Flag) bool { return f.Name == flag.Name }); k >= 0 && command.FullCommand == "check config" {
+				_, out, errs := runCommand(t, "check", "config", "--print", "--"+flag.Name+"="+url)
 				c.absent(t, "check config --"+flag.Name, out+errs)
 			}
 		}

@@ -27,22 +27,22 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/run/app"
 )
 
-const defaultListen = ":8080"
+const defaultListenAddress = ":8080"
 
 type serveFlags struct {
-	settings   *settings
-	poll       time.Duration // 0 for never
-	web        *web.FlagConfig
-	listen     bool             // --web.listen-address is given, perhaps with its default value
-	collectors map[string]*bool // collectors without a configuration key
-	benchmark  bool             // run the configured benchmark instead of serving
+	settings         *settings
+	pollInterval     time.Duration // 0 disables polling
+	web              *web.FlagConfig
+	listenAddressSet bool             // --web.listen-address was given, even if with its default value
+	collectors       map[string]*bool // collectors without a configuration key
+	benchmark        bool             // run the configured benchmark instead of serving
 }
 
-func addServe(a *kingpin.Application) verb {
+func addServe(a *kingpin.Application) command {
 	cmd := a.Command("serve", "Monitor clusters and serve metrics, the status page and the API (the default).").Default()
 	f := newServeFlags(cmd)
 	cmd.Flag("run-benchmark", "Run the configured benchmark and exit, like the benchmark command.").NoEnvar().BoolVar(&f.benchmark)
-	return verb{name: cmd.FullCommand(), run: f.run}
+	return command{name: cmd.FullCommand(), run: f.run}
 }
 
 func newServeFlags(cmd *kingpin.CmdClause) *serveFlags {
@@ -50,10 +50,10 @@ func newServeFlags(cmd *kingpin.CmdClause) *serveFlags {
 	f.settings = addSettings(cmd)
 	f.settings.collectors = f.collectorSwitches
 	f.settings.addLocal(cmd)
-	cli.SetFlag(cmd, &f.poll, "config.poll-interval", "0s", "How often to check the configuration file for changes and reload it. "+
+	cli.SetFlag(cmd, &f.pollInterval, "config.poll-interval", "0s", "How often to check the configuration file for changes and reload it. "+
 		"With 0s, it is reloaded only on SIGHUP and POST /-/reload.", cli.OrZero(cli.Duration(time.Second)))
-	f.web = kingpinflag.AddFlags(cmd, defaultListen)
-	cmd.GetFlag("web.listen-address").IsSetByUser(&f.listen)
+	f.web = kingpinflag.AddFlags(cmd, defaultListenAddress)
+	cmd.GetFlag("web.listen-address").IsSetByUser(&f.listenAddressSet)
 	for _, c := range collector.Infos() {
 		if name := "collector." + c.Name; cmd.GetFlag(name) == nil {
 			f.collectors[c.Name] = new(bool)
@@ -76,12 +76,12 @@ func (f *serveFlags) run(ctx context.Context, stdout, stderr io.Writer) error {
 	hangups := make(chan os.Signal, 1)
 	signal.Notify(hangups, syscall.SIGHUP)
 	defer signal.Stop(hangups)
-	signal.Ignore(syscall.SIGPIPE) // monitoring goes on if the reader of the log has ended
+	signal.Ignore(syscall.SIGPIPE) // Keep monitoring even if the process that reads the log exits.
 	defer signal.Reset(syscall.SIGPIPE)
 
 	c, err := f.load(ctx, config.Load)
 	if err != nil {
-		f.settings.Print(stderr, unknownVars) // one of them may be the cause
+		f.settings.Print(stderr, unknownVars) // A misspelt variable may have caused the error.
 		return asUsageError(err)
 	}
 
@@ -90,7 +90,7 @@ func (f *serveFlags) run(ctx context.Context, stdout, stderr io.Writer) error {
 	}
 
 	settings := c.File.Logging()
-	log, err := openLog(ctx, settings, cli.Unchecked(stdout), stderr) // the log reports its own losses
+	log, err := openLog(ctx, settings, cli.Unchecked(stdout), stderr) // The logger reports write errors itself.
 	if err != nil {
 		return err
 	}
@@ -105,7 +105,7 @@ func (f *serveFlags) run(ctx context.Context, stdout, stderr io.Writer) error {
 	return log.finish(stderr, err)
 }
 
-// serve runs the server until ctx ends.
+// serve runs the server until ctx is cancelled.
 func (f *serveFlags) serve(ctx context.Context, c app.Configuration, log *serverLog, hangups <-chan os.Signal) error {
 	options, err := f.options(ctx, c)
 	if err != nil {
@@ -122,22 +122,22 @@ func (f *serveFlags) serve(ctx context.Context, c app.Configuration, log *server
 	for _, addr := range a.Addrs() {
 		log.Info("listening", "address", addr.String())
 	}
-	if f.settings.found != "" {
-		log.Info("using the etcd on this host", "found", f.settings.found)
+	if f.settings.localSummary != "" {
+		log.Info("using the etcd on this host", "found", f.settings.localSummary)
 	}
 	if hint := cli.LocalHint(ctx, c.File, false); hint != "" {
 		log.Warn("default endpoint is not responding", "hint", hint)
 	}
 
-	if err := runReloading(ctx, a, log.Logger, hangups); err != nil {
+	if err := runWithReload(ctx, a, log.Logger, hangups); err != nil {
 		return err
 	}
 	log.Info("stopped")
 	return nil
 }
 
-// runReloading runs the app and reloads the configuration on every signal.
-func runReloading(ctx context.Context, a *app.App, log *slog.Logger, hangups <-chan os.Signal) error {
+// runWithReload runs the app and reloads the configuration on every signal.
+func runWithReload(ctx context.Context, a *app.App, log *slog.Logger, hangups <-chan os.Signal) error {
 	ctx, cancel := context.WithCancel(ctx)
 	var background sync.WaitGroup
 	defer background.Wait()
@@ -159,11 +159,11 @@ func runReloading(ctx context.Context, a *app.App, log *slog.Logger, hangups <-c
 	return a.Run(ctx)
 }
 
-// reloadTimeout limits the checks of a reload, which also look at directories. Further reloads
-// wait for it.
+// reloadTimeout limits how long a reload may spend on file system access. Without it, a hung file system would
+// block all later reloads.
 const reloadTimeout = 20 * time.Second
 
-// reload is load for a server that is running.
+// reload loads the configuration again while the server is running.
 func (f *serveFlags) reload(ctx context.Context) (app.Configuration, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, reloadTimeout,
 		fmt.Errorf("cannot access the files and directories referenced in %s: timed out after %s", f.settings.file, reloadTimeout))
@@ -171,35 +171,36 @@ func (f *serveFlags) reload(ctx context.Context) (app.Configuration, error) {
 	return f.load(ctx, config.Reload)
 }
 
-func (f *serveFlags) load(ctx context.Context, with cli.Loader) (app.Configuration, error) {
-	file, warnings, err := f.settings.load(ctx, with)
+func (f *serveFlags) load(ctx context.Context, loader cli.Loader) (app.Configuration, error) {
+	file, warnings, err := f.settings.load(ctx, loader)
 	if err != nil {
 		return app.Configuration{}, err
 	}
-	warnings = append(warnings, f.ignored(file)...)
+	warnings = append(warnings, f.noEffectWarnings(file)...)
 	return app.Configuration{Settings: app.SettingsOf(file, f.collectorSwitches()), File: file, Warnings: warnings}, nil
 }
 
-// ignored returns warnings about the input without an effect that the table of keys does not know.
-func (f *serveFlags) ignored(c *config.File) []config.Warning {
+// noEffectWarnings returns warnings about flags and variables that have no effect. It covers the cases that
+// the config package cannot detect.
+func (f *serveFlags) noEffectWarnings(c *config.File) []config.Warning {
 	systemd := f.web.WebSystemdSocket != nil && *f.web.WebSystemdSocket
-	list := f.settings.Ignored(
-		cli.NoEffect{When: f.settings.file == "" && f.poll > 0, Flags: "config.poll-interval", Why: "it needs --config.file"},
+	warnings := f.settings.Ignored(
+		cli.NoEffect{When: f.settings.file == "" && f.pollInterval > 0, Flags: "config.poll-interval", Why: "it needs --config.file"},
 		cli.NoEffect{When: systemd, Flags: "web.listen-address api-host api-port", Why: "--web.systemd-socket overrides it"},
 		cli.NoEffect{When: !c.Benchmark().Enabled && !c.API().Admin, Flags: "benchmark-type benchmark-ops", Why: "it needs --run-benchmark, --benchmark-enabled or --web.enable-admin-api"},
 		cli.NoEffect{When: !c.Dashboards(), Flags: "prometheus.etcd-selector", Why: "features.grafana_dashboards is false"},
-		// The exceptions also decide what is measured, for the page and the API, or are keys.
+		// The excluded flags either affect the status page and the API too, or are checked as configuration keys.
 		cli.NoEffect{When: !c.Export(), Flags: "collector.* !collector.digest !collector.hash* !collector.probes !collector.timeout", Why: "features.prometheus_export is false"},
 	)
 
 	const variable = "ETCD_MONITOR_WEB_LISTEN_ADDRESS"
-	if _, source := c.ListenAddress(); os.Getenv(variable) != "" && !f.listen && source != config.Default {
-		list = append(list, cli.NoEffectWarning(config.Origin{Source: config.Environment, Name: variable}, "api.host and api.port override it; use --web.listen-address"))
+	if _, source := c.ListenAddress(); os.Getenv(variable) != "" && !f.listenAddressSet && source != config.Default {
+		warnings = append(warnings, cli.NoEffectWarning(config.Origin{Source: config.Environment, Name: variable}, "api.host and api.port override it; use --web.listen-address"))
 	}
-	return list
+	return warnings
 }
 
-// clusterFlags returns the flags that say which cluster to reach, and how.
+// clusterFlags returns the names of the etcd connection flags.
 func clusterFlags() []string {
 	var names []string
 	for _, f := range config.Flags() {
@@ -210,7 +211,7 @@ func clusterFlags() []string {
 	return names
 }
 
-// collectorSwitches says which collectors the flags enable and disable.
+// collectorSwitches reports, for each collector flag, whether the collector is enabled.
 func (f *serveFlags) collectorSwitches() map[string]bool {
 	on := make(map[string]bool, len(f.collectors))
 	for name, c := range f.collectors {
@@ -230,7 +231,7 @@ func (f *serveFlags) options(ctx context.Context, configuration app.Configuratio
 	o := app.Options{
 		Configuration: configuration, Collectors: f.collectorSwitches(), ExternalURL: c.ExternalURL(),
 		Events: c.KeptEvents(), Storage: c.Storage(), API: c.API(), Identity: c.Identity(), AuditLog: c.AuditLog(), Alertmanagers: c.Alertmanagers(), NoExport: !c.Export(),
-		Dashboards: c.Dashboards(), Path: f.settings.file, PollInterval: f.poll,
+		Dashboards: c.Dashboards(), Path: f.settings.file, PollInterval: f.pollInterval,
 		Web: httpserver.Options{
 			ListenAddresses: addresses, ConfigFile: *f.web.WebConfigFile,
 			SystemdSocket: f.web.WebSystemdSocket != nil && *f.web.WebSystemdSocket,
@@ -256,9 +257,9 @@ func (f *serveFlags) listenAddresses(c *config.File) ([]string, error) {
 	addresses := *f.web.WebListenAddresses
 	api, source := c.ListenAddress()
 	switch {
-	case f.listen && source > config.InFile:
+	case f.listenAddressSet && source > config.InFile:
 		return nil, errors.New("--web.listen-address cannot be combined with --api-host or --api-port")
-	case f.listen || source == config.Default:
+	case f.listenAddressSet || source == config.Default:
 		return addresses, nil
 	}
 	return []string{api}, nil

@@ -14,35 +14,36 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// exitWait limits each step of the exit that a stalled reader can block.
-const exitWait = 2 * time.Second
+// exitTimeout limits each shutdown step that could block if the log's reader has stalled.
+const exitTimeout = 2 * time.Second
 
-// serverLog is the log of serve, which must go on monitoring if nobody reads it.
+// serverLog is the server's logger. It queues its output, so that monitoring continues even if the log's
+// reader stalls.
 type serverLog struct {
 	*slog.Logger
 
-	audit *slog.Logger // writes to the same place, but drops nothing
-	level slog.LevelVar
-	queue *logging.Queue
-	ends  []func() error // to be called after the last line
+	audit   *slog.Logger // shares the output, but never drops lines
+	level   slog.LevelVar
+	queue   *logging.Queue
+	closers []func() error // called after the last line has been written
 }
 
 // openLog opens the configured log. The caller must close it.
 func openLog(ctx context.Context, c config.Logging, stdout, stderr io.Writer) (*serverLog, error) {
-	l, to := &serverLog{}, stderr
+	l, out := &serverLog{}, stderr
 	switch c.Output {
 	case "stdout":
-		to = stdout
+		out = stdout
 	case "file":
-		file, err := textfile.Await(ctx, logging.File(c.File).Open) // a pipe waits for its reader
+		file, err := textfile.Await(ctx, logging.File(c.File).Open) // Opening a named pipe blocks until it has a reader.
 		if err != nil {
 			return nil, fmt.Errorf("logging.file.path: %w", err)
 		}
-		to = file
-		l.ends = append(l.ends, func() error { return withinExitWait(file.Close) })
+		out = file
+		l.closers = append(l.closers, func() error { return withExitTimeout(file.Close) })
 	}
 
-	l.queue = logging.NewQueue(to)
+	l.queue = logging.NewQueue(out)
 	l.queue.OnGap = func(dropped uint64) { l.Warn("log lines were dropped because the reader stalled", "lines", dropped) }
 
 	var err error
@@ -56,50 +57,51 @@ func openLog(ctx context.Context, c config.Logging, stdout, stderr io.Writer) (*
 	return l, nil
 }
 
-func (l *serverLog) newLogger(c config.Logging, to io.Writer) (*slog.Logger, error) {
-	logger, flush, err := logging.New(logging.Options{Writer: to, Level: c.Level, Format: c.Format, Var: &l.level})
+func (l *serverLog) newLogger(c config.Logging, out io.Writer) (*slog.Logger, error) {
+	logger, flush, err := logging.New(logging.Options{Writer: out, Level: c.Level, Format: c.Format, Var: &l.level})
 	if err != nil {
 		return nil, err
 	}
 
-	l.ends = append(l.ends, flush)
+	l.closers = append(l.closers, flush)
 	return logger, nil
 }
 
-// close writes the remaining lines, and reports those that were lost.
+// close flushes the queue, closes the output and returns an error if any lines were lost.
 func (l *serverLog) close() error {
 	err := l.queue.Flush()
-	for _, end := range l.ends {
-		err = errors.Join(err, end())
+	for _, closer := range l.closers {
+		err = errors.Join(err, closer())
 	}
 	return err
 }
 
-// finish closes the log, and prints its losses and the result of serve. Left to the caller, that
-// could block the exit for ever. The error that it returns only decides the exit code.
-func (l *serverLog) finish(stderr io.Writer, result error) error {
-	losses := l.close()
-	_ = withinExitWait(func() error { // If standard error is blocked, there is nowhere to say so.
-		cli.Fail(stderr, losses)
-		cli.Fail(stderr, result)
+// finish closes the log and prints serveErr, along with any error about lost log lines. It prints them here,
+// with a timeout, because a blocked stderr would otherwise prevent the process from exiting. The returned
+// error only determines the exit code.
+func (l *serverLog) finish(stderr io.Writer, serveErr error) error {
+	closeErr := l.close()
+	_ = withExitTimeout(func() error { // If stderr is blocked, the timeout cannot be reported anywhere.
+		cli.Fail(stderr, closeErr)
+		cli.Fail(stderr, serveErr)
 		return nil
 	})
 
-	if result == nil {
+	if serveErr == nil {
 		return nil
 	}
-	return cli.LoggedError(result)
+	return cli.LoggedError(serveErr)
 }
 
-// withinExitWait runs a step of the exit, and abandons it after exitWait.
-func withinExitWait(step func() error) error {
+// withExitTimeout runs a shutdown step and abandons it after exitTimeout.
+func withExitTimeout(step func() error) error {
 	done := make(chan error, 1)
 	go func() { done <- step() }()
 
 	select {
 	case err := <-done:
 		return err
-	case <-time.After(exitWait):
-		return fmt.Errorf("cannot close the log: still blocked after %s", exitWait)
+	case <-time.After(exitTimeout):
+		return fmt.Errorf("cannot close the log: still blocked after %s", exitTimeout)
 	}
 }

@@ -14,22 +14,22 @@ import (
 )
 
 const (
-	// Between two collections, the heap grows by one of these percentages.
-	defaultGCPercent, frugalGCPercent = 100, 55
-	// smallHeap is the largest live heap that is cheap to collect more often, in bytes.
+	// These are the two GOGC values that tuneGC switches between.
+	defaultGCPercent, lowGCPercent = 100, 55
+	// smallHeap is the live heap size, in bytes, up to which more frequent garbage collection is cheap.
 	smallHeap = 8 << 20
-	// quietAllocation is the most that a quiet exporter allocates in a heapInterval, in bytes.
-	// It is enough for a few scrapes.
-	quietAllocation = 8 << 20
-	// heapInterval is how often the percentage is chosen.
+	// maxIdleAllocation is how many bytes the exporter may allocate per heapInterval and still count as idle. It
+	// is enough for a few scrapes.
+	maxIdleAllocation = 8 << 20
+	// heapInterval is how often tuneGC re-evaluates the GC percentage.
 	heapInterval = 2 * time.Second
 )
 
-// ownsProcess is set by main. Tests run many commands in one process, whose runtime is not for
-// any of them to tune.
+// ownsProcess is set by main and allows process-wide runtime tuning. It is false in tests, which run many
+// commands in one process.
 var ownsProcess bool
 
-// saveMemory keeps the memory of a small exporter low until ctx ends.
+// saveMemory tunes the runtime to reduce a small exporter's memory use until ctx is cancelled.
 func saveMemory(ctx context.Context, servesProfiles bool) {
 	twwidth.SetCacheCapacity(0) // The library allocates its cache on import, but only ctl prints tables.
 	if !servesProfiles {
@@ -39,7 +39,7 @@ func saveMemory(ctx context.Context, servesProfiles bool) {
 	go tuneGC(ctx, readHeap, debug.SetGCPercent)
 }
 
-// heapUsage is a reading of the heap, in bytes.
+// heapUsage is a sample of heap statistics, in bytes.
 type heapUsage struct {
 	live      uint64 // at the last collection
 	allocated uint64 // since the process started
@@ -51,8 +51,8 @@ func readHeap() heapUsage {
 	return heapUsage{live: samples[0].Value.Uint64(), allocated: samples[1].Value.Uint64()}
 }
 
-// tuneGC follows the heap with gcPercent until ctx ends, unless the user has set GOGC.
-// GOMEMLIMIT is only a ceiling, so it is no reason to use more memory below it.
+// tuneGC periodically adjusts the GC percentage until ctx is cancelled. It does nothing if the user has set
+// GOGC. Setting GOMEMLIMIT does not disable it, because that is only an upper limit.
 func tuneGC(ctx context.Context, read func() heapUsage, setPercent func(int) int) {
 	if os.Getenv("GOGC") != "" {
 		return
@@ -71,12 +71,12 @@ func tuneGC(ctx context.Context, read func() heapUsage, setPercent func(int) int
 	}
 }
 
-// gcPercent trades CPU time for memory only while collections are short and rare. A large fleet,
-// a benchmark and a flood of requests get Go's default.
+// gcPercent returns a low GC percentage while the heap is small and the exporter is idle, because extra
+// collections then cost little CPU time. Otherwise it returns Go's default.
 func gcPercent(before, now heapUsage) int {
-	quiet := now.allocated-before.allocated <= quietAllocation
-	if quiet && now.live <= smallHeap {
-		return frugalGCPercent
+	idle := now.allocated-before.allocated <= maxIdleAllocation
+	if idle && now.live <= smallHeap {
+		return lowGCPercent
 	}
 	return defaultGCPercent
 }

@@ -20,32 +20,33 @@ import (
 type settings struct {
 	cli.Input
 
-	file  string // "" for none
+	file  string // empty if there is no configuration file
 	flags []*cli.KeyFlag
-	// collectors returns which collectors are on; nil for commands that have none.
+	// collectors reports which collectors are enabled. It is nil for commands without collectors.
 	collectors func() map[string]bool
-	// offline says that the command needs no etcd, so a wrong variable for one must not stop it.
-	offline bool
-	local   bool   // the clusters are those of this host
-	found   string // what --local has found
+	// offline is true if the command never connects to etcd. Unless a configuration file is given, such a command
+	// ignores unrelated environment variables, so that an invalid one cannot make it fail.
+	offline      bool
+	local        bool   // --local was given
+	localSummary string // describes the members that --local detected
 }
 
-// labelKeys are the keys that say how a site labels series and alerts.
+// labelKeys are the configuration keys that control the labels on series and alerts.
 var labelKeys = []string{"prometheus.cluster_label", "prometheus.keep_labels"}
 
 // ruleKeys are the keys that only change rendered rules.
 var ruleKeys = []string{"prometheus.helper_alerts", "prometheus.native_limits"}
 
-// addSettings adds --config.file to a command, and the flags of these sections or keys. Without any, it
-// adds those of all keys that a running exporter uses.
+// addSettings adds --config.file to a command, along with the flags for the given configuration sections or
+// keys. If none are given, it adds the flags for every key that the exporter uses.
 func addSettings(cmd *kingpin.CmdClause, sections ...string) *settings {
 	s := &settings{}
 	s.Record(cmd)
 	cmd.Flag("config.file", "Configuration file. Flags and ETCD_MONITOR_* variables override its settings.").
 		PlaceHolder("FILE").StringVar(&s.file)
 	for _, k := range config.Flags() {
-		within := func(section string) bool { return strings.HasPrefix(k.Key+".", section+".") }
-		if !slices.ContainsFunc(sections, within) && (len(sections) > 0 || slices.ContainsFunc(ruleKeys, within)) {
+		inSection := func(section string) bool { return strings.HasPrefix(k.Key+".", section+".") }
+		if !slices.ContainsFunc(sections, inSection) && (len(sections) > 0 || slices.ContainsFunc(ruleKeys, inSection)) {
 			continue
 		}
 		f := &cli.KeyFlag{Flag: k, TextFlag: cli.TextFlag{IsSwitch: k.Switch}}
@@ -60,7 +61,7 @@ func addSettings(cmd *kingpin.CmdClause, sections ...string) *settings {
 }
 
 // load reads the configuration file and applies flags and variables.
-func (s *settings) load(ctx context.Context, with cli.Loader) (*config.File, []config.Warning, error) {
+func (s *settings) load(ctx context.Context, loader cli.Loader) (*config.File, []config.Warning, error) {
 	o := config.Overrides{Flags: map[string]string{}, LookupEnv: os.LookupEnv}
 	for _, f := range s.flags {
 		if f.Given {
@@ -68,62 +69,62 @@ func (s *settings) load(ctx context.Context, with cli.Loader) (*config.File, []c
 		}
 	}
 	if s.offline && s.file == "" {
-		o.LookupEnv = s.ownVariable
+		o.LookupEnv = s.lookupFlagEnv
 	}
 	if s.collectors != nil {
 		o.Collectors = s.collectors()
 	}
 
-	file, warnings, err := cli.LoadConfig(ctx, with, s.file, o)
+	file, warnings, err := cli.LoadConfig(ctx, loader, s.file, o)
 	if err == nil && s.local {
-		file, s.found, err = cli.Local(ctx, file)
+		file, s.localSummary, err = cli.Local(ctx, file)
 	}
 	return file, warnings, err
 }
 
-// addLocal adds --local. It has no variable, so that only a command line can make a command write to what is found.
+// addLocal adds --local. The flag deliberately has no environment variable: a command should write to an
+// auto-detected cluster only if the command line asks for it.
 func (s *settings) addLocal(cmd *kingpin.CmdClause) {
 	cmd.Flag("local", cli.LocalHelp).NoEnvar().BoolVar(&s.local)
 }
 
-// overridesConnection reports whether a flag says how to connect.
+// overridesConnection reports whether any etcd connection flag was given.
 func (s *settings) overridesConnection() bool {
 	return slices.ContainsFunc(s.flags, func(k *cli.KeyFlag) bool { return k.Given && strings.HasPrefix(k.Key, "etcd.") })
 }
 
-// addSiteSettings is addSettings for a command that only prints a bundled file for a site.
-func addSiteSettings(cmd *kingpin.CmdClause, sections ...string) *settings {
+// addOfflineSettings is like addSettings, for commands that never connect to etcd.
+func addOfflineSettings(cmd *kingpin.CmdClause, sections ...string) *settings {
 	s := addSettings(cmd, sections...)
 	s.offline = true
 	return s
 }
 
-// ownVariable looks up a variable if it belongs to one of the command's flags.
-func (s *settings) ownVariable(name string) (string, bool) {
+// lookupFlagEnv is like os.LookupEnv, but only sees the variables for this command's flags.
+func (s *settings) lookupFlagEnv(name string) (string, bool) {
 	if !slices.ContainsFunc(s.flags, func(f *cli.KeyFlag) bool { return f.Variable == name }) {
 		return "", false
 	}
 	return os.LookupEnv(name)
 }
 
-// clusterSections are the sections that say which clusters there are.
+// clusterSections are the configuration sections that define clusters.
 var clusterSections = []string{"etcd", "clusters"}
 
-// use loads the configuration for a command that uses these sections, and warns about what has no
-// effect in them.
-func (s *settings) use(ctx context.Context, stderr io.Writer, sections ...string) (*config.File, error) {
+// loadAndWarn loads the configuration and warns about settings in the given sections that have no effect.
+func (s *settings) loadAndWarn(ctx context.Context, stderr io.Writer, sections ...string) (*config.File, error) {
 	file, _, err := s.load(ctx, config.Load)
 	if err != nil {
 		return nil, asUsageError(err)
 	}
-	if s.found != "" {
-		fmt.Fprintln(stderr, "etcd-monitor: "+s.found)
+	if s.localSummary != "" {
+		fmt.Fprintln(stderr, "etcd-monitor: "+s.localSummary)
 	}
 	s.WarnOfKeys(stderr, file, sections...)
 	return file, nil
 }
 
-// asUsageError turns problems into a usage error if none of them is in a file.
+// asUsageError marks configuration problems as a usage error unless one of them comes from a file.
 func asUsageError(err error) error {
 	problems, ok := errors.AsType[config.Problems](err)
 	if !ok || slices.ContainsFunc(problems, func(p config.Problem) bool { return p.Origin.Source == config.InFile }) {

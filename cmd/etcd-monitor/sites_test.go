@@ -20,8 +20,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// fleetPatience is for a fault to pass through scrapes, rules and Alertmanager on a busy machine.
-const fleetPatience = 4 * time.Minute
+// fleetTimeout is for a fault to pass through scrapes, rules and Alertmanager on a busy machine.
+const fleetTimeout = 4 * time.Minute
 
 // fleetPrometheus starts a Prometheus that also receives remote writes, and returns its URL.
 func fleetPrometheus(t *testing.T, configuration string) string {
@@ -39,7 +39,7 @@ func fleetPrometheus(t *testing.T, configuration string) string {
 		}
 	})
 
-	etcdtest.Eventually(t, fleetPatience, "Prometheus listens", func() bool {
+	etcdtest.Eventually(t, fleetTimeout, "Prometheus listens", func() bool {
 		conn, err := net.Dial("tcp", address)
 		return err == nil && conn.Close() == nil
 	})
@@ -63,7 +63,7 @@ func hasResult(t *testing.T, prometheus, query string) bool {
 
 func awaitResult(t *testing.T, prometheus, query string) {
 	t.Helper()
-	etcdtest.Eventually(t, fleetPatience, query, func() bool { return hasResult(t, prometheus, query) })
+	etcdtest.Eventually(t, fleetTimeout, query, func() bool { return hasResult(t, prometheus, query) })
 }
 
 // nothingRejected also checks what causes a rejection, because whether two writers collide depends on timing.
@@ -123,7 +123,7 @@ func TestTwoSitesWithTheirLabels(t *testing.T) {
 	awaitResult(t, hub, `count(etcd_monitor:db_size_bytes{etcd="main", team="db"}) == 4`)
 
 	etcdtest.OK(t, clusters["north"].Member(0).Kill())
-	etcdtest.Eventually(t, fleetPatience, "all alerts on the lost quorum have arrived", func() bool {
+	etcdtest.Eventually(t, fleetTimeout, "all alerts on the lost quorum have arrived", func() bool {
 		return !slices.ContainsFunc([]string{"EtcdQuorumLost", "EtcdFaultKnown", "EtcdServerQuorumLost"}, func(name string) bool {
 			return !slices.ContainsFunc(am.Alerts(), func(a alerttest.Alert) bool { return a.Labels["alertname"] == name })
 		})
@@ -146,7 +146,7 @@ func TestTwoSitesWithTheirLabels(t *testing.T) {
 		"matchers": []any{map[string]any{"name": "team", "value": "db", "isRegex": false}},
 		"startsAt": time.Now(), "endsAt": time.Now().Add(time.Hour), "createdBy": "test", "comment": "maintenance",
 	}, nil)
-	etcdtest.Eventually(t, fleetPatience, "the silence mutes it", func() bool { return len(active()) == 0 })
+	etcdtest.Eventually(t, fleetTimeout, "the silence mutes it", func() bool { return len(active()) == 0 })
 
 	nothingRejected(t, hub, sites)
 	etcdtest.Eventually(t, time.Minute, "the printed check passes for the healthy site", func() bool {

@@ -74,7 +74,7 @@ func TestCheckIsAsStrictAsServe(t *testing.T) {
 	} {
 		write(t, "monitor.yml", c.file+"\ndefault_cluster: default\n")
 		args := append([]string{"--config.file=monitor.yml", "--endpoints=127.0.0.1:1"}, strings.Fields(c.args)...)
-		if code, _, errs := command(t, append([]string{"check", "config"}, args...)...); code == cli.ExitOK || !strings.Contains(errs, c.want) {
+		if code, _, errs := runCommand(t, append([]string{"check", "config"}, args...)...); code == cli.ExitOK || !strings.Contains(errs, c.want) {
 			t.Errorf("check config %s %s: exit %d, want %q:\n%s", c.args, c.file, code, c.want, errs)
 		}
 		if code, log := startAndStop(t, args...); code == cli.ExitOK || !strings.Contains(log, c.want) {
@@ -82,7 +82,7 @@ func TestCheckIsAsStrictAsServe(t *testing.T) {
 		}
 	}
 	write(t, "monitor.yml", "storage: {path: new/history.db}\nlogging: {output: file, file: {path: new/log}}\n")
-	if code, _, errs := command(t, "check", "config", "monitor.yml"); code != cli.ExitOK {
+	if code, _, errs := runCommand(t, "check", "config", "monitor.yml"); code != cli.ExitOK {
 		t.Errorf("exit %d: %s", code, errs)
 	}
 	if _, err := os.Stat("new"); err == nil {

@@ -16,7 +16,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-func addToken(app *kingpin.Application) verb {
+func addToken(app *kingpin.Application) command {
 	cmd := app.Command("token", "Create and print a token for a program such as Prometheus. "+
 		"The token is shown only once, because the tokens file (api.auth.tokens_file) stores only its hash.")
 	name := cmd.Arg("NAME", "Name of the program. Bindings in api.auth.bindings refer to it as token:NAME.").Required().String()
@@ -24,14 +24,14 @@ func addToken(app *kingpin.Application) verb {
 	file := cmd.Flag("file", "Tokens file to add the hash to; created if it does not exist. "+
 		"Without this flag, the line to add is printed to standard error.").NoEnvar().PlaceHolder("FILE").String()
 
-	return verb{name: cmd.FullCommand(), run: func(_ context.Context, stdout, stderr io.Writer) error {
+	return command{name: cmd.FullCommand(), run: func(_ context.Context, stdout, stderr io.Writer) error {
 		secret, line, err := config.NewToken(*name, *groups)
 		if err != nil {
 			return cli.UsageError(errors.New("a name cannot be empty, contain spaces or begin with #, and a group cannot contain spaces or commas"))
 		}
 		if *file == "" {
 			fmt.Fprintf(stderr, "# Add this line to the tokens file (api.auth.tokens_file):\n%s\n", line)
-		} else if err := addLine(*file, line); err != nil {
+		} else if err := appendToken(*file, line); err != nil {
 			return err
 		}
 		_, err = fmt.Fprintln(stdout, secret.Reveal())
@@ -39,14 +39,14 @@ func addToken(app *kingpin.Application) verb {
 	}}
 }
 
-// addLine appends a token to a file, which is created if it does not exist. Concurrent readers
+// appendToken appends a token to a file, which is created if it does not exist. Concurrent readers
 // see either the whole line or nothing of it.
-func addLine(name, line string) error {
+func appendToken(name, line string) error {
 	text, err := textfile.ReadRegular(name, config.MaxFile)
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return err
 	}
-	if saved, err := os.ReadFile(name); err == nil && !bytes.HasSuffix(saved, text) {
+	if raw, err := os.ReadFile(name); err == nil && !bytes.HasSuffix(raw, text) {
 		return fmt.Errorf("cannot add the token to %s: save the file as UTF-8 first", name)
 	}
 

@@ -14,7 +14,7 @@ func TestToken(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "tokens")
 	for i, name := range []string{"prometheus", "ci"} {
-		code, out, errs := command(t, "token", name, "--group=robots", "--file="+file)
+		code, out, errs := runCommand(t, "token", name, "--group=robots", "--file="+file)
 		text, err := os.ReadFile(file)
 		if code != 0 || errs != "" || err != nil {
 			t.Fatalf("exit %d, %s, %v", code, errs, err)
@@ -24,15 +24,15 @@ func TestToken(t *testing.T) {
 			t.Errorf("%q is in the file as\n%s%v", out, text, err)
 		}
 	}
-	if code, out, _ := command(t, "token", "ci", "--file="+file); code != 1 || out != "" {
+	if code, out, _ := runCommand(t, "token", "ci", "--file="+file); code != 1 || out != "" {
 		t.Errorf("a duplicate name: exit %d, %s", code, out)
 	}
 	for _, name := range []string{"a b", "#a", ""} {
-		if code, _, _ := command(t, "token", name); code != 2 {
+		if code, _, _ := runCommand(t, "token", name); code != 2 {
 			t.Errorf("the name %q: exit %d", name, code)
 		}
 	}
-	if code, out, line := command(t, "token", "ci"); code != 0 || !strings.Contains(line, "\nci ") || strings.Contains(line, strings.TrimSpace(out)) {
+	if code, out, line := runCommand(t, "token", "ci"); code != 0 || !strings.Contains(line, "\nci ") || strings.Contains(line, strings.TrimSpace(out)) {
 		t.Errorf("without a file: exit %d, %s, %s", code, out, line)
 	}
 }

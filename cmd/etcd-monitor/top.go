@@ -15,29 +15,30 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/show/diagnose/top"
 )
 
-func addTop(a *kingpin.Application) verb {
+func addTop(a *kingpin.Application) command {
 	cmd := a.Command("top", "Show live cluster health in the terminal, worst first, with details for each cluster and member. "+
 		"Nothing is written to etcd.")
 	s := addSettings(cmd, "etcd", "monitoring.thresholds")
-	return verb{name: cmd.FullCommand(), run: func(ctx context.Context, stdout, stderr io.Writer) error {
+	return command{name: cmd.FullCommand(), run: func(ctx context.Context, stdout, stderr io.Writer) error {
 		s.Warn(stderr, unusedThresholds()...)
 		if !cli.IsTerminal(stdout) {
 			return errors.New("top needs a terminal: use diagnose to print a report")
 		}
-		file, err := s.use(ctx, stderr, clusterSections...)
+		file, err := s.loadAndWarn(ctx, stderr, clusterSections...)
 		if err != nil {
 			return err
 		}
 
-		// What the host shows would go stale on the screen, so only the way to the members is taken from it.
-		file, hosts := s.lookAtHost(ctx, file)
+		// The host is inspected only once, so its findings would go stale on screen. Use it only to find out how to
+		// connect.
+		file, hosts := s.discoverLocalClusters(ctx, file)
 		for _, h := range hosts {
-			if len(h.Members) == 0 && h.nothingRuns() {
+			if len(h.Members) == 0 && h.noMemberRunning() {
 				return cli.ExitError(exitHealthUnknown, cli.NoMember(h.Host))
 			}
 		}
 		for _, c := range file.Clusters() {
-			if h := hosts[c.Name]; h != nil && (h.found || len(h.Doubts()) > 0) {
+			if h := hosts[c.Name]; h != nil && (h.discovered || len(h.Doubts()) > 0) {
 				fmt.Fprintln(stderr, "etcd-monitor: "+h.Summary(host.Printable(c))+cli.Doubts(h.Host))
 			}
 		}

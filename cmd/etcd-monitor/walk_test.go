@@ -51,7 +51,7 @@ func walkConfigurations(t *testing.T, more func(tried int) bool) {
 		text, err := json.MarshalIndent(randomConfiguration(random, keys, address), "", " ")
 		etcdtest.OK(t, err)
 		write(t, "monitor.yml", string(text))
-		if code, _, _ := command(t, "check", "config", "monitor.yml"); code != cli.ExitOK {
+		if code, _, _ := runCommand(t, "check", "config", "monitor.yml"); code != cli.ExitOK {
 			continue
 		}
 		valid++
@@ -111,7 +111,7 @@ func documentedKeys(t *testing.T) []documentedKey {
 	etcdtest.OK(t, err)
 	var keys []documentedKey
 	for _, row := range regexp.MustCompile("(?m)^\\| `([a-z0-9_.\\[\\]]+)` \\| ([a-z ]+) \\| ([^|]*) \\| [^|]* \\| (.*) \\|$").FindAllStringSubmatch(string(text), -1) {
-		if !strings.Contains(row[2], "section") && !slices.Contains(notWalked, row[1]) {
+		if !strings.Contains(row[2], "section") && !slices.Contains(fixedKeys, row[1]) {
 			keys = append(keys, documentedKey{row[1], row[2], strings.Trim(row[3], "` "), row[4]})
 		}
 	}
@@ -121,9 +121,9 @@ func documentedKeys(t *testing.T) []documentedKey {
 	return keys
 }
 
-// notWalked lists keys that every configuration sets, because the default is an address or a
+// fixedKeys lists keys that every configuration sets, because the default is an address or a
 // file that is not of this test, or that would ask a server of others.
-var notWalked = []string{"etcd.endpoints", "etcd.dns_srv", "api.host", "api.port", "logging.file.path", "storage.postgresql.port", "storage.postgresql.host", "backup.s3.instance_role"}
+var fixedKeys = []string{"etcd.endpoints", "etcd.dns_srv", "api.host", "api.port", "logging.file.path", "storage.postgresql.port", "storage.postgresql.host", "backup.s3.instance_role"}
 
 // randomConfiguration has a few random keys. Every address is on this host, with a port on
 // which nothing listens.

@@ -13,10 +13,10 @@ func TestASignalEndsABusyCommand(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			ctx, cancel := context.WithCancel(t.Context())
 			cancel()
-			busy := verb{name: name, run: func(context.Context, io.Writer, io.Writer) error { time.Sleep(time.Hour); return nil }}
+			busy := command{name: name, run: func(context.Context, io.Writer, io.Writer) error { time.Sleep(time.Hour); return nil }}
 
 			began := time.Now()
-			err := busy.promptly(ctx, io.Discard, io.Discard)
+			err := busy.runInterruptibly(ctx, io.Discard, io.Discard)
 			if took := time.Since(began); took != want || (err == nil) != (want == time.Hour) {
 				t.Errorf("%s has ended after %s with %v, want %s", name, took, err, want)
 			}

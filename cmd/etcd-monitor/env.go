@@ -1,0 +1,88 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
+	"github.com/etcd-monitor/etcd-monitor/internal/change/ctl"
+	"github.com/etcd-monitor/etcd-monitor/internal/cli"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+)
+
+// serviceLink matches the variables that Kubernetes adds to a pod for each Service. If a Service is named
+// etcd-monitor, they have the same prefix as our own variables.
+var serviceLink = regexp.MustCompile(`_(SERVICE_HOST|SERVICE_PORT(_.+)?|PORT_\d+_.+)=|_PORT=(tcp|udp|sctp)://`)
+
+// buildVariable matches the variables that control this project's build and tests.
+var buildVariable = regexp.MustCompile(`^ETCD_MONITOR_(TOOLS|SOAK|CENSUS_MIB|SEED|RECORD_RELEASE|ETCD_\d+)=`)
+
+// unknownVariables returns a warning for each ETCD_MONITOR_ variable that no command uses.
+func unknownVariables(environ []string) []config.Warning {
+	var known []string
+	var warnings []config.Warning
+	for _, v := range environ {
+		name, value, _ := strings.Cut(v, "=")
+		if !strings.HasPrefix(name, "ETCD_MONITOR_") || value == "" || serviceLink.MatchString(v) || buildVariable.MatchString(v) {
+			continue
+		}
+		if known == nil {
+			known = knownVariables()
+		}
+		if slices.Contains(known, name) {
+			continue
+		}
+
+		reason := "no command uses this variable"
+		if best := config.Nearest(name, known); best != "" {
+			reason += " (did you mean " + best + "?)"
+		}
+		warnings = append(warnings, cli.NoEffectWarning(config.Origin{Source: config.Environment, Name: name}, reason))
+	}
+	return warnings
+}
+
+// knownVariables returns the names of all environment variables that any command uses.
+func knownVariables() []string {
+	app, _ := newApp(io.Discard, io.Discard)
+	_, _ = app.ParseContext(nil) // kingpin assigns the variable names on the first parse.
+	model := app.Model()
+
+	var names []string
+	for _, c := range slices.Concat(model.Commands, model.FlattenedCommands()) {
+		for _, f := range c.Flags {
+			if f.Envar != "" {
+				names = append(names, f.Envar)
+			}
+		}
+	}
+	return names
+}
+
+// checkVariables rejects ETCD_MONITOR_ variables whose values are wrapped in quotes. The quotes would
+// otherwise become part of a file name or password.
+func checkVariables(environ []string) error {
+	var errs []error
+	for _, v := range environ {
+		if name, value, _ := strings.Cut(v, "="); strings.HasPrefix(name, "ETCD_MONITOR_") && textfile.Quoted(value) {
+			errs = append(errs, fmt.Errorf("%s: the quotes around the value must be removed (docker --env-file keeps them as part of the value)", name))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// trimVariables strips the trailing carriage return that a variable has if it was loaded from a file with
+// Windows line endings.
+func trimVariables() {
+	for _, v := range os.Environ() {
+		name, value, _ := strings.Cut(v, "=")
+		if trimmed := strings.TrimSuffix(value, "\r"); trimmed != value && (strings.HasPrefix(name, "ETCD_MONITOR_") || strings.HasPrefix(name, ctl.VariablePrefix)) {
+			_ = os.Setenv(name, trimmed)
+		}
+	}
+}
