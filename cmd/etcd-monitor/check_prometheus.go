@@ -99,7 +99,7 @@ func (c *checkPrometheus) run(ctx context.Context, stdout, stderr io.Writer) err
 		return err
 	}
 
-	checkCtx, cancel := context.WithTimeoutCause(ctx, c.timeout, fmt.Errorf("timed out after %s (--timeout)", c.timeout))
+	checkCtx, cancel := context.WithTimeoutCause(ctx, c.timeout, fmt.Errorf("no response within the --timeout of %s", c.timeout))
 	defer cancel()
 	report, err := promcheck.Check(checkCtx, c.options)
 	if ctx.Err() != nil {
