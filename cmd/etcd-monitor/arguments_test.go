@@ -12,6 +12,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ctl"
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // normalizeChecker returns the parser, and a function that checks how a command line is normalised.
@@ -180,6 +181,7 @@ func TestHelpInEveryPosition(t *testing.T) {
 }
 
 func TestCtlGroupsListTheirSubcommands(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	groups := map[string][]string{}
 	for _, name := range slices.Concat(ctl.EtcdctlCommands(), ownCommandsOfCtl()) {
