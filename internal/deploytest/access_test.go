@@ -53,8 +53,8 @@ func TestChartGuardsThePort(t *testing.T) {
 		"set access.secretName":                  {"access.webConfig=web.yml"},
 		"set access.webConfig":                   {"access.tls=true", "access.secretName=a"},
 		"set prometheusOperator.endpoint.tlsCon": {"access.tls=true", "access.secretName=a", "access.webConfig=web.yml", "prometheusOperator.enabled=true"},
-		"requires a login":                       {"config.api.auth.reading=authenticated", "prometheusOperator.enabled=true", "prometheusOperator.endpoint.tlsConfig.serverName=a"},
-		"config names files":                     {"config.api.auth.tokens_file=/etc/etcd-monitor/access/tokens"},
+		"requires Prometheus to authenticate":    {"config.api.auth.reading=authenticated", "prometheusOperator.enabled=true", "prometheusOperator.endpoint.tlsConfig.serverName=a"},
+		"config refers to files":                 {"config.api.auth.tokens_file=/etc/etcd-monitor/access/tokens"},
 		"'interval'":                             {"prometheusOperator.endpoint.interval=5s"},
 	} {
 		if _, err := templated(t, "", append([]string{"preset=kubeadm"}, values...)...); err == nil || !strings.Contains(err.Error(), want) {

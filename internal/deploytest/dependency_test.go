@@ -71,7 +71,7 @@ func TestChartAdvisesAliases(t *testing.T) {
 
 		parent, both := umbrella(t, chart, tt.first, tt.second), under(flags, tt.first, tt.second)
 		_, err := rendered(t, tt.release, parent, both...)
-		if err == nil || !strings.Contains(err.Error(), tt.want) || !strings.Contains(err.Error(), "should keep its name") {
+		if err == nil || !strings.Contains(err.Error(), tt.want) || !strings.Contains(err.Error(), "Do not rename") {
 			t.Fatalf("%v: %v", tt, err)
 		}
 		printed := advice.FindAllStringSubmatch(err.Error(), -1)
@@ -194,7 +194,7 @@ func TestChartOnOpenShift(t *testing.T) {
 		}
 	}
 
-	if _, err := templated(t, "", "preset=kubeadm", "openshift=true"); err == nil || !strings.Contains(err.Error(), "for an external etcd") {
+	if _, err := templated(t, "", "preset=kubeadm", "openshift=true"); err == nil || !strings.Contains(err.Error(), "only with an external etcd") {
 		t.Errorf("with a preset: %v", err)
 	}
 }

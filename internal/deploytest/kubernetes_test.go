@@ -95,7 +95,7 @@ func (k *controlPlane) detects(t *testing.T) {
 	dry := func() (string, error) {
 		return k.run(t, "", "helm", "install", "etcd-monitor", chart, "--namespace=kube-system", "--dry-run=server", "--set=dashboards.enabled=false")
 	}
-	if out, err := dry(); err == nil || !strings.Contains(err.Error(), "Where is etcd?") || !strings.Contains(err.Error(), "docs/platforms.md") {
+	if out, err := dry(); err == nil || !strings.Contains(err.Error(), "Cannot find etcd.") || !strings.Contains(err.Error(), "docs/platforms.md") {
 		t.Errorf("nodes without any hint: %v, %s", err, out)
 	}
 	for _, c := range []struct{ field, value, want string }{

@@ -285,11 +285,11 @@ func TestChartKeepsHistory(t *testing.T) {
 		}
 	}
 	for want, values := range map[string][]string{
-		"for a single pod":            append([]string{"storage.file.enabled=true"}, external...),
-		"not in both":                 append([]string{"storage.file.enabled=true", "replicas=1", "storage.postgresql.host=db"}, external...),
+		"only a single pod":           append([]string{"storage.file.enabled=true"}, external...),
+		"postgresql, not both":        append([]string{"storage.file.enabled=true", "replicas=1", "storage.postgresql.host=db"}, external...),
 		"would replace it":            {"preset=kubeadm", "config.clusters[0].name=billing", "config.clusters[0].endpoints={http://10.0.0.1:2379}"},
 		"set storage.file.volume":     {"storage.file.enabled=true", "preset=kubeadm", "tls.secretName=tls"},
-		"On Talos":                    {"storage.file.enabled=true", "preset=talos"},
+		"if you use Talos":            {"storage.file.enabled=true", "preset=talos"},
 		"set backup.volume":           append([]string{"backup.enabled=true"}, external...),
 		"additional properties 'hst'": append([]string{"storage.postgresql.hst=db"}, external...),
 	} {

@@ -166,8 +166,8 @@ func TestChartRefusesAScopeThatFindsNothing(t *testing.T) {
 	const endpoint = "--set-json=prometheusOperator.endpoint."
 	for value, want := range map[string]string{
 		"extraArgs={--cluster.name=b}":                                             "use clusterName",
-		endpoint + `relabelings=[{"action": "LabelDrop", "regex": "pod|service"}]`: "needs the label service",
-		endpoint + `metricRelabelings=[{"targetLabel": "cluster"}]`:                "needs the label cluster",
+		endpoint + `relabelings=[{"action": "LabelDrop", "regex": "pod|service"}]`: "needs the service label",
+		endpoint + `metricRelabelings=[{"targetLabel": "cluster"}]`:                "needs the cluster label",
 		"operator.namespaces={" + strings.Join(many, ",") + "}":                    "too large",
 	} {
 		_, err := templated(t, "", "preset=external,operator.enabled=true,prometheusOperator.enabled=true", ownOnly, value)

@@ -227,7 +227,7 @@ func TestChartRefusesLabelsThatCannotWork(t *testing.T) {
 	for value, want := range map[string]string{
 		"cluster_label=a-b":                    "cluster_label",
 		"keep_labels={job}":                    "keep_labels",
-		"keep_labels={cluster}":                "names the etcd cluster",
+		"keep_labels={cluster}":                "identifies the etcd cluster",
 		"keep_labels={namespace}":              "would overwrite",
 		"helper_alerts=off":                    "helper_alerts",
 		"etcd_selector=etcd":                   "not a list of matchers",

@@ -89,7 +89,7 @@ fsGroup: {{ $user }}
 {{- end }}
 {{- end }}
 {{- if not $found }}
-{{- fail (printf "\n\nWhere is etcd? %s\nSet preset to kubeadm, k3s, rke2, talos or kops, or give the endpoints of an external etcd.\nFor a managed cluster (EKS, GKE, AKS), set preset=managed and apiServer.quota: its etcd is then monitored through the API server.\nFor OpenShift, k0s, kubespray and others, see https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/platforms.md\n" (ternary "It cannot be detected from the nodes." "Helm cannot read the nodes of the cluster." (gt (len $nodes) 0))) }}
+{{- fail (printf "\n\nCannot find etcd. %s\nSet preset to kubeadm, k3s, rke2, talos or kops, or set endpoints for an external etcd.\nFor a managed cluster (EKS, GKE, AKS), set preset=managed and apiServer.quota: its etcd is then monitored through the API server.\nFor OpenShift, k0s, kubespray and others, see https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/platforms.md\n" (ternary "The platform cannot be detected from the nodes." "Helm cannot list the cluster's nodes." (gt (len $nodes) 0))) }}
 {{- $found = "kubeadm" }}{{/* only for helm lint, which ignores fail */}}
 {{- end }}
 {{- $found }}
@@ -105,7 +105,7 @@ fsGroup: {{ $user }}
 {{- define "etcd-monitor.config" -}}
 {{- $config := deepCopy .Values.config }}
 {{- if regexMatch "^[a-z]+://[^/]+/." (dig "api" "external_url" "" $config) }}
-{{- fail "\n\nconfig.api.external_url must not have a path: probes and the ServiceMonitor would not find the pods. Let your proxy remove it.\n" }}
+{{- fail "\n\nconfig.api.external_url must not have a path: probes and the ServiceMonitor would not find the pods. Configure your proxy to strip the path instead.\n" }}
 {{- end }}
 {{- $place := include "etcd-monitor.place" . | fromYaml }}
 {{- if $place }}
@@ -113,10 +113,10 @@ fsGroup: {{ $user }}
 {{- $config = merge $config (dict "monitoring" (dict "metrics_interval" "30s" "probe" (dict "samples" 3))) }}
 {{- end }}
 {{- if and $place (or $config.etcd $config.clusters) }}
-{{- fail (printf "\n\nThis release monitors the etcd of the control plane (preset %s), and config.clusters would replace it.\nInstall another release for another cluster, with its endpoints and clusterName, or set preset=external.\n" (include "etcd-monitor.preset" .)) }}
+{{- fail (printf "\n\nThis release monitors the control plane's etcd (preset %s), and config.clusters would replace it.\nTo monitor another cluster, install another release with its endpoints and clusterName, or set preset=external.\n" (include "etcd-monitor.preset" .)) }}
 {{- end }}
 {{- if and $config.etcd .Values.operator.enabled }}
-{{- fail "\n\nThe operator adds to a list of clusters: use config.clusters instead of config.etcd.\n" }}
+{{- fail "\n\nconfig.etcd cannot be combined with the operator, which needs a list of clusters: use config.clusters instead.\n" }}
 {{- end }}
 {{- if not (or $config.etcd $config.clusters) }}
 {{- $files := dict }}
@@ -132,7 +132,7 @@ fsGroup: {{ $user }}
 {{- if $cluster.endpoints }}
 {{- $clusters = append $clusters $cluster }}
 {{- else if not $.Values.operator.enabled }}
-{{- fail "\n\npreset external needs endpoints, such as https://10.0.0.1:2379\n" }}
+{{- fail "\n\npreset=external needs endpoints, such as https://10.0.0.1:2379\n" }}
 {{- end }}
 {{- end }}
 {{- $_ := set $config "clusters" $clusters }}
@@ -141,8 +141,8 @@ fsGroup: {{ $user }}
 {{- $config = merge $config (dict "backup" (dict "directory" (.Values.backup.address | default "/backup"))) }}
 {{- end }}
 {{- if .Values.storage.file.enabled }}
-{{- if .Values.storage.postgresql.host }}{{ fail "\n\nHistory is kept in storage.file or in storage.postgresql, not in both.\n" }}{{ end }}
-{{- if and (not $place) (gt (int .Values.replicas) 1) }}{{ fail "\n\nstorage.file is for a single pod: set replicas to 1, or use storage.postgresql.\n" }}{{ end }}
+{{- if .Values.storage.postgresql.host }}{{ fail "\n\nSet either storage.file or storage.postgresql, not both.\n" }}{{ end }}
+{{- if and (not $place) (gt (int .Values.replicas) 1) }}{{ fail "\n\nstorage.file supports only a single pod: set replicas to 1, or use storage.postgresql.\n" }}{{ end }}
 {{- $config = merge (dict "storage" (dict "path" "/var/lib/etcd-monitor/history.db")) $config }}
 {{- else if .Values.storage.postgresql.host }}
 {{- $server := dict "host" .Values.storage.postgresql.host }}

@@ -21,17 +21,17 @@
 {{- define "etcd-monitor.managed.check" -}}
 {{- $v := .Values }}
 {{- if not $v.apiServer.quota }}
-{{- fail "\n\nThe preset managed needs apiServer.quota, because the API server does not report the quota of etcd.\nSet it to your provider's limit, such as 8GiB, or to 2GiB, etcd's default, if it is unknown.\n" }}
+{{- fail "\n\npreset=managed needs apiServer.quota, because the API server does not report etcd's quota.\nSet it to your provider's limit, such as 8GiB. If you do not know the limit, use etcd's default of 2GiB.\n" }}
 {{- end }}
 {{- if and (eq (toString $v.prometheusOperator.enabled) "auto") (not (include "etcd-monitor.operator" .)) }}
-{{- fail "\n\nThe Prometheus Operator was not found, so there would be no alerts. With helm template, set prometheusOperator.enabled=true.\nFor another Prometheus, set it to false, and load the output of: etcd-monitor render rules apiserver --quota=SIZE\n" }}
+{{- fail "\n\nThe Prometheus Operator was not found, so there would be no alerts. With helm template, set prometheusOperator.enabled=true.\nIf you run Prometheus without the operator, set it to false and load the output of: etcd-monitor render rules apiserver --quota=SIZE\n" }}
 {{- end }}
 
 {{- $asked := dict "endpoints" $v.endpoints "config" (omit $v.config "prometheus") "extraArgs" $v.extraArgs "tls.secretName" $v.tls.secretName "clusterName" (ne ($v.clusterName | default "default") "default") }}
 {{- $asked = merge $asked (dict "backup.enabled" $v.backup.enabled "operator.enabled" $v.operator.enabled "storage.file.enabled" $v.storage.file.enabled "storage.postgresql.host" $v.storage.postgresql.host) }}
 {{- $asked = merge $asked (dict "prometheusOperator.nativeRules" $v.prometheusOperator.nativeRules "alertmanager.receivers.watchdog" ($v.alertmanager.receivers | default dict).watchdog) }}
 {{- range $name, $value := $asked }}
-{{- if $value }}{{ fail (printf "\n\n%s needs the exporter, which the preset managed does not install.\n" $name) }}{{ end }}
+{{- if $value }}{{ fail (printf "\n\n%s needs the exporter, which preset=managed does not install.\n" $name) }}{{ end }}
 {{- end }}
 {{- end }}
 

@@ -51,7 +51,7 @@ nameOverride does not change the name beside a fullnameOverride, or if the name 
 {{- $key := print "etcd-monitor: advice on " $what }}
 {{- $advice := printf "If %s is new, set %s" $.Chart.Name (include "etcd-monitor.overrides" (list $ (eq $what $name))) }}
 {{- with include "etcd-monitor.rival" (list $ $what) }}
-{{- fail (printf "\n\nThe aliases %s and %s both have %s.\n  %s\n  %s\nThe one that is installed already should keep its name, or its objects and its volume claim are replaced.\n" $.Chart.Name . $what $advice (get $.Release $key)) }}
+{{- fail (printf "\n\nThe aliases %s and %s both have %s.\n  %s\n  %s\nDo not rename the one that is already installed: that would replace its objects and its volume claim.\n" $.Chart.Name . $what $advice (get $.Release $key)) }}
 {{- end }}
 {{- $_ := set $.Release $key $advice }}
 {{- end }}
@@ -63,13 +63,13 @@ nameOverride does not change the name beside a fullnameOverride, or if the name 
 {{- range $config.clusters | default (compact (list $config.etcd)) }}
 {{- $cluster := .name | default "default" }}
 {{- with include "etcd-monitor.rival" (list $ (print "cluster " $cluster)) }}
-{{- fail (printf "\n\n%s and %s both call their cluster %q, so the outage of one would not be reported: give each alias its own clusterName.\n" . $.Chart.Name $cluster) }}
+{{- fail (printf "\n\n%s and %s both call their cluster %q, so an outage of just one of them would not be reported: give each alias its own clusterName.\n" . $.Chart.Name $cluster) }}
 {{- end }}
 {{- end }}
 
 {{- if include "etcd-monitor.place" . | fromYaml }}
 {{- with include "etcd-monitor.rival" (list . (print "port " .Values.port)) }}
-{{- fail (printf "\n\n%s and %s both need the port %v of the nodes: give each alias its own port.\n" . $.Chart.Name $.Values.port) }}
+{{- fail (printf "\n\n%s and %s both use host port %v: give each alias its own port.\n" . $.Chart.Name $.Values.port) }}
 {{- end }}
 {{- end }}
 {{- end }}
@@ -78,7 +78,7 @@ nameOverride does not change the name beside a fullnameOverride, or if the name 
 {{- define "etcd-monitor.openshift" -}}
 {{- $wish := toString .Values.openshift }}
 {{- if include "etcd-monitor.place" . | fromYaml }}
-{{- if eq $wish "true" }}{{ fail "\n\nopenshift=true is for an external etcd: the pods of a preset need the node's network and a fixed user.\n" }}{{ end }}
+{{- if eq $wish "true" }}{{ fail "\n\nopenshift=true works only with an external etcd, because the control-plane presets need the host network and a fixed user ID.\n" }}{{ end }}
 {{- else if eq $wish "true" }}yes
 {{- else if and (ne $wish "false") (.Capabilities.APIVersions.Has "security.openshift.io/v1") }}
 {{- $running := lookup "apps/v1" "Deployment" .Release.Namespace (include "etcd-monitor.name" .) }}

@@ -38,7 +38,7 @@ internal/base/promql/scope.go knows the added matchers by their form.
 {{- define "etcd-monitor.scope.check" -}}
 {{- range .Values.extraArgs }}
 {{- if regexMatch `^--?(cluster\.name|prometheus\.cluster-label)(=|$)` . }}
-{{- fail (printf "\n\nprometheusOperator.ownClustersOnly cannot follow %s in extraArgs: use clusterName or config.\n" .) }}
+{{- fail (printf "\n\nprometheusOperator.ownClustersOnly cannot be combined with %s in extraArgs: use clusterName or config instead.\n" .) }}
 {{- end }}
 {{- end }}
 
@@ -50,7 +50,7 @@ internal/base/promql/scope.go knows the added matchers by their form.
 {{- $named := regexMatch (printf "^(?:%v)$" ($step.regex | default ".*")) . }}
 {{- $written := and (eq ($step.targetLabel | default "") .) (not (hasSuffix "equal" $action)) }}
 {{- if or $written (eq $action (ternary "labeldrop" "labelkeep" $named)) }}
-{{- fail (printf "\n\nprometheusOperator.ownClustersOnly needs the label %s, which prometheusOperator.endpoint.%s changes: remove that step.\n" . $key) }}
+{{- fail (printf "\n\nprometheusOperator.ownClustersOnly needs the %s label, but prometheusOperator.endpoint.%s changes it: remove that relabelling rule.\n" . $key) }}
 {{- end }}
 {{- end }}
 {{- end }}

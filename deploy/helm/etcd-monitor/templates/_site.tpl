@@ -8,7 +8,7 @@ a slot wherever sites differ. This fills them as internal/base/promql/site.go do
 {{- $section := .Values.config.prometheus | default dict }}
 {{- $site := dict "cluster" ($section.cluster_label | default "cluster") "keep" ($section.keep_labels | default list) "ofClusters" list }}
 {{- if has $site.cluster $site.keep }}
-{{- fail (printf "\n\nconfig.prometheus.keep_labels: %s names the etcd cluster. To keep your own label of that name, set cluster_label to another.\n" $site.cluster) }}
+{{- fail (printf "\n\nconfig.prometheus.keep_labels: the %s label already identifies the etcd cluster. To keep your own label with this name, set cluster_label to a different name.\n" $site.cluster) }}
 {{- end }}
 
 {{- range $label := $site.keep }}
@@ -54,7 +54,7 @@ a slot wherever sites differ. This fills them as internal/base/promql/site.go do
 {{- $given := dig $name (index . 1) (index . 2) | toString }}
 {{- $number := trimSuffix "ms" $given | trimSuffix "s" }}
 {{- if le (float64 $number) 0.0 }}
-{{- fail (printf "\n\nconfig.prometheus.native_limits.%s: %s is not a positive number, or a duration in s or ms.\n" $name $given) }}
+{{- fail (printf "\n\nconfig.prometheus.native_limits.%s: %s is not a positive number or a duration in s or ms.\n" $name $given) }}
 {{- end }}
 {{- if hasSuffix "ms" $given }}{{ divf $number 1000 }}{{ else }}{{ $number }}{{ end }}
 {{- end }}
@@ -100,7 +100,7 @@ a slot wherever sites differ. This fills them as internal/base/promql/site.go do
 {{- $labels = dict "namespace" .root.Release.Namespace }}
 {{- $fromOurPods := and (eq .file "files/etcd-monitor.rules.yml") (not (has "namespace" $site.ofClusters)) }}
 {{- if or (eq $site.cluster "namespace") (and (has "namespace" $site.keep) (not $fromOurPods)) }}
-{{- fail "\n\nalertmanager.receivers gives every alert the namespace of this release, which would overwrite the label namespace of config.prometheus.\nCopy yours to a label of another name, or use alertmanager.config.\n" }}
+{{- fail "\n\nalertmanager.receivers labels every alert with this release's namespace, which would overwrite the namespace label used in config.prometheus.\nCopy your label to a different name, or use alertmanager.config.\n" }}
 {{- end }}
 {{- end }}
 

@@ -3,7 +3,7 @@
 {{- $place := include "etcd-monitor.place" . | fromYaml }}
 {{- $onNodes := not (empty $place) }}
 {{- if not (or $onNodes .Values.backup.volume .Values.backup.address) }}
-{{- fail "\n\nPods for an external etcd may not write to the node: set backup.volume to a volume that all of them can mount, or backup.address to an object store.\n" }}
+{{- fail "\n\nWith an external etcd, backups cannot be stored on the node: set backup.volume to a volume that all pods can mount, or backup.address to an object store.\n" }}
 {{- end }}
 {{- $hostFiles := and $onNodes (not .Values.tls.secretName) }}
 {{- $hostVolume := or (and (empty .Values.backup.volume) (empty .Values.backup.address)) (hasKey .Values.backup.volume "hostPath") }}

@@ -14,7 +14,7 @@
 {{- /* Helm refuses an object of another release, also of an uninstalled one. An equal one is simply used. */}}
 {{- else if ne (toJson $found.spec.versions) (toJson $crd.spec.versions) }}
 {{- $both := "customresourcedefinitions etcdclusters.etcd.clay.io etcdinspections.etcd.clay.io" }}
-{{- fail (printf "\n\nThe CustomResourceDefinition %s differs from this chart's, and is not of this release.\nIf another installation keeps it up to date, set operator.crds=false. Otherwise hand it over, and try again:\n\n  kubectl annotate --overwrite %s meta.helm.sh/release-name=%s meta.helm.sh/release-namespace=%s\n  kubectl label --overwrite %s app.kubernetes.io/managed-by=Helm\n" $crd.metadata.name $both $.Release.Name $.Release.Namespace $both) }}
+{{- fail (printf "\n\nThe CustomResourceDefinition %s differs from this chart's version and does not belong to this release.\nIf another installation keeps it up to date, set operator.crds=false. Otherwise, transfer it to this release and try again:\n\n  kubectl annotate --overwrite %s meta.helm.sh/release-name=%s meta.helm.sh/release-namespace=%s\n  kubectl label --overwrite %s app.kubernetes.io/managed-by=Helm\n" $crd.metadata.name $both $.Release.Name $.Release.Namespace $both) }}
 {{- end }}
 {{- end }}
 {{- end }}

@@ -23,7 +23,7 @@ of its alerts. internal/alerting/rulefile/prometheusrule.go has the same list, a
 {{- $text := toYaml $groups }}
 {{- /* The operator ignores an object whose rules exceed 512 KiB. */}}
 {{- if and $scoped (gt (len $text) 500000) }}
-{{- fail "\n\nWith prometheusOperator.ownClustersOnly, the names of so many clusters or namespaces make the rules too large for the Prometheus Operator.\nDivide them among several releases, or turn that value off.\n" }}
+{{- fail "\n\nThe rules are too large for the Prometheus Operator, because prometheusOperator.ownClustersOnly lists every cluster or namespace in them.\nSplit the clusters across several releases, or disable ownClustersOnly.\n" }}
 {{- end }}
 ---
 apiVersion: monitoring.coreos.com/v1

@@ -3,11 +3,11 @@
 {{- $tls := .Values.access.tls }}
 {{- $endpoint := .Values.prometheusOperator.endpoint }}
 {{- if and $tls (not $endpoint.tlsConfig) }}
-{{- fail "\n\nPrometheus must know how to verify the certificate of the pods: set prometheusOperator.endpoint.tlsConfig.\n" }}
+{{- fail "\n\nPrometheus needs TLS settings to verify the pods' certificate: set prometheusOperator.endpoint.tlsConfig.\n" }}
 {{- end }}
 {{- $credentials := pick $endpoint "authorization" "basicAuth" "oauth2" "bearerTokenSecret" "bearerTokenFile" }}
 {{- if and (include "etcd-monitor.login" .) (not (merge $credentials (pick ($endpoint.tlsConfig | default dict) "cert" "certFile"))) }}
-{{- fail "\n\nconfig.api.auth.reading requires a login, also from Prometheus: set prometheusOperator.endpoint.authorization, basicAuth, oauth2, or a client certificate in tlsConfig.\n" }}
+{{- fail "\n\nconfig.api.auth.reading requires Prometheus to authenticate: set prometheusOperator.endpoint.authorization, basicAuth, oauth2, or a client certificate in tlsConfig.\n" }}
 {{- end }}
 {{- $site := include "etcd-monitor.site" . | fromYaml }}
 {{- $ours := prepend $site.ofClusters $site.cluster | join "|" }}

@@ -4,7 +4,7 @@
 {{- $name := print (include "etcd-monitor.name" .) "-history" }}
 {{- $kept := lookup "v1" "PersistentVolumeClaim" .Release.Namespace $name }}
 {{- if and $kept (not (include "etcd-monitor.ours" (list . $kept))) }}
-{{- fail (printf "\n\nThe PersistentVolumeClaim %s is not of this release. To continue its history, set storage.file.volume.persistentVolumeClaim.claimName=%s.\n" $name $name) }}
+{{- fail (printf "\n\nThe PersistentVolumeClaim %s does not belong to this release. To keep using the history stored in it, set storage.file.volume.persistentVolumeClaim.claimName=%s.\n" $name $name) }}
 {{- end }}
 apiVersion: v1
 kind: PersistentVolumeClaim

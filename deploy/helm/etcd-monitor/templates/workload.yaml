@@ -6,17 +6,17 @@
 {{- $user := ternary $place.user 65532 $hostFiles | int }}
 {{- $file := .Values.storage.file }}
 {{- if and $file.enabled $onNodes $user (not $file.volume) }}
-{{- fail "\n\nOn Talos and with tls.secretName, pods may not write to the node: set storage.file.volume, or use storage.postgresql.\n" }}
+{{- fail "\n\nHistory cannot be stored on the node if you use Talos or tls.secretName: set storage.file.volume, or use storage.postgresql.\n" }}
 {{- end }}
 {{- $access := .Values.access }}
 {{- if and $access.webConfig (not $access.secretName) }}
-{{- fail "\n\naccess.webConfig is a file in a Secret: set access.secretName.\n" }}
+{{- fail "\n\naccess.webConfig refers to a file in a Secret: set access.secretName.\n" }}
 {{- end }}
 {{- if and (contains "/etc/etcd-monitor/access/" (toJson .Values.config)) (not $access.secretName) }}
-{{- fail "\n\nconfig names files in /etc/etcd-monitor/access, which come from a Secret: set access.secretName.\n" }}
+{{- fail "\n\nconfig refers to files in /etc/etcd-monitor/access, which are mounted from a Secret: set access.secretName.\n" }}
 {{- end }}
 {{- if and $access.tls (not $access.webConfig) }}
-{{- fail "\n\nTLS is set up by a file in the Secret: set access.webConfig to its name.\n" }}
+{{- fail "\n\naccess.tls requires a web configuration file in the Secret: set access.webConfig to that file's name.\n" }}
 {{- end }}
 {{- $scheme := ternary ", scheme: HTTPS" "" $access.tls }}
 {{- $operator := .Values.operator }}
@@ -27,10 +27,10 @@
 {{- fail "\n\nThe operator and etcd-monitor share a pod: give operator.port and port different values.\n" }}
 {{- end }}
 {{- if and $operator.enabled .Values.backup.enabled }}
-{{- fail "\n\nBackups do not include the clusters of EtcdCluster objects: install another release for the operator.\n" }}
+{{- fail "\n\nbackup.enabled does not cover clusters defined by EtcdCluster objects: install another release for the operator.\n" }}
 {{- end }}
 {{- if and $operator.enabled (include "etcd-monitor.login" .) (not $operator.tokenFile) }}
-{{- fail "\n\nconfig.api.auth.reading requires a login, also from the operator: set operator.tokenFile.\n" }}
+{{- fail "\n\nconfig.api.auth.reading requires the operator to authenticate: set operator.tokenFile.\n" }}
 {{- end }}
 {{- include "etcd-monitor.apart.exporter" . }}
 {{- $configFile := ternary "/etc/etcd-monitor/clusters/current/etcd-monitor.yml" "/etc/etcd-monitor/config/etcd-monitor.yml" (not (empty $operator.enabled)) }}
