@@ -51,11 +51,11 @@ func TestCheckPrometheus(t *testing.T) {
 		code int
 		says string
 	}{
-		"URL":                              {code: 1, says: "check the login"},
-		"URL/graph LOGIN":                  {code: 1, says: "must end before /api/v1"},
+		"URL":                              {code: 1, says: "check the credentials"},
+		"URL/graph LOGIN":                  {code: 1, says: "base URL without /api/v1"},
 		"URL/slow LOGIN --timeout=1s":      {code: 1, says: "--timeout of 1s"},
 		"URL?token=s3cret":                 {code: 2, says: "is not a URL"},
-		"URL --prometheus.cert-file=FILE":  {code: 2, says: "its key"},
+		"URL --prometheus.cert-file=FILE":  {code: 2, says: "key file must be specified"},
 		"URL LOGIN --format=json":          {code: 5, says: `"health": "unknown"`},
 		"URL LOGIN --alertmanager.url=URL": {code: 5, says: "/api/v2/status: HTTP status 401"},
 		"URL LOGIN ALLOW":                  {code: 0, says: "rules: /api/v1/rules: the server does not have"},

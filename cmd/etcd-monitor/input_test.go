@@ -310,10 +310,10 @@ func TestUnknownVariables(t *testing.T) {
 func TestCheckFailsForWhatNeverWorked(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "monitor.yml")
 	write(t, file, "etcd: {endpoints: ['127.0.0.1:1']}\napi: {cors: {enabled: true, allowed_origins: ['a b']}}")
-	if code, _, stderr := runCommand(t, "check", "config", file); code != cli.ExitFailed || !strings.Contains(stderr, "matches no page") {
+	if code, _, stderr := runCommand(t, "check", "config", file); code != cli.ExitFailed || !strings.Contains(stderr, "can never match") {
 		t.Errorf("check config: exit %d\n%s", code, stderr)
 	}
-	if code, log := startAndStop(t, "--config.file="+file, "--web.listen-address=127.0.0.1:0"); code != cli.ExitOK || !strings.Contains(log, "matches no page") {
+	if code, log := startAndStop(t, "--config.file="+file, "--web.listen-address=127.0.0.1:0"); code != cli.ExitOK || !strings.Contains(log, "can never match") {
 		t.Errorf("serve: exit %d\n%s", code, log)
 	}
 }

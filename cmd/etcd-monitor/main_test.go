@@ -72,7 +72,7 @@ func TestMistakes(t *testing.T) {
 		{"--key=" + pem, 2, "--key: needs --cert"},
 		{"--username=u", 2, "--username: needs --password-file"},
 		{"--cluster.name=", 2, "--cluster.name"},
-		{"--cacert=" + pem, 2, "--cacert: " + pem + ": it contains no certificate"},
+		{"--cacert=" + pem, 2, "--cacert: " + pem + ": no certificate found"},
 		{"--web.config.file=" + pem, 1, pem},
 		{"--web.listen-address=nonsense", 1, "nonsense"},
 	} {

@@ -187,7 +187,7 @@ func TestReload(t *testing.T) {
 	}, nil)
 
 	for text, want := range map[string]string{
-		"": "1:1: the file is empty", monitorFile(20, "north")[:60]: " invalid YAML: ", strings.Repeat("- *a\n", 200_000): " entries: a configuration cannot have more than 50000",
+		"": "1:1: the file is empty", monitorFile(20, "north")[:60]: " invalid YAML: ", strings.Repeat("- *a\n", 200_000): ", but the maximum is 50000",
 	} {
 		write(t, file, text)
 		if code, why = reload(t, p.url); code != http.StatusInternalServerError || !strings.Contains(why, want) {

@@ -49,15 +49,15 @@ func TestAccessDocument(t *testing.T) {
 func TestConflictingAccessKeys(t *testing.T) {
 	for text, says := range map[string]string{
 		"oidc: {issuer_url: 'https://a'}":                                                   "needs api.auth.oidc.client_id",
-		"oidc: {issuer_url: 'https://a', client_id: x, login: true}":                        "needs api.external_url",
+		"oidc: {issuer_url: 'https://a', client_id: x, login: true}":                        "needs an https URL in api.external_url",
 		"introspection: {url: 'https://a'}":                                                 "needs api.auth.introspection.client_id",
 		"bindings: [{role: admin}]":                                                         "must have users or groups",
 		"bindings: [{role: admin, users: ['oidc:a'], clusters: [x]}]":                       "there is no cluster \"x\"",
-		"bindings: [{role: admin, users: ['oidc:a'], clusters: []}]":                        "leave it out to select all clusters",
-		"bindings: [{role: admin, users: ['oidc:a'], labels: {}}]":                          "leave it out to select all clusters",
+		"bindings: [{role: admin, users: ['oidc:a'], clusters: []}]":                        "omit it to select all clusters",
+		"bindings: [{role: admin, users: ['oidc:a'], labels: {}}]":                          "omit it to select all clusters",
 		"bindings: [{role: admin, users: ['oidc:a'], labels: {a: b}, clusters: [default]}]": "not both",
 		"tokens_file: password":                                                             "line 1: expected a name, a hash",
-		"jwt: {public_key_file: password, issuer: a, audience: b}":                          "it contains no public key",
+		"jwt: {public_key_file: password, issuer: a, audience: b}":                          "no public key found",
 	} {
 		_, _, err := loadText("api: {auth: {" + text + "}}\n")
 		if err == nil || !regexp.MustCompile(regexp.QuoteMeta(says)).MatchString(err.Error()) {

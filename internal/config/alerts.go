@@ -136,7 +136,7 @@ var requiredKeys = map[string][][]string{
 
 // checkAlerts checks the enabled channels and the webhook token file.
 func (d *document) checkAlerts() {
-	d.checkNotBlank("alertmanager.webhook_token_file", "it is empty")
+	d.checkNotBlank("alertmanager.webhook_token_file", "the file is empty")
 
 	for _, channel := range Channels {
 		if !d.channelEnabled(channel) {
@@ -155,7 +155,7 @@ func (d *document) checkAlerts() {
 
 	password := d.hasValue("alerts.email.password") || d.hasValue("alerts.email.password_file")
 	if password != d.hasValue("alerts.email.username") && d.channelEnabled("email") {
-		d.fail(d.settings["alerts.email.enabled"].origin, "alerts.email.username", "must be given together with a password")
+		d.fail(d.settings["alerts.email.enabled"].origin, "alerts.email.username", "a user name and a password must be set together")
 	}
 
 	for _, severity := range Severities {
@@ -180,7 +180,7 @@ func (d *document) warnOfSlackApp() {
 	for _, name := range []string{"channel", "username", "icon_emoji"} {
 		if path := "alerts.slack." + name; d.given(path) {
 			d.ignore(d.settings[path].origin, path,
-				"Slack ignores it if the webhook belongs to an app: create the webhook for the right channel, and set name and icon in the app")
+				"Slack ignores this setting for app webhooks: create the webhook for the right channel, and set the name and icon in the Slack app")
 		}
 	}
 }

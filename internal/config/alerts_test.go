@@ -67,8 +67,8 @@ func TestAlertsThatCannotBeSent(t *testing.T) {
 	for text, want := range map[string]string{
 		"alerts: {email: {enabled: true, smtp_server: s, from: a@b}}":                                       "1:27: alerts.email.to: is required if alerts.email.enabled is true",
 		"alerts: {email: {enabled: true, smtp_server: s, from: a@b, to: []}}":                               "1:27: alerts.email.to: is required if",
-		"alerts: {email: {enabled: true, smtp_server: s, from: a@b, to: [c@d], username: u}}":               "1:27: alerts.email.username: must be given together with a password",
-		"alerts: {email: {enabled: true, smtp_server: s, from: a@b, to: [c@d], password_file: password}}":   "1:27: alerts.email.username: must be given together with a password",
+		"alerts: {email: {enabled: true, smtp_server: s, from: a@b, to: [c@d], username: u}}":               "1:27: alerts.email.username: a user name and a password must be set together",
+		"alerts: {email: {enabled: true, smtp_server: s, from: a@b, to: [c@d], password_file: password}}":   "1:27: alerts.email.username: a user name and a password must be set together",
 		"alerts: {slack: {enabled: true, channel: '#x'}}":                                                   "1:27: alerts.slack.webhook_url: is required if",
 		"alerts: {slack: {enabled: true, channel: '#x', webhook_url: 'https://a/b', webhook_url_file: /f}}": "webhook_url_file: use either",
 		"alerts: {pagerduty: {enabled: true}}":                                                              "1:31: alerts.pagerduty.integration_key: is required if",

@@ -53,8 +53,8 @@ func (d *document) checkAllowedOrigins() {
 		u, err := url.Parse(origin)
 		if err != nil || u.Host == "" || origin != strings.ToLower(u.Scheme+"://"+u.Host) || strings.Contains(origin, "*") ||
 			slices.Contains([]string{"http:80", "https:443"}, u.Scheme+":"+u.Port()) {
-			d.neverWorked(d.settings[path].item(i), path, "%s matches no page: write an origin like https://portal.example.com, "+
-				"in lower case and without a path, a wildcard or the default port", Quote(Masked(origin)))
+			d.neverWorked(d.settings[path].item(i), path, "%s can never match: use an origin like https://portal.example.com, "+
+				"in lower case and without a path, wildcard or default port", Quote(Masked(origin)))
 		}
 	}
 }

@@ -151,7 +151,7 @@ func providerURL(v any) error {
 		return err
 	}
 	if u, err := url.Parse(v.(string)); err == nil && u.Scheme == "http" && !localHost(u.Hostname()) {
-		return errors.New("must use https, because credentials are sent there")
+		return errors.New("must use https, because credentials are sent to this URL")
 	}
 	return nil
 }
@@ -184,7 +184,7 @@ func (d *document) checkAuth(clusters []Cluster) {
 	}
 
 	for _, name := range []string{"oidc.client_secret_file", "introspection.client_secret_file"} {
-		d.checkNotBlank(at+name, "it is empty")
+		d.checkNotBlank(at+name, "the file is empty")
 	}
 
 	for _, path := range d.elements("api.auth.bindings") {
@@ -212,7 +212,7 @@ func (d *document) checkLogin() {
 	}
 	u, err := url.Parse(get[string](d, "api.external_url"))
 	if err != nil || u.Host == "" || u.Scheme != "https" && !localHost(u.Hostname()) {
-		d.fail(at, login, "needs api.external_url with https, because the session cookie is bound to that URL")
+		d.fail(at, login, "needs an https URL in api.external_url, because the session cookie is bound to that URL")
 	}
 	if scopes := get[[]string](d, "api.auth.oidc.scopes"); !slices.Contains(scopes, "openid") {
 		d.fail(d.settings["api.auth.oidc.scopes"].origin, "api.auth.oidc.scopes", "must contain openid")
@@ -234,9 +234,9 @@ func (d *document) checkBinding(path string, clusters []Cluster) {
 	case names.value != nil && labels.value != nil:
 		d.failConflict(path+".clusters", path+".labels")
 	case names.value != nil && len(clusterNames) == 0 && !d.hasProblem(path+".clusters"):
-		d.fail(names.origin, path+".clusters", "must not be empty: leave it out to select all clusters")
+		d.fail(names.origin, path+".clusters", "must not be empty: omit it to select all clusters")
 	case labels.value != nil && len(pairs) == 0 && !d.hasProblem(path+".labels"):
-		d.fail(labels.origin, path+".labels", "must not be empty: leave it out to select all clusters")
+		d.fail(labels.origin, path+".labels", "must not be empty: omit it to select all clusters")
 	}
 
 	d.checkClustersExist(path, clusters, d.fail)
@@ -283,17 +283,17 @@ func ParsePublicKeys(data []byte) ([]crypto.PublicKey, error) {
 				key = c.PublicKey
 			}
 		default:
-			return nil, fmt.Errorf("%s is not a public key", Quote(block.Type))
+			return nil, fmt.Errorf("PEM block %s is not a public key", Quote(block.Type))
 		}
 
 		if err != nil {
-			return nil, fmt.Errorf("public key %d cannot be read", len(keys)+1)
+			return nil, fmt.Errorf("cannot parse public key number %d", len(keys)+1)
 		}
 		keys = append(keys, key)
 	}
 
 	if len(keys) == 0 {
-		return nil, errors.New("it contains no public key")
+		return nil, errors.New("no public key found")
 	}
 	return keys, nil
 }

@@ -65,7 +65,7 @@ func objectiveNote(limit float64) string {
 // note says how the alert treats a limit in seconds, "" if it applies exactly.
 func (b bucketedLimit) note(limit float64) string {
 	if limit > b.highest {
-		return fmt.Sprintf("is above %s, the maximum that %s derives from etcd's histogram buckets, so it may never fire",
+		return fmt.Sprintf("is above %s, the highest value that %s can derive from etcd's histogram buckets, so the alert may never fire",
 			secondsText(b.highest), b.alert)
 	}
 
@@ -84,7 +84,7 @@ func (b bucketedLimit) note(limit float64) string {
 }
 
 func actsLike(limit, bound float64, alert string) string {
-	return fmt.Sprintf("%s acts like %s, a bound of a histogram bucket, in %s", secondsText(limit), secondsText(bound), alert)
+	return fmt.Sprintf("%s acts like %s (a histogram bucket boundary) in %s", secondsText(limit), secondsText(bound), alert)
 }
 
 func secondsText(seconds float64) string {

@@ -68,7 +68,7 @@ func number(v any) float64 {
 func ratio(v any) error {
 	n := v.(float64)
 	if n > 1 && n <= 100 {
-		return fmt.Errorf("is not between 0 and 1 (write %s for %s%%)", show(n/100), show(n))
+		return fmt.Errorf("is not between 0 and 1 (write %.10g for %s%%)", n/100, show(n))
 	}
 	return within(0, 1)(v)
 }
@@ -111,7 +111,7 @@ func each(c check) check {
 // unquoted rejects text that is still in quotes which were meant for a shell, a template or
 // an env file: with them, a file has another name and a password is wrong.
 func unquoted(v any) error {
-	err := errors.New("is in quotes that are part of the value: remove them")
+	err := errors.New("includes literal quotes: remove them")
 	switch v := v.(type) {
 	case string:
 		if textfile.Quoted(v) {
@@ -119,7 +119,7 @@ func unquoted(v any) error {
 		}
 	case Secret:
 		if textfile.Quoted(v.Reveal()) {
-			return fmt.Errorf("%w, or use a file if the secret has them", err)
+			return fmt.Errorf("%w, or put the secret in a file if the quotes are part of it", err)
 		}
 	case []string:
 		return each(unquoted)(v)
@@ -146,7 +146,7 @@ func notEmpty(v any) error {
 func clusterName(v any) error {
 	s := v.(string)
 	if s == "" || len(s) > 128 || !utf8.ValidString(s) || strings.ContainsFunc(s, func(r rune) bool { return r < ' ' || r == 0x7f || r == 0xfffd }) {
-		return errors.New("is not a name of 1 to 128 printable characters")
+		return errors.New("is not a valid name: use 1 to 128 printable characters")
 	}
 	return nil
 }
@@ -203,7 +203,7 @@ func externalURL(v any) error {
 		return unicode.IsSpace(r) || unicode.IsControl(r) || r == utf8.RuneError || strings.ContainsRune("{}%", r)
 	}
 	if prefix != "" && path.Clean(prefix) != prefix || strings.ContainsFunc(prefix, special) || strings.Contains(strings.ToLower(u.RawPath), "%2f") {
-		return errors.New("has a path that cannot be the prefix of all routes: use one like /etcd, without spaces, braces, dots or empty parts")
+		return errors.New("has a path that is not a valid route prefix: use a path like /etcd, without spaces, braces, dots or empty segments")
 	}
 	return nil
 }

@@ -89,7 +89,7 @@ func (d *document) warnOfPlainEndpoints(path string, c Cluster) {
 	}
 	for i, e := range c.Endpoints {
 		if !secure(e) {
-			d.ignore(d.settings[path+".endpoints"].item(i), path+".endpoints", "%s does not use TLS, %s: %s is ignored for it", e, others, name)
+			d.ignore(d.settings[path+".endpoints"].item(i), path+".endpoints", "%s does not use TLS, %s: %s is ignored for this endpoint", e, others, name)
 		}
 	}
 }

@@ -70,7 +70,7 @@ func parseSocket(e string) (string, error) {
 	scheme, path, _ := strings.Cut(e, ":")
 	path = strings.TrimPrefix(path, "//")
 	if path == "" {
-		return "", fmt.Errorf("endpoint %s: the path of the socket is missing", Quote(e))
+		return "", fmt.Errorf("endpoint %s: the socket path is missing", Quote(e))
 	}
 	path, err := filepath.Abs(path)
 	if err != nil {

@@ -69,7 +69,7 @@ func (d *document) read(key string) ([]byte, bool) {
 	}
 	longest, secret := secretFiles[lastSegment(key)]
 	if secret && len(data) > longest {
-		d.failFile(key, fmt.Sprintf("%d bytes are too long for a password or token", len(data)))
+		d.failFile(key, fmt.Sprintf("the file is too large for a password or token (%d bytes)", len(data)))
 		return nil, false
 	}
 	if longest == textfile.MaxSecret && isPlaceholder(string(data)) {
@@ -131,7 +131,7 @@ func (d *document) checkKeyPair(certFile, keyFile string) {
 // can be renewed while we are running.
 func (d *document) warnIfExpired(key string, cert *x509.Certificate) {
 	if d.now().After(cert.NotAfter) {
-		d.warn(d.settings[key].origin, key, "%s: the certificate of %s expired on %s",
+		d.warn(d.settings[key].origin, key, "%s: the certificate for %s expired on %s",
 			d.filename(key), Quote(cert.Subject.String()), cert.NotAfter.UTC().Format(time.DateOnly))
 	}
 }

@@ -71,11 +71,11 @@ func TestFiles(t *testing.T) {
 		{"tls: {ca_file: gone.pem}, endpoints: [a:1]", []string{"1:23: etcd.tls.ca_file: DIR/gone.pem: no such file or directory"}},
 		{"tls: {ca_file: ../absent/x.pem}, endpoints: [a:1]", []string{"1:23: etcd.tls.ca_file: ~/absent/x.pem: no such file or directory"}},
 		{"tls: {ca_file: '.'}, endpoints: [a:1]", []string{"1:23: etcd.tls.ca_file: DIR: not a regular file"}},
-		{"tls: {ca_file: empty}, endpoints: [a:1]", []string{"1:23: etcd.tls.ca_file: DIR/empty: it contains no certificate"}},
-		{"tls: {ca_file: no.pem}, endpoints: [a:1]", []string{"1:23: etcd.tls.ca_file: DIR/no.pem: it contains no certificate"}},
-		{"tls: {ca_file: k.pem}, endpoints: [a:1]", []string{"1:23: etcd.tls.ca_file: DIR/k.pem: it contains no certificate"}},
-		{"tls: {ca_file: two.pem}, endpoints: [a:1]", []string{"1:23: etcd.tls.ca_file: DIR/two.pem: certificate 2 cannot be read"}},
-		{"tls: {ca_file: big}, endpoints: [a:1]", []string{"1:23: etcd.tls.ca_file: DIR/big: larger than 1 MiB"}},
+		{"tls: {ca_file: empty}, endpoints: [a:1]", []string{"1:23: etcd.tls.ca_file: DIR/empty: no certificate found"}},
+		{"tls: {ca_file: no.pem}, endpoints: [a:1]", []string{"1:23: etcd.tls.ca_file: DIR/no.pem: no certificate found"}},
+		{"tls: {ca_file: k.pem}, endpoints: [a:1]", []string{"1:23: etcd.tls.ca_file: DIR/k.pem: no certificate found"}},
+		{"tls: {ca_file: two.pem}, endpoints: [a:1]", []string{"1:23: etcd.tls.ca_file: DIR/two.pem: cannot parse certificate number 2"}},
+		{"tls: {ca_file: big}, endpoints: [a:1]", []string{"1:23: etcd.tls.ca_file: DIR/big: the file is larger than 1 MiB"}},
 		{"tls: {cert_file: c.pem, key_file: old-key.pem}, endpoints: [a:1]", []string{"1:25: etcd.tls.cert_file: DIR/c.pem: with key DIR/old-key.pem: ~"}},
 		{"tls: {cert_file: k.pem, key_file: c.pem}, endpoints: [a:1]", []string{"1:25: etcd.tls.cert_file: DIR/k.pem: with key DIR/c.pem: ~"}},
 		{"tls: {cert_file: gone.pem, key_file: gone-key.pem}, endpoints: [a:1]", []string{
@@ -86,7 +86,7 @@ func TestFiles(t *testing.T) {
 		{"auth: {username: u, password_file: spaces}, endpoints: [a:1]", []string{"1:43: etcd.auth.password_file: DIR/spaces: the file is empty"}},
 		{"file: gone.yml", []string{"1:14: etcd.file: DIR/gone.yml: no such file or directory"}},
 		{"file: empty", []string{"DIR/empty:1:1: etcd.file: the file is empty"}},
-		{"file: none.yml", []string{"DIR/none.yml:1:1: etcd.file: it contains no targets"}},
+		{"file: none.yml", []string{"DIR/none.yml:1:1: etcd.file: the file contains no targets"}},
 		{"file: bad.yml", []string{
 			`DIR/bad.yml:1:13: etcd.file[0].targets: endpoint "a": port "" is not between 1 and 65535 (etcd's client port is usually 2379)`,
 			`DIR/bad.yml:2:3: etcd.file[1].labls: unknown key (did you mean "labels"?)`, "DIR/bad.yml:3:3: etcd.file[2]: expected a mapping, got a number",
@@ -125,7 +125,7 @@ func TestFiles(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	expired := fmt.Sprintf("%s: the certificate of %q expired on 2026-01-02", filepath.Join(dir, "old.pem"), "CN=old")
+	expired := fmt.Sprintf("%s: the certificate for %q expired on 2026-01-02", filepath.Join(dir, "old.pem"), "CN=old")
 	var printed []string
 	for _, w := range warnings {
 		printed = append(printed, w.Key+": "+w.Message)
@@ -147,9 +147,9 @@ func TestParseTargets(t *testing.T) {
 		"":                             "t.yml:1:1: the file is empty",
 		"- targets: [a:1":              "t.yml:2:1: invalid YAML",
 		"targets: [a:1]":               "t.yml:1:1: expected a list of groups with targets, got a mapping",
-		"[]":                           "t.yml:1:1: it contains no targets",
-		"null":                         "t.yml:1:1: it contains no targets",
-		"- {}":                         "t.yml:1:1: it contains no targets",
+		"[]":                           "t.yml:1:1: the file contains no targets",
+		"null":                         "t.yml:1:1: the file contains no targets",
+		"- {}":                         "t.yml:1:1: the file contains no targets",
 		"- targets: a:1":               `t.yml:1:12: [0].targets: expected a list of strings, got "a:1"`,
 		"- targets: [1]":               `t.yml:1:13: [0].targets[0]: expected a string, got "1" without quotes`,
 		"- targets: ['http://u:p@a']":  "endpoints must not contain a user name or password",

@@ -27,11 +27,11 @@ func (d *document) unused(section *yaml.Node, path string, v *yaml.Node, at Orig
 	instead, old := replaced[path]
 	switch {
 	case path == "api.auth.mode" && v.Value != "none": // was never accepted; it must not leave the server open
-		d.fail(at, path, "can only be none: use %s", instead)
+		d.fail(at, path, "no longer supports any value but \"none\": use %s", instead)
 	case old:
 		d.ignore(at, path, "has no effect: use %s", instead)
 	case path == "api.auth.jwt" && slices.ContainsFunc(section.Content, func(n *yaml.Node) bool { return n.Value == "mode" }):
-		d.ignore(at, path, "has no effect: remove api.auth.mode to use it")
+		d.ignore(at, path, "has no effect while api.auth.mode is set: remove api.auth.mode")
 	default:
 		return false
 	}

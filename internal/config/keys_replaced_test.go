@@ -20,8 +20,8 @@ func TestReplacedKeys(t *testing.T) {
 		}
 	}
 	for _, test := range []struct{ text, err, warning string }{
-		{"api: {auth: {mode: jwt}}", "api.auth.mode: can only be none", ""},
-		{"api: {auth: {mode: none, jwt: {algorithms: [HS256], secret_file: /none, issuer: x}}}", "", "remove api.auth.mode to use it"},
+		{"api: {auth: {mode: jwt}}", `api.auth.mode: no longer supports any value but "none"`, ""},
+		{"api: {auth: {mode: none, jwt: {algorithms: [HS256], secret_file: /none, issuer: x}}}", "", "is set: remove api.auth.mode"},
 		{"api: {auth: {jwt: {algorithms: [HS256]}}}", "is not one of", ""},
 		{"api: {auth: {tokens: [{name: ci, token_file: /none, role: viewer}], roles: {admin: [x]}}}", "", "api.auth.tokens: has no effect"},
 		{"storage: {enabled: false, postgresql: {password_file: /none, ssl_root_cert: /none}}", "", "storage.postgresql.password_file: /none: no such file"},

@@ -122,7 +122,7 @@ var samples = map[string]sample{
 	"benchmark.slo.read_throughput":          {"0", "-1 | .nan", "is no"},
 	"benchmark.slo.write_throughput":         {"0", "-1 | .nan", "is no"},
 	"benchmark.slo.p99_latency_ms":           {"0.5", "-1", "is not between"},
-	"benchmark.slo.max_error_rate":           {"0", "5", "write 0.05 for 5%"},
+	"benchmark.slo.max_error_rate":           {"0", "33.3", "write 0.333 for 33.3%"},
 	"benchmark.max_api_operations":           {"1", "0", "is not between"},
 	"storage.type":                           {"timescaledb", "mysql", "is not one of"},
 	"storage.postgresql.host":                {"a", "''", "is empty"},

@@ -25,7 +25,7 @@ func CheckListenAddress(address string) error {
 		err = listenHost(host)
 	}
 	if err != nil {
-		return fmt.Errorf("listen address %s is not like :8080 or 127.0.0.1:8080", Quote(address))
+		return fmt.Errorf("invalid listen address %s: expected an address like :8080 or 127.0.0.1:8080", Quote(address))
 	}
 	return nil
 }
@@ -43,7 +43,7 @@ func listenHost(v any) error {
 	}
 	if bare, port, err := net.SplitHostPort(strings.TrimPrefix(strings.TrimPrefix(host, "http://"), "https://")); err == nil {
 		if _, err := strconv.Atoi(port); err == nil {
-			return fmt.Errorf("is not a host or an IP address: write %s, and the port in api.port", bare)
+			return fmt.Errorf("is not a host or an IP address: use %s here and set the port in api.port", bare)
 		}
 	}
 	return errors.New("is not a host or an IP address")

@@ -296,7 +296,7 @@ func TestProblemsInOrder(t *testing.T) {
 func TestEncodings(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "monitor.yml")
 	for text, want := range map[string]string{
-		"\xff\xfea\x00p\x00i\x00:\x00": "<nil>", "\ufeffapi: {port: 1}\r\n": "<nil>", "```yaml\napi: {port: 1}\n```\n": file + ": line 1, column 1: the code fence",
+		"\xff\xfea\x00p\x00i\x00:\x00": "<nil>", "\ufeffapi: {port: 1}\r\n": "<nil>", "```yaml\napi: {port: 1}\n```\n": file + ": line 1, column 1: the text begins with a Markdown code fence",
 	} {
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 			t.Fatal(err)

@@ -137,7 +137,7 @@ func without(name string) need {
 	return func(d *document, path string) string {
 		key := siblingPath(path, name)
 		if length, _ := d.settings[key].value.(time.Duration); length > 0 || d.hasValue(key) {
-			return key + " replaces it"
+			return key + " overrides it"
 		}
 		return ""
 	}
@@ -169,7 +169,7 @@ func notAbove(name string) need {
 	return func(d *document, path string) string {
 		key := siblingPath(path, name)
 		if other := get[time.Duration](d, key); other > 0 && other < get[time.Duration](d, path) {
-			return key + " is shorter, and the shorter one counts"
+			return key + " is shorter and takes precedence"
 		}
 		return ""
 	}
@@ -218,7 +218,7 @@ func lackingBackups(d *document, _ string) string {
 	if len(paths) == 0 || slices.ContainsFunc(paths, func(c string) bool { return !d.hasValue(c + ".backups") }) {
 		return ""
 	}
-	return "each cluster has its own backups"
+	return "every cluster overrides it with its backups key"
 }
 
 // someBackups needs a cluster with a location for backups.
@@ -226,7 +226,7 @@ func someBackups(d *document, _ string) string {
 	if len(d.clusters) == 0 || slices.ContainsFunc(d.clusters, func(c Cluster) bool { return c.Backups.Place != "" }) {
 		return ""
 	}
-	return "no cluster has backups"
+	return "no cluster has a backup location"
 }
 
 // storedAsObjects needs backups in an object store. Without any location, the section can only be
@@ -243,7 +243,7 @@ func storedAsObjects(d *document, _ string) string {
 	if !onDisk {
 		return ""
 	}
-	return "the backups are in a directory, so it is used only if ctl is given an address like s3://bucket/prefix"
+	return "the backups are in a directory, so this setting applies only when ctl is given an address like s3://bucket/prefix"
 }
 
 // acting applies a need to the mode of a policy that may change a cluster.

@@ -105,7 +105,7 @@ func ParseObjectAddress(address string) (bucket, key string, err error) {
 	}
 	bucket, key, _ = strings.Cut(rest, "/")
 	if !bucketName.MatchString(bucket) {
-		return "", "", fmt.Errorf("%s: %s is not the name of a bucket: expected s3://bucket/prefix", Quote(address), Quote(bucket))
+		return "", "", fmt.Errorf("%s: %s is not a valid bucket name: expected s3://bucket/prefix", Quote(address), Quote(bucket))
 	}
 	if strings.HasPrefix(key, "/") || strings.Contains(key, "//") {
 		return "", "", fmt.Errorf("%s contains an empty directory name", Quote(address))
@@ -119,7 +119,8 @@ func parseLocation(s string) (any, error) {
 		return nil, errors.New("is not a valid pattern: [ has no matching ]")
 	}
 	if open, end := strings.Index(s, "{"), strings.LastIndex(s, "}"); open >= 0 && strings.Contains(s[open:max(open, end)], ",") {
-		return nil, errors.New("has {a,b}, which patterns do not know: use * instead, or the directory itself, where only backups count")
+		return nil, errors.New("uses {a,b} alternatives, which are not supported: " +
+			"use * instead, or specify the directory (files other than backups are ignored)")
 	}
 	if !IsObjectAddress(s) {
 		return parseFile(s)
@@ -143,10 +144,11 @@ func CheckStoreURL(text string, allowHTTP bool) error {
 	case u.User != nil:
 		return errors.New("must not contain access keys")
 	case strings.Trim(u.Path, "/") != "" || u.RawQuery != "" || u.Fragment != "":
-		return errors.New("is not a URL like https://minio.example:9000: the bucket belongs in the address of the backups, s3://bucket/prefix")
+		return errors.New("is not a URL like https://minio.example:9000: put the bucket in the backup location instead, as in s3://bucket/prefix")
 	}
 	if ip := net.ParseIP(u.Hostname()); u.Scheme == "http" && !allowHTTP && u.Hostname() != "localhost" && !ip.IsLoopback() {
-		return errors.New("would receive backups, and so all data of the cluster, without encryption: use https, or set backup.s3.allow_http")
+		return errors.New("uses plain http, so backups of all the cluster's data would be sent without encryption: " +
+			"use https, or set backup.s3.allow_http")
 	}
 	return nil
 }

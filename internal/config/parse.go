@@ -42,13 +42,13 @@ func parseYAML(file string, data []byte) (*yaml.Node, *Problem) {
 	}
 
 	if len(data) > MaxFile {
-		return fail(0, 0, "larger than 1 MiB")
+		return fail(0, 0, "the file is larger than 1 MiB")
 	}
 	if line, column := textfile.InvalidUTF8(data); line > 0 {
 		return fail(line, column, "invalid UTF-8: save the file as UTF-8")
 	}
 	if n := estimateNodes(data); n > maxNodes {
-		return fail(0, 0, "%d entries: a configuration cannot have more than %d", n, maxNodes)
+		return fail(0, 0, "the file has too many entries: found %d, but the maximum is %d", n, maxNodes)
 	}
 
 	// Two documents are enough to detect that there is more than one.
@@ -115,7 +115,7 @@ func Misprint(n *yaml.Node) (line, column int, message string) {
 	const quoted = yaml.DoubleQuotedStyle | yaml.SingleQuotedStyle | yaml.LiteralStyle | yaml.FoldedStyle
 	if n.Kind == yaml.ScalarNode && n.Style&quoted == 0 {
 		if offset, why := textfile.Misprint(n.Value); why != "" {
-			return n.Line, n.Column + offset, why + `, or put the text in "quotes" if it is meant`
+			return n.Line, n.Column + offset, why + `, or put the text in "quotes" if the character is intentional`
 		}
 	}
 	for _, child := range n.Content {

@@ -12,7 +12,8 @@ var examples = []string{
 	"https://your-webhook-endpoint.com/alerts", "Bearer your-token",
 }
 
-const unfilled = "has a placeholder like ${NAME}, and variables are not expanded here: fill it in first, for example with envsubst, or use a file with the secret"
+const unfilled = "has a placeholder like ${NAME}, but etcd-monitor does not expand variables: " +
+	"substitute it first (for example with envsubst), or put the secret in a file"
 
 var (
 	// wholePlaceholder matches values that are nothing but a placeholder: ${NAME}, $(NAME),

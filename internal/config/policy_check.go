@@ -75,7 +75,7 @@ func (d *document) checkMode(path string, p Policy, clusters []Cluster) {
 	}
 	for _, c := range clusters {
 		if p.selects(c.Name, c.Labels) && !c.Operations.Enabled {
-			report(at, path, "the cluster %s has no login for changes (operations)", Quote(c.Name))
+			report(at, path, "the cluster %s has no operations credentials, which this mode requires", Quote(c.Name))
 		}
 	}
 }
@@ -134,7 +134,7 @@ func (d *document) warnOfSelection(path string, r Remediation, i int) {
 			continue
 		}
 		if !includes(c.Labels, p.Labels) {
-			why = "the cluster lacks the labels of the policy"
+			why = "the cluster does not match the policy's labels"
 		}
 		d.ignore(d.settings[path+".clusters"].item(named), path+".clusters", "%s has no effect: %s", Quote(c.Name), why)
 	}
@@ -165,7 +165,7 @@ func (d *document) unmatched(wanted map[string]string) string {
 func (d *document) warnOfDailyLimit(path string, r Remediation, p Policy) {
 	reachable := int((day + r.Cooldown - 1) / r.Cooldown)
 	if p.Acts() && p.PerDay > reachable && d.customized(d.rows["remediation.policies[].max_per_day"], path) {
-		d.ignore(d.settings[path].origin, path, "has no effect: remediation.cooldown is %s, which allows at most %d within 24 hours",
+		d.ignore(d.settings[path].origin, path, "has no effect: remediation.cooldown is %s, which limits remedies to %d per 24 hours",
 			formatDuration(r.Cooldown), reachable)
 	}
 }

@@ -20,7 +20,7 @@ func TestPolicyWarnings(t *testing.T) {
 		{"", act, ""},
 		{"", approve, ""},
 		{"remediation.dry_run=true", act, "mode: has no effect: remediation.dry_run is true"},
-		{"remediation.dry_run=true etcd.operations.enabled=false", act, "dry_run is true|no login for changes"},
+		{"remediation.dry_run=true etcd.operations.enabled=false", act, "dry_run is true|no operations credentials"},
 		{"remediation.enabled=false etcd.backups=''", act, ""},
 
 		{"etcd.backups=''", act, `mode: the policy "nospace" can never act on the cluster "default": repair_nospace cannot be undone`},
@@ -42,9 +42,9 @@ func TestPolicyWarnings(t *testing.T) {
 		{"", act + `, {name: never, trigger: nospace, mode: "off"}`, `the earlier policy "nospace" has the same trigger`},
 		{"", `{name: nospace, trigger: database}`, "choose another name"},
 
-		{"", `{name: fragmentation, when: reclaimable > 1%}`, "later than its condition says on the cluster \"default\": 1% of etcd's default quota of 2GiB"},
+		{"", `{name: fragmentation, when: reclaimable > 1%}`, "later than its condition specifies on the cluster \"default\": 1% of etcd's default quota of 2GiB"},
 		{"etcd.db_quota_bytes=8GiB", `{name: fragmentation, when: reclaimable > 1%}`, ""},
-		{"etcd.db_quota_bytes=100MiB", "", `remediation.enabled: the bundled policy "fragmentation" proposes later`},
+		{"etcd.db_quota_bytes=100MiB", "", `remediation.enabled: the bundled policy "fragmentation" will propose remedies later`},
 		{"etcd.db_quota_bytes=32MiB", "", "can never propose anything"},
 		{"etcd.db_quota_bytes=32MiB remediation.enabled=false", "", ""},
 		{"etcd.db_quota_bytes=32MiB", act + `, {name: fragmentation, mode: "off"}`, ""},
@@ -58,12 +58,12 @@ func TestPolicyWarnings(t *testing.T) {
 		{"maintenance.defragment.hours=22:00-05:00", `{name: nospace, hours: 05:00-22:00}`, ""},
 
 		{"etcd.member_metrics=false", act, "unknown whether a backup is being taken|set db_quota_bytes|wal_fsync is not measured"},
-		{"etcd.metrics_urls=[http://a:2]", act, "metrics_urls has fewer than three"},
+		{"etcd.metrics_urls=[http://a:2]", act, "metrics_urls lists fewer than three"},
 		{"etcd.discover_members=false", act, "discover_members is false"},
 		{"etcd.auth.username=u etcd.auth.password_file=secret", act, "discover_members is false"},
 		{"etcd.discover_members=false etcd.endpoints=[a:1,b:1,c:1]", act, ""},
 
-		{"remediation.cooldown=5h", `{name: nospace, mode: act, max_per_day: 6}`, "allows at most 5 within 24 hours"},
+		{"remediation.cooldown=5h", `{name: nospace, mode: act, max_per_day: 6}`, "limits remedies to 5 per 24 hours"},
 		{"remediation.cooldown=5h", `{name: nospace, mode: act, max_per_day: 5}`, ""},
 		{"remediation.cooldown=2d", act, ""},
 	} {
@@ -103,7 +103,7 @@ remediation:
 	if err != nil {
 		t.Fatal(err)
 	}
-	expectWarnings(t, "", warnings, `on the clusters "b", "c" and 1 more|"a" has no effect: the earlier policy "first"|"c" has no effect: the cluster lacks the labels`)
+	expectWarnings(t, "", warnings, `on the clusters "b", "c" and 1 more|"a" has no effect: the earlier policy "first"|"c" has no effect: the cluster does not match the policy's labels`)
 }
 
 // expectWarnings compares the warnings with parts of them, which are separated by "|".

@@ -20,7 +20,7 @@ const (
 	neverProposes = "can never propose anything"
 	mayNotAct     = "may never act"
 	mayNotPropose = "may never propose anything"
-	proposesLate  = "proposes later than its condition says"
+	proposesLate  = "will propose remedies later than its condition specifies"
 )
 
 // Obstacle is a setting that keeps a policy from doing what it says on a cluster.
@@ -44,7 +44,7 @@ func (d *document) obstacles(r Remediation, p Policy, c Cluster) []Obstacle {
 
 	hours := d.defragment().Hours
 	if p.Action == "defragment" && !p.Hours.overlaps(hours) {
-		why := fmt.Sprintf("its hours, %s, are outside maintenance.defragment.hours, %s", p.Hours, hours)
+		why := fmt.Sprintf("its hours (%s) are outside maintenance.defragment.hours (%s)", p.Hours, hours)
 		list = append(list, Obstacle{Why: why, effect: neverActs, key: "hours"})
 	}
 
@@ -61,7 +61,7 @@ func nameCollision(r Remediation, p Policy, c Cluster) []Obstacle {
 	if p.Name == p.Trigger || !slices.ContainsFunc(r.For(c.Name, c.Labels), same) {
 		return nil
 	}
-	const why = "a bundled policy for another trigger has the same name, and the two would be confused; choose another name"
+	const why = "its name conflicts with a bundled policy for another trigger; choose another name"
 	return []Obstacle{{Why: why, effect: neverProposes, key: "name"}}
 }
 
@@ -101,7 +101,7 @@ func (d *document) insufficientGain(p Policy, c Cluster) []Obstacle {
 	_, largest := p.When.bounds(figureDatabase)
 	largest = min(largest, 1)
 	if used+minGain >= largest {
-		why := fmt.Sprintf("in_use and reclaimable add up to the size of the database, which would have to exceed %.4g%% of the quota", largest*100)
+		why := fmt.Sprintf("the database (in_use plus reclaimable) would have to exceed %.4g%% of the quota", largest*100)
 		return []Obstacle{{Why: why, effect: mayNotPropose, key: "when"}}
 	}
 
@@ -111,7 +111,7 @@ func (d *document) insufficientGain(p Policy, c Cluster) []Obstacle {
 
 	limits := d.defragment()
 	if largest <= limits.MinQuotaShare && largest < 1 {
-		why := fmt.Sprintf("its condition needs a database below maintenance.defragment.min_quota_share, %g", limits.MinQuotaShare)
+		why := fmt.Sprintf("its condition only matches databases below maintenance.defragment.min_quota_share (%g)", limits.MinQuotaShare)
 		return []Obstacle{{Why: why, effect: neverProposes, key: "when"}}
 	}
 
@@ -119,10 +119,10 @@ func (d *document) insufficientGain(p Policy, c Cluster) []Obstacle {
 	quota := float64(cmp.Or(c.QuotaBytes, defaultQuota))
 	of, never := "the quota of "+formatSize(c.QuotaBytes), neverProposes
 	if c.QuotaBytes == 0 {
-		of, never = "etcd's default quota of "+formatSize(defaultQuota)+" (set db_quota_bytes if it is another)", mayNotPropose
+		of, never = "etcd's default quota of "+formatSize(defaultQuota)+" (set db_quota_bytes if your quota differs)", mayNotPropose
 	}
 
-	less := "less than maintenance.defragment.min_gain, " + formatSize(limits.MinGain)
+	less := "less than maintenance.defragment.min_gain (" + formatSize(limits.MinGain) + ")"
 
 	maxGain = min(maxGain, largest-used)
 	switch {
@@ -143,7 +143,7 @@ func (d *document) alwaysBlocked(p Policy, c Cluster) []Obstacle {
 
 	// Outside a dry run, that is an error.
 	if !c.Operations.Enabled {
-		add(neverActs, "there is no login for changes (operations)")
+		add(neverActs, "no operations credentials are configured")
 	}
 
 	needsBackup := p.Action + " cannot be undone and needs a backup that passed a test restore, but "
@@ -154,18 +154,18 @@ func (d *document) alwaysBlocked(p Policy, c Cluster) []Obstacle {
 	case !c.Backups.Watched:
 		add(neverActs, needsBackup+"features.backup_monitoring is false")
 	case !c.Backups.Proven:
-		add(mayNotAct, needsBackup+"backup.verify is false, so nothing warns if there is none")
+		add(mayNotAct, needsBackup+"backup.verify is false, so you get no warning if there is no such backup")
 	}
 
 	const unnoticed = ", so it is unknown whether a backup is being taken"
 	if why := d.withoutMetrics(c); why != "" {
 		add(neverActs, why+unnoticed)
 	} else if n := len(c.MetricsURLs); n > 0 && n < minMembers {
-		add(neverActs, "metrics_urls has fewer than three members"+unnoticed)
+		add(neverActs, "metrics_urls lists fewer than three members"+unnoticed)
 	}
 
 	if n := len(c.Endpoints); n > 0 && n < minMembers && !c.DiscoverMembers {
-		add(neverActs, "a remedy needs at least three healthy members, but there are fewer endpoints, and discover_members is false")
+		add(neverActs, "a remedy needs at least three healthy members, but fewer than three endpoints are listed and discover_members is false")
 	}
 	return list
 }
@@ -184,7 +184,7 @@ func (d *document) unapproved(p Policy, c Cluster) []Obstacle {
 		return b.Role.Includes(Operator) && b.Covers(c.Name, c.Labels) && slices.ContainsFunc(slices.Concat(b.Users, b.Groups), d.canLogIn)
 	}
 	if !slices.ContainsFunc(d.bindings(), approves) {
-		const why = "nobody may approve, because api.auth.bindings gives the role operator there to no user who can log in"
+		const why = "nobody may approve, because no user who can log in has the operator role for the cluster in api.auth.bindings"
 		list = append(list, Obstacle{Why: why, effect: neverActs, key: "mode"})
 	}
 	return list

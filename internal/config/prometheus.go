@@ -2,7 +2,6 @@ package config
 
 import (
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -138,12 +137,12 @@ var TakenLabels = strings.Fields(`
 func freeLabel(v any) error {
 	switch name := v.(string); {
 	case !labelForm.MatchString(name) || strings.HasPrefix(name, "__"):
-		return fmt.Errorf("%s is not a valid label name", Quote(name))
+		return errors.New("is not a valid label name")
 	case slices.Contains(TakenLabels, name):
-		return fmt.Errorf("the label %s has a meaning of its own in metrics or rules: copy yours to another name with relabel_configs", name)
+		return errors.New("is already used as a label by the metrics or rules: copy your label to another name with relabel_configs")
 	}
 	if _, err := promql.Metrics("sum by (" + v.(string) + ") (up)"); err != nil {
-		return errors.New("is a word of PromQL, and cannot be a label in queries")
+		return errors.New("is a PromQL keyword and cannot be used as a label name")
 	}
 	return nil
 }
@@ -164,8 +163,8 @@ func (d *document) checkPrometheus(clusters []Cluster) {
 	for i, name := range keep {
 		switch {
 		case name == label:
-			d.fail(d.settings[kept].item(i), kept, "%s names the etcd cluster: to keep your own label of that name, "+
-				"set prometheus.cluster_label to another", name)
+			d.fail(d.settings[kept].item(i), kept, "the %s label already identifies the etcd cluster: "+
+				"to keep your own label with this name, set prometheus.cluster_label to a different name", name)
 		case slices.Contains(keep[:i], name):
 			d.fail(d.settings[kept].item(i), kept, "%s is in the list twice", name)
 		}
@@ -173,7 +172,7 @@ func (d *document) checkPrometheus(clusters []Cluster) {
 
 	for i, path := range d.clusterPaths() {
 		if _, has := clusters[i].Labels[label]; has {
-			d.fail(d.settings[path+".labels"].origin, path+".labels", "%s is reserved: this label names the etcd cluster", Quote(label))
+			d.fail(d.settings[path+".labels"].origin, path+".labels", "%s is reserved: this label identifies the etcd cluster", Quote(label))
 		}
 	}
 

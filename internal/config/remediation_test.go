@@ -27,7 +27,7 @@ func TestRemediation(t *testing.T) {
 		{"cooldown: 30m}", ""},
 		{"dry_run: false}", ""},
 		{"dry_run: true, policies: [{name: nospace, mode: act}]}", ""},
-		{"dry_run: false, policies: [{name: nospace, mode: act}]}", `1:80: remediation.policies[0].mode: the cluster "default" has no login for changes (operations)`},
+		{"dry_run: false, policies: [{name: nospace, mode: act}]}", `1:80: remediation.policies[0].mode: the cluster "default" has no operations credentials, which this mode requires`},
 		{"dry_run: true, policies: [{name: learner, mode: approve}]}", "1:79: remediation.policies[0].mode: must be off or plan"},
 		{"policies: [{name: compact, trigger: database, action: compact, when: ''}]}", ""},
 		{"policies: [{name: fragmentation, mode: off}]}", ""},
@@ -43,7 +43,7 @@ func TestRemediation(t *testing.T) {
 		if got := fmt.Sprint(warnings); err != nil || !strings.Contains(got, c.want) || c.want == "" && len(warnings) > 0 {
 			t.Errorf("off: %s: %v, %s, want the warning %s", c.text, err, got, c.want)
 		}
-		if mistaken := c.want != "" && !strings.Contains(c.want, "login"); err == nil && mistaken != (len(f.PolicyMistakes()) > 0) {
+		if mistaken := c.want != "" && !strings.Contains(c.want, "no operations credentials"); err == nil && mistaken != (len(f.PolicyMistakes()) > 0) {
 			t.Errorf("off: %s: the mistakes are %v", c.text, f.PolicyMistakes())
 		}
 		_, _, err = loadText(on + c.text)

@@ -9,7 +9,7 @@ import (
 // Render returns a file with the clusters of a configuration, and the place of its history.
 func Render(f *File) []byte {
 	var b strings.Builder
-	b.WriteString("# The members on other hosts are discovered. List them, too, so that they are found while this one is down.\n")
+	b.WriteString("# Members on other hosts are discovered automatically. List them too, so that they can be found while this member is down.\n")
 	clusters, indent := f.Clusters(), "  "
 	if len(clusters) == 1 {
 		b.WriteString("etcd:\n")
@@ -30,7 +30,8 @@ func Render(f *File) []byte {
 		line(indent, "endpoints", c.Endpoints)
 		line(indent, "metrics_urls", c.MetricsURLs)
 		if c.TLS.Enabled {
-			b.WriteString(indent + "# The user of etcd-monitor must be able to read these files: see docs/installation.md.\n" + indent + "tls:\n")
+			b.WriteString(indent + "# The user that runs etcd-monitor must be able to read these files: " +
+				"see docs/installation.md.\n" + indent + "tls:\n")
 			line(indent+"  ", "ca_file", c.TLS.CAFile)
 			line(indent+"  ", "cert_file", c.TLS.CertFile)
 			line(indent+"  ", "key_file", c.TLS.KeyFile)

@@ -12,7 +12,7 @@ var reserved = []struct{ prefix, owner string }{
 	{prefix: "/bootstrap", owner: "K3s"},
 	{prefix: "/calico", owner: "Calico"},
 	{prefix: "/cilium", owner: "Cilium"},
-	{prefix: "/coreos.com", owner: "flannel and others of CoreOS"},
+	{prefix: "/coreos.com", owner: "flannel and other CoreOS tools"},
 	{prefix: "/kubernetes.io", owner: "OpenShift"},
 	{prefix: "/openshift.io", owner: "OpenShift"},
 	{prefix: "/pd", owner: "TiKV"},
@@ -31,7 +31,7 @@ var reserved = []struct{ prefix, owner string }{
 func CheckPrefix(prefix string) error {
 	own := strings.Trim(prefix, "/") + "/"
 	if own == "/" {
-		return errors.New("must not be empty: it overlaps with all other keys")
+		return errors.New("must not be empty: an empty prefix overlaps with all other keys")
 	}
 	for _, r := range reserved {
 		others := r.prefix[1:] + "/"

@@ -117,7 +117,8 @@ func (d *document) checkRollups() {
 	at, before := d.settings[key].origin, time.Second
 	for _, step := range d.rollups() {
 		if step%before != 0 {
-			d.fail(at, key, "%s is not a multiple of %s, from which it is summed up", formatDuration(step), formatDuration(before))
+			d.fail(at, key, "%s is not a multiple of %s: each rollup is computed from the next shorter interval",
+				formatDuration(step), formatDuration(before))
 		}
 		before = step
 	}

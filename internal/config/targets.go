@@ -45,7 +45,7 @@ func ParseTargets(file string, data []byte, secure bool) ([]string, error) {
 	}
 
 	if len(d.problems) == 0 && len(out) == 0 {
-		d.fail(d.origin(top), "", "it contains no targets")
+		d.fail(d.origin(top), "", "the file contains no targets")
 	}
 	if len(d.problems) > 0 {
 		return nil, sorted(d.problems)

@@ -32,7 +32,7 @@ func NewToken(name string, groups []string) (token Secret, line string, err erro
 	}
 	parsed, err := ParseTokens([]byte(line))
 	if err == nil && len(parsed) != 1 {
-		err = errors.New("the line would be a comment")
+		err = errors.New("the token name must not start with # or contain line breaks")
 	}
 	if err != nil {
 		return "", "", err
@@ -53,7 +53,7 @@ func ParseTokens(data []byte) ([]Token, error) {
 		}
 		t, err := parseToken(fields)
 		if err == nil && seen[t.Name] {
-			err = errors.New("another line has the same name")
+			err = errors.New("duplicate token name")
 		}
 		if err != nil {
 			return nil, fmt.Errorf("line %d: %w", n, err)
@@ -72,7 +72,7 @@ func parseToken(fields []string) (Token, error) {
 		return t, errors.New("expected a name, a hash and optionally a comma-separated list of groups")
 	}
 	if strings.HasPrefix(t.Name, tokenPrefix) {
-		return t, errors.New("the line begins with a token; add the line that `etcd-monitor token` prints instead")
+		return t, errors.New("the line begins with a plain-text token: replace it with the line that `etcd-monitor token` prints")
 	}
 	if len(t.Name) > 128 || strings.ContainsFunc(t.Name, func(r rune) bool { return !unicode.IsPrint(r) }) {
 		return t, errors.New("the name must consist of 1 to 128 printable characters")

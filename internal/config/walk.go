@@ -138,7 +138,7 @@ func (d *document) sectionList(n *yaml.Node, s *node, path string, pos Origin) {
 	}
 	list := n.Content
 	if len(list) > maxSections {
-		d.fail(pos, path, "%d elements are too many, the maximum is %d", len(list), maxSections)
+		d.fail(pos, path, "too many elements: found %d, but the maximum is %d", len(list), maxSections)
 		list = list[:maxSections]
 	}
 	d.sections[path], d.counts[path] = pos, len(list)

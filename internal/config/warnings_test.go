@@ -25,11 +25,11 @@ func TestProbableMistakes(t *testing.T) {
 		{
 			`["https://a:1", "https://a:1", "http://b:1"], tls: {ca_file: ca.pem}`,
 			fmt.Sprintf(same, "monitor.yml:1:35", `"https://a:1"`, `"https://a:1"`) +
-				"\nmonitor.yml:1:50: etcd.endpoints: http://b:1 does not use TLS, although other endpoints do: tls.ca_file is ignored for it",
+				"\nmonitor.yml:1:50: etcd.endpoints: http://b:1 does not use TLS, although other endpoints do: tls.ca_file is ignored for this endpoint",
 		},
 		{
 			`["http://a:1"], tls: {ca_file: ca.pem}`,
-			"monitor.yml:1:20: etcd.endpoints: http://a:1 does not use TLS, although members may advertise https: tls.ca_file is ignored for it",
+			"monitor.yml:1:20: etcd.endpoints: http://a:1 does not use TLS, although members may advertise https: tls.ca_file is ignored for this endpoint",
 		},
 	} {
 		ca, _ := pair(t, "ca", newDocument("").now().AddDate(1, 0, 0))
@@ -116,7 +116,7 @@ func TestAccess(t *testing.T) {
 // TestLongPassword: a file that is too large for a password is probably the wrong
 // file.
 func TestLongPassword(t *testing.T) {
-	for size, want := range map[int]string{4 << 10: "<nil>", 70 << 10: "monitor.yml:1:43: etcd.auth.password_file: f: 71680 bytes are too long for a password or token"} {
+	for size, want := range map[int]string{4 << 10: "<nil>", 70 << 10: "monitor.yml:1:43: etcd.auth.password_file: f: the file is too large for a password or token (71680 bytes)"} {
 		d := newDocument("monitor.yml")
 		d.open = func(string) ([]byte, error) { return slices.Repeat([]byte("x"), size), nil }
 		_, _, err := d.load([]byte("etcd: {auth: {username: u, password_file: f}}"), true, Overrides{})

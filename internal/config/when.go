@@ -102,11 +102,11 @@ func checkConjunctions(words []string) error {
 	for _, word := range words {
 		switch lower := strings.ToLower(word); {
 		case lower == "or", strings.HasPrefix(word, "|"):
-			return fmt.Errorf("has %s, but comparisons can only be joined by and: keep the one that matters", Quote(word))
+			return fmt.Errorf("uses %s, but comparisons can only be joined with \"and\": keep only the comparison that matters most", Quote(word))
 		case strings.HasPrefix(word, "&"):
-			return fmt.Errorf("has %s: write and", Quote(word))
+			return fmt.Errorf("uses %s: write \"and\" instead", Quote(word))
 		case word != lower && (lower == "and" || lower == "for"):
-			return fmt.Errorf("has %s: write %s", Quote(word), lower)
+			return fmt.Errorf("uses %s: write %q in lower case", Quote(word), lower)
 		}
 	}
 	return nil
@@ -115,7 +115,7 @@ func checkConjunctions(words []string) error {
 // parseFor parses the words after "for".
 func parseFor(words []string) (time.Duration, error) {
 	if slices.Contains(words, "and") || slices.Contains(words, "for") {
-		return 0, errors.New("continues after its duration: write for once, after the last comparison")
+		return 0, errors.New("has text after the duration: use \"for\" only once, after the last comparison")
 	}
 
 	text := strings.Join(words, "")
@@ -124,7 +124,7 @@ func parseFor(words []string) (time.Duration, error) {
 	}
 	d, err := ParseDuration(text)
 	if err != nil || !separateUnits(words) {
-		return 0, errors.New("has no duration such as 30m, 1h30m or 2d after for")
+		return 0, errors.New("needs a duration after \"for\", such as 30m, 1h30m or 2d")
 	}
 	if err := durationWithin(time.Minute, 7*day)(d); err != nil {
 		return 0, fmt.Errorf("has a duration that %w", err)
@@ -148,10 +148,10 @@ func parseComparison(words []string) (Comparison, error) {
 		return Comparison{}, fmt.Errorf("compares %s, which %w", Quote(figure), err)
 	}
 	if sign != ">" && sign != "<" {
-		return Comparison{}, fmt.Errorf("has the sign %s: write %s", Quote(sign), signFor(sign))
+		return Comparison{}, fmt.Errorf("uses the unsupported operator %s: write %s", Quote(sign), signFor(sign))
 	}
 	if slices.ContainsFunc(limit, signs.MatchString) {
-		return Comparison{}, errors.New("has two comparisons in a row: join them by and")
+		return Comparison{}, errors.New("has two comparisons in a row: join them with \"and\"")
 	}
 	if !separateUnits(limit) || slices.Contains(limit, "and") {
 		return Comparison{}, errNoCondition
@@ -184,7 +184,7 @@ func signFor(sign string) string {
 
 // parseFraction parses a part of the quota, such as 30% or 0.3.
 func parseFraction(s string) (float64, error) {
-	const want = "write a part of the quota, such as 30% or 0.3"
+	const want = "write a fraction of the quota, such as 30% or 0.3"
 
 	digits, percent := strings.CutSuffix(s, "%")
 	exact := digits
@@ -220,9 +220,9 @@ func parseFsync(s string, below bool) (float64, error) {
 	case positive(n) != nil:
 		return 0, errors.New("is not a positive number: " + want)
 	case n >= slowestFsync && !below && notBare == nil:
-		return 0, fmt.Errorf("has no unit, and would mean seconds: write %sms if you mean milliseconds", show(n))
+		return 0, fmt.Errorf("has no unit and would be read as seconds: write %sms if you mean milliseconds", show(n))
 	case n >= slowestFsync && !below:
-		return 0, fmt.Errorf("is never exceeded, because etcd measures up to %gs: %s", slowestFsync, want)
+		return 0, fmt.Errorf("can never be exceeded, because etcd only measures up to %gs: %s", slowestFsync, want)
 	default:
 		return n, nil
 	}
@@ -243,9 +243,9 @@ func mistakenUnit(s string) string {
 	case byteUnit.MatchString(parts[2]):
 		return "is a size"
 	case notDuration == nil:
-		return "is a time"
+		return "is a duration"
 	}
-	return "cannot be read"
+	return "cannot be parsed"
 }
 
 // bounds returns between which values a figure fulfils the condition; both are excluded.
@@ -267,22 +267,23 @@ func (w When) bounds(figure string) (above, below float64) {
 func (w When) contradiction() error {
 	for _, figure := range Figures {
 		if above, below := w.bounds(figure); above >= below {
-			return fmt.Errorf("can never hold: %s cannot be above %g and below %g; swap the signs, or remove one comparison", figure, above, below)
+			return fmt.Errorf("can never be true: %s cannot be both above %g and below %g; "+
+				"swap the operators, or remove one comparison", figure, above, below)
 		}
 	}
 
-	const parts = "the database consists of in_use and reclaimable"
+	const parts = "database is the sum of in_use and reclaimable"
 	low, high := w.bounds(figureDatabase)
 	sum := 0.0
 	for _, part := range []string{figureInUse, figureReclaimable} {
 		above, below := w.bounds(part)
 		if above >= high {
-			return fmt.Errorf("can never hold: %s, so the limit for database must be above that for %s", parts, part)
+			return fmt.Errorf("can never be true: %s, so the database limit must be above the %s limit", parts, part)
 		}
 		sum += below
 	}
 	if sum <= low {
-		return fmt.Errorf("can never hold: %s, so the limit for database must be below the sum of theirs", parts)
+		return fmt.Errorf("can never be true: %s, so the database limit must be below the sum of their limits", parts)
 	}
 	return nil
 }

@@ -32,10 +32,10 @@ var mistakes = []struct {
 	says string
 	make func(*tenant)
 }{
-	{"without a namespace", func(c *tenant) { c.secretName = "many/" + c.name }},
-	{"is not the name of a Secret", func(c *tenant) { c.secretName = "Login?" }},
+	{"omit the namespace", func(c *tenant) { c.secretName = "many/" + c.name }},
+	{"is not a valid Secret name", func(c *tenant) { c.secretName = "Login?" }},
 	{"does not exist", func(c *tenant) { c.secret = nil }},
-	{"neither ca.crt", func(c *tenant) { c.secret = map[string]string{"cert": "x"} }},
+	{"contains no credentials", func(c *tenant) { c.secret = map[string]string{"cert": "x"} }},
 	{"ca.crt: ", func(c *tenant) { c.secret["ca.crt"] = "no certificate" }},
 	{"tls.key", func(c *tenant) { c.secret["tls.key"] = c.secret["ca.crt"] }},
 	{"needs key_file", func(c *tenant) { delete(c.secret, "tls.key") }},

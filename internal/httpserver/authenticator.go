@@ -88,10 +88,10 @@ func (a *Authenticator) Login() *Login {
 const maxToken = 8 << 10
 
 // errNotOurs means that the token may belong to another issuer.
-var errNotOurs = errors.New("not a token of this kind")
+var errNotOurs = errors.New("the token is not from a configured issuer")
 
 // errUnavailable means that the token cannot be verified at the moment.
-var errUnavailable = errors.New("the provider is not available")
+var errUnavailable = errors.New("the identity provider is unavailable")
 
 // identify returns the caller of r; the zero Caller if r has no credentials or an
 // expired session. An invalid token is an error.
@@ -133,7 +133,7 @@ func (a *Authenticator) bearer(ctx context.Context, token string) (Caller, error
 		caller, err := a.static.find(token)
 		newlyFailed := a.files.record(a.static.path, err)
 		if newlyFailed {
-			a.log.Error("cannot use the tokens file, all of its tokens are rejected", "file", a.static.path, "err", err)
+			a.log.Error("cannot load the tokens file, rejecting all static tokens", "file", a.static.path, "err", err)
 		}
 		if err == nil && caller.Name != "" {
 			return caller, nil

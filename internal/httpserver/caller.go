@@ -79,13 +79,15 @@ func Authorize(ctx context.Context) error {
 }
 
 var errNotLocal = &Error{
-	Status:  http.StatusForbidden,
-	Message: "without authentication (--web.config.file), this is allowed only from this host, as localhost and not through a proxy",
+	Status: http.StatusForbidden,
+	Message: "without authentication (--web.config.file), this request is allowed only from this host: " +
+		"connect to localhost directly, not through a proxy",
 }
 
 var errBehindProxy = &Error{
-	Status:  http.StatusForbidden,
-	Message: "this requires authentication (--web.config.file): a proxy on this host forwards requests (api.external_url), so its clients look like this host",
+	Status: http.StatusForbidden,
+	Message: "this request requires authentication (--web.config.file), " +
+		"because local and remote clients look the same behind a proxy on this host (api.external_url)",
 }
 
 // identify returns the caller of r, or a refusal if the web configuration rejects it. It

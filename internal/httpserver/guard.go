@@ -109,7 +109,10 @@ func (g *guard) admit(h http.Header, r *http.Request) (caller Caller, trusted bo
 	now := protectionOf(c)
 	if err := g.checkNotWeakened(now, r.TLS != nil); err != nil {
 		g.report(http.StatusServiceUnavailable, err)
-		return Caller{}, false, &Error{Status: http.StatusServiceUnavailable, Message: "the web configuration no longer protects this server; see the log"}
+		return Caller{}, false, &Error{
+			Status:  http.StatusServiceUnavailable,
+			Message: "requests are blocked because the web configuration no longer protects this server; see the log",
+		}
 	}
 	g.report(0, nil)
 
@@ -144,13 +147,13 @@ func (g *guard) checkNotWeakened(now protection, overTLS bool) error {
 	g.want = g.want.and(required)
 	switch {
 	case g.want.users && !now.users:
-		return errors.New("it no longer has any users")
+		return errors.New("the file no longer lists any users")
 	case g.want.tls && !now.tls:
-		return errors.New("it no longer has a TLS section")
+		return errors.New("the file no longer has a TLS section")
 	case g.want.cert > now.cert:
-		return errors.New("it no longer requires client certificates")
+		return errors.New("the file no longer requires client certificates")
 	case g.want.sans && !now.sans:
-		return errors.New("it no longer has a list of allowed client names")
+		return errors.New("the file no longer has a list of allowed client names")
 	}
 	return nil
 }
@@ -168,9 +171,9 @@ func (g *guard) report(status int, err error) {
 	case 0:
 		g.log.Info("web configuration is valid again", "file", g.file.path)
 	case http.StatusServiceUnavailable:
-		g.log.Error("web configuration no longer protects this server, responding with 503 until it does", "file", g.file.path, "err", err)
+		g.log.Error("web configuration no longer protects this server, responding with 503 until it is restored", "file", g.file.path, "err", err)
 	default:
-		g.log.Error("cannot read the web configuration, responding with 500 until that works", "file", g.file.path, "err", err)
+		g.log.Error("cannot read the web configuration, responding with 500 until it is fixed", "file", g.file.path, "err", err)
 	}
 }
 

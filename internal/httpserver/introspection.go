@@ -100,7 +100,7 @@ func (i *introspection) request(ctx context.Context, token string) (introspected
 	}
 	defer func() { _ = resp.Body.Close() }()
 	if resp.StatusCode != http.StatusOK {
-		return introspected{}, fmt.Errorf("introspection: status %d", resp.StatusCode)
+		return introspected{}, fmt.Errorf("introspection: unexpected HTTP status %d", resp.StatusCode)
 	}
 
 	var claims map[string]any

@@ -15,6 +15,7 @@ import (
 	"github.com/coreos/go-oidc/v3/oidc"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/webclient"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
 const (
@@ -64,16 +65,16 @@ func (i *issuer) verify(ctx context.Context, token, nonce string) (Caller, error
 	latest := i.now().Add(i.leeway)
 	switch {
 	case nonce != "" && t.Nonce != nonce:
-		return Caller{}, errors.New("the nonce does not match the login")
+		return Caller{}, errors.New("the token's nonce does not match the login request")
 	case t.IssuedAt.After(latest):
-		return Caller{}, errors.New("issued in the future")
+		return Caller{}, errors.New("the token was issued in the future")
 	case t.Expiry.After(latest.Add(i.maxLifetime)), t.IssuedAt.Unix() > 0 && t.Expiry.Sub(t.IssuedAt) > i.maxLifetime:
-		return Caller{}, fmt.Errorf("its lifetime is longer than %s", i.maxLifetime)
+		return Caller{}, fmt.Errorf("the token's lifetime is longer than api.auth.max_lifetime (%s)", config.FormatDuration(i.maxLifetime))
 	}
 
 	var claims map[string]any
 	if err := t.Claims(&claims); err != nil {
-		return Caller{}, fmt.Errorf("claims: %w", err)
+		return Caller{}, fmt.Errorf("parse the token's claims: %w", err)
 	}
 	return i.claims.caller(i.method, claims)
 }

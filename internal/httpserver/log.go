@@ -98,6 +98,6 @@ func (e errorLog) Write(p []byte) (int, error) {
 	if strings.HasPrefix(text, "http: TLS handshake error") {
 		level = slog.LevelDebug // anybody who can connect can cause any number of these
 	}
-	e.log.Log(context.Background(), level, "http server", "detail", text)
+	e.log.Log(context.Background(), level, "http server error", "detail", text)
 	return len(p), nil
 }

@@ -121,7 +121,7 @@ func (l *Login) setCookie(w http.ResponseWriter, name, value string, lifetime ti
 func (l *Login) oauth(ctx context.Context) (*oauth2.Config, error) {
 	found, _, err := l.provider.discovered(ctx)
 	if err != nil {
-		return nil, &Error{Status: http.StatusServiceUnavailable, Message: "the login provider does not respond", Err: err, RetryAfter: minKeysInterval}
+		return nil, &Error{Status: http.StatusServiceUnavailable, Message: "the login provider is not responding", Err: err, RetryAfter: minKeysInterval}
 	}
 	c := &oauth2.Config{
 		ClientID: l.settings.ClientID, Endpoint: found.Endpoint(), Scopes: slices.Clone(l.settings.Scopes),
@@ -129,7 +129,7 @@ func (l *Login) oauth(ctx context.Context) (*oauth2.Config, error) {
 	}
 	if l.settings.ClientSecretFile != "" {
 		if c.ClientSecret, err = readToken(l.settings.ClientSecretFile); err != nil {
-			return nil, fmt.Errorf("client secret for the login: %w", err)
+			return nil, fmt.Errorf("read the OIDC client secret: %w", err)
 		}
 	}
 	return c, nil
@@ -235,12 +235,12 @@ func (l *Login) Callback(w http.ResponseWriter, r *http.Request) error {
 func (l *Login) exchangeFailed(err error) *Error {
 	rejected, ok := errors.AsType[*oauth2.RetrieveError](err)
 	if !ok {
-		return providerFailed(fmt.Errorf("exchange the code: %w", err))
+		return providerFailed(fmt.Errorf("exchange the authorization code: %w", err))
 	}
 
 	// Its text may contain secrets from the request.
 	status := rejected.Response.StatusCode
-	cause := fmt.Errorf("exchange the code: status %d, %q", status, rejected.ErrorCode)
+	cause := fmt.Errorf("exchange the authorization code: status %d, %q", status, rejected.ErrorCode)
 	switch {
 	case status >= http.StatusInternalServerError, status == http.StatusTooManyRequests:
 		return providerFailed(cause)
@@ -251,7 +251,7 @@ func (l *Login) exchangeFailed(err error) *Error {
 }
 
 func providerFailed(cause error) *Error {
-	return &Error{Status: http.StatusServiceUnavailable, Message: "the login provider does not respond", Err: cause, RetryAfter: providerTimeout}
+	return &Error{Status: http.StatusServiceUnavailable, Message: "the login provider is not responding", Err: cause, RetryAfter: providerTimeout}
 }
 
 // exchange returns the user for a code of the provider.

@@ -33,7 +33,7 @@ func (o *outages) report(err error) {
 }
 
 // errTooSoon is the error of a request that throttledTransport has not sent.
-var errTooSoon = fmt.Errorf("the last request was less than %s ago", minKeysInterval)
+var errTooSoon = fmt.Errorf("request throttled: the previous one was sent less than %s ago", minKeysInterval)
 
 // remoteKeys are the keys of a provider. If they cannot be fetched, a token is not invalid, but
 // cannot be verified.

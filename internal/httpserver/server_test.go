@@ -156,7 +156,7 @@ func TestInvalidOptions(t *testing.T) {
 	}{
 		{Options{}, "no address"},
 		{Options{ListenAddresses: []string{"127.0.0.1:0", l.Addr().String()}}, "listen on " + l.Addr().String()},
-		{Options{ListenAddresses: []string{"vsock://:1"}}, `"vsock://:1" is not like :8080`},
+		{Options{ListenAddresses: []string{"vsock://:1"}}, `"vsock://:1": expected an address like :8080`},
 		{Options{ListenAddresses: []string{"127.0.0.1:0"}, ConfigFile: bad}, "nonsense"},
 		{Options{ListenAddresses: []string{"127.0.0.1:0"}, ConfigFile: bad + ".missing"}, "no such file"},
 		{Options{SystemdSocket: true}, "systemd passed no sockets"},
@@ -185,7 +185,7 @@ func TestHandlerPanics(t *testing.T) {
 	if code, _, _ := get(t, fresh(t), s.url); code != http.StatusOK {
 		t.Errorf("after a panic: %d", code)
 	}
-	if s.log.count(`level=WARN msg="http server"`) != 1 || s.log.count("on purpose") != 1 {
+	if s.log.count(`level=WARN msg="http server error"`) != 1 || s.log.count("on purpose") != 1 {
 		t.Errorf("log:\n%s", s.log.buf.String())
 	}
 }

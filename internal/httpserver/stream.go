@@ -51,7 +51,7 @@ func Stream(w http.ResponseWriter, r *http.Request, send func(ctx context.Contex
 
 	s := &stream{w: w, control: http.NewResponseController(w), timeout: timeout}
 	if err := s.flush(); err != nil { // the headers tell the client that it is connected
-		return fmt.Errorf("stream: %w", err)
+		return fmt.Errorf("start the response stream: %w", err)
 	}
 	// What net/http writes at the end needs a deadline again.
 	defer func() { _ = s.control.SetWriteDeadline(time.Now().Add(timeout)) }()

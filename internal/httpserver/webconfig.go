@@ -71,7 +71,7 @@ func (f *configFile) read() (*web.Config, error) {
 func checkConfig(c *web.Config) error {
 	for name, hash := range c.Users {
 		if _, err := bcrypt.Cost([]byte(hash)); err != nil {
-			return fmt.Errorf("the password of the user %q: %w", name, err)
+			return fmt.Errorf("invalid password hash for user %q: %w", name, err)
 		}
 	}
 	if !c.TLSConfig.IsEnabled() {
@@ -101,7 +101,7 @@ func tlsConfig(c web.TLSConfig) (*tls.Config, error) {
 	settings, err := web.ConfigToTLSConfig(&c)
 	if err != nil && c.TLSCert != "" && c.TLSKey != "" {
 		if _, why := textfile.KeyPair([]byte(c.TLSCert), []byte(c.TLSKey)); why != nil {
-			return nil, fmt.Errorf("%s with %s: %w", certFile, keyFile, why)
+			return nil, fmt.Errorf("load certificate %s with key %s: %w", certFile, keyFile, why)
 		}
 	}
 	return settings, err
@@ -136,7 +136,8 @@ func (f *configFile) checkPurpose() error {
 	if lacks == "" {
 		return nil
 	}
-	return fmt.Errorf("web configuration %s %s, so it would not protect the server: complete it, or start without --web.config.file if this is intended", f.path, lacks)
+	return fmt.Errorf("web configuration %s %s, so it would not protect the server: "+
+		"complete the file, or omit --web.config.file to run without protection", f.path, lacks)
 }
 
 // empty reports whether a YAML section is empty.
@@ -162,7 +163,7 @@ func checkHeaders(headers map[string]string) error {
 			return fmt.Errorf("header %q cannot be set", name)
 		}
 		if len(values) > 0 && !slices.Contains(values, value) {
-			return fmt.Errorf("header %s is %q, want one of %q", name, value, values)
+			return fmt.Errorf("header %s has the unsupported value %q: use one of %q", name, value, values)
 		}
 	}
 	return nil

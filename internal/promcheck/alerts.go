@@ -173,7 +173,7 @@ func (j *judgement) alertLabels(r *rule, result, ofRule labels) labels {
 		}
 		alert[name] = labelTemplate.ReplaceAllStringFunc(value, copied)
 		if strings.Contains(alert[name], "{{") {
-			j.skip(subjectAlertLabels, "the template in the rules' label %s is not applied", name)
+			j.skip(subjectAlertLabels, "this check cannot evaluate the template in the rules' %s label", name)
 			alert[name] = result[name]
 		}
 	}

@@ -119,11 +119,11 @@ func (p *prometheus) stopClock(ctx context.Context) error {
 	now, err := p.query(ctx, "vector(time())")
 	switch {
 	case errors.Is(err, errNoEndpoint):
-		return fmt.Errorf("%w: the URL must end before /api/v1, as in /prometheus for Mimir", err)
+		return fmt.Errorf("%w: use the base URL without /api/v1 (for Mimir, it ends in /prometheus)", err)
 	case err != nil:
 		return err
 	case len(now) != 1:
-		return errors.New("the server does not evaluate queries")
+		return errors.New("the server returned an unexpected result for a test query")
 	}
 	p.now = time.UnixMilli(int64(now[0].Value * 1000))
 	return nil

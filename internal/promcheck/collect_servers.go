@@ -84,7 +84,7 @@ func (c *client) apiV2(ctx context.Context, name string, parameters url.Values, 
 		return fmt.Errorf("%s%s: %w", c.base, path, err)
 	}
 	if json.Unmarshal(body, into) != nil {
-		return fmt.Errorf("%s%s: the response is not one of Alertmanager's API", c.base, path)
+		return fmt.Errorf("%s%s: not a valid Alertmanager API response", c.base, path)
 	}
 	return nil
 }

@@ -162,7 +162,7 @@ func TestJudgeMuting(t *testing.T) {
 		{name: "ours, with one exporter for two clusters", change: func(f *facts) {
 			f.scrape(ofExporter, labels{"cluster": "billing"}, "a", 200)
 		}},
-		{name: "the stack, one cluster", says: "With a second cluster", change: stack},
+		{name: "the stack, one cluster", says: "If you add a second cluster", change: stack},
 		{name: "the stack, two clusters", codes: cross, says: "EtcdDatabaseNearQuota", change: inTurn(stack, addBilling)},
 		{name: "at equal cluster", change: inTurn(ofWarnings("severity=critical", "cluster"), addBilling)},
 		{
@@ -174,7 +174,7 @@ func TestJudgeMuting(t *testing.T) {
 		{name: "InfoInhibitor, and a route for info", codes: others, change: inTurn(forInfo, stack, inhibitor)},
 		{name: "InfoInhibitor is off", change: inTurn(forInfo, stack)},
 		{name: "a label that both lack", codes: others, change: ofWarnings("severity=critical", "node")},
-		{name: "a source that may lack a label", says: "not about etcd", change: ofPages},
+		{name: "a source that may lack a label", says: "unrelated alerts", change: ofPages},
 		{name: "a source that lacks it", codes: "inhibitions_mute_pages", change: inTurn(ofPages, fires(labels{"alertname": "A"}))},
 		{name: "a source that has it", change: inTurn(ofPages, fires(labels{"alertname": "A", "node": "a"}))},
 		{name: "pages become warnings", change: relabelled("{source_labels: [severity], regex: critical, target_label: severity, replacement: warning}")},
@@ -183,7 +183,7 @@ func TestJudgeMuting(t *testing.T) {
 			inhibited("[{source_matchers: [alertname=A], target_matchers: [alertname=EtcdMemberDown]}]"))},
 		{name: "the cluster under another label", change: inTurn(
 			relabelled("{source_labels: [cluster], target_label: etcd}"), ofWarnings("severity=critical", "etcd"))},
-		{name: "a maintenance", says: "not about etcd", change: ofWarnings("alertname=Maintenance", "")},
+		{name: "a maintenance", says: "unrelated alerts", change: ofWarnings("alertname=Maintenance", "")},
 		{name: "a watchdog", codes: "alerts_always_muted", change: inTurn(ofWarnings("alertname=A", "node"), foreignRule("A", "vector(1)"))},
 	})
 }

@@ -168,7 +168,7 @@ func parseSettings(text string) (settings, error) {
 	}
 	// Prometheus always prints the interval. Mimir returns an empty text, and VictoriaMetrics only how it scrapes.
 	if s.Global.EvaluationInterval == "" {
-		return settings{}, errors.New("the server does not report the configuration with which rules are evaluated")
+		return settings{}, errors.New("the server does not report its rule evaluation settings")
 	}
 	return s, nil
 }
@@ -179,7 +179,7 @@ func parseYAML(text string, into any) error {
 		err = yaml.Unmarshal([]byte(text), into)
 	}
 	if err != nil {
-		return fmt.Errorf("its configuration: %w", err)
+		return fmt.Errorf("parse the server's configuration: %w", err)
 	}
 	return nil
 }

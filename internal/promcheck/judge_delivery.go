@@ -16,19 +16,19 @@ func (j *judgement) judgeDelivery() {
 	elsewhere := len(j.report.Rules) == 0 && slices.ContainsFunc(j.sets, func(s *setFacts) bool { return len(s.recorded) > 0 })
 	switch {
 	case j.alertmanagers.err != nil:
-		j.skip(subjectAlertmanagers, "whether alerts are sent to any: %v", j.alertmanagers.err)
+		j.skip(subjectAlertmanagers, "cannot check whether Prometheus sends alerts: %v", j.alertmanagers.err)
 	case elsewhere:
-		j.skip(subjectAlertmanagers, "whether alerts are sent to any: another server may evaluate the rules")
+		j.skip(subjectAlertmanagers, "cannot check whether alerts are sent, because another server may evaluate the rules")
 	case len(j.alertmanagers.value) == 0:
 		j.find(Finding{
 			Code: codeNoAlertmanager, Severity: cluster.Critical, Text: "Prometheus has no Alertmanager, so its alerts reach nobody.",
-			Advice: "Add one to `alerting.alertmanagers`, or repair its discovery.",
+			Advice: "Add one to `alerting.alertmanagers`, or fix its service discovery.",
 		})
 	}
 
 	switch {
 	case j.routing == nil:
-		j.note(Unchecked{Subject: subjectRoutes, Reason: "--alertmanager.url is not given", Allowed: true})
+		j.note(Unchecked{Subject: subjectRoutes, Reason: "--alertmanager.url is not set", Allowed: true})
 	case j.routing.err != nil:
 		j.skip(subjectRoutes, "%v", j.routing.err)
 	default:
@@ -65,8 +65,8 @@ func (j *judgement) relabellingOfDestination() *promql.Relabelling {
 		return all[0].Relabelling
 	}
 	if slices.ContainsFunc(all, func(d destination) bool { return d.Relabelling != nil }) {
-		j.skip(subjectAlertLabels, "the alert_relabel_configs of single Alertmanagers are not applied: "+
-			"--alertmanager.url is not the address of exactly one")
+		j.skip(subjectAlertLabels, "this check ignores per-Alertmanager alert_relabel_configs, "+
+			"because --alertmanager.url does not match exactly one configured Alertmanager")
 	}
 	return nil
 }
@@ -89,8 +89,8 @@ func (j *judgement) judgeTransit() {
 		if sent, dropped := j.send(a.Labels.without(nameLabel, "alertstate")); !dropped && !received[sent["alertname"]] {
 			j.find(Finding{
 				Code: codeAlertsNotArriving, Severity: cluster.Critical,
-				Text:   "These alerts fire in Prometheus, but this Alertmanager does not have them.",
-				Advice: "Check that `alerting.alertmanagers` leads to it. The log of Prometheus has the errors of sending.",
+				Text:   "These alerts are firing in Prometheus but have not reached this Alertmanager.",
+				Advice: "Check that `alerting.alertmanagers` points to it, and look for delivery errors in the Prometheus log.",
 			}, foreign(a.Labels["alertname"]))
 		}
 	}
@@ -104,8 +104,8 @@ func (j *judgement) judgeMerged() {
 		if owner, known := owners[key]; known && owner != a.cluster {
 			j.find(Finding{
 				Code: codeAlertsAlike, Severity: cluster.Critical,
-				Text:   "The alerts of these clusters arrive with the same labels, so one hides or resolves the other.",
-				Advice: fmt.Sprintf("Keep `alert_relabel_configs` and the labels of the rules from changing %s.", some(j.site.Identity())),
+				Text:   "Alerts for these clusters arrive with the same labels, so one cluster's alert can hide or resolve another's.",
+				Advice: fmt.Sprintf("Make sure that `alert_relabel_configs` and rule labels do not change %s.", some(j.site.Identity())),
 			}, owner, a.cluster)
 		}
 		owners[key] = a.cluster
@@ -120,7 +120,7 @@ type way struct {
 
 func (j *judgement) judgeRoutes() {
 	if len(j.clusters) == 0 {
-		j.skip(subjectRoutes, "no cluster is known whose labels an alert could have")
+		j.skip(subjectRoutes, "no cluster was found, so there are no alert labels to test the routes with")
 	}
 
 	for _, severity := range severities {
@@ -200,14 +200,15 @@ func (j *judgement) judgeWay(severity cluster.Severity, w way) {
 		r = j.routeOf(severity, w)
 		j.find(Finding{
 			Code: codeAlertsReachNobody, Severity: severity,
-			Text:   fmt.Sprintf("%s reach nobody: %s. They go to %s.", subject[severity], some(r.Alerts), describe(r.Receivers)),
-			Advice: fmt.Sprintf("Get labels such as %s to a receiver with a channel, on a route that is not muted.", labels(r.Example)),
+			Text: fmt.Sprintf("%s reach nobody: %s. They go to %s.", subject[severity], some(r.Alerts), describe(r.Receivers)),
+			Advice: fmt.Sprintf("Send alerts with labels such as %s to a receiver that has "+
+				"a notification channel, using a route that is not muted.", labels(r.Example)),
 		}, r.Clusters...)
 		return
 	case when == atTimes && severity == cluster.Critical: // Others can wait until the morning.
 		j.find(Finding{
 			Code: codePagesMutedAtTimes, Severity: cluster.Warning,
-			Text:   fmt.Sprintf("At some times, critical alerts reach nobody: %s. They go to %s.", some(r.Alerts), describe(r.Receivers)),
+			Text:   fmt.Sprintf("At certain times, critical alerts reach nobody: %s. They go to %s.", some(r.Alerts), describe(r.Receivers)),
 			Advice: "Remove `mute_time_intervals` and `active_time_intervals` from their route, or add a route for the other times.",
 		}, r.Clusters...)
 	}
@@ -227,10 +228,10 @@ func (j *judgement) judgeHelpers() {
 		}
 
 		advice := "Render the rules with `prometheus.helper_alerts: false`, or route these alerts to a receiver without channels. " +
-			"If you use " + rules.WatchdogAlert + ", give it a route of its own, and discard it in the routes that follow a `continue`."
+			"If you use " + rules.WatchdogAlert + ", give it a dedicated route, and discard it in any routes that follow a `continue`."
 		j.find(Finding{
 			Code: codeHelperAlertsSent, Severity: cluster.Warning, Advice: advice,
-			Text: fmt.Sprintf("Alerts of severity none, which are not meant for people, reach %s.", describe(routes.receivers(ends))),
+			Text: fmt.Sprintf("Helper alerts (severity none) are not meant for people, but they reach %s.", describe(routes.receivers(ends))),
 		}, a.rule.Alert)
 	}
 }
@@ -255,14 +256,15 @@ func (j *judgement) judgeWatchdog() {
 	case len(all) > 0 && when != always:
 		j.find(Finding{
 			Code: codeWatchdogLost, Severity: cluster.Warning,
-			Text:   fmt.Sprintf("%s has a receiver, but goes to %s.", rules.WatchdogAlert, describe(routes.receivers(j.endsOf(all[0])))),
-			Advice: fmt.Sprintf("Give %s a route without time intervals, before those that discard it.", all[0].labels),
+			Text: fmt.Sprintf("%s does not always reach its intended receiver. It goes to %s.",
+				rules.WatchdogAlert, describe(routes.receivers(j.endsOf(all[0])))),
+			Advice: fmt.Sprintf("Give %s a route without time intervals, and put it before any route that discards the alert.", all[0].labels),
 		})
 	case len(all) > 0 && len(filter(all, j.canBeMuted)) == len(all):
 		j.find(Finding{
 			Code: codeWatchdogLost, Severity: cluster.Warning,
 			Text:   rules.WatchdogAlert + " has a receiver, but a silence or an inhibition rule can mute it.",
-			Advice: fmt.Sprintf("Exempt %s from those.", all[0].labels),
+			Advice: fmt.Sprintf("Exclude %s from silences and inhibition rules.", all[0].labels),
 		})
 	}
 }

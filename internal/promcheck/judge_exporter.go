@@ -95,7 +95,7 @@ func accessAdvice(reasons []string) string {
 		case reason.TLS():
 			return "Check the exporter's --endpoints, --cacert, --cert and --key. " + diagnoseAdvice
 		case reason == cluster.ReasonAuth, reason == cluster.ReasonDenied:
-			return "Check the exporter's login (--username and --password-file) and that user's permissions. " + diagnoseAdvice
+			return "Check the exporter's credentials (--username and --password-file) and that user's permissions. " + diagnoseAdvice
 		}
 	}
 	return diagnoseAdvice

@@ -24,7 +24,7 @@ func (a possibleAlert) beside(r *rule) possibleAlert {
 // judgeMutedPages finds the inhibition rules that can mute a critical alert, and returns their positions.
 func (j *judgement) judgeMutedPages() (found []int) {
 	if j.others.err != nil {
-		j.skipUnlessOffered(subjectRoutes, "the alerts of others", j.others.err)
+		j.skipUnlessOffered(subjectRoutes, "alerts from other sources", j.others.err)
 	}
 
 	pages := filter(j.alerts, func(a possibleAlert) bool { return !a.dropped && a.severity() == cluster.Critical })
@@ -46,10 +46,10 @@ func (j *judgement) judgeMutedPages() (found []int) {
 		j.find(Finding{
 			Code: codeInhibitionsMutePages, Severity: cluster.Critical,
 			Text: display.Count(len(items), "inhibition rule") + " can mute critical alerts. " +
-				"A silenced alert still mutes, so an outage may page nobody.",
-			Advice: "Delete all `inhibit_rules` of etcd-monitor 1.1.0 or earlier, or replace them with those of " +
-				"`etcd-monitor render alertmanager`; with the chart's receivers, upgrade the chart. " +
-				"To a rule of your own, " + exemptAdvice + ".",
+				"Even a silenced alert inhibits others, so an outage may page nobody.",
+			Advice: "Delete all `inhibit_rules` from etcd-monitor 1.1.0 or earlier, " +
+				"or replace them with those from `etcd-monitor render alertmanager`. " +
+				"If you use the chart's receivers, upgrade the chart. For rules that you wrote yourself, " + exemptAdvice + ".",
 		}, items...)
 	}
 	return found
@@ -111,7 +111,7 @@ func (j *judgement) judgeMissingInhibitions() {
 
 	f := Finding{
 		Code: codeInhibitionsMissing, Severity: Info,
-		Text: fmt.Sprintf("Alertmanager lacks %d of our %d inhibition rules, which are optional.", len(missing), len(j.inhibitions)),
+		Text: fmt.Sprintf("Alertmanager lacks %d of the %d optional bundled inhibition rules.", len(missing), len(j.inhibitions)),
 		Advice: "For fewer warnings, copy `inhibit_rules` from the output of `etcd-monitor render alertmanager`, " +
 			"rendered with your configuration.",
 	}

@@ -35,8 +35,8 @@ func (j *judgement) judgeMuting(reported []int) {
 
 		if muted := i.mutedBy(constant, targets, func(_, _ possibleAlert) bool { return true }); len(muted) > 0 {
 			j.find(Finding{
-				Code: codeAlertsAlwaysMuted, Severity: worst(muted), Advice: "To each rule, " + exemptAdvice + ".",
-				Text: "An alert that always fires mutes these alerts, so they reach nobody.",
+				Code: codeAlertsAlwaysMuted, Severity: worst(muted), Advice: "In each rule, " + exemptAdvice + ".",
+				Text: "These alerts reach nobody, because an always-firing alert mutes them.",
 			}, i.item(n, namesOf(muted)))
 			continue
 		}
@@ -60,7 +60,7 @@ func (j *judgement) judgeMuting(reported []int) {
 		if muted := i.mutedBy(j.ofSecondCluster(sources), targets, i.crosses); len(muted) > 0 {
 			j.find(Finding{
 				Code: codeInhibitionsCrossClusters, Severity: Info, Advice: separate,
-				Text: "With a second cluster, inhibition rules would let one mute the other.",
+				Text: "If you add a second cluster, one cluster's alerts could mute the other's.",
 			}, i.item(n, namesOf(muted)))
 		}
 	}
@@ -147,14 +147,14 @@ func (j *judgement) judgeForeignSources(n int, i inhibition, targets []possibleA
 	}
 
 	f := Finding{
-		Code: codeInhibitionsByOthers, Severity: worst(muted), Advice: "If you want them regardless, " + exemptAdvice + ".",
-		Text: "Inhibition rules let alerts that are not about etcd mute ours.",
+		Code: codeInhibitionsByOthers, Severity: worst(muted), Advice: "To receive these alerts anyway, " + exemptAdvice + ".",
+		Text: "Inhibition rules let unrelated alerts mute etcd alerts.",
 	}
 	switch {
 	case ofInfo && j.rules.err == nil && !slices.ContainsFunc(j.rules.value, func(l loadedRule) bool { return l.Name == infoInhibitor }):
 		f.Severity, f.Text = Info, infoInhibitor+" would mute info alerts, but this server does not load it."
 	case ofInfo:
-		f.Text = infoInhibitor + " mutes info alerts, unless their namespace has a worse one."
+		f.Text = infoInhibitor + " mutes info alerts unless a more severe alert is firing in their namespace."
 		asked := func(a possibleAlert) bool { return j.routing.value.asksFor(a.labels, "severity") }
 		if slices.ContainsFunc(muted, asked) {
 			f.Severity = cluster.Warning

@@ -16,7 +16,7 @@ func (c *scraped) hasLabel(name string) bool {
 // judgeLabels finds where the labels of the site and ours get in each other's way.
 func (j *judgement) judgeLabels() {
 	if j.settings.err != nil {
-		j.skip(subjectAlertLabels, "external labels and alert relabelling are unknown, and not applied: %v", j.settings.err)
+		j.skip(subjectAlertLabels, "external labels and alert relabelling are unknown, so this check ignores them: %v", j.settings.err)
 	}
 	label, external := j.site.Label(), j.settings.value.Global.ExternalLabels
 
@@ -24,7 +24,7 @@ func (j *judgement) judgeLabels() {
 		if name := c.identity[label]; external[label] != "" && name != "" && name != external[label] {
 			j.find(Finding{
 				Code: codeExternalLabelHidden, Severity: cluster.Warning,
-				Text: fmt.Sprintf("Our label %s hides the external label %s, so these alerts do not name the site.",
+				Text: fmt.Sprintf("etcd-monitor's %s label overrides the external label %s, so alerts for these clusters do not identify the site.",
 					label, external.only(label)),
 				Advice: "Set `prometheus.cluster_label` to another name, such as etcd_cluster, and render the files again.",
 			}, c.String())
@@ -38,8 +38,9 @@ func (j *judgement) judgeLabels() {
 		found := slices.ContainsFunc(j.clusters, func(c *scraped) bool { return c.hasLabel(kept) })
 		if !found && len(j.clusters) > 0 && external[kept] == "" {
 			j.find(Finding{
-				Code: codeKeptLabelMissing, Severity: cluster.Warning, Text: "No series has these labels of `prometheus.keep_labels`.",
-				Advice: "Add them to the targets, or to the `labels` of the clusters.",
+				Code: codeKeptLabelMissing, Severity: cluster.Warning,
+				Text:   "These labels are listed in `prometheus.keep_labels`, but no series has them.",
+				Advice: "Add them to the targets, or to each cluster's `labels`.",
 			}, kept)
 		}
 	}
@@ -49,7 +50,7 @@ func (j *judgement) judgeExporterLabels(c *scraped) {
 	if !c.hasLabel(j.site.Label()) {
 		j.find(Finding{
 			Code: codeClusterLabelMissing, Severity: cluster.Warning,
-			Text:   fmt.Sprintf("The exporter's series lack the label %s, so its clusters have no name.", j.site.Label()),
+			Text:   fmt.Sprintf("The exporter's series have no %s label, so its clusters are unnamed.", j.site.Label()),
 			Advice: "Give the exporter, the rules and this command the same `prometheus.cluster_label`.",
 		}, c.witnesses[0].Labels.address())
 	}
@@ -59,8 +60,8 @@ func (j *judgement) judgeExporterLabels(c *scraped) {
 			if ours := w.Labels["exported_"+label]; ours != "" && ours != w.Labels[label] {
 				j.find(Finding{
 					Code: codeLabelReplaced, Severity: cluster.Warning,
-					Text:   fmt.Sprintf("A label of the target replaces the exporter's label %s.", label),
-					Advice: "Set `honor_labels: true` in the job, or give one of the two labels another name.",
+					Text:   fmt.Sprintf("A target label overrides the exporter's %s label.", label),
+					Advice: "Set `honor_labels: true` in the job, or rename one of the two labels.",
 				}, fmt.Sprintf("%q became %q in the job %q", ours, w.Labels[label], w.Labels["job"]))
 			}
 		}
@@ -73,7 +74,7 @@ func (j *judgement) judgeNames() {
 	for _, c := range j.clusters {
 		if len(c.members) == 0 {
 			if c.set.name != rules.APIServer { // API servers do not know the members.
-				j.skip(subjectNames, "a cluster has no series %s, which identifies its members", witnesses[c.set.name][0])
+				j.skip(subjectNames, "cannot identify a cluster's members, because the %s series is missing", witnesses[c.set.name][0])
 			}
 			continue
 		}
@@ -89,8 +90,8 @@ func (j *judgement) judgeNames() {
 			if first >= 0 && sharing[first].identity.String() != c.identity.String() {
 				j.find(Finding{
 					Code: codeNamesDiffer, Severity: cluster.Warning,
-					Text: "The same members appear under two names, so neither alert mutes the other, and one fault is two messages.",
-					Advice: fmt.Sprintf("Give both sources the same value of %s, or leave one out with `prometheus.etcd_selector`.",
+					Text: "The same members appear under two cluster names, so their alerts are not deduplicated and each fault is reported twice.",
+					Advice: fmt.Sprintf("Give both sources the same value of %s, or exclude one with `prometheus.etcd_selector`.",
 						strings.Join(j.site.Identity(), " and ")),
 				}, fmt.Sprintf("%s and %s", sharing[first], c))
 			}
@@ -101,8 +102,8 @@ func (j *judgement) judgeNames() {
 		if why := whySeveral(namesakes); why != "" {
 			j.find(Finding{
 				Code: codeNamesAlike, Severity: cluster.Critical,
-				Text: "Several clusters have one name, so a healthy one can hide the fault of another.",
-				Advice: fmt.Sprintf("Give each its own %s, or add the label that tells them apart to `prometheus.keep_labels`. "+
+				Text: "Several clusters share a name, so a healthy cluster can hide a fault in another.",
+				Advice: fmt.Sprintf("Give each cluster a unique %s label, or add a label that distinguishes them to `prometheus.keep_labels`. "+
 					"If they should be one cluster, run `etcd-monitor diagnose`.", j.site.Label()),
 			}, namesakes[0].identity.String()+": "+why)
 		}

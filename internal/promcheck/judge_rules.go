@@ -35,7 +35,7 @@ func (j *judgement) judgeRules() (used []*setFacts) {
 			j.compareRules(set, j.unscoped(loaded))
 			used = append(used, set)
 		case len(set.recorded) > 0:
-			j.skip(subjectRules, "this server has recorded series, but lists no rule for them: check the one that evaluates the rules")
+			j.skip(subjectRules, "this server has the recorded series but not their rules: check the server that evaluates the rules")
 			used = append(used, set)
 		case set.err != nil:
 			j.skip(subjectSeries, "%v", set.err)
@@ -51,26 +51,26 @@ func (j *judgement) judgeRules() (used []*setFacts) {
 	for _, set := range idle {
 		j.find(Finding{
 			Code: codeSetUnused, Severity: Info, Advice: "If you want its alerts: " + renderAdvice(set.name),
-			Text: fmt.Sprintf("The rule set %s is not in use, although its series are scraped.", set.name),
+			Text: fmt.Sprintf("The %s rule set is not in use, although its series are scraped.", set.name),
 		})
 	}
 	return used
 }
 
 func (j *judgement) judgeNoRules() {
-	const none = "None of our rules is loaded, so no alert can fire."
+	const none = "None of the bundled rules is loaded, so no alert can fire."
 	switch {
 	case j.rules.err != nil:
 	case len(j.rules.value) == 0 && j.settings.err != nil:
 		// VictoriaMetrics without -vmalert.proxyURL returns an empty list, whatever vmalert has loaded.
-		j.skip(subjectRules, "this server lists no rules at all: check the one that evaluates them")
+		j.skip(subjectRules, "this server lists no rules at all: check the server that evaluates them")
 	case j.prometheus.reloadFailed.value:
-		j.find(Finding{Code: codeNoRules, Severity: cluster.Critical, Text: none, Advice: "Repair the failed reload first."})
+		j.find(Finding{Code: codeNoRules, Severity: cluster.Critical, Text: none, Advice: "Fix the failed reload first."})
 	default:
 		j.find(Finding{
 			Code: codeNoRules, Severity: cluster.Critical, Text: none,
 			Advice: "Add the output of `etcd-monitor render rules` to `rule_files`. " +
-				"A PrometheusRule needs the labels of the `ruleSelector` of its Prometheus.",
+				"If you use a PrometheusRule, its labels must match the Prometheus object's `ruleSelector`.",
 		})
 	}
 }
@@ -204,7 +204,7 @@ func (j *judgement) compareRules(set *setFacts, loaded []loadedRule) {
 	if len(missing) > 0 {
 		j.find(Finding{
 			Code: codeRulesMissing, Severity: criticalIf(pages), Advice: renderAdvice(set.name),
-			Text: fmt.Sprintf("Rules of the set %s are missing.", set.name),
+			Text: fmt.Sprintf("Some %s rules are missing.", set.name),
 		}, missing...)
 	}
 	// The alerts of another version may do without a recorded series that ours need.
@@ -221,8 +221,8 @@ func (j *judgement) judgeCopies(set string, r *rule, copies []copyOf) {
 		switch {
 		case c.fails():
 			j.find(Finding{
-				Code: codeRulesFailing, Severity: criticalIf(r.pages()), Text: fmt.Sprintf("Rules of the set %s fail.", set),
-				Advice: "If the error is about duplicate series, scrape each target once, or keep the label that tells them apart.",
+				Code: codeRulesFailing, Severity: criticalIf(r.pages()), Text: fmt.Sprintf("Some %s rules are failing.", set),
+				Advice: "If the error is about duplicate series, scrape each target only once, or keep the label that distinguishes the series.",
 			}, r.title()+": "+foreign(c.LastError))
 		case c.Health != "ok":
 			j.skip(subjectRules, "some have not been evaluated yet: try again in a minute")
@@ -230,7 +230,7 @@ func (j *judgement) judgeCopies(set string, r *rule, copies []copyOf) {
 		if r.isQuota() && strings.TrimSpace(c.Query) == strings.TrimSpace(r.Expr) {
 			j.find(Finding{
 				Code: codeNoQuota, Severity: cluster.Warning, Advice: renderAdvice(set),
-				Text: "The rules have no quota, so the alerts on the size of the database cannot fire.",
+				Text: "The rules were rendered without a quota, so the database size alerts cannot fire.",
 			})
 		}
 	}
@@ -239,8 +239,8 @@ func (j *judgement) judgeCopies(set string, r *rule, copies []copyOf) {
 // judgeDifferences finds the rules that differ from ours, and reports whether settings cannot explain that.
 func (j *judgement) judgeDifferences(set string, copies map[*rule][]copyOf) (otherVersion bool) {
 	differences := map[likeness]string{
-		unrelated: "this version does not have it", sameName: "other labels", sameLabels: "another expression",
-		sameShape: "other labels or numbers in the expression", sameQuery: "another `for` or `keep_firing_for`",
+		unrelated: "not part of this version", sameName: "different labels", sameLabels: "different expression",
+		sameShape: "different labels or numbers in the expression", sameQuery: "different `for` or `keep_firing_for`",
 	}
 	var items []string
 	for _, list := range copies {
@@ -254,13 +254,13 @@ func (j *judgement) judgeDifferences(set string, copies map[*rule][]copyOf) (oth
 	case otherVersion:
 		j.find(Finding{
 			Code: codeRulesOutdated, Severity: cluster.Warning, Advice: renderAdvice(set),
-			Text: fmt.Sprintf("Rules of the set %s are outdated or edited.", set),
+			Text: fmt.Sprintf("Some %s rules are outdated or have been edited.", set),
 		}, items...)
 	case len(items) > 0:
 		j.find(Finding{
 			Code: codeRulesOtherSettings, Severity: cluster.Warning,
-			Text:   fmt.Sprintf("Rules of the set %s look rendered for other settings in the section `prometheus`, or edited.", set),
-			Advice: "Give this command the --config.file with which they were rendered. Otherwise: " + renderAdvice(set),
+			Text:   fmt.Sprintf("Some %s rules seem to have been edited, or rendered with different `prometheus` settings.", set),
+			Advice: "Run this command with the --config.file that was used to render them. Otherwise: " + renderAdvice(set),
 		}, items...)
 	}
 	return otherVersion

@@ -13,7 +13,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/rules"
 )
 
-const filterAdvice = "Let these series pass `metric_relabel_configs`, and the filters of remote write or federation."
+const filterAdvice = "Make sure that `metric_relabel_configs` and any remote write or federation filters do not drop these series."
 
 // judgeSeries finds the alerts of a set that cannot fire.
 func (j *judgement) judgeSeries(set *setFacts) {
@@ -24,13 +24,13 @@ func (j *judgement) judgeSeries(set *setFacts) {
 
 	clusters := j.clustersOf(set)
 	if len(clusters) == 0 {
-		advice := "Add a job that scrapes them, or repair its targets and filters. If you have just added it, try again in a minute."
+		advice := "Add a job that scrapes them, or fix the job's targets and filters. If you have just added the job, try again in a minute."
 		if set.name == rules.Native && j.site.Selector != "" {
 			advice += " The targets must match " + j.site.Selector + "."
 		}
 		j.find(Finding{
 			Code: codeNoSeries, Severity: cluster.Critical, Advice: advice,
-			Text: fmt.Sprintf("The rule set %s sees no cluster, because the server has none of these series.", set.name),
+			Text: fmt.Sprintf("The %s rule set finds no cluster, because the server has none of these series.", set.name),
 		}, witnesses[set.name]...)
 	}
 
@@ -119,7 +119,7 @@ func (j *judgement) findDisarmed(c *scraped, v Cluster) {
 	if len(reached) > 0 && !slices.ContainsFunc(reached, func(s sample) bool { return s.Value != 0 }) {
 		j.find(Finding{
 			Code: codeClusterUnreachable, Severity: cluster.Critical,
-			Text:   strings.TrimSpace("etcd-monitor does not reach these clusters, so most of their alerts lack their series. " + obstacle.text),
+			Text:   strings.TrimSpace("etcd-monitor cannot reach these clusters, so most of their alerts have no data. " + obstacle.text),
 			Advice: cmp.Or(obstacle.advice, diagnoseAdvice),
 		}, c.String())
 		return
@@ -142,11 +142,11 @@ func (j *judgement) findDisarmed(c *scraped, v Cluster) {
 	if len(v.Impaired) > 0 {
 		effects = append(effects, display.Count(len(v.Impaired), "alert")+" may be wrong")
 	}
-	f.Text = fmt.Sprintf("%s, for lack of %s.", strings.Join(effects, " and "), some(unique(lacks)))
+	f.Text = fmt.Sprintf("%s because of missing series: %s.", strings.Join(effects, " and "), some(unique(lacks)))
 
 	switch {
 	case len(v.Missing) == 0:
-		f.Advice = "Load or repair the rules that record these series."
+		f.Advice = "Load or fix the rules that record these series."
 	case obstacle.text != "":
 		f.Text = obstacle.text + " " + f.Text
 		f.Advice = obstacle.advice + " Then repeat this check."
@@ -168,7 +168,7 @@ func (j *judgement) findUneven(c *scraped) {
 		if len(lacks) > 0 {
 			j.find(Finding{
 				Code: codeSeriesUneven, Severity: cluster.Warning, Advice: filterAdvice,
-				Text: fmt.Sprintf("Alerts do not cover some members, which lack %s.", some(lacks)),
+				Text: fmt.Sprintf("Alerts do not cover these members because of missing series: %s.", some(lacks)),
 			}, address+" of "+c.String())
 		}
 	}

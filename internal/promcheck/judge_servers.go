@@ -49,8 +49,8 @@ func (j *judgement) judgeServer(name string, s state, oldest, checker string) {
 	case s.reloadFailed.value:
 		j.find(Finding{
 			Code: codeReloadFailed, Severity: cluster.Critical,
-			Text:   fmt.Sprintf("The last reload of %s failed. It runs with an earlier configuration, and may not start again.", name),
-			Advice: fmt.Sprintf("Its log or `%s FILE` has the error. Correct that, and reload it.", checker),
+			Text:   fmt.Sprintf("The last reload of %s failed. It is still using an earlier configuration and may fail to restart.", name),
+			Advice: fmt.Sprintf("Find the error in its log or with `%s FILE`, then fix it and reload.", checker),
 		})
 	}
 
@@ -160,7 +160,8 @@ func (j *judgement) judgeLabelLimit(exporter target) {
 	case !addresses(j.withoutProse.value)[exporter.Labels.address()]:
 		j.find(Finding{
 			Code: codeScrapeLimit, Severity: cluster.Critical,
-			Text: fmt.Sprintf("These jobs accept labels of only %d bytes, so their scrapes can fail when the exporter reports a cause.", limit),
+			Text: fmt.Sprintf("These jobs limit label values to %d bytes, "+
+				"so their scrapes can fail when the exporter reports the cause of a fault.", limit),
 			Advice: fmt.Sprintf("Set `label_value_length_limit` to at least %d, or start the exporter with `--no-collector.prose`.",
 				cluster.MaxLabelValue),
 		}, exporter.Labels.only("job").String())
@@ -189,8 +190,8 @@ func (j *judgement) judgeForeignRules() {
 			if slices.ContainsFunc(query.Selectors(), func(s promql.Selector) bool { return s.Reads(up.Labels) }) {
 				j.find(Finding{
 					Code: codeExporterTakenForEtcd, Severity: cluster.Warning,
-					Text:   "Alerts of others take the exporter for a member, so they report an outage of etcd when it stops.",
-					Advice: "Give its job a name without \"etcd\", or remove these alerts, which ours replace.",
+					Text:   "Third-party alerts mistake the exporter for an etcd member, so they report an etcd outage when the exporter stops.",
+					Advice: "Give the exporter's job a name without \"etcd\", or remove these alerts, because the bundled rules replace them.",
 				}, l.Name+" reads "+up.Labels.only("job").String())
 			}
 		}

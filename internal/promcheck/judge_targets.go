@@ -53,7 +53,7 @@ func (j *judgement) judgeTargets() {
 	}
 	ours := j.ourTargets()
 	if len(ours) == 0 {
-		j.skip(subjectTargets, "the server has no series `up` of etcd-monitor or etcd")
+		j.skip(subjectTargets, "the server has no `up` series for etcd-monitor or etcd")
 	}
 
 	failing := map[string]target{}
@@ -81,14 +81,14 @@ func (j *judgement) explain(t *Target, listed target, severity cluster.Severity)
 	item := j.targetKey(t.Labels)
 	c := cause{
 		reason: "unknown", text: "the reason is unknown, because this server does not list them as failing",
-		advice: "Check the server that scrapes them. A target that was removed can stay for five minutes.",
+		advice: "Check the server that scrapes them. A removed target can remain visible for five minutes.",
 	}
 	switch {
 	case listed.LastError != "":
 		c, t.Error = causeOf(listed), foreign(listed.LastError)
 		item += ": " + t.Error
 	case j.targets.err != nil:
-		j.skip(subjectTargets, "why they are down: %v", j.targets.err)
+		j.skip(subjectTargets, "cannot determine why they are down: %v", j.targets.err)
 	}
 
 	t.Reason = c.reason
@@ -114,7 +114,7 @@ func (j *judgement) judgeEmptyTargets() {
 		}
 		f := Finding{
 			Code: codeTargetEmpty, Severity: cluster.Warning, Text: "Targets are up, but their series show no etcd cluster.",
-			Advice: "If they are etcd or etcd-monitor, check their port, and the filters on metrics.",
+			Advice: "If they are etcd or etcd-monitor, check their port and any metric filters.",
 		}
 		if !ours[address] {
 			f.Severity = Info

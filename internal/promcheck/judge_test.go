@@ -177,7 +177,7 @@ func TestErrorsOfOthers(t *testing.T) {
 func TestJudgeRules(t *testing.T) {
 	const lost = "EtcdQuorumLost"
 	judgeAll(t, []judgeCase{
-		{name: "one set, from the chart", says: "native is not in use", change: func(f *facts) {
+		{name: "one set, from the chart", says: "native rule set is not in use", change: func(f *facts) {
 			f.rules.value = nil
 			f.load(ofExporter, labels{"namespace": "a"})
 		}},
@@ -235,7 +235,7 @@ func TestJudgeSeries(t *testing.T) {
 			},
 		},
 		{
-			name: "right of unless", codes: "series_missing", says: "fire wrongly",
+			name: "right of unless", codes: "series_missing", says: "raise false alarms",
 			change: func(f *facts) { f.drop(ofNative, fsync+"_count", "etcd_disk_defrag") },
 		},
 		{
@@ -251,7 +251,7 @@ func TestJudgeSeries(t *testing.T) {
 			change: func(f *facts) { f.drop(ofExporter, "etcd_monitor_probe_wait", probeDuration+"_bucket") },
 		},
 		{
-			name: "no alarm yet", says: "absent until their fault",
+			name: "no alarm yet", says: "exported only during a fault",
 			change: func(f *facts) { f.drop(ofNative, "etcd_debugging_server_alarms") },
 		},
 		{name: "etcd 3.5", says: "only with etcd 3.6: EtcdServerAlarmActive", change: func(f *facts) {
@@ -260,7 +260,7 @@ func TestJudgeSeries(t *testing.T) {
 			version.Labels = with(version.Labels, labels{"server_version": "3.5.1"})
 		}},
 		{
-			name: "one of two clusters", codes: "series_missing", says: `lack series, rule set native: {cluster="prod"}` + "\n",
+			name: "one of two clusters", codes: "series_missing", says: `missing series, rule set native: {cluster="prod"}` + "\n",
 			change: func(f *facts) {
 				f.drop(ofNative, "process_")
 				f.scrape(ofNative, labels{"cluster": "whole"}, "b", 100)

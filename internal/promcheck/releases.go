@@ -53,9 +53,9 @@ func (j *judgement) judgeDuplicates(set *setFacts, copies []copyOf) {
 				if a.scope == b.scope || slices.ContainsFunc(set.witnesses, shared) {
 					j.find(Finding{
 						Code: codeRulesDuplicated, Severity: cluster.Warning,
-						Text: "Rules of the set " + set.name + " are loaded more than once.",
-						Advice: "Load them from only one of these files. " +
-							"Give each release of the chart its own clusters, and `prometheusOperator.ownClustersOnly`.",
+						Text: "Some " + set.name + " rules are loaded more than once.",
+						Advice: "Load them from only one of these files. With several Helm releases, " +
+							"give each one different clusters and set `prometheusOperator.ownClustersOnly`.",
 					}, foreign(a.file), foreign(b.file))
 				}
 			}
@@ -79,8 +79,9 @@ func (j *judgement) judgeCoverage() {
 	for _, c := range filter(j.clusters, func(c *scraped) bool { return !covered[c.identity.String()] }) {
 		j.find(Finding{
 			Code: codeClusterNotCovered, Severity: cluster.Critical,
-			Text:   "These clusters are scraped, but critical alerts are loaded only for others.",
-			Advice: "Let Prometheus select the PrometheusRule of their release, or check that it has the same names for them.",
+			Text: "These clusters are scraped, but the loaded critical alerts cover only other clusters.",
+			Advice: "Make sure that Prometheus selects the PrometheusRule from these clusters' Helm release, " +
+				"and that the release uses the same cluster names.",
 		}, c.String())
 	}
 }

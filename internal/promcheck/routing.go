@@ -158,7 +158,7 @@ func (i inhibition) String() string {
 	if len(i.Equal) == 0 {
 		return text
 	}
-	return text + " at equal " + strings.Join(unique(filter(i.Equal, func(name string) bool { return name != releaseLabel })), ", ")
+	return text + " with the same " + strings.Join(unique(filter(i.Equal, func(name string) bool { return name != releaseLabel })), ", ")
 }
 
 // The three ways in which a route can have matchers.

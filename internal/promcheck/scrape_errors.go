@@ -24,8 +24,8 @@ var causes = []cause{
 	},
 	{
 		reason: "tls_unknown_ca", pattern: "signed by unknown authority",
-		text:   "their certificate is signed by an authority that Prometheus does not trust",
-		advice: "Set `tls_config.ca_file` in the job. In Kubernetes, etcd has an authority of its own.",
+		text:   "their certificate is signed by a CA that Prometheus does not trust",
+		advice: "Set `tls_config.ca_file` in the job. In Kubernetes, etcd has a separate CA.",
 	},
 	{
 		reason: "tls_name_mismatch", pattern: "certificate is (valid for|not valid for any)|any IP SANs|legacy Common Name",
@@ -38,8 +38,8 @@ var causes = []cause{
 	},
 	{
 		reason: "tls_client_cert_rejected", pattern: "remote error: tls: .*certificate",
-		text:   "they require a client certificate, and got none that they accept",
-		advice: "Set `tls_config.cert_file` and `key_file` in the job to a valid certificate from the target's authority.",
+		text:   "they require a client certificate, and Prometheus did not present an acceptable one",
+		advice: "Set `tls_config.cert_file` and `key_file` in the job to a valid certificate from the target's CA.",
 	},
 	{
 		reason: "needs_https", pattern: status("400") + "|malformed HTTP|EOF$|connection reset|server closed", url: "^http:",
@@ -48,13 +48,13 @@ var causes = []cause{
 	},
 	{
 		reason: "needs_http", pattern: ": EOF$|server closed", url: "^https:",
-		text:   "they close the connection, as etcd does if it serves plain HTTP, but is scraped with HTTPS",
-		advice: "Set `scheme: http` in the job, unless the target's log has another reason.",
+		text:   "they close the connection, which is what etcd does when a plain HTTP port is scraped with HTTPS",
+		advice: "Set `scheme: http` in the job, unless the target's log shows a different cause.",
 	},
 	{
 		reason: "tls", pattern: "EOF$|connection reset|broken pipe|tls: ", url: "^https:",
-		text:   "they end the TLS connection, as etcd does if it serves plain HTTP or wants a client certificate",
-		advice: "Compare `scheme` and `tls_config` in the job with the target's settings. Its log has the reason.",
+		text:   "they close the TLS connection, which is what etcd does when it serves plain HTTP or requires a client certificate",
+		advice: "Compare `scheme` and `tls_config` in the job with the target's settings. The target's log shows the reason.",
 	},
 	{
 		reason: "grpc_only", pattern: status("415"),
@@ -63,11 +63,11 @@ var causes = []cause{
 	},
 	{
 		reason: "auth", pattern: status("401"),
-		text: "they require a login (HTTP 401)", advice: "Set or correct `authorization` or `basic_auth` in the job.",
+		text: "they require authentication (HTTP 401)", advice: "Set or correct `authorization` or `basic_auth` in the job.",
 	},
 	{
 		reason: "denied", pattern: status("403"),
-		text: "the job's login may not read metrics (HTTP 403)", advice: "Grant it that permission, or use another login.",
+		text: "the job's user is not allowed to read metrics (HTTP 403)", advice: "Grant the user that permission, or use different credentials.",
 	},
 	{
 		reason: "not_found", pattern: status("404"),
@@ -76,28 +76,28 @@ var causes = []cause{
 	},
 	{
 		reason: "refused", pattern: "connection refused", url: `:2381(/|$)`,
-		text: "nothing listens on port 2381 of that address; kubeadm, k3s and RKE2 open it only on 127.0.0.1",
-		advice: "If etcd runs, add the node's address to its --listen-metrics-urls (or ETCD_LISTEN_METRICS_URLS); " +
+		text: "nothing is listening on port 2381 at that address; kubeadm, k3s and RKE2 open this port only on 127.0.0.1",
+		advice: "If etcd is running, add the node's address to its --listen-metrics-urls (or ETCD_LISTEN_METRICS_URLS); " +
 			"on k3s and RKE2, set `etcd-expose-metrics: true`.",
 	},
 	{
 		reason: "refused", pattern: "connection refused",
-		text: "nothing listens at their address", advice: "Start the program, or correct the address in the job.",
+		text: "nothing is listening at their address", advice: "Start the program, or correct the address in the job.",
 	},
-	{reason: "dns", pattern: "no such host|lookup ", text: "their name cannot be resolved", advice: "Correct the name, or DNS."},
+	{reason: "dns", pattern: "no such host|lookup ", text: "their name cannot be resolved", advice: "Check the host name and DNS."},
 	{
 		reason: "unreachable", pattern: "no route to host|network is unreachable",
 		text: "their host cannot be reached", advice: "Check the host, routes and firewalls.",
 	},
 	{
 		reason: "timeout", pattern: "deadline exceeded|[Tt]imeout|timed out",
-		text:   "they do not answer in time",
+		text:   "their scrapes are timing out",
 		advice: "Check firewalls and network policies. If the target is only slow, raise `scrape_timeout`.",
 	},
 	{
 		reason: "limit", pattern: "limit exceeded|exceeds.*(_limit|maxScrapeSize)",
-		text:   "they exceed a limit of the job, so all their samples are discarded",
-		advice: "Raise the limit that the error names, such as `sample_limit`.",
+		text:   "they exceed one of the job's limits, so all their samples are discarded",
+		advice: "Raise the limit mentioned in the error, such as `sample_limit`.",
 	},
 }
 
@@ -110,5 +110,5 @@ func causeOf(t target) cause {
 			return c
 		}
 	}
-	return cause{reason: "other", text: "their scrape fails", advice: "Request their URL from the host of Prometheus."}
+	return cause{reason: "other", text: "their scrapes are failing", advice: "Try to fetch their URL from the Prometheus host."}
 }

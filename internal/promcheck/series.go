@@ -56,7 +56,7 @@ func ruleQueries(set string) ([]string, error) {
 		for key, text := range r.Annotations {
 			inText, err := promql.TemplateQueries(text)
 			if err != nil {
-				return nil, fmt.Errorf("%s of %s: %w", key, r.name(), err)
+				return nil, fmt.Errorf("annotation %s of rule %s: %w", key, r.name(), err)
 			}
 			queries = append(queries, inText...)
 		}

@@ -27,7 +27,7 @@ const (
 var (
 	// errNoEndpoint is the error for a part of Prometheus' API that a server does not have.
 	errNoEndpoint  = errors.New("the server does not have this endpoint")
-	errDenied      = errors.New("check the login and the tenant")
+	errDenied      = errors.New("access denied: check the credentials and the tenant")
 	errNotReported = errors.New("not reported by this server")
 )
 
@@ -45,13 +45,13 @@ func (s Server) Validate() error {
 	case err != nil, u.Scheme != "http" && u.Scheme != "https", u.Hostname() == "", strings.ContainsAny(s.URL, "?#"):
 		return fmt.Errorf("%s is not a URL like http://host:9090", config.Quote(s.URL))
 	case strings.Contains(s.URL, "@"):
-		return errors.New("the URL must not contain a login: give a user name and a password file")
+		return errors.New("the URL must not contain credentials: specify a user name and a password file instead")
 	case s.PasswordFile != "" && s.Username == "":
 		return errors.New("a password file needs a user name")
 	case s.TokenFile != "" && s.Username != "":
 		return errors.New("use either a token file or a user name, not both")
 	case (s.CertFile == "") != (s.KeyFile == ""):
-		return errors.New("a client certificate needs both its file and that of its key")
+		return errors.New("the client certificate file and key file must be specified together")
 	}
 	return nil
 }
@@ -176,12 +176,12 @@ func (c *client) decode(body []byte, data any) error {
 		IsPartial bool
 	}
 	if json.Unmarshal(body, &answer) != nil || answer.Status != "success" {
-		return errors.New("the response is not one of Prometheus' API")
+		return errors.New("not a valid Prometheus API response")
 	}
 
 	warnings := filter(answer.Warnings, func(w string) bool { return !strings.HasPrefix(w, "PromQL ") })
 	if answer.IsPartial || len(warnings) > 0 {
-		return fmt.Errorf("the response is partial: %s", c.quote(cmp.Or(strings.Join(warnings, "; "), "isPartial")))
+		return fmt.Errorf("the server returned a partial response: %s", c.quote(cmp.Or(strings.Join(warnings, "; "), "isPartial")))
 	}
 	return json.Unmarshal(answer.Data, data)
 }

@@ -22,12 +22,12 @@ func TestResponses(t *testing.T) {
 		body, want string
 	}{
 		{status: 200, body: `{"warnings":["PromQL info"],` + oneSample[1:], want: "<nil>"},
-		{status: 200, body: `{"warnings":["store is down"],` + oneSample[1:], want: "partial: store is down"},
+		{status: 200, body: `{"warnings":["store is down"],` + oneSample[1:], want: "partial response: store is down"},
 		{status: 200, body: `{"isPartial":true,` + oneSample[1:], want: "partial"},
 		{status: 200, body: `{"status":"success","data":{}}`, want: "not a vector"},
-		{status: 200, body: "<html>", want: "not one of Prometheus' API"},
+		{status: 200, body: "<html>", want: "not a valid Prometheus API response"},
 		{status: 400, body: "unsupported path requested", want: "does not have this endpoint"},
-		{status: 401, want: "check the login"},
+		{status: 401, want: "check the credentials"},
 		{status: 502, body: "Bearer s3cret\nfailed", want: "502: Bearer *** failed"},
 	} {
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {

@@ -115,7 +115,7 @@ func (r *Report) inBrief(width, noteWidth int) string {
 	p.section("Notes", notes)
 
 	p.line("")
-	p.line("--format=json has the details.")
+	p.line("Use --format=json for details.")
 	return p.String()
 }
 
@@ -139,7 +139,7 @@ func (r *Report) reach(severity cluster.Severity) []string {
 }
 
 func (r Route) reaching(receivers string) string {
-	return fmt.Sprintf("%s of %s would reach %s",
+	return fmt.Sprintf("%s for %s would reach %s",
 		display.Count(len(r.Alerts), string(r.Severity)+" alert"), display.Count(len(r.Clusters), "cluster"), receivers)
 }
 
@@ -156,7 +156,7 @@ func (r *Report) inFull() string {
 	var p page
 	p.line(r.headline())
 	p.findings(filter(r.Findings, func(f Finding) bool { return f.Severity != Info }))
-	p.perCluster("Alerts that lack series", r.Clusters, Cluster.faults)
+	p.perCluster("Alerts with missing series", r.Clusters, Cluster.faults)
 	p.section("Not checked", r.unchecked(""))
 
 	checked := r.checked()
@@ -197,7 +197,7 @@ func (c Cluster) faults() (lines []string) {
 		lines = append(lines, fmt.Sprintf("%s (%s) cannot fire without %s", d.Alert, d.Severity, some(d.Lacks)))
 	}
 	if len(c.Impaired) > 0 {
-		lines = append(lines, "can fire, but may miss a case or fire wrongly: "+some(c.Impaired))
+		lines = append(lines, "can fire, but may miss faults or raise false alarms: "+some(c.Impaired))
 	}
 	return lines
 }
@@ -217,10 +217,10 @@ func (c Cluster) options() (lines []string) {
 	}
 
 	if len(c.WithFault) > 0 {
-		lines = append(lines, "absent until their fault, so a filter on them cannot be seen: "+some(c.WithFault))
+		lines = append(lines, "exported only during a fault, so filtering cannot be checked: "+some(c.WithFault))
 	}
 	if len(c.OnlyToShow) > 0 {
-		lines = append(lines, "absent, but only for dashboards and texts: "+some(c.OnlyToShow))
+		lines = append(lines, "absent, but used only in dashboards and alert text: "+some(c.OnlyToShow))
 	}
 	return lines
 }

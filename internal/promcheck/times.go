@@ -71,7 +71,7 @@ func (r routing) intervalsOf(ends []route) (map[string][]timeinterval.TimeInterv
 
 		var intervals []timeinterval.TimeInterval
 		if err := named.Intervals.Decode(&intervals); err != nil {
-			return nil, fmt.Errorf("the time interval %q: %w", named.Name, err)
+			return nil, fmt.Errorf("parse time interval %q: %w", named.Name, err)
 		}
 		all[named.Name] = intervals
 	}

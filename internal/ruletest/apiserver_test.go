@@ -60,8 +60,8 @@ func TestBadQuotasAreRejected(t *testing.T) {
 		"8":             "add a unit",
 		"0":             "add a unit",
 		"-1":            "is negative",
-		"2GiB 8GiB":     "second quota",
-		"a=2GiB a=8GiB": "second quota",
+		"2GiB 8GiB":     "duplicate quota",
+		"a=2GiB a=8GiB": "duplicate quota",
 	} {
 		if _, err := rules.ParseQuotas(strings.Split(values, " ")); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v, want %q", values, err, want)

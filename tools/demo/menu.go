@@ -131,7 +131,7 @@ func (s *system) do(ctx context.Context, words []string) error {
 		return fmt.Errorf("unknown command %q: use tour, members, kill, restart, freeze, thaw, isolate, split, heal, fill, defrag, backup, benchmark or quit", words[0])
 	}
 	if n < 0 || n >= len(s.cluster.Members()) {
-		return fmt.Errorf("%s needs a member: 0, 1 or 2", words[0])
+		return fmt.Errorf("%s needs a member number: 0, 1 or 2", words[0])
 	}
 	return fault(s.cluster.Member(n))
 }

@@ -101,7 +101,7 @@ func ready(ctx context.Context, url string) error {
 
 // Ended returns the error for a program that ended unexpectedly.
 func (p *Process) Ended() error {
-	return fmt.Errorf("%s ended unexpectedly (%v)", p.name, p.cmd.ProcessState)
+	return fmt.Errorf("%s exited unexpectedly (%v)", p.name, p.cmd.ProcessState)
 }
 
 // Stop terminates the program gracefully, kills it if that takes too long, and waits until

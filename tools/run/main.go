@@ -36,7 +36,7 @@ func parse(args []string, stderr io.Writer) (options, error) {
 	set.StringVar(&o.exporter, "exporter", "bin/etcd-monitor", "path to the exporter")
 	ports := set.String("client-ports", "2379,22379,32379", "client ports of the members, one per member; 0 means any free port")
 	set.StringVar(&o.listen, "listen-address", ":8080", "listen address of the exporter, as [host]:port; port 0 means any free port")
-	set.StringVar(&o.config, "write-config", "", "configuration file that names the cluster for other commands, for as long as it runs")
+	set.StringVar(&o.config, "write-config", "", "write a configuration file that other commands can use to reach the cluster; it is deleted on exit")
 	set.Usage = func() {
 		fmt.Fprintln(stderr, "usage: run [flags] [-- flags for etcd-monitor serve]")
 		set.SetOutput(stderr)

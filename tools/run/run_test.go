@@ -175,7 +175,7 @@ func TestRunFails(t *testing.T) {
 		code int
 		want string
 	}{
-		{"exporter ends", []string{"--exporter", os.Args[0], "--", "--end"}, 1, "the exporter ended unexpectedly (exit status 7)"},
+		{"exporter ends", []string{"--exporter", os.Args[0], "--", "--end"}, 1, "the exporter exited unexpectedly (exit status 7)"},
 		{"no exporter", []string{"--exporter", "no/such/file"}, 1, "build it with make build"},
 		{"no program", []string{"--exporter", tmp}, 1, "start the exporter"},
 		{"usage", []string{"--client-ports", "x"}, 2, "is not a port number"},

@@ -34,7 +34,7 @@ func Alertmanager(file string) error {
 	case len(docs) == 0 && len(c.problems) == 0:
 		c.fail(nil, "", "must be a mapping")
 	case len(docs) > 1:
-		c.fail(docs[1], "", "Alertmanager ignores everything from this second document on")
+		c.fail(docs[1], "", "Alertmanager reads only the first YAML document and ignores everything from here on")
 	}
 	if len(docs) == 0 || !c.checkMapping(docs[0], "") {
 		return c.err()
@@ -65,7 +65,7 @@ func SlackWarnings(file string) error {
 					continue
 				}
 				c.fail(yamlnode.Get(s, "channel"), yamlnode.IndexPath(yamlnode.IndexPath("receivers", i)+".slack_configs", j)+".channel",
-					"Slack ignores channel, username and icon if the webhook belongs to an app: alerts arrive in the channel that it was created for")
+					"Slack ignores channel, username and icon for app webhooks: alerts go to the channel that the webhook was created for")
 			}
 		}
 	}
@@ -143,7 +143,7 @@ func (c *amChecker) checkReceivers(top *yaml.Node) {
 		return
 	}
 	if yamlnode.Text(root, "receiver") == "" {
-		c.fail(root, "route.receiver", "is missing: it gets the alerts that match no other route")
+		c.fail(root, "route.receiver", "is missing: a default receiver is required for alerts that match no other route")
 	}
 	if len(yamlnode.Items(yamlnode.Get(root, "matchers"))) > 0 {
 		c.fail(yamlnode.Get(root, "matchers"), "route.matchers", "not allowed: the top-level route must match all alerts")
@@ -185,7 +185,7 @@ func (c *amChecker) duration(n *yaml.Node, path, key string) {
 	case d == 0 && key != "group_wait":
 		c.fail(n, path, "must not be 0")
 	case key == "repeat_interval" && time.Duration(d) > 120*time.Hour:
-		c.fail(n, path, "is longer than Alertmanager's --data.retention (120h): notifications would repeat earlier")
+		c.fail(n, path, "is longer than Alertmanager's --data.retention (120h), so notifications would repeat sooner than configured")
 	}
 }
 
@@ -214,7 +214,8 @@ func (c *amChecker) secretFile(n *yaml.Node, path, key string) {
 	}
 	if !filepath.IsAbs(name) {
 		if !insideHTTP.MatchString(path) {
-			c.fail(n, path, "%s: use an absolute path: a relative one is relative to Alertmanager's working directory, not to this file", name)
+			c.fail(n, path, "%s: use an absolute path, because Alertmanager resolves this "+
+				"path against its working directory instead of this file's directory", name)
 			return
 		}
 		name = filepath.Join(c.dir, name)

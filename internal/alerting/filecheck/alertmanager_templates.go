@@ -112,7 +112,7 @@ func (c *amChecker) execute(ctx context.Context, top *yaml.Node, globs []string)
 				return
 			}
 			if _, err := execute(n.Value, s.data); err != nil {
-				c.fail(n, path, "with %s: %s", s.name, short(err))
+				c.fail(n, path, "the template fails with %s: %s", s.name, short(err))
 				return
 			}
 		}

@@ -62,7 +62,7 @@ var mistakes = map[string]struct {
 	"an invalid regular expression": {
 		`severity =~ "warning|info"`, `severity =~ "warning|(info"`, "target_matchers[2]: ", false,
 	},
-	"a duplicate key": {"group_wait: 30s", "group_wait: 30s\n  group_wait: 10s", "given twice", false},
+	"a duplicate key": {"group_wait: 30s", "group_wait: 30s\n  group_wait: 10s", "duplicate key", false},
 	"invalid YAML":    {"global:", "global: {", "invalid YAML", false},
 }
 

@@ -45,7 +45,7 @@ func (c *checker) finish(checks func(context.Context)) error {
 	})
 	if errors.Is(err, context.DeadlineExceeded) {
 		late := checker{file: c.file}
-		late.fail(nil, "", "checking it and its templates exceeds the limit of %s", maxDuration)
+		late.fail(nil, "", "checking the file and its templates timed out after %s", maxDuration)
 		return late.err()
 	}
 	return err
@@ -58,7 +58,7 @@ func (c *checker) try(n *yaml.Node, path, template string, data any) bool {
 		return false
 	}
 	if err := c.trial.run(template, data); err != nil {
-		c.fail(n, path, "%s; the templates after it were not run", err)
+		c.fail(n, path, "%s; the remaining templates were not run", err)
 		c.trial = nil
 	}
 	return c.trial != nil
@@ -70,7 +70,7 @@ func (c *checker) fail(n *yaml.Node, key, format string, args ...any) {
 	case len(c.problems) > maxProblems:
 		return
 	case len(c.problems) == maxProblems:
-		n, key, format, args = nil, "", "has more problems than the limit of %d that are listed", []any{maxProblems}
+		n, key, format, args = nil, "", "too many problems: only the first %d are listed", []any{maxProblems}
 	}
 
 	o := config.Origin{Source: config.InFile, Name: c.file}
@@ -149,7 +149,7 @@ func (c *checker) checkDuplicateKeys(n *yaml.Node, path string) {
 		seen := map[string]int{}
 		yamlnode.Each(n, path, func(k, _ *yaml.Node, path string) {
 			if line, ok := seen[k.Value]; ok {
-				c.fail(k, path, "given twice (first at line %d)", line)
+				c.fail(k, path, "duplicate key (first at line %d)", line)
 			}
 			seen[k.Value] = k.Line
 		})

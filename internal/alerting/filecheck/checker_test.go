@@ -12,7 +12,7 @@ func TestCheckThatDoesNotEnd(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := checker{file: "slow.yml"}
 		got := fmt.Sprint(c.finish(func(context.Context) { <-t.Context().Done() }))
-		if !strings.HasPrefix(got, c.file) || !strings.Contains(got, "limit of "+maxDuration.String()) {
+		if !strings.HasPrefix(got, c.file) || !strings.Contains(got, "timed out after "+maxDuration.String()) {
 			t.Error(got)
 		}
 	})

@@ -76,7 +76,7 @@ func (c *ruleChecker) find(n *yaml.Node, path string) {
 	if body != nil && body.Kind == yaml.MappingNode && yamlnode.Index(body, "groups") >= 0 { // An empty list may be null.
 		c.sets = append(c.sets, ruleSet{yamlnode.Get(body, "groups"), path})
 	} else {
-		c.fail(n, path, "are missing")
+		c.fail(n, path, "is missing")
 	}
 }
 
@@ -194,9 +194,10 @@ func (c *ruleChecker) checkAlert(r *yaml.Node, path string) {
 	labels, notes := yamlnode.Get(r, "labels"), yamlnode.Get(r, "annotations")
 	switch s := yamlnode.Get(labels, "severity"); {
 	case s == nil:
-		c.fail(r, path+".labels.severity", "is missing: only the default route of the bundled Alertmanager configuration handles this alert")
+		c.fail(r, path+".labels.severity", "is missing, so the bundled Alertmanager configuration sends this alert only to the default route")
 	case !slices.Contains(severities, s.Value):
-		c.fail(s, path+".labels.severity", "%q is not one of %s: only the default route of the bundled Alertmanager configuration handles this alert",
+		c.fail(s, path+".labels.severity",
+			"%q is not one of %s, so the bundled Alertmanager configuration sends this alert only to the default route",
 			s.Value, strings.Join(severities, ", "))
 	}
 
@@ -206,7 +207,7 @@ func (c *ruleChecker) checkAlert(r *yaml.Node, path string) {
 	}
 	for _, key := range needed {
 		if yamlnode.Text(notes, key) == "" {
-			c.fail(r, yamlnode.KeyPath(path+".annotations", key), "is missing: notifications show it")
+			c.fail(r, yamlnode.KeyPath(path+".annotations", key), "is missing: notifications need this annotation")
 		}
 	}
 	if u := yamlnode.Get(notes, "runbook_url"); u != nil && !strings.HasPrefix(u.Value, "https://") && !strings.HasPrefix(u.Value, "http://") {
@@ -216,7 +217,7 @@ func (c *ruleChecker) checkAlert(r *yaml.Node, path string) {
 	yamlnode.Each(labels, path+".labels", func(_, v *yaml.Node, path string) {
 		valid := c.checkTemplate(v, path)
 		if (valid && strings.Contains(v.Value, "$value")) || strings.Contains(v.Value, ".Value") {
-			c.fail(v, path, "a value in a label creates a new alert at every evaluation: use an annotation")
+			c.fail(v, path, "putting the sample value in a label creates a new alert whenever the value changes: use an annotation")
 		}
 	})
 	yamlnode.Each(notes, path+".annotations", func(_, v *yaml.Node, path string) { c.checkTemplate(v, path) })

@@ -51,7 +51,7 @@ func (b *budget) check(more float64) error {
 	case b.steps > maxSteps:
 		return limitError(fmt.Sprintf("%d steps", maxSteps))
 	case b.nesting > maxNesting:
-		return limitError(fmt.Sprintf("%d levels of loops and calls", maxNesting))
+		return limitError(fmt.Sprintf("%d levels of nested loops and calls", maxNesting))
 	case float64(b.bytes)+more > maxBytes:
 		return limitError(fmt.Sprintf("%d MiB for its output and values", maxBytes>>20))
 	}

@@ -93,10 +93,10 @@ func (d *Delivery) Inhibitions() ([]byte, error) {
 func (d *Delivery) read() (*yaml.Node, error) {
 	var doc yaml.Node
 	if err := yaml.Unmarshal(d.Config, &doc); err != nil {
-		return nil, fmt.Errorf("read the configuration of Alertmanager: %w", err)
+		return nil, fmt.Errorf("parse the Alertmanager configuration: %w", err)
 	}
 	if len(doc.Content) == 0 || yamlnode.Get(doc.Content[0], "route") == nil {
-		return nil, errors.New("the configuration of Alertmanager has no route")
+		return nil, errors.New("the Alertmanager configuration has no route")
 	}
 	return doc.Content[0], nil
 }

@@ -46,7 +46,7 @@ type Options struct {
 // ErrSecrets is the error for a configuration that contains secrets when no
 // directory is given for them. Alertmanager's configuration must not contain
 // secrets.
-var ErrSecrets = errors.New("secrets must not be in Alertmanager's configuration: store them in files, or name a directory to write them to")
+var ErrSecrets = errors.New("cannot embed secrets in the Alertmanager configuration: store them in files, or specify a directory to write them to")
 
 // Render returns a configuration for Alertmanager: our default one,
 // limited to the enabled channels, and with the addresses, files and intervals

@@ -9,7 +9,7 @@ import (
 // requirements returns a sentence for each setting that Alertmanager 0.25, the oldest that the manual
 // names, cannot use. Writing a URL in place of its file would suit that version, but reveal a secret.
 func requirements(a config.Alerts) []string {
-	const refused = ": earlier versions fail to start with "
+	const refused = ": earlier versions fail to start if the configuration contains "
 	var all []string
 
 	if a.WatchdogFile != "" {

@@ -48,7 +48,7 @@ func baseURL(s string) (string, error) {
 	case err != nil, u.Scheme != "http" && u.Scheme != "https", u.Hostname() == "", u.RawQuery != "", u.Fragment != "":
 		return "", fmt.Errorf("%s is not a URL like https://host.example.com/path/", config.Quote(s))
 	case u.User != nil:
-		return "", errors.New("the URL must not contain a user name or password, which everyone could see")
+		return "", errors.New("the URL must not contain a user name or password, because everyone who sees an alert could read them")
 	case strings.ContainsAny(s, " \t\r\n\"'`{}#&*!|>%@\\"):
 		return "", fmt.Errorf("%s contains characters that are not allowed in a rule file", config.Quote(s))
 	}

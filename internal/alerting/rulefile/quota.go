@@ -37,7 +37,7 @@ func ParseQuotas(values []string) (Quotas, error) {
 		case n < minQuota:
 			return nil, fmt.Errorf("%s is less than 1MiB: add a unit, as in 8GiB", config.Quote(size))
 		case quotas[cluster] != 0:
-			return nil, fmt.Errorf("%s is the second quota for the same clusters", config.Quote(value))
+			return nil, fmt.Errorf("duplicate quota %s: specify at most one quota per cluster and one default", config.Quote(value))
 		}
 		quotas[cluster] = n
 	}
@@ -47,10 +47,10 @@ func ParseQuotas(values []string) (Quotas, error) {
 // Apply puts the quotas into the rules for API servers, which may be a rule file or a PrometheusRule.
 func (q Quotas) Apply(text []byte) ([]byte, error) {
 	if len(q) == 0 {
-		return nil, errors.New("there is no quota")
+		return nil, errors.New("no quota was specified")
 	}
 	if bytes.Count(text, []byte(" "+noQuota+"\n")) != 1 {
-		return nil, errors.New("these rules take no quota")
+		return nil, errors.New("only the apiserver rules accept a quota")
 	}
 
 	var series []string

@@ -74,7 +74,7 @@ func FileName(name string) string {
 
 func bundled(files fs.FS, name string) ([]byte, error) {
 	if FileName(name) == "" {
-		return nil, fmt.Errorf("unknown rules %q: use one of %s", name, strings.Join(Names, ", "))
+		return nil, fmt.Errorf("unknown rule set %q: use one of %s", name, strings.Join(Names, ", "))
 	}
 	return fs.ReadFile(files, FileName(name))
 }

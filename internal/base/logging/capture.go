@@ -27,6 +27,6 @@ type libraryWriter struct{ to *slog.Logger }
 
 // Write implements io.Writer.
 func (l libraryWriter) Write(p []byte) (int, error) {
-	l.to.Warn("message of a library", "detail", strings.TrimSpace(string(p)))
+	l.to.Warn("library log message", "detail", strings.TrimSpace(string(p)))
 	return len(p), nil
 }

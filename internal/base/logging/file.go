@@ -26,14 +26,14 @@ type File struct {
 func (f File) Open() (io.WriteCloser, error) {
 	// lumberjack would report errors only when the first line is written, which would then be lost.
 	if err := os.MkdirAll(filepath.Dir(f.Path), 0o755); err != nil {
-		return nil, fmt.Errorf("log file: %w", err)
+		return nil, fmt.Errorf("create the directory for the log file: %w", err)
 	}
 	file, err := os.OpenFile(f.Path, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
 	if err != nil {
-		return nil, fmt.Errorf("log file: %w", err)
+		return nil, fmt.Errorf("open the log file: %w", err)
 	}
 	if err := file.Close(); err != nil {
-		return nil, fmt.Errorf("log file: %w", err)
+		return nil, fmt.Errorf("close the log file: %w", err)
 	}
 
 	rotated := &lumberjack.Logger{

@@ -21,7 +21,7 @@ const (
 )
 
 // errStalled is the cause of lines that were dropped because nobody read the log.
-var errStalled = errors.New("the reader of the log has stalled")
+var errStalled = errors.New("the log output is blocked because nothing is reading it")
 
 // Queue writes lines in the background and in order, so that those who log do not wait for the
 // reader of the log. Each call of Write is one line. It is safe for concurrent use.

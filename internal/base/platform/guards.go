@@ -51,7 +51,7 @@ func (m Mark) Set() string { return "mkdir -p " + quoted(string(m)) }
 
 // Absent returns a command that fails if the machine has the mark.
 func (m Mark) Absent() string {
-	return display.Require("[ ! -e "+quoted(string(m))+" ]", "This plan has already changed this machine. To begin again, print a new one.")
+	return display.Require("[ ! -e "+quoted(string(m))+" ]", "This plan has already changed this machine. To start again, print a new plan.")
 }
 
 // Unless returns the lines that run commands, except on a machine with the mark.

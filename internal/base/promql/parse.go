@@ -49,7 +49,7 @@ func Metrics(query string) ([]string, error) {
 		}
 	})
 	if slices.Contains(names, "") {
-		return nil, fmt.Errorf("query %q: a selector names no metric, so no filter could keep its series", query)
+		return nil, fmt.Errorf("query %q: a selector has no metric name, so its series cannot be included in a metric filter", query)
 	}
 
 	slices.Sort(names)
@@ -70,7 +70,7 @@ func ParseSelector(text string) (string, error) {
 	var list []string
 	for _, m := range matchers {
 		if m.Name == "__name__" {
-			return "", errors.New("must select targets, and cannot name a metric")
+			return "", errors.New("must match only target labels, not a metric name")
 		}
 		list = append(list, m.String())
 	}

@@ -46,7 +46,7 @@ func QueryForm(query string, o Options) (string, error) {
 
 	for name, usual := range o.Limits {
 		if found := f.limit(expr, name, usual); found != 1 {
-			return "", fmt.Errorf("query %q: the limit %s of %g stands %d times in it", query, name, usual, found)
+			return "", fmt.Errorf("query %q: expected exactly one comparison with the %s limit (%g), found %d", query, name, usual, found)
 		}
 	}
 	return f.apply(query), nil

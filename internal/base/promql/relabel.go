@@ -18,7 +18,7 @@ func (r *Relabelling) UnmarshalYAML(unmarshal func(any) error) error {
 	}
 	for _, step := range r.steps {
 		if step == nil {
-			return errors.New("a step of relabelling is empty")
+			return errors.New("empty relabelling rule")
 		}
 		if err := step.Validate(model.UTF8Validation); err != nil {
 			return err

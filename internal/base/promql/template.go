@@ -127,7 +127,7 @@ func (f *templateForm) query(command *parse.CommandNode) error {
 		text, _ = command.Args[1].(*parse.StringNode)
 	}
 	if text == nil {
-		return errors.New("a query must be a string, or come straight from printf")
+		return errors.New("the query must be a string literal or the direct result of printf")
 	}
 	f.queries = append(f.queries, text.Text)
 
@@ -148,7 +148,7 @@ func (f *templateForm) query(command *parse.CommandNode) error {
 	for _, part := range before[:len(before)-1] {
 		verbs += strings.Count(part, "%q")
 		if !strings.HasSuffix(part, "%q") || verbs > len(values) || values[verbs-1].String() != "$labels."+Cluster {
-			return errors.New("a matcher on the cluster must take its value from $labels.cluster")
+			return errors.New("a matcher on the cluster label must take its value from $labels.cluster")
 		}
 		f.insert(f.clusterIn(values[verbs-1])+len(Cluster), KeepSlot(" $labels.LABEL"))
 	}

@@ -32,7 +32,7 @@ func NewReader(r io.Reader) io.Reader {
 
 	for magic, command := range unpackers {
 		if strings.HasPrefix(string(head), magic) {
-			return errorReader{fmt.Errorf("the file is compressed, and only plain text is read: unpack it with %s", command)}
+			return errorReader{fmt.Errorf("the file is compressed, but only plain text is supported: unpack it with %s", command)}
 		}
 	}
 

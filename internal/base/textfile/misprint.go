@@ -78,7 +78,7 @@ func describe(r rune) string {
 	case unicode.Is(unicode.Cf, r):
 		return fmt.Sprintf("%U is invisible: delete it", r)
 	case invisible(r):
-		return fmt.Sprintf("%U looks like a space but is none: write a space", r)
+		return fmt.Sprintf("%U looks like a space but is a different character: replace it with a normal space", r)
 	}
 	return ""
 }

@@ -43,7 +43,7 @@ func PEM(text []byte) ([]*pem.Block, error) {
 		if len(before) == 0 || bytes.HasSuffix(before, []byte("-----")) {
 			block, _ := pem.Decode(part)
 			if block == nil {
-				return nil, fmt.Errorf("the PEM block that begins at line %d cannot be read", line)
+				return nil, fmt.Errorf("cannot parse the PEM block that begins at line %d", line)
 			}
 			blocks = append(blocks, block)
 		}
@@ -67,12 +67,12 @@ func Certificates(text []byte) ([]*x509.Certificate, error) {
 		}
 		x, err := x509.ParseCertificate(b.Bytes)
 		if err != nil {
-			return nil, fmt.Errorf("certificate %d cannot be read: %w", len(certs)+1, err)
+			return nil, fmt.Errorf("cannot parse certificate number %d: %w", len(certs)+1, err)
 		}
 		certs = append(certs, x)
 	}
 	if len(certs) == 0 {
-		return nil, errors.New("it contains no certificate" + cmp.Or(otherBlocks(blocks), otherForm(text)))
+		return nil, errors.New("no certificate found" + cmp.Or(otherBlocks(blocks), otherForm(text)))
 	}
 	return certs, nil
 }
@@ -82,22 +82,22 @@ func Certificates(text []byte) ([]*x509.Certificate, error) {
 func otherForm(text []byte) string {
 	switch {
 	case bytes.HasPrefix(text, []byte("LS0tLS1")): // "-----"
-		return ": it is encoded in base64, as in a Secret of Kubernetes; decode it with base64 -d"
+		return ": the file is base64-encoded, as in a Kubernetes Secret; decode it with base64 -d"
 	case bytes.HasPrefix(text, []byte{0xfe, 0xed, 0xfe, 0xed}):
-		return ": it is a keystore of Java; export the certificates and the key as PEM"
+		return ": the file is a Java keystore; export the certificates and the key as PEM"
 	}
 
 	// The binary forms are sequences in ASN.1, and differ in their first element.
 	const sequence, integer, identifier = "\x30", "\x02\x01", "\x06"
 	switch first := contentOf(string(text)); {
 	case strings.HasPrefix(first, integer+"\x03"):
-		return ": it is in PKCS #12 (.pfx, .p12); convert it with openssl pkcs12 -nodes -in OLD -out NEW"
+		return ": the file is in PKCS #12 format (.pfx, .p12); convert it with openssl pkcs12 -nodes -in OLD -out NEW"
 	case strings.HasPrefix(first, integer), strings.HasPrefix(contentOf(first), identifier):
-		return ": it is a key in DER; convert it with openssl pkey -inform der -in OLD -out NEW"
+		return ": the file is a key in DER format; convert it with openssl pkey -inform der -in OLD -out NEW"
 	case strings.HasPrefix(first, identifier):
-		return ": it is in PKCS #7 (.p7b); convert it with openssl pkcs7 -print_certs -inform der -in OLD -out NEW"
+		return ": the file is in PKCS #7 format (.p7b); convert it with openssl pkcs7 -print_certs -inform der -in OLD -out NEW"
 	case strings.HasPrefix(first, sequence) && text[1] >= 0x80: // otherwise, it is a text that begins with zeros
-		return ": it is a certificate in DER; convert it with openssl x509 -inform der -in OLD -out NEW"
+		return ": the file is a certificate in DER format; convert it with openssl x509 -inform der -in OLD -out NEW"
 	}
 	return ""
 }
@@ -176,14 +176,14 @@ func blocksOf(text []byte) ([]byte, error) {
 	var plain bytes.Buffer
 	for i, b := range blocks {
 		if _, err := x509.ParseCertificate(b.Bytes); err != nil && strings.HasSuffix(b.Type, "CERTIFICATE") {
-			return nil, fmt.Errorf("the certificate in PEM block %d cannot be read: %w", i+1, err)
+			return nil, fmt.Errorf("cannot parse the certificate in PEM block %d: %w", i+1, err)
 		}
 		if err := pem.Encode(&plain, b); err != nil {
 			return nil, err
 		}
 	}
 	if len(blocks) == 0 {
-		return nil, errors.New("it contains no certificate or key in PEM" + otherForm(text))
+		return nil, errors.New("no certificate or key found in PEM format" + otherForm(text))
 	}
 	return plain.Bytes(), nil
 }
@@ -195,7 +195,7 @@ func KeyPair(cert, key []byte) (tls.Certificate, error) {
 		return tls.Certificate{}, err
 	}
 	if key, err = blocksOf(key); err != nil {
-		return tls.Certificate{}, fmt.Errorf("the key file: %w", err)
+		return tls.Certificate{}, fmt.Errorf("invalid key file: %w", err)
 	}
 	return pair(cert, key)
 }
@@ -214,17 +214,18 @@ func pair(cert, key []byte) (tls.Certificate, error) {
 	case noCert != nil && noKey && bytes.Contains(cert, []byte("PRIVATE KEY-----")):
 		return c, errors.New("the certificate and the key are swapped")
 	case noCert != nil:
-		return c, fmt.Errorf("the certificate file: %w", noCert)
+		return c, fmt.Errorf("invalid certificate file: %w", noCert)
 	case noKey:
-		return c, errors.New("the key file: it contains no private key" + otherBlocks(blocks))
+		return c, errors.New("invalid key file: no private key found" + otherBlocks(blocks))
 	case bytes.Contains(key, []byte("ENCRYPTED")):
 		return c, errors.New("the private key is encrypted: remove its passphrase with openssl pkey -in OLD -out NEW")
 	case bytes.Contains(key, []byte("OPENSSH")):
-		return c, errors.New("the private key is in the format of OpenSSH: use the key with which the certificate was requested, in PKCS #8")
+		return c, errors.New("the private key is in OpenSSH format: use the certificate's own key, in PKCS #8 format")
 	case strings.Contains(err.Error(), "does not match"):
-		return c, errors.New("the private key does not match the certificate: use the key with which it was requested, and put the certificate before those of its authorities")
+		return c, errors.New("the private key does not match the certificate: " +
+			"use the matching key, and put the leaf certificate before any CA certificates")
 	}
-	return c, fmt.Errorf("the private key is damaged, or is not for RSA, Ed25519 or ECDSA on a named NIST curve (%w)", err)
+	return c, fmt.Errorf("the private key is damaged or of an unsupported type: expected RSA, Ed25519, or ECDSA on a named NIST curve (%w)", err)
 }
 
 // otherBlocks says what a file contains instead of what was expected; "" if it has no blocks.
@@ -233,9 +234,9 @@ func otherBlocks(blocks []*pem.Block) string {
 	case len(blocks) == 0:
 		return ""
 	case blocks[0].Type == "PKCS7":
-		return ": it is in PKCS #7 (.p7b); convert it with openssl pkcs7 -print_certs -in OLD -out NEW"
+		return ": the file is in PKCS #7 format (.p7b); convert it with openssl pkcs7 -print_certs -in OLD -out NEW"
 	}
-	return fmt.Sprintf(": it begins with a PEM block of type %.40q", blocks[0].Type)
+	return fmt.Sprintf(": the file begins with a PEM block of type %.40q", blocks[0].Type)
 }
 
 // ReadKeyPair is KeyPair for files.

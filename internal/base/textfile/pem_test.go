@@ -19,23 +19,23 @@ func TestWrongKeyPairs(t *testing.T) {
 
 	for _, c := range []struct{ cert, key, want string }{
 		{key, cert, "swapped"},
-		{cert, otherKey, "use the key with which it was requested"},
-		{cert, cert, `the key file: it contains no private key: it begins with a PEM block of type "CERTIFICATE"`},
+		{cert, otherKey, "use the matching key"},
+		{cert, cert, `invalid key file: no private key found: the file begins with a PEM block of type "CERTIFICATE"`},
 		{cert, block("PUBLIC KEY"), `"PUBLIC KEY"`},
-		{block("CERTIFICATE REQUEST"), key, `the certificate file: it contains no certificate: it begins with a PEM block of type "CERTIFICATE REQUEST"`},
+		{block("CERTIFICATE REQUEST"), key, `invalid certificate file: no certificate found: the file begins with a PEM block of type "CERTIFICATE REQUEST"`},
 		{block("PKCS7"), key, "openssl pkcs7 -print_certs -in"},
-		{block("CERTIFICATE"), key, "cannot be read: x509: "},
+		{block("CERTIFICATE"), key, "cannot parse the certificate in PEM block 1: x509: "},
 		{cert, block("ENCRYPTED PRIVATE KEY"), "remove its passphrase"},
 		{cert, block("OPENSSH PRIVATE KEY"), "OpenSSH"},
-		{cert, block("DSA PRIVATE KEY"), "is not for RSA"},
+		{cert, block("DSA PRIVATE KEY"), "unsupported type: expected RSA"},
 		{der(cert), key, "openssl x509 -inform der"},
-		{cert, der(key), "the key file: it contains no certificate or key in PEM: it is a key in DER"},
+		{cert, der(key), "invalid key file: no certificate or key found in PEM format: the file is a key in DER"},
 		{cert, "\x30\x2e\x02\x01\x00\x30\x05", "openssl pkey -inform der"},          // Ed25519
 		{cert, "\x30\x81\xec\x30\x57\x06\x09", "openssl pkey -inform der"},          // encrypted
 		{"\x30\x82\x04\x00\x02\x01\x03", key, "openssl pkcs12"},                     // from OpenSSL
 		{"\x30\x80\x02\x01\x03", key, "openssl pkcs12"},                             // with an open length
 		{"\x30\x82\x04\x00\x06\x09", key, "openssl pkcs7 -print_certs -inform der"}, // .p7b
-		{"\xfe\xed\xfe\xed", key, "keystore of Java"},
+		{"\xfe\xed\xfe\xed", key, "Java keystore"},
 	} {
 		if _, err := KeyPair([]byte(c.cert), []byte(c.key)); !strings.Contains(fmt.Sprint(err), c.want) {
 			t.Errorf("%v, want %s", err, c.want)

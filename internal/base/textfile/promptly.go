@@ -17,7 +17,7 @@ const (
 )
 
 // ErrBlocked is the reason of an error of Promptly.
-var ErrBlocked = errors.New("reading it has blocked for " + accessTimeout.String() + ": check its file system")
+var ErrBlocked = errors.New("reading the file timed out after " + accessTimeout.String() + ": check that its file system is responding")
 
 // stuck counts, by file, the accesses that have stayed behind and not ended yet.
 var stuck = counts{of: map[string]int{}}

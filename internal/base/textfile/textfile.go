@@ -50,7 +50,7 @@ func read(name string, limit int64, regular bool) ([]byte, error) {
 	case regular && !info.Mode().IsRegular():
 		return fail(errors.New("not a regular file"))
 	case info.Mode().IsRegular() && info.Size() > limit:
-		return fail(fmt.Errorf("larger than %s: it has %d bytes", size(limit), info.Size()))
+		return fail(fmt.Errorf("the file is larger than %s (%d bytes)", size(limit), info.Size()))
 	}
 
 	f, err := os.Open(name)
@@ -64,7 +64,7 @@ func read(name string, limit int64, regular bool) ([]byte, error) {
 	case err != nil:
 		return nil, err
 	case int64(len(data)) > limit:
-		return fail(fmt.Errorf("larger than %s", size(limit)))
+		return fail(fmt.Errorf("the file is larger than %s", size(limit)))
 	}
 
 	if data, err = Text(data); err != nil {
@@ -94,7 +94,7 @@ func Text(data []byte) ([]byte, error) {
 	// Text around certificates does no harm.
 	if first := bytes.TrimLeft(text, " \r\n"); bytes.HasPrefix(first, []byte("```")) && !bytes.Contains(text, []byte(begin)) {
 		line := 1 + bytes.Count(text[:len(text)-len(first)], []byte("\n"))
-		return nil, fmt.Errorf("line %d, column 1: the code fence ``` was copied along with the text: remove it, and the one at the end", line)
+		return nil, fmt.Errorf("line %d, column 1: the text begins with a Markdown code fence (```): remove the opening and closing fences", line)
 	}
 	return text, nil
 }

@@ -58,7 +58,7 @@ func TestText(t *testing.T) {
 		}
 	}
 	for data, want := range map[string]string{
-		"\xff\xfe\x00\x00a\x00\x00\x00": "UTF-32", "\n```yaml\na: 1\n```\n": "line 2, column 1: the code fence",
+		"\xff\xfe\x00\x00a\x00\x00\x00": "UTF-32", "\n```yaml\na: 1\n```\n": "line 2, column 1: the text begins with a Markdown code fence",
 	} {
 		if _, err := Text([]byte(data)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v, want %s", data, err, want)
@@ -80,9 +80,9 @@ func TestRead(t *testing.T) {
 	}
 	big := write("big", strings.Repeat("x", MaxSecret+1))
 	for name, read := range map[string]func() error{
-		"read " + big + ": larger than 4 KiB: it has 4097 bytes": func() error { _, err := Secret(big); return err },
-		"read " + dir + ": is a directory":                       func() error { _, err := Read(dir, 1<<20); return err },
-		"read " + dir + ": not a regular file":                   func() error { _, err := ReadRegular(dir, 1<<20); return err },
+		"read " + big + ": the file is larger than 4 KiB (4097 bytes)": func() error { _, err := Secret(big); return err },
+		"read " + dir + ": is a directory":                             func() error { _, err := Read(dir, 1<<20); return err },
+		"read " + dir + ": not a regular file":                         func() error { _, err := ReadRegular(dir, 1<<20); return err },
 	} {
 		if err := read(); err == nil || err.Error() != name {
 			t.Errorf("%v, want %s", err, name)
@@ -142,11 +142,11 @@ func TestCertificates(t *testing.T) {
 		"spaces at the ends":        {strings.ReplaceAll(a+b, "\n", " \n"), 2, ""},
 		"with texts and a key":      {"Root of a\n" + a + key + "Racine d'\xe9t\xe9\n" + b, 2, ""},
 		"one commented out":         {"# " + strings.ReplaceAll(strings.TrimSpace(a), "\n", "\n# ") + "\n" + b, 1, ""},
-		"one truncated":             {a[:100] + "\n" + b, 0, "the PEM block that begins at line 1 cannot be read"},
-		"the last truncated":        {a + b[:100], 0, "cannot be read"},
-		"one damaged":               {a + strings.Replace(b, "M", "N", 3), 0, "cannot be read"},
-		"only a key":                {key, 0, "it contains no certificate"},
-		"empty":                     {"", 0, "it contains no certificate"},
+		"one truncated":             {a[:100] + "\n" + b, 0, "cannot parse the PEM block that begins at line 1"},
+		"the last truncated":        {a + b[:100], 0, "cannot parse"},
+		"one damaged":               {a + strings.Replace(b, "M", "N", 3), 0, "cannot parse"},
+		"only a key":                {key, 0, "no certificate found"},
+		"empty":                     {"", 0, "no certificate found"},
 		"base64":                    {base64.StdEncoding.EncodeToString([]byte(a)), 0, "decode it with base64 -d"},
 		"DER":                       {string(der.Bytes), 0, "openssl x509 -inform der"},
 	} {

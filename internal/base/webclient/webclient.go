@@ -22,7 +22,8 @@ func New(transport http.RoundTripper, timeout time.Duration, most int64) *http.C
 func sameHost(r *http.Request, via []*http.Request) error {
 	from := via[len(via)-1].URL
 	if !strings.EqualFold(r.URL.Host, from.Host) || r.URL.Scheme != from.Scheme && r.URL.Scheme != "https" {
-		return errors.New("redirected to another host, which gets no credentials: configure its URL if that is right")
+		return errors.New("refusing to follow a redirect to another host or to plain http, " +
+			"which could leak credentials: if the new URL is correct, configure it directly")
 	}
 	if len(via) > 2 {
 		return errors.New("too many redirects")

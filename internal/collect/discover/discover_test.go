@@ -88,7 +88,7 @@ func TestFile(t *testing.T) {
 		{"written just now", "- targets: [e:1]\n", time.Now(), "https://e:1"},
 		{"again, with the same size and time", "- targets: [f:1]\n", time.Time{}, "https://f:1"},
 		{"empty", "", old, "targets.yml:1:1: the file is empty"},
-		{"no target", "[]\n", old, "it contains no targets"},
+		{"no target", "[]\n", old, "the file contains no targets"},
 	} {
 		switch {
 		case step.at.IsZero() && step.text == "":

@@ -21,8 +21,8 @@ func (a *App) checkLabels(clusters []config.Cluster) error {
 	label := a.naming.Label()
 	for _, c := range clusters {
 		if _, has := c.Labels[label]; has {
-			return fmt.Errorf("cluster %s: the label %s still names the etcd cluster: "+
-				"restart etcd-monitor to change prometheus.cluster_label", c.Name, label)
+			return fmt.Errorf("cluster %s: the %s label is still reserved for the cluster name: "+
+				"restart etcd-monitor to apply the new prometheus.cluster_label", c.Name, label)
 		}
 	}
 	return nil

@@ -82,7 +82,7 @@ func (a *App) reloadFile(retry bool) error {
 func (a *App) logConfiguration(c Configuration) {
 	log := a.opts.Logger
 	for _, w := range c.Warnings {
-		log.Warn("configuration", "at", w.Origin.String(), "key", w.Key, "warning", w.Message)
+		log.Warn("configuration warning", "at", w.Origin.String(), "key", w.Key, "warning", w.Message)
 	}
 	for _, cluster := range c.Clusters {
 		if cluster.TLS.InsecureSkipVerify {

@@ -34,7 +34,7 @@ func openStorage(c config.Storage, naming *config.Naming, log *slog.Logger) (sto
 			return storage{}, fmt.Errorf("storage: %w", err)
 		}
 		s = storage{history: history, archive: history, points: history, records: history}
-		log.Info("storing history permanently", "home", history.Name())
+		log.Info("persistent history enabled", "home", history.Name())
 	}
 	if c.Prometheus == nil {
 		return s, nil
@@ -134,7 +134,7 @@ func (a *App) refill(ctx context.Context) {
 			if ctx.Err() != nil {
 				return
 			}
-			a.opts.Logger.Log(ctx, level, "cannot load earlier records yet", "kind", r.kind, "err", err)
+			a.opts.Logger.Log(ctx, level, "cannot load stored history, retrying", "kind", r.kind, "err", err)
 			if !background.Sleep(ctx, refillRetryInterval) {
 				return
 			}

@@ -66,7 +66,7 @@ func endpoints(c *v1alpha1.EtcdCluster) []string {
 	return list
 }
 
-var errNoCredentials = errors.New("the Secret has neither ca.crt nor tls.crt nor username")
+var errNoCredentials = errors.New("the Secret contains no credentials: add a ca.crt, tls.crt or username key")
 
 // entry returns the element for a cluster in the list `clusters` of the configuration. It
 // adds the files that the element names.
@@ -137,7 +137,7 @@ func configuration(base []byte, targets []*target) (files map[string][]byte, own
 		return nil, 0, err
 	}
 	if len(document.Content) != 1 || document.Content[0].Kind != yaml.MappingNode {
-		return nil, 0, errors.New("it is not a mapping of keys to values")
+		return nil, 0, errors.New("the base configuration is not a YAML mapping")
 	}
 
 	top := document.Content[0]

@@ -64,11 +64,11 @@ type clusterReport struct {
 }
 
 // errNotLoaded means that the exporter does not know the cluster.
-var errNotLoaded = errors.New("etcd-monitor has not loaded it yet; if this persists, see its log")
+var errNotLoaded = errors.New("etcd-monitor has not loaded the cluster yet; if this persists, see the exporter's log")
 
 // errNotObserved means that the exporter knows the cluster, whose first turn has not come. With hundreds of
 // new ones, that takes a while.
-var errNotObserved = errors.New("etcd-monitor has not observed it yet")
+var errNotObserved = errors.New("etcd-monitor has not observed the cluster yet")
 
 // client asks the exporter.
 type client struct {
@@ -96,7 +96,7 @@ func newClient(e Exporter, log *slog.Logger) (*client, error) {
 	// Only this pod can listen on its loopback address.
 	ip := net.ParseIP(address.Hostname())
 	if local := address.Hostname() == "localhost" || ip.IsLoopback(); !local && e.CAFile == "" {
-		log.Warn("the exporter is not verified, and its token can be intercepted: use https and --exporter.ca-file", "host", address.Host)
+		log.Warn("the exporter's identity is not verified, so the token could be intercepted: use https and --exporter.ca-file", "host", address.Host)
 	}
 	return &client{e, webclient.New(transport, exporterTimeout, 16<<20)}, nil
 }
@@ -117,7 +117,7 @@ func (e Exporter) tlsConfig(address *url.URL) (*tls.Config, error) {
 	}
 	authorities := x509.NewCertPool()
 	if !authorities.AppendCertsFromPEM(pem) {
-		return nil, fmt.Errorf("--exporter.ca-file: %s has no certificate in the format PEM", e.CAFile)
+		return nil, fmt.Errorf("--exporter.ca-file: %s contains no PEM certificate", e.CAFile)
 	}
 	return &tls.Config{RootCAs: authorities, ServerName: e.ServerName}, nil
 }
@@ -157,7 +157,7 @@ func (c *client) get(ctx context.Context, path string, to any) error {
 	if c.TokenFile != "" {
 		token, err := textfile.Secret(c.TokenFile)
 		if err != nil {
-			return fmt.Errorf("token: %w", err)
+			return fmt.Errorf("read the exporter token: %w", err)
 		}
 		req.Header.Set("Authorization", "Bearer "+token)
 	}

@@ -23,7 +23,7 @@ const (
 	maxEndpoints = 15_000
 )
 
-var errSecretTooLarge = errors.New("its Secret is too large: all Secrets together may have 28 MiB")
+var errSecretTooLarge = errors.New("the cluster's Secret is too large: the limit for all Secrets combined is 28 MiB")
 
 // size returns the space that the files take in the volume; 0 for nil.
 func (s *secret) size() (size int) {
@@ -59,20 +59,22 @@ func (o *operator) secretFits(t *target) bool {
 // size, and own clusters.
 func enforceLimits(targets []*target, base, own int) {
 	// The number comes first, so that many new small objects cannot push out an established one.
-	evict(targets, config.MaxClusters-own, fmt.Sprintf("one etcd-monitor monitors at most %d clusters", config.MaxClusters), func(*target) int { return 1 })
+	tooMany := fmt.Sprintf("too many clusters: an etcd-monitor instance supports at most %d clusters", config.MaxClusters)
+	evict(targets, config.MaxClusters-own, tooMany, func(*target) int { return 1 })
 
 	evict(targets, maxCredentials, errSecretTooLarge.Error(), func(t *target) int { return t.secret.size() })
 
-	evict(targets, config.MaxFile-base, "its endpoints or its name are too long: the configuration with all clusters may have 1 MiB", func(t *target) int {
-		// Quotes and escapes can take several bytes for one.
-		size := entryOverhead + 6*len(t.label()) + len(fmt.Sprintf("%q", strings.Join(endpoints(&t.EtcdCluster), "\n      - ")))
-		if t.secret != nil {
-			size += len(fmt.Sprintf("%q", t.secret.Username))
-		}
-		return size
-	})
+	evict(targets, config.MaxFile-base,
+		"the cluster's name or endpoints are too long: the configuration for all clusters is limited to 1 MiB", func(t *target) int {
+			// Quotes and escapes can take several bytes for one.
+			size := entryOverhead + 6*len(t.label()) + len(fmt.Sprintf("%q", strings.Join(endpoints(&t.EtcdCluster), "\n      - ")))
+			if t.secret != nil {
+				size += len(fmt.Sprintf("%q", t.secret.Username))
+			}
+			return size
+		})
 
-	evict(targets, maxEndpoints, "it has too many endpoints", func(t *target) int { return len(endpoints(&t.EtcdCluster)) })
+	evict(targets, maxEndpoints, "the cluster has too many endpoints", func(t *target) int { return len(endpoints(&t.EtcdCluster)) })
 }
 
 // evict gives a fault to targets until the sizes of the others add up to at most the limit.

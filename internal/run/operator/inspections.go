@@ -26,7 +26,8 @@ func (r *reporter) createInspections(ctx context.Context, t *target) (remarks []
 		wanted := inspection(&t.EtcdCluster, feature)
 		if existing := r.inspections.get(keyOf(wanted)); existing != nil {
 			if question(existing) != question(wanted) {
-				remarks = append(remarks, fmt.Sprintf("The inspection %s was not created, because one with that name asks something else.", wanted.GetName()))
+				remarks = append(remarks, fmt.Sprintf("Inspection %s was not created, "+
+					"because one with that name already exists for a different cluster or inspection type.", wanted.GetName()))
 			}
 			continue
 		}
@@ -34,7 +35,7 @@ func (r *reporter) createInspections(ctx context.Context, t *target) (remarks []
 		_, err := r.writer.Resource(inspectionResource).Namespace(t.Namespace).Create(ctx, wanted, metav1.CreateOptions{})
 		if err != nil && !apierrors.IsAlreadyExists(err) {
 			r.metrics.errors.WithLabelValues("create_inspection").Inc()
-			remarks = append(remarks, fmt.Sprintf("The inspection %s cannot be created: %v.", wanted.GetName(), err))
+			remarks = append(remarks, fmt.Sprintf("Inspection %s cannot be created: %v.", wanted.GetName(), err))
 		}
 	}
 	return remarks

@@ -40,7 +40,7 @@ func (o *operator) lead(ctx context.Context) {
 
 		text := fmt.Sprint(err)
 		if err != nil && text != reported && ctx.Err() == nil {
-			o.Logger.Warn("this instance cannot write the status of the objects", "err", err)
+			o.Logger.Warn("this instance cannot update object statuses", "err", err)
 		}
 		reported = text
 	}
@@ -73,7 +73,7 @@ func (o *operator) term(ctx context.Context) error {
 		select {
 		case <-ctx.Done():
 		case <-elected:
-			o.Logger.Info("this instance writes the status of the objects")
+			o.Logger.Info("acquired the leader lease, updating object statuses")
 			o.report(ctx)
 		}
 	})

@@ -98,9 +98,9 @@ func decode(object *unstructured.Unstructured) *target {
 
 	name := secretName(&t.EtcdCluster)
 	if problems := validation.IsDNS1123Subdomain(name); t.fault == nil && name != "" && len(problems) > 0 {
-		t.fault = fmt.Errorf("%q is not the name of a Secret: %s", name, problems[0])
+		t.fault = fmt.Errorf("%q is not a valid Secret name: %s", name, problems[0])
 		if strings.Contains(name, "/") {
-			t.fault = fmt.Errorf("the Secret %q must be named without a namespace, and be in that of this object", name)
+			t.fault = fmt.Errorf("invalid Secret name %q: omit the namespace; the Secret must be in the same namespace as the EtcdCluster", name)
 		}
 	}
 	return t
@@ -170,7 +170,7 @@ func (o *operator) store(key string, t *target) {
 		o.loaded[key] = t
 	}
 	if t != nil && t.secret != nil && t.readFailure.reason != "" && (last == nil || last.readFailure.reason != t.readFailure.reason) {
-		o.Logger.Warn("an earlier copy of a Secret stays in use", "cluster", key, "err", t.readFailure)
+		o.Logger.Warn("cannot read the Secret, using a cached copy", "cluster", key, "err", t.readFailure)
 	}
 
 	o.outdated = true

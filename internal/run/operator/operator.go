@@ -118,7 +118,7 @@ func (o *operator) start(ctx context.Context) error {
 
 	before, err := o.volume.secrets()
 	if err != nil {
-		o.Logger.Warn("the Secrets of the last configuration cannot be used", "err", err)
+		o.Logger.Warn("cannot restore cached Secrets from the previous configuration", "err", err)
 	}
 	startWorkers(&o.running, o.toLoad, loaders, func(key string) { o.load(ctx, key, before[key]) })
 	o.running.Go(func() { o.keepPublishing(ctx) })

@@ -241,9 +241,9 @@ func count[T clienttesting.Action](actions []clienttesting.Action) (n int) {
 
 func TestEachObjectStandsAlone(t *testing.T) {
 	faults := map[string]string{
-		"team/login":    `the Secret "team/login" must be named without a namespace`,
-		"Login":         `"Login" is not the name of a Secret`,
-		"..":            `".." is not the name of a Secret`,
+		"team/login":    `invalid Secret name "team/login": omit the namespace`,
+		"Login":         `"Login" is not a valid Secret name`,
+		"..":            `".." is not a valid Secret name`,
 		"none":          "the Secret none does not exist in the namespace team",
 		"undecryptable": "the Secret undecryptable cannot be read: internal error",
 	}
@@ -277,7 +277,7 @@ func TestSecretIsGone(t *testing.T) {
 
 	p.noSecrets.Store(false)
 	ok(t, p.api.Resource(secretResource).Namespace("team").Delete(t.Context(), "login", metav1.DeleteOptions{}))
-	p.says(clusterResource, "billing", "Running SecretCurrent=False/NotFound: the Secret login does not exist in the namespace team. An earlier copy")
+	p.says(clusterResource, "billing", "Running SecretCurrent=False/NotFound: the Secret login does not exist in the namespace team. A cached copy")
 	if hashIn(p.Volume) != before {
 		t.Error("the configuration has changed")
 	}

@@ -79,7 +79,7 @@ func (o *operator) noteRejection(err error) {
 		o.metrics.errors.WithLabelValues("write_configuration").Inc()
 	}
 	if err != nil && (o.rejection == nil || withoutVersion(o.rejection.Error()) != withoutVersion(err.Error())) {
-		o.Logger.Error("the configuration was not updated", "err", err)
+		o.Logger.Error("cannot update the exporter configuration", "err", err)
 	}
 	o.rejection = err
 }

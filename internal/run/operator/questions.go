@@ -31,7 +31,7 @@ var inspections = map[string]func(*clusterReport) (metav1.ConditionStatus, strin
 		case len(active) > 0:
 			return metav1.ConditionFalse, "Active alarms: " + strings.Join(active, ", ") + "."
 		case a.Version == nil:
-			return metav1.ConditionUnknown, "No member responds."
+			return metav1.ConditionUnknown, "No member is responding."
 		}
 		return metav1.ConditionTrue, "No alarm is active."
 	},
@@ -40,14 +40,14 @@ var inspections = map[string]func(*clusterReport) (metav1.ConditionStatus, strin
 			switch {
 			case t.Name != config.ThresholdMaxErrorRatio:
 			case a.Errors == nil:
-				return metav1.ConditionUnknown, "The metrics of the members do not say yet how many requests fail."
+				return metav1.ConditionUnknown, "The request error rate is not yet available from the members' metrics."
 			case *a.Errors > t.Value:
-				return metav1.ConditionFalse, fmt.Sprintf("More than %g %% of the requests fail.", 100*t.Value)
+				return metav1.ConditionFalse, fmt.Sprintf("More than %.4g%% of requests are failing.", 100*t.Value)
 			default:
-				return metav1.ConditionTrue, fmt.Sprintf("At most %g %% of the requests fail.", 100*t.Value)
+				return metav1.ConditionTrue, fmt.Sprintf("The request error rate is within the limit of %.4g%%.", 100*t.Value)
 			}
 		}
-		return metav1.ConditionUnknown, "There is no limit for requests that fail (max_error_rate)."
+		return metav1.ConditionUnknown, "No error rate threshold (max_error_rate) is configured."
 	},
 	v1alpha1.InspectConsistency: consistency,
 }
@@ -76,17 +76,19 @@ func consistency(a *clusterReport) (metav1.ConditionStatus, string) {
 
 	switch c := a.Comparison; {
 	case len(behind) > 0:
-		return metav1.ConditionFalse, fmt.Sprintf("More than %d changes behind: %s.", cluster.CaughtUp, strings.Join(behind, ", "))
+		return metav1.ConditionFalse, fmt.Sprintf("These members are more than %d raft entries behind: %s.", cluster.CaughtUp, strings.Join(behind, ", "))
 	case len(a.Members) == 0:
-		return metav1.ConditionUnknown, "No member responds."
+		return metav1.ConditionUnknown, "No member is responding."
 	case len(silent) > 0:
-		return metav1.ConditionUnknown, "Not all members respond: " + strings.Join(silent, ", ") + "."
+		return metav1.ConditionUnknown, "These members are not responding: " + strings.Join(silent, ", ") + "."
 	case voters == 1:
-		return metav1.ConditionUnknown, "The data were not compared, because there is only one voting member."
+		return metav1.ConditionUnknown, "The data was not compared, because there is only one voting member."
 	case c == nil:
-		return metav1.ConditionUnknown, "No member is behind, but their data were not compared. With --collector.hash in extraArgs of the chart, that happens after five minutes by default."
+		return metav1.ConditionUnknown, "No member is behind, but their data was not compared. " +
+			"If the chart's extraArgs include --collector.hash, the comparison runs after five minutes by default."
 	case c.Differs == nil || c.Members < voters:
-		return metav1.ConditionUnknown, fmt.Sprintf("The data of only %d of %d voting members could be compared. If authentication is enabled, that needs the role root.",
+		return metav1.ConditionUnknown, fmt.Sprintf("Data could be compared for only %d of %d voting members. "+
+			"If authentication is enabled, the comparison requires the root role.",
 			c.Members, voters)
 	case *c.Differs:
 		return metav1.ConditionFalse, "The members have different data."
@@ -102,7 +104,7 @@ var results = map[metav1.ConditionStatus]string{
 // there is none, and a its answer, nil if it is not known.
 func inspect(i *v1alpha1.EtcdInspection, cluster *target, a *clusterReport) v1alpha1.EtcdInspectionStatus {
 	s := v1alpha1.EtcdInspectionStatus{Conditions: i.Status.Conditions}
-	passed, message := metav1.ConditionUnknown, "The cluster is not monitored, see its status."
+	passed, message := metav1.ConditionUnknown, "The cluster is not monitored. See the EtcdCluster's status for the reason."
 	question := inspections[i.Spec.InspectionType]
 	switch {
 	case cluster == nil:

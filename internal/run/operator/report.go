@@ -124,7 +124,7 @@ func (o *operator) keys() []string {
 }
 
 // errEarly means that nothing can be said about an object yet, but soon.
-var errEarly = errors.New("it is too early for a status")
+var errEarly = errors.New("the status is not available yet")
 
 // reconcile writes the status of a cluster and of its inspections, and plans their next turn. from
 // is the queue of this one.
@@ -141,7 +141,7 @@ func (r *reporter) reconcile(ctx context.Context, key string, from queue) {
 		from.AddRateLimited(key)
 	case err != nil && ctx.Err() == nil:
 		if from.NumRequeues(key) == 0 {
-			r.Logger.Error("cannot write a status", "cluster", key, "err", err)
+			r.Logger.Error("cannot update object status", "cluster", key, "err", err)
 		}
 		r.metrics.errors.WithLabelValues("write_status").Inc()
 		from.AddRateLimited(key)
@@ -203,7 +203,7 @@ func (r *reporter) ask(ctx context.Context, object *unstructured.Unstructured) (
 
 	switch {
 	case !current && rejection != nil:
-		return decode(object), nil, fmt.Errorf("%w: the operator cannot write the configuration, see its log", errNotLoaded)
+		return decode(object), nil, fmt.Errorf("%w (the operator cannot write the configuration; see the operator's log)", errNotLoaded)
 	case !current:
 		return nil, nil, errEarly
 	}

@@ -25,7 +25,7 @@ func (o *operator) serve(ctx context.Context) error {
 	context.AfterFunc(ctx, func() { _ = server.Close() })
 	o.running.Go(func() {
 		if err := server.Serve(listener); !errors.Is(err, http.ErrServerClosed) {
-			o.Logger.Error("health endpoints and metrics are no longer served", "err", err)
+			o.Logger.Error("health and metrics server failed", "err", err)
 		}
 	})
 	return nil
@@ -47,8 +47,9 @@ func (o *operator) handler() http.Handler {
 // needed most when the API server is down.
 func (o *operator) ready(w http.ResponseWriter, _ *http.Request) {
 	if !o.volume.complete() {
-		http.Error(w, "The configuration with all EtcdClusters has not been written yet. If this lasts, see the log.", http.StatusServiceUnavailable)
+		http.Error(w, "The EtcdClusters have not been written to the exporter's configuration yet. "+
+			"If this persists, see the operator's log.", http.StatusServiceUnavailable)
 		return
 	}
-	_, _ = fmt.Fprintln(w, "The configuration has all EtcdClusters.")
+	_, _ = fmt.Fprintln(w, "The configuration includes all EtcdClusters.")
 }

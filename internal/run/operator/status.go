@@ -71,12 +71,12 @@ func (t *target) status(a *clusterReport, err error) v1alpha1.EtcdClusterStatus 
 
 	s.ServiceName = endpoints(&t.EtcdCluster)[0] // a valid configuration has one
 	if err != nil {
-		set(v1alpha1.ConditionMonitored, metav1.ConditionUnknown, "NoResponse", "etcd-monitor does not respond: "+err.Error())
-		set(v1alpha1.ConditionHealthy, metav1.ConditionUnknown, "NoResponse", "etcd-monitor does not respond: "+err.Error())
+		set(v1alpha1.ConditionMonitored, metav1.ConditionUnknown, "NoResponse", "etcd-monitor is not responding: "+err.Error())
+		set(v1alpha1.ConditionHealthy, metav1.ConditionUnknown, "NoResponse", "etcd-monitor is not responding: "+err.Error())
 		return s
 	}
 
-	sentences := slices.Concat([]string{"In etcd-monitor, the cluster has the name " + t.label() + "."}, t.ignored(), t.remarks)
+	sentences := slices.Concat([]string{"The cluster is monitored under the name " + t.label() + "."}, t.ignored(), t.remarks)
 	set(v1alpha1.ConditionMonitored, metav1.ConditionTrue, "Valid", strings.Join(sentences, " "))
 	s.Phase = cmp.Or(phases[a.State], v1alpha1.PhaseUnknown)
 	reason := s.Phase
@@ -106,7 +106,7 @@ func (t *target) secretCondition(list *[]metav1.Condition) {
 	}
 
 	if t.secret != nil && c.Status != metav1.ConditionTrue {
-		c.Message += ". An earlier copy stays in use, but a new pod of etcd-monitor will not have it."
+		c.Message += ". A cached copy is still in use, but it will be lost when the etcd-monitor pod is replaced."
 	}
 	condition(list, c)
 }

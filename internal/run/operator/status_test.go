@@ -45,7 +45,7 @@ func TestStatus(t *testing.T) {
 		{"not known", named("x", nil, "a:1"), `{"state": "unknown", "summary": "Why?", "reasons": [{}]}`, nil, "Unknown", "", "True", "Unknown", "Valid", "Unknown", "Why?", ""},
 		{"wrong", wrong, "", nil, "Unknown", "", "False", "Unknown", "Invalid", "NotMonitored", "endpoints: wrong", ""},
 		{"not loaded", named("x", nil, "a:1"), "", errNotLoaded, "Unknown", "", "False", "Unknown", "NotLoaded", "NotMonitored", errNotLoaded.Error(), ""},
-		{"silent", named("x", nil, "a:1"), "", errors.New("refused"), "Unknown", "", "Unknown", "Unknown", "NoResponse", "NoResponse", "etcd-monitor does not respond: refused", ""},
+		{"silent", named("x", nil, "a:1"), "", errors.New("refused"), "Unknown", "", "Unknown", "Unknown", "NoResponse", "NoResponse", "etcd-monitor is not responding: refused", ""},
 	} {
 		var a *clusterReport
 		if tt.answer != "" {
@@ -106,19 +106,20 @@ func TestInspections(t *testing.T) {
 		{"healthy", `{"state": "unknown", "summary": "Why?"}`, "Unknown", "Why?"},
 		{"alarm", twoOfThree, "Passed", "No alarm is active."},
 		{"alarm", `{"version": "3.6.5", "alarms": [{"type": "NOSPACE", "member_name": "m1"}]}`, "Failed", "Active alarms: NOSPACE on m1."},
-		{"alarm", `{}`, "Unknown", "No member responds."},
-		{"request", `{"error_rate": 0.01, ` + limit + `}`, "Passed", "At most 5 % of the requests fail."},
-		{"request", `{"error_rate": 0.06, ` + limit + `}`, "Failed", "More than 5 % of the requests fail."},
-		{"request", `{"error_rate": null, ` + limit + `}`, "Unknown", "The metrics of the members do not say yet how many requests fail."},
-		{"request", `{"error_rate": 0.06}`, "Unknown", "There is no limit for requests that fail (max_error_rate)."},
+		{"alarm", `{}`, "Unknown", "No member is responding."},
+		{"request", `{"error_rate": 0.01, ` + limit + `}`, "Passed", "The request error rate is within the limit of 5%."},
+		{"request", `{"error_rate": 0.06, ` + limit + `}`, "Failed", "More than 5% of requests are failing."},
+		{"request", `{"error_rate": 0.1, "thresholds": [{"name": "max_error_ratio", "value": 0.07}]}`, "Failed", "More than 7% of requests are failing."},
+		{"request", `{"error_rate": null, ` + limit + `}`, "Unknown", "The request error rate is not yet available from the members' metrics."},
+		{"request", `{"error_rate": 0.06}`, "Unknown", "No error rate threshold (max_error_rate) is configured."},
 		{"consistency", `{` + two + `, "data_comparison": {"members": 2, "differs": false}}`, "Passed", "No member is behind, and all voting members had the same data at the last comparison."},
 		{"consistency", `{` + two + `, "data_comparison": {"members": 2, "differs": true}}`, "Failed", "The members have different data."},
-		{"consistency", `{` + two + `, "data_comparison": {"members": 0}}`, "Unknown", "The data of only 0 of 2 voting members could be compared. If authentication is enabled, that needs the role root."},
-		{"consistency", `{` + two + `}`, "Unknown", "No member is behind, but their data were not compared. With --collector.hash in extraArgs of the chart, that happens after five minutes by default."},
-		{"consistency", `{"members": [{"name": "m1", "raft_lag_entries": 0}]}`, "Unknown", "The data were not compared, because there is only one voting member."},
-		{"consistency", `{"members": [{"name": "m1", "raft_lag_entries": 5001}, {"name": "m2"}]}`, "Failed", "More than 5000 changes behind: m1."},
-		{"consistency", twoOfThree, "Unknown", "Not all members respond: m3."},
-		{"consistency", `{}`, "Unknown", "No member responds."},
+		{"consistency", `{` + two + `, "data_comparison": {"members": 0}}`, "Unknown", "Data could be compared for only 0 of 2 voting members. If authentication is enabled, the comparison requires the root role."},
+		{"consistency", `{` + two + `}`, "Unknown", "No member is behind, but their data was not compared. If the chart's extraArgs include --collector.hash, the comparison runs after five minutes by default."},
+		{"consistency", `{"members": [{"name": "m1", "raft_lag_entries": 0}]}`, "Unknown", "The data was not compared, because there is only one voting member."},
+		{"consistency", `{"members": [{"name": "m1", "raft_lag_entries": 5001}, {"name": "m2"}]}`, "Failed", "These members are more than 5000 raft entries behind: m1."},
+		{"consistency", twoOfThree, "Unknown", "These members are not responding: m3."},
+		{"consistency", `{}`, "Unknown", "No member is responding."},
 		{"consistency", `{"findings": [{"id": "data_inconsistent", "text": "Different."}]}`, "Failed", "Different."},
 		{"", twoOfThree, "Unknown", "inspectionType is missing."},
 	} {
@@ -132,7 +133,7 @@ func TestInspections(t *testing.T) {
 	if s := inspect(i, nil, nil); s.Phase != "Unknown" || s.Conditions[0].Message != "There is no EtcdCluster x in this namespace." {
 		t.Errorf("%+v", s)
 	}
-	if s := inspect(i, named("x", nil), nil); s.Phase != "Unknown" || s.Conditions[0].Message != "The cluster is not monitored, see its status." {
+	if s := inspect(i, named("x", nil), nil); s.Phase != "Unknown" || s.Conditions[0].Message != "The cluster is not monitored. See the EtcdCluster's status for the reason." {
 		t.Errorf("%+v", s)
 	}
 }

@@ -132,7 +132,7 @@ func TestFaults(t *testing.T) {
 		{named("x", map[string][]byte{"username": []byte("u")}, "a:1"), "auth.username: needs password_file"},
 		{named("x", map[string][]byte{"cert": cert}, "a:1"), errNoCredentials.Error()},
 		{named(strings.Repeat("x", 130), nil, "a:1"), `name: "team/xxxxxxx`},
-		{named("x", nil, slices.Repeat([]string{"a"}, 60_000)...), "it has too many endpoints"},
+		{named("x", nil, slices.Repeat([]string{"a"}, 60_000)...), "the cluster has too many endpoints"},
 		{named("x", nil, "“a:1”"), ""},
 		{named("x", nil, "a:1\u00a0"), ""},
 		{named("x", nil, "a:1"+strings.Repeat(",a:1", 60_000)), ""},

@@ -239,7 +239,7 @@ func TestRefusals(t *testing.T) {
 		{setup{config: head + "sso_role_name = a"}, "config:2: sso_role_name is part of an incomplete SSO configuration"},
 		{setup{config: head + "credential_process = echo '" + secret}, "config:2: credential_process has an unclosed quote"},
 
-		{setup{credentials: keys, variables: "AWS_ENDPOINT_URL=http://minio:9000"}, "AWS_ENDPOINT_URL would receive backups"},
+		{setup{credentials: keys, variables: "AWS_ENDPOINT_URL=http://minio:9000"}, "AWS_ENDPOINT_URL uses plain http"},
 		{setup{credentials: keys, variables: "AWS_ENDPOINT_URL=minio:9000"}, "AWS_ENDPOINT_URL is not a URL"},
 		{setup{credentials: keys + "endpoint_url = " + secret}, "credentials:4: endpoint_url is not a URL"},
 		{setup{credentials: keys + "endpoint_url =\nhttps://own"}, "credentials:4: endpoint_url is not a URL"},
