@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"embed"
 	"io/fs"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -43,6 +44,9 @@ func RunbookName(alert string) string {
 	return alert
 }
 
+// sectionStart matches a section's heading, or the anchor above a renamed heading.
+var sectionStart = regexp.MustCompile(`(?m)^(## |<a id=)`)
+
 // RunbookCommands is what the commands of all runbooks need, in Markdown: the
 // introduction to them without its title.
 func RunbookCommands() []byte {
@@ -50,7 +54,7 @@ func RunbookCommands() []byte {
 	if err != nil {
 		panic(err) // it is embedded
 	}
-	return page[bytes.Index(page, []byte("\n## "))+1:]
+	return page[sectionStart.FindIndex(page)[0]:]
 }
 
 // Runbooks are the names of the alerts that have a page, their own or a shared one.

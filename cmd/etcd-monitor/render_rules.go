@@ -9,6 +9,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -134,11 +135,11 @@ func addRenderRunbook(render *kingpin.CmdClause) command {
 		case "":
 			return []byte(strings.Join(docs.Runbooks(), "\n") + "\n"), nil
 		case "README": // The runbooks link to this page as README.
-			return docs.RunbookCommands(), nil
+			return withoutAnchors(docs.RunbookCommands()), nil
 		}
 		page, err := docs.Runbook(*name)
 		if !errors.Is(err, fs.ErrNotExist) {
-			return page, err
+			return withoutAnchors(page), err
 		}
 		if best := config.Nearest(*name, docs.Runbooks()); best != "" {
 			return nil, cli.UsageError(fmt.Errorf("there is no runbook %q (did you mean %s?)", *name, best))
@@ -146,3 +147,8 @@ func addRenderRunbook(render *kingpin.CmdClause) command {
 		return nil, cli.UsageError(fmt.Errorf("there is no runbook %q: `render runbook` lists all runbooks", *name))
 	})
 }
+
+var anchorLine = regexp.MustCompile(`(?m)^<a id="[\w-]+"></a>\s+`)
+
+// withoutAnchors removes the HTML anchors of renamed headings, which are clutter in a terminal.
+func withoutAnchors(page []byte) []byte { return anchorLine.ReplaceAll(page, nil) }

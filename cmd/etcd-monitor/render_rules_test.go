@@ -33,7 +33,7 @@ func TestRenderRules(t *testing.T) {
 		{args: []string{"render", "runbook"}, stdout: "EtcdQuorumLost\n"},
 		{args: []string{"render", "runbook", "EtcdQuorumLost"}, stdout: "# EtcdQuorumLost\n"},
 		{args: []string{"render", "runbook", "EtcdServerQuorumLost"}, stdout: "# EtcdQuorumLost\n"},
-		{args: []string{"render", "runbook", "README"}, stdout: "## Before the first command\n"},
+		{args: []string{"render", "runbook", "README"}, stdout: "## Prerequisites\n"},
 		{args: []string{"render", "runbook", "EtcdQuorumlost"}, code: 2, stderr: `no runbook "EtcdQuorumlost" (did you mean EtcdQuorumLost?)`},
 		{args: []string{"render", "runbook", "EtcdX"}, code: 2, stderr: `no runbook "EtcdX"`},
 		{args: []string{"check", "rules", "../../rules/etcd-monitor.rules.yml"}, stdout: "SUCCESS: ../../rules/etcd-monitor.rules.yml\n"},
@@ -43,6 +43,15 @@ func TestRenderRules(t *testing.T) {
 		code, out, errs := runCommand(t, c.args...)
 		if code != c.code || !strings.Contains(out, c.stdout) || !strings.Contains(errs, c.stderr) || c.code == 0 && errs != "" {
 			t.Errorf("%v: exit %d, want %d\n%.300s\n%s", c.args, code, c.code, out, errs)
+		}
+	}
+}
+
+func TestRenderRunbookOmitsAnchors(t *testing.T) {
+	for _, name := range []string{"README", "EtcdQuorumLost"} {
+		code, out, _ := command(t, "render", "runbook", name)
+		if code != 0 || strings.Contains(out, "<a id=") {
+			t.Errorf("%s: exit %d, want 0 and no HTML anchors:\n%s", name, code, out)
 		}
 	}
 }

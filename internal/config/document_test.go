@@ -60,7 +60,9 @@ etcd-monitor check config config.example.yaml --print    # shows every value and
 
 The tables on this page list every key, with its flag if it has one. They are generated from ` + "`internal/config/keys_*.go`" + `. ` + "`etcd-monitor serve --help`" + ` lists all flags, including those that have no key, such as ` + "`--web.listen-address`" + `, ` + "`--web.config.file`" + ` and the flags that enable or disable [collectors](metrics.md#collectors).
 
-## Flags, variables and the file
+<a id="flags-variables-and-the-file"></a>
+
+## Precedence
 
 Flags override environment variables, which override the file, which overrides the defaults.
 
@@ -69,7 +71,9 @@ Flags override environment variables, which override the file, which overrides t
 * If the file has neither an ` + "`etcd`" + ` nor a ` + "`clusters`" + ` section, etcd-monitor also reads etcdctl's variables ` + "`ETCDCTL_ENDPOINTS`" + `, ` + "`_CACERT`" + `, ` + "`_CERT`" + `, ` + "`_KEY`" + `, ` + "`_USER`" + ` and ` + "`_PASSWORD`" + `. They apply only to settings that are not given in any other way.
 * Flags for a single cluster cannot be combined with ` + "`clusters`" + `. Threshold flags are the exception: they apply to all clusters.
 
-## How to write values
+<a id="how-to-write-values"></a>
+
+## Value syntax
 
 * **Durations** are written as ` + "`500ms`" + `, ` + "`30s`" + `, ` + "`5m`" + `, ` + "`26h`" + `, ` + "`90d`" + ` or ` + "`1h30m`" + `, sizes as ` + "`8589934592`" + ` or ` + "`8GiB`" + `, and fractions as ` + "`0.05`" + `.
 * **Strings** that look like numbers or booleans must be quoted.
@@ -96,7 +100,7 @@ Such a warning changes neither the command's output nor its exit code. Commands 
 
 ## Reloading
 
-To reload the configuration file, send the exporter SIGHUP or [` + "`POST /-/reload`" + `](access.md#who-may-do-what). With ` + "`--config.poll-interval=10s`" + `, the exporter reloads the file automatically when it changes. Clusters keep their connections, history and counters. Keys marked *Requires a restart* are not reloaded; the log lists the ones that have changed.
+To reload the configuration file, send the exporter SIGHUP or [` + "`POST /-/reload`" + `](access.md#roles-and-permissions). With ` + "`--config.poll-interval=10s`" + `, the exporter reloads the file automatically when it changes. Clusters keep their connections, history and counters. Keys marked *Requires a restart* are not reloaded; the log lists the ones that have changed.
 
 If the new file is invalid, the old configuration stays in use, the request returns status 500 with the reason, and ` + "`etcd_monitor_config_last_reload_successful`" + ` becomes 0.
 
@@ -114,7 +118,7 @@ var chapters = []struct{ title, prefix, text string }{
 	{"HTTP", "api", ""},
 	{"Monitoring", "monitoring", ""},
 	{"Logging", "logging", ""},
-	{"Your Prometheus", "prometheus", ""},
+	{"Prometheus", "prometheus", ""},
 	{"Alerts", "alert", ""},
 	{"Benchmarks", "benchmark", ""},
 	{"Maintenance", "maintenance", "See [operations](operations.md)."},
@@ -129,6 +133,9 @@ func configurationDocument() string {
 	var b strings.Builder
 	b.WriteString(configurationPreface)
 	for _, c := range chapters {
+		if c.prefix == "prometheus" { // Links to the chapter's former title must keep working.
+			b.WriteString(`<a id="your-prometheus"></a>` + "\n\n")
+		}
 		fmt.Fprintf(&b, "## %s\n\n", c.title)
 		if c.text != "" {
 			b.WriteString(c.text + "\n\n")

@@ -335,7 +335,7 @@ func TestRunbooks(t *testing.T) {
 			t.Errorf("%s: etcdctl --endpoints does not go together with ETCDCTL_ENDPOINTS", page)
 		}
 		name := strings.TrimSuffix(filepath.Base(page), ".md")
-		if name != "README" && defined.MatchString(read(t, page)) && !strings.Contains(read(t, page), "(README.md#before-the-first-command)") {
+		if name != "README" && defined.MatchString(read(t, page)) && !strings.Contains(read(t, page), "(README.md#prerequisites)") {
 			t.Errorf("%s uses the function metrics, but does not link to its definition", page)
 		}
 		if name != "README" && !slices.Contains(known, name) {

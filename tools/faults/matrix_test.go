@@ -25,7 +25,7 @@ Prometheus scrapes and evaluates every 5 seconds. So that alerts that need hours
 
 * **seen** is the time from the fault until the alert's expression became true. With the original rules, that is when the alert's ` + "`for`" + ` starts. **fired** is the time until the alert fired in this test.
 * **cleared** is the time from the repair until the last alert ended.
-* **also true** lists other alerts that fired as a consequence of the fault. Alertmanager [mutes most of those warnings](notifications.md#which-alerts-mute-others).
+* **also true** lists other alerts that fired as a consequence of the fault. Alertmanager [mutes most of those warnings](notifications.md#inhibition-rules).
 * The severity is warning unless stated otherwise.
 * Every [remediation policy](remedies.md) was on, in mode ` + "`plan`" + `. They proposed something in these cases only: %s.
 
@@ -102,7 +102,9 @@ func rowOf(s *scenario, res result) string {
 }
 
 const notRun = `
-## What people receive
+<a id="what-people-receive"></a>
+
+## Notifications
 
 [messages.txt](../tools/faults/testdata/messages.txt) lists the messages on each channel for these faults, with a reason for every alert after the first. It comes from a replay with both rule files and the Alertmanager configuration as they are shipped.
 

@@ -124,7 +124,7 @@ func (c *simCluster) ample() bool {
 	return !c.noQuota && size <= simQuota/2
 }
 
-// guardsOf is the section "What speaks against a remedy".
+// guardsOf is the section "Safety checks".
 func (w *simWorld) guardsOf(e *simExporter, p *simPolicy) []simBlocker {
 	c := &w.cluster
 	defragments := p.Trigger == "nospace" || p.Trigger == "fragmentation"
@@ -162,7 +162,7 @@ func (w *simWorld) guardsOf(e *simExporter, p *simPolicy) []simBlocker {
 	return found
 }
 
-// limitsOf is the list in "Let a policy act", except for the hours.
+// limitsOf is the list in "Enable a policy", except for the hours.
 func (w *simWorld) limitsOf(e *simExporter, p *simPolicy) []simBlocker {
 	var found []simBlocker
 	if len(e.record.Holders) > 0 || w.busy(e) {

@@ -19,7 +19,7 @@ var update = flag.Bool("update", false, "rewrite docs/checks.md")
 const introduction = `# Checks
 
 This page lists the checks for etcd clusters, their hosts, logs and monitoring. ` +
-	"`check prometheus` has separate codes, which are listed in [Check your Prometheus](check-prometheus.md#what-it-checks)." + `
+	"`check prometheus` has separate codes, which are listed in [Check your Prometheus](check-prometheus.md#checks)." + `
 
 Each check has an ID that never changes. The same ID appears in ` + "`diagnose`, `explain`, `top`" + `, the status page, the API, ` +
 	"the operator, the messages of refused operations and the `code` label of `etcd_monitor_cluster_finding`. " +
@@ -59,8 +59,34 @@ func TestDocument(t *testing.T) {
 	}
 }
 
+// headings lists the subjects whose heading differs from their name.
+var headings = map[check.Subject]string{
+	check.ThisHost:     "Host",
+	check.Leftovers:    "Recovery leftovers",
+	check.Start:        "Startup failures and crashes",
+	check.Settings:     "Invalid settings",
+	check.LostData:     "Unusable data",
+	check.Disturbances: "Runtime log errors",
+	check.ClientErrors: "Client errors",
+	check.Notices:      "etcd warnings",
+	check.Speed:        "Performance",
+}
+
+// writeFormerAnchor keeps links to a former heading working.
+func writeFormerAnchor(page *strings.Builder, heading string) {
+	id := strings.NewReplacer(" ", "-", ",", "").Replace(strings.ToLower(heading))
+	fmt.Fprintf(page, "\n<a id=%q></a>\n", id)
+}
+
 func writeSubject(page *strings.Builder, checks []check.Check) {
-	fmt.Fprintf(page, "\n## %s\n", checks[0].Subject)
+	subject := checks[0].Subject
+	heading := string(subject)
+	if renamed, ok := headings[subject]; ok {
+		writeFormerAnchor(page, heading)
+		heading = renamed
+	}
+	fmt.Fprintf(page, "\n## %s\n", heading)
+
 	var byRules []string
 	for _, c := range checks {
 		if slices.Equal(c.Needs, []check.Source{check.Rules}) {
@@ -71,7 +97,8 @@ func writeSubject(page *strings.Builder, checks []check.Check) {
 	}
 
 	if len(byRules) > 0 {
-		fmt.Fprintf(page, "\n### %s: only in the rules\n\n| ID | Meaning | Alert |\n|---|---|---|\n%s", checks[0].Subject, strings.Join(byRules, ""))
+		writeFormerAnchor(page, string(subject)+" only in the rules")
+		fmt.Fprintf(page, "\n### %s: alert-only checks\n\n| ID | Meaning | Alert |\n|---|---|---|\n%s", heading, strings.Join(byRules, ""))
 	}
 }
 

@@ -60,7 +60,7 @@ var thisHost = subject{name: ThisHost, checks: slices.Concat([]Check{
 	},
 	{
 		ID: NoAcceptedCertificate, Meaning: "A member requires a client certificate but accepts none of those on its host.", Needs: onHostOnly,
-		Traits: DecidesHealth, Runbook: "etcd-permissions#a-certificate-instead-of-a-password",
+		Traits: DecidesHealth, Runbook: "etcd-permissions#certificate-authentication",
 		Steps: fixed("Specify a client certificate. If the member's CA file does not contain its clients' CA, "+
 			"restore the right file instead and restart the member:", "etcd-monitor diagnose --cert=FILE --key=FILE"),
 	},
@@ -71,7 +71,7 @@ var thisHost = subject{name: ThisHost, checks: slices.Concat([]Check{
 	{
 		ID: ClusterNotChosen, Meaning: "No endpoint was specified, and the cluster that was found may be the wrong one, " +
 			"because another is not running.",
-		Needs: onHostOnly, Traits: DecidesHealth, Runbook: "diagnose#which-cluster", Steps: chooseCluster,
+		Needs: onHostOnly, Traits: DecidesHealth, Runbook: "diagnose#cluster-selection", Steps: chooseCluster,
 	},
 	{
 		ID: CertificateUnusable, Meaning: "A member's certificate is outside its validity period, does not cover the member's address, " +
@@ -118,7 +118,7 @@ var thisHost = subject{name: ThisHost, checks: slices.Concat([]Check{
 	},
 	{
 		ID: DataOnWrongDisk, Meaning: "A member's data is stored in memory or on a network file system.", Needs: onHostOnly,
-		Runbook: "platforms#where-the-data-is", Steps: fixed("Move the data directory to a local disk while the member is stopped."),
+		Runbook: "platforms#data-directories", Steps: fixed("Move the data directory to a local disk while the member is stopped."),
 	},
 }, stopping(0, "EtcdMemberDown", []Check{
 	{

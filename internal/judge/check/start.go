@@ -157,7 +157,7 @@ var start = subject{name: Start, checks: stopping(0, "EtcdMemberDown", []Check{
 	},
 
 	{
-		ID: V2Data, Meaning: "A member has v2 API data, which etcd 3.6 and later reject.", Runbook: "tasks#data-of-the-v2-api",
+		ID: V2Data, Meaning: "A member has v2 API data, which etcd 3.6 and later reject.", Runbook: "tasks#v2-api-data",
 		Steps: fixed("Go back to the previous version and remove that data as described in the manual. Deleting the keys is not enough."),
 	},
 	{

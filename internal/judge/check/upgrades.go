@@ -27,7 +27,7 @@ var minors = []struct {
 }{
 	{cluster.Release{3, 4}, cluster.Release{3, 4, 0}, "2026-06-01", "", guide + "upgrade_3_4/"},
 	{cluster.Release{3, 5}, cluster.Release{3, 5, 32}, "", "If authentication is enabled, 3.4 and 3.5 members cannot run together: stop all of them first.", guide + "upgrade_3_5/"},
-	{cluster.Release{3, 6}, cluster.Release{3, 6, 11}, "", "If you upgrade from a release before 3.5.26, removed members can reappear, and voting members can become learners. 3.6 does not start with v2 API data, even after the keys are deleted and --enable-v2 is removed. First check each stopped member with etcdutl check v2store from 3.5. For the steps, see https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/tasks.md#data-of-the-v2-api", guide + "upgrade_3_6/"},
+	{cluster.Release{3, 6}, cluster.Release{3, 6, 11}, "", "If you upgrade from a release before 3.5.26, removed members can reappear, and voting members can become learners. 3.6 does not start with v2 API data, even after the keys are deleted and --enable-v2 is removed. First check each stopped member with etcdutl check v2store from 3.5. For the steps, see https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/tasks.md#v2-api-data", guide + "upgrade_3_6/"},
 	{cluster.Release{3, 7}, cluster.Release{3, 7, 0}, "", "If members have run 3.5, first restart each one once more with 3.6: otherwise, 3.7 can panic on entries that 3.5 left in the log. Replace flags that begin with --experimental-.", guide + "upgrade_3_7/"},
 }
 

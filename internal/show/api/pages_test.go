@@ -69,12 +69,25 @@ func TestUnknownPages(t *testing.T) {
 	}
 }
 
+func TestRunbooksKeepFormerAnchors(t *testing.T) {
+	t.Parallel()
+	h := serve(t, &stub{})
+	for path, id := range map[string]string{
+		"/runbooks/":               "before-the-first-command",
+		"/runbooks/EtcdQuorumLost": "no-member-has-its-data",
+	} {
+		if _, page, _ := get(h, path); !strings.Contains(page, `id="`+id+`"`) {
+			t.Errorf("%s lacks the anchor %s", path, id)
+		}
+	}
+}
+
 // Runbooks must work without internet access, so their links lead to pages of this server.
 func TestRunbooksAreServed(t *testing.T) {
 	t.Parallel()
 	h := serve(t, &stub{})
 	// Each runbook links to the preparation for its commands.
-	if _, index, _ := get(h, "/runbooks/"); !strings.Contains(index, `id="before-the-first-command"`) || !strings.Contains(index, "export MONITOR=") {
+	if _, index, _ := get(h, "/runbooks/"); !strings.Contains(index, `id="prerequisites"`) || !strings.Contains(index, "export MONITOR=") {
 		t.Errorf("the index lacks the preparation for the commands:\n%s", index)
 	}
 	link := regexp.MustCompile(`<a href="([^"]*)"`)

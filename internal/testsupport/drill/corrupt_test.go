@@ -25,7 +25,7 @@ const (
 	findDiffering   = "EtcdMemberDataDiffers#diagnosis"
 	repairDiffering = "EtcdMemberDataDiffers#mitigation"
 	findWentBack    = "EtcdRevisionWentBack#diagnosis"
-	restoreRight    = "EtcdRevisionWentBack#if-the-data-is-not-what-you-want"
+	restoreRight    = "EtcdRevisionWentBack#if-the-restored-data-is-wrong"
 	restoreHigher   = "EtcdRevisionWentBack#if-you-cannot-restart-all-clients"
 )
 

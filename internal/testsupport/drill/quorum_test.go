@@ -10,9 +10,9 @@ import (
 )
 
 const (
-	fromSurvivor = "EtcdQuorumLost#the-disks-of-a-majority-are-lost"
-	fromDataDir  = "EtcdQuorumLost#the-member-that-is-left-does-not-respond"
-	fromBackup   = "EtcdQuorumLost#no-member-has-its-data"
+	fromSurvivor = "EtcdQuorumLost#most-members-have-lost-their-disks"
+	fromDataDir  = "EtcdQuorumLost#the-surviving-member-is-not-responding"
+	fromBackup   = "EtcdQuorumLost#all-members-have-lost-their-data"
 	elsewhere    = "EtcdQuorumLost#the-machines-have-new-addresses"
 	withEtcdutl  = "EtcdQuorumLost#restore-without-etcd-monitor"
 )

@@ -15,18 +15,18 @@ const (
 	rollingRestart = "tasks#restart-one-member-at-a-time"
 	grow           = "tasks#grow-from-one-member-to-three"
 	newAddress     = "tasks#a-member-has-a-new-address"
-	v2Data         = "tasks#data-of-the-v2-api"
+	v2Data         = "tasks#v2-api-data"
 	lostPassword   = "tasks#the-root-password-is-lost"
 )
 
 var taskDrills = []Drill{{
 	Name:    "task: shrink to one member at localhost, and grow",
-	Follows: []string{"tasks#shrink", "tasks#if-the-first-member-advertises-localhost", grow},
+	Follows: []string{"tasks#shrink-a-cluster", "tasks#if-the-first-member-advertises-localhost", grow},
 	Run: func(s *Site) {
 		m1 := s.Machine(1)
 		for _, m := range s.Machines()[1:] {
 			undo := m.InPlaceOf(3)
-			m1.Follow("tasks#shrink")
+			m1.Follow("tasks#shrink-a-cluster")
 			undo()
 			m.Lose()
 		}
@@ -65,12 +65,12 @@ var taskDrills = []Drill{{
 	},
 }, {
 	Name:    "task: a new address with two members, then with one",
-	Follows: []string{"tasks#shrink", "tasks#in-a-cluster-of-one-or-two"},
+	Follows: []string{"tasks#shrink-a-cluster", "tasks#in-a-cluster-of-one-or-two"},
 	Run: func(s *Site) {
 		m1 := s.Machine(1)
 		for left := 2; left > 0; left-- {
 			undo := s.Machine(left + 1).InPlaceOf(3)
-			m1.Follow("tasks#shrink")
+			m1.Follow("tasks#shrink-a-cluster")
 			undo()
 			s.Machine(left + 1).Lose()
 
@@ -156,11 +156,11 @@ var taskDrills = []Drill{{
 	},
 }, {
 	Name:    "task: downgrade",
-	Follows: []string{rollingRestart, "tasks#go-back-after-the-upgrade"},
+	Follows: []string{rollingRestart, "tasks#roll-back-an-upgrade"},
 	Only:    []string{"3.6"},
 	Run: func(s *Site) {
 		// For some seconds after the first start, the data has the older format, and the command says to try again.
-		s.Machine(1).Repeat(s.Commands("tasks#go-back-after-the-upgrade")[0])
+		s.Machine(1).Repeat(s.Commands("tasks#roll-back-an-upgrade")[0])
 		install(s, "3.5", s.Machines())
 		s.Recovered(3)
 	},

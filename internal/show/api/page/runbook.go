@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"html/template"
 	"net/http"
+	"regexp"
 	"strings"
 
 	"github.com/yuin/goldmark"
@@ -47,6 +48,22 @@ func runbookLink(to string) string {
 	}
 }
 
+// formerAnchors keeps links to renamed headings working. The renderer omits raw HTML, so each
+// paragraph that consists of an HTML anchor becomes an empty paragraph with the same ID.
+type formerAnchors struct{}
+
+var htmlAnchor = regexp.MustCompile(`^<a id="([\w-]+)"></a>$`)
+
+// Transform implements parser.ASTTransformer.
+func (formerAnchors) Transform(doc *ast.Document, reader text.Reader, _ parser.Context) {
+	for block := doc.FirstChild(); block != nil; block = block.NextSibling() {
+		if m := htmlAnchor.FindSubmatch(block.Lines().Value(reader.Source())); m != nil {
+			block.RemoveChildren(block)
+			block.SetAttributeString("id", m[1])
+		}
+	}
+}
+
 func (p *pages) runbook(w http.ResponseWriter, r *http.Request) error {
 	name := strings.TrimSuffix(r.PathValue("name"), ".md")
 	page, err := docs.Runbook(name)
@@ -78,7 +95,8 @@ type runbookIndex struct {
 // renderMarkdown converts bundled Markdown to HTML. Raw HTML in it is omitted.
 func renderMarkdown(page []byte) (template.HTML, error) {
 	markdown := goldmark.New(goldmark.WithExtensions(extension.Table), goldmark.WithParserOptions(
-		parser.WithAutoHeadingID(), parser.WithASTTransformers(util.Prioritized(runbookLinks{}, 100)),
+		parser.WithAutoHeadingID(),
+		parser.WithASTTransformers(util.Prioritized(runbookLinks{}, 100), util.Prioritized(formerAnchors{}, 100)),
 	))
 	var html bytes.Buffer
 	if err := markdown.Convert(page, &html); err != nil {
