@@ -84,8 +84,10 @@ func TestPromiseOfFiles(t *testing.T) {
 	}
 	addDashboards(t, recorded)
 	promise.CheckFunc(t, "files", recorded, func(p promise.Promise) string {
-		_, here := recorded[p.Name]
-		if _, section := all[p.Name]; here || section || buildInput.MatchString(p.Name) {
+		// A link that the code spells as a full URL is recorded with part of that URL.
+		name := strings.TrimPrefix(p.Name, "docs/com/etcd-monitor/etcd-monitor/blob/main/")
+		_, here := recorded[name]
+		if _, section := all[name]; here || section || buildInput.MatchString(name) {
 			return ""
 		}
 		return "is gone"
