@@ -73,8 +73,6 @@ func (f *changeFlags) change(ctx context.Context, o ops.Operation, stdout, stder
 	return f.execute(ctx, c, o, p, stdout, stderr)
 }
 
-var errNotConfirmed = errors.New("nothing was changed; use --yes to skip the confirmation")
-
 func (f *changeFlags) execute(ctx context.Context, c *ops.Cluster, o ops.Operation, p ops.Plan, stdout, stderr io.Writer) error {
 	asJSON := f.target.output == "json"
 	text := stdout
@@ -82,6 +80,9 @@ func (f *changeFlags) execute(ctx context.Context, c *ops.Cluster, o ops.Operati
 		text = stderr // the message must be the only output
 	}
 
+	if !asJSON && len(p.Refusals) > 0 {
+		return printRefusal(text, stderr, &p)
+	}
 	if !asJSON {
 		if err := printPlan(text, &p); err != nil {
 			return fmt.Errorf("standard output: %w", err)
@@ -101,7 +102,7 @@ func (f *changeFlags) execute(ctx context.Context, c *ops.Cluster, o ops.Operati
 		err = ops.Refused{Plan: p}
 	case len(p.Steps) == 0 || f.dryRun:
 	case ask && !f.target.confirm(stderr):
-		err = errNotConfirmed
+		err = f.target.notConfirmed()
 	default:
 		result, err = f.carryOut(ctx, c, o, p, text, stderr)
 	}
@@ -163,7 +164,6 @@ func (t *target) canAsk() bool { return t.stdin != nil && cli.IsTerminal(os.Stdi
 // confirm asks the user at the terminal. Without a terminal, the answer is no.
 func (t *target) confirm(stderr io.Writer) bool {
 	if !t.canAsk() {
-		_, _ = fmt.Fprintln(stderr, "etcd-monitor: cannot ask for confirmation in a batch or without a terminal: use --yes to execute the plan")
 		return false
 	}
 	_, _ = fmt.Fprint(stderr, "Continue? [y/N] ")
@@ -175,8 +175,37 @@ func (t *target) confirm(stderr io.Writer) bool {
 	return answer == "y" || answer == "yes"
 }
 
-// printPlan prints the steps of a plan, or why it was refused.
+// notConfirmed returns the error for a change that the user has not confirmed.
+func (t *target) notConfirmed() error {
+	if t.canAsk() {
+		return errors.New("nothing was changed; use --yes to skip the confirmation")
+	}
+	return errors.New("nothing was changed: cannot ask for confirmation in a batch or without a terminal; use --yes to execute the plan")
+}
+
+// printRefusal prints a refused plan and returns an error that is not printed again. The reason goes
+// to stderr only. It comes before the advice, which refers to it.
+func printRefusal(w, stderr io.Writer, p *ops.Plan) error {
+	refused := ops.Refused{Plan: *p}
+	if _, err := io.WriteString(w, formatPlan(p)+"  Refused: nothing was changed.\n"); err != nil {
+		return errors.Join(refused, fmt.Errorf("standard output: %w", err))
+	}
+	cli.Fail(stderr, refused)
+
+	if _, err := io.WriteString(w, formatAdvice(p)); err != nil {
+		return fmt.Errorf("standard output: %w", err)
+	}
+	return cli.LoggedError(refused)
+}
+
+// printPlan prints a plan that was not refused.
 func printPlan(w io.Writer, p *ops.Plan) error {
+	_, err := io.WriteString(w, formatPlan(p)+formatAdvice(p))
+	return err
+}
+
+// formatPlan returns the heading of a plan, its keys, its steps and the members that it skips.
+func formatPlan(p *ops.Plan) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "Plan for cluster %s: %s\n", p.Cluster, p.Operation)
 	if len(p.Prefixes) > 0 {
@@ -196,9 +225,12 @@ func printPlan(w io.Writer, p *ops.Plan) error {
 	for _, l := range p.LeftOut {
 		fmt.Fprintf(&b, "  Skipped: %s, because %s.\n", l.Member, l.Why)
 	}
-	for _, why := range p.Refusals {
-		fmt.Fprintf(&b, "  Refused: %s.\n", why)
-	}
+	return b.String()
+}
+
+// formatAdvice returns the settings, advice and commands that follow the steps of a plan.
+func formatAdvice(p *ops.Plan) string {
+	var b strings.Builder
 	if len(p.Settings) > 0 {
 		// The lines are not indented, so that they can be copied into a file or picked out with grep.
 		fmt.Fprintf(&b, "  Settings for the new member, which replace any of the same name:\n%s\n", strings.Join(p.Settings, "\n"))
@@ -210,9 +242,7 @@ func printPlan(w io.Writer, p *ops.Plan) error {
 		printChoices(&b, p.Keys.Choices)
 		printOwnCommand(&b, p.Keys)
 	}
-
-	_, err := io.WriteString(w, b.String())
-	return err
+	return b.String()
 }
 
 const shownPrefixes = 10
@@ -247,7 +277,7 @@ func printStep(w io.Writer, number int, s *ops.StepResult) {
 	case ops.Needless:
 		text = "no longer needed"
 	case ops.Failed:
-		text = "failed: " + s.Error
+		text = "failed" // The reason follows on standard error.
 	case ops.Cancelled:
 		text = "cancelled"
 	}

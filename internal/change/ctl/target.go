@@ -200,6 +200,10 @@ func (t *target) cluster(ctx context.Context) (config.Cluster, error) {
 	return c, err
 }
 
+// defaultEndpointHint does not say that the endpoint is down, because the command's own error does.
+const defaultEndpointHint = "Trying the default endpoint, " + config.DefaultEndpoint + ". " +
+	"To use the etcd on this host, add --local. For any other etcd, use --endpoints."
+
 // hintAtLocal names --local before a command waits for a default endpoint that does not answer.
 func (t *target) hintAtLocal(ctx context.Context, encrypted bool) {
 	if t.stderr == nil || t.batchCluster != nil || t.hinted {
@@ -208,8 +212,8 @@ func (t *target) hintAtLocal(ctx context.Context, encrypted bool) {
 
 	t.hinted = true
 	if file, err := t.config(ctx); err == nil { // The command reports that itself, if it needs the configuration.
-		if hint := cli.LocalHint(ctx, file, encrypted); hint != "" {
-			fmt.Fprint(t.stderr, comment("etcd-monitor: "+hint))
+		if cli.LocalHint(ctx, file, encrypted) != "" {
+			fmt.Fprint(t.stderr, comment("etcd-monitor: "+defaultEndpointHint))
 		}
 	}
 }

@@ -55,7 +55,7 @@ func (f *changeFlags) release(ctx context.Context, c *ops.Cluster, holders []ops
 	case f.dryRun:
 		return false, nil
 	case !f.yes && !f.target.confirm(stderr):
-		return false, errNotConfirmed
+		return false, f.target.notConfirmed()
 	}
 
 	if err := c.Unlock(ctx, holders); err != nil {

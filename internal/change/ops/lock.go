@@ -227,7 +227,12 @@ func (c *Cluster) explainReadError(err error) error {
 	c.mu.Lock()
 	f := c.last
 	c.mu.Unlock()
-	if why := f.checkOperable(); why != nil {
+
+	why := f.checkOperable()
+	switch {
+	case !f.Up && !errors.Is(err, context.Canceled): // err would only repeat that no member is reachable.
+		return fmt.Errorf("read the lock of the cluster: %w", why)
+	case why != nil:
 		return fmt.Errorf("read the lock of the cluster: %w; %w", err, why)
 	}
 	return fmt.Errorf("read the lock of the cluster: %w", err)

@@ -22,6 +22,7 @@ func TestOnlyLocalLetsACommandWrite(t *testing.T) {
 	for _, variables := range []string{`unset "${!ETCD_MONITOR_@}";`, "ETCD_MONITOR_MAX_DB_SIZE_MB=1"} {
 		m.expect(variables+" etcd-monitor ctl --command-timeout=1s put a b", 1, "add --local")
 	}
+	m.expect("etcd-monitor ctl defrag 2>&1 | grep -ciE 'no (etcd|member) ' | grep -x 1", 0)
 	m.expect("etcd-monitor benchmark write --ops=10 --dial-timeout=1s", 1, "add --local")
 	m.expect("etcd-monitor ctl --local get a --count-only -w fields", 0, `"Count" : 0`)
 
