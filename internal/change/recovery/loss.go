@@ -18,8 +18,8 @@ const shownKeys = 20
 
 // describeLoss says what the new cluster lacks: first the bound, then what each source shows about it.
 func (p *planner) describeLoss() {
-	lines := []string{p.bound()}
-	for _, s := range p.kin {
+	lines := []string{p.lossBoundary()}
+	for _, s := range p.relatedSources {
 		lines = append(lines, p.beside(s), p.onlyInLog(s))
 		if s.Damage != "" {
 			lines = append(lines, fmt.Sprintf("etcd cannot start from %v: %s.", s, s.Damage))
@@ -37,7 +37,7 @@ func (p *planner) describeLoss() {
 	for _, doubt := range p.doubts {
 		lines = append(lines, "Warning: "+doubt+".")
 	}
-	if len(p.kin) < len(p.Sources) {
+	if len(p.relatedSources) < len(p.Sources) {
 		lines = append(lines, "Whatever is only in a source that could not be compared is lost, too.")
 	}
 
@@ -57,7 +57,7 @@ func (p *planner) outlineLoss() string {
 	return text
 }
 
-func (p *planner) bound() string {
+func (p *planner) lossBoundary() string {
 	if p.losesNothing() {
 		return fmt.Sprintf("Nothing that was acknowledged, unless a member has run since its directory was copied. "+
 			"Each such write is in one of the given logs, and %v has them all.", p.chosen)
@@ -84,7 +84,7 @@ func (p *planner) losesNothing() bool {
 	hasMore := func(s *Source) bool {
 		return s.committed() > *p.chosen.Index || len(s.writesAfter(*p.chosen.Index)) > 0
 	}
-	return len(p.doubts) == 0 && !slices.ContainsFunc(p.kin, hasMore) && p.votersAreCurrent()
+	return len(p.doubts) == 0 && !slices.ContainsFunc(p.relatedSources, hasMore) && p.votersAreCurrent()
 }
 
 // committed returns the last raft entry of which the source has the result, in its database or in a
@@ -100,7 +100,7 @@ func (s *Source) committed() uint64 {
 // a majority is given and none has, their directories are old copies.
 func (p *planner) votersAreCurrent() bool {
 	var latest, ofVoters uint64
-	for _, s := range p.kin {
+	for _, s := range p.relatedSources {
 		has := s.committed()
 		latest = max(latest, has)
 		if s.dir != nil {
@@ -119,7 +119,7 @@ func (p *planner) voters(condition func(*Source) bool) (with, without []string) 
 		name := cmp.Or(cluster.SafeLabel(m.Name), m.ID.String())
 		switch {
 		case m.IsLearner:
-		case slices.ContainsFunc(p.kin, func(s *Source) bool { return s.id == m.ID && condition(s) }):
+		case slices.ContainsFunc(p.relatedSources, func(s *Source) bool { return s.id == m.ID && condition(s) }):
 			with = append(with, name)
 		default:
 			without = append(without, name)

@@ -82,8 +82,8 @@ type planner struct {
 	Recovery
 
 	chosen *Source
-	// kin are the sources that share the history of the chosen one, which is among them.
-	kin []*Source
+	// relatedSources are the sources that share the history of the chosen one, which is among them.
+	relatedSources []*Source
 	// doubts say why the chosen source is not known to be the best.
 	doubts []string
 }
@@ -200,11 +200,11 @@ func (p *planner) choose() {
 func (p *planner) compare() {
 	for _, s := range p.Sources {
 		if s == p.chosen {
-			p.kin = append(p.kin, s)
+			p.relatedSources = append(p.relatedSources, s)
 		} else if why := conflict(p.chosen, s, p.Difference); why != "" {
 			p.doubts = append(p.doubts, why)
 		} else {
-			p.kin = append(p.kin, s)
+			p.relatedSources = append(p.relatedSources, s)
 		}
 	}
 
@@ -212,7 +212,7 @@ func (p *planner) compare() {
 	if unseen {
 		p.doubts = append(p.doubts, rejectedLogin)
 	}
-	for _, s := range p.kin {
+	for _, s := range p.relatedSources {
 		if why := p.objection(s); why != "" {
 			p.doubts = append(p.doubts, why)
 		}
@@ -245,7 +245,7 @@ func (p *planner) choice(s *Source) string {
 
 // members returns the member list of the chosen source, or else the latest one of its history.
 func (p *planner) members() []cluster.ListedMember {
-	for _, s := range append([]*Source{p.chosen}, p.kin...) {
+	for _, s := range append([]*Source{p.chosen}, p.relatedSources...) {
 		if len(s.members) > 0 {
 			return s.members
 		}

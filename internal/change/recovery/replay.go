@@ -87,8 +87,8 @@ func (p *planner) replaysSuffice() bool {
 
 // toReplay returns the best source of each member, if that needs a repair which loses nothing.
 func (p *planner) toReplay() (sources []*Source) {
-	for i, s := range p.kin {
-		seen := slices.ContainsFunc(p.kin[:i], func(other *Source) bool { return other.id == s.id })
+	for i, s := range p.relatedSources {
+		seen := slices.ContainsFunc(p.relatedSources[:i], func(other *Source) bool { return other.id == s.id })
 		if s.replay != nil && s.intactVoter() && !seen {
 			sources = append(sources, s)
 		}
@@ -144,7 +144,7 @@ func (p *planner) replayOn(s *Source) platform.ManualStep {
 
 // adviseReplay names the replays that the steps for a new cluster make, or that could take their place.
 func (p *planner) adviseReplay() {
-	for _, s := range p.kin {
+	for _, s := range p.relatedSources {
 		outline := "you: consider replaying the log of " + s.Member + " instead, which keeps more"
 		switch {
 		case s.packed != nil:

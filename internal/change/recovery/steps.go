@@ -99,8 +99,8 @@ func (p *planner) newMembers() []backup.Member {
 	}
 
 	isOfMember := func(s *Source) bool { return s.ofMember() && len(s.members) > 0 }
-	lists := p.kin
-	if i := slices.IndexFunc(p.Sources, isOfMember); i >= 0 && p.chosen.dir == nil && !slices.ContainsFunc(p.kin, isOfMember) {
+	lists := p.relatedSources
+	if i := slices.IndexFunc(p.Sources, isOfMember); i >= 0 && p.chosen.dir == nil && !slices.ContainsFunc(p.relatedSources, isOfMember) {
 		lists = p.Sources[i:]
 	}
 

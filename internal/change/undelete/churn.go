@@ -5,40 +5,40 @@ import (
 	"slices"
 )
 
-// withoutChurn returns the rivals that are not explained by keys coming and going before the latest deletion.
-func withoutChurn(rivals, deletions []deletion, series Span) []deletion {
+// withoutChurn returns the candidates that are not explained by keys coming and going before the latest deletion.
+func withoutChurn(candidates, deletions []deletion, series Span) []deletion {
 	latest, usual := deletions[0], usualSize(deletions[1:])
-	if backupFavours(rivals, latest) {
-		return rivals
+	if backupFavours(candidates, latest) {
+		return candidates
 	}
 
 	harmful := latest.open > 0 || latest.undoneAt > 0
-	return slices.DeleteFunc(slices.Clone(rivals), func(d deletion) bool {
+	return slices.DeleteFunc(slices.Clone(candidates), func(d deletion) bool {
 		switch {
 		case d.undated:
 			return false
-		case d.fleeting && !latest.fleeting && d.keys < 2*usual:
+		case d.shortLived && !latest.shortLived && d.keys < 2*usual:
 			return harmful || latest.total
 		case !harmful, latest.routine != "", latest.continues(d, series):
 			return false
 		case latest.total && latest.born < d.First:
 			return true // It has spared keys which the latest one took with all others.
 		}
-		return d.fleeting && !latest.fleeting && d.single()
+		return d.shortLived && !latest.shortLived && d.single()
 	})
 }
 
-// backupFavours reports whether the backup has keys of a rival, and none of the latest deletion. That one must
+// backupFavours reports whether the backup has keys of an earlier candidate, and none of the latest deletion. That one must
 // then outweigh all of them together.
-func backupFavours(rivals []deletion, latest deletion) bool {
-	return !latest.saved && slices.ContainsFunc(rivals, func(d deletion) bool { return d.saved })
+func backupFavours(candidates []deletion, latest deletion) bool {
+	return !latest.saved && slices.ContainsFunc(candidates, func(d deletion) bool { return d.saved })
 }
 
-// usualSize returns the number of keys that at least two fleeting deletions have reached, or 0.
+// usualSize returns the number of keys that at least two short-lived deletions have reached, or 0.
 func usualSize(deletions []deletion) (second int) {
 	var largest int
 	for _, d := range deletions {
-		if d.fleeting {
+		if d.shortLived {
 			largest, second = max(largest, d.keys), max(second, min(largest, d.keys))
 		}
 	}
@@ -91,7 +91,7 @@ func withoutTemporary(r Request, deletions []deletion) []deletion {
 		if sameLoop || d.undoneAt > 0 || (d.saved && !meant.undated) {
 			return deletions
 		}
-		if !d.fleeting || d.keys > usual {
+		if !d.shortLived || d.keys > usual {
 			unusual = append(unusual, d)
 		}
 	}

@@ -27,14 +27,14 @@ type deletion struct {
 	births []int64
 	born   int64
 
-	undated   bool // It has all that vanished between the end of the backup and the cluster's compaction.
-	compacted bool // The values before it are in neither database.
-	oneObject bool // The request named one object of Kubernetes, which was no namespace or CRD.
-	oneOfMany bool // The request named one key or object, and the selection can have others.
-	follows   bool // No selected key was created since the previous deletion, and the backup was not saved.
-	fleeting  bool // No other selected key was created or deleted while its keys existed.
-	total     bool // The request has left none of the selected keys, and did not name just one.
-	saved     bool // It has a key of the backup.
+	undated    bool // It has all that vanished between the end of the backup and the cluster's compaction.
+	compacted  bool // The values before it are in neither database.
+	oneObject  bool // The request named one object of Kubernetes, which was no namespace or CRD.
+	oneOfMany  bool // The request named one key or object, and the selection can have others.
+	follows    bool // No selected key was created since the previous deletion, and the backup was not saved.
+	shortLived bool // No other selected key was created or deleted while its keys existed.
+	total      bool // The request has left none of the selected keys, and did not name just one.
+	saved      bool // It has a key of the backup.
 	// routine says why it is probably no mistake, as the end of a sentence; empty if it may be one.
 	routine string
 	// suspect says why it must not be chosen by default; empty if it may be.
@@ -131,7 +131,7 @@ func relate(r Request, deletions []deletion, creations []int64) {
 		}
 
 		lasted := d.undated || d.born <= previous || r.savedBetween(d.born, d.First)
-		d.fleeting = !lasted && d.undoneAt == 0 && d.hasAll(creations[first:next])
+		d.shortLived = !lasted && d.undoneAt == 0 && d.hasAll(creations[first:next])
 	}
 }
 
@@ -155,7 +155,7 @@ func pick(r Request, deletions []deletion, first int64) Choice {
 	case r.Revision != 0:
 		c.Span = Span{First: first, Last: max(first, deletions[0].Last)}
 	default:
-		c.weigh(r, withoutTemporary(r, deletions))
+		c.chooseLatest(r, withoutTemporary(r, deletions))
 	}
 
 	c.adviseOfOthers(r)

@@ -15,23 +15,25 @@ type Option struct {
 	Text string
 }
 
-// leftovers is the suspicion against a deletion of which a run before a compaction has brought back a part.
-const leftovers = "some of the deleted keys are back already, and a compaction has removed when the others were deleted, " +
+// partlyRestoredDoubt applies to a deletion that was partly undone before a compaction.
+const partlyRestoredDoubt = "some of the deleted keys are back already, and a compaction has removed when the others were deleted, " +
 	"so an earlier run may have left them out on purpose; --force brings them back too"
 
 // loopStride is how many revisions before a deletion are searched for a compacted step of the same loop. Without a
 // limit, every single deletion in a cluster that compacts would be in doubt.
 const loopStride = 10
 
-// weigh chooses the first of these deletions, and sets the doubt and the options if another may be meant. etcd
+// chooseLatest chooses the first of these deletions, and sets the doubt and the options if another may be meant. etcd
 // records neither the time nor the client of a deletion, so only order, sizes and the ages of keys are evidence.
-func (c *Choice) weigh(r Request, deletions []deletion) {
+func (c *Choice) chooseLatest(r Request, deletions []deletion) {
 	latest := deletions[0]
 	c.Span = latest.Span
 
-	rivals := rivalsOf(deletions)
-	others := cmp.Or(passedOver(deletions), rivalry(latest, withoutChurn(rivals, deletions, c.series(latest)), c.series(latest)))
-	c.Doubt = cmp.Or(latest.suspect, others)
+	candidates := earlierCandidates(deletions)
+	latestSeries := c.series(latest)
+	plausible := withoutChurn(candidates, deletions, latestSeries)
+	otherDoubt := cmp.Or(skippedDeletionDoubt(deletions), candidateDoubt(latest, plausible, latestSeries))
+	c.Doubt = cmp.Or(latest.suspect, otherDoubt)
 	if compacted := r.Live.Compacted; r.Backup == nil && compacted > 0 && onlyExpired(c.deletions) {
 		c.Doubt = fmt.Sprintf("the latest deletion %s, and the mistake may be in the history up to revision %d, which is compacted",
 			latest.routine, compacted)
@@ -47,20 +49,20 @@ func (c *Choice) weigh(r Request, deletions []deletion) {
 	}
 
 	c.offer(latest.Span)
-	if others == "" || len(rivals) == 0 {
+	if otherDoubt == "" || len(candidates) == 0 {
 		return
 	}
 
-	largest := slices.MaxFunc(rivals, func(a, b deletion) int { return cmp.Compare(a.open, b.open) })
-	for i, d := range rivals {
+	largest := slices.MaxFunc(candidates, func(a, b deletion) int { return cmp.Compare(a.open, b.open) })
+	for i, d := range candidates {
 		if !d.compacted && (i == 0 || d.Span == largest.Span || d.undated || d.undoneAt > 0) {
 			c.offer(d.Span)
 		}
 	}
 
-	all, series := latest.with(rivals[len(rivals)-1].Span), c.series(rivals[0])
+	all, series := latest.with(candidates[len(candidates)-1].Span), c.series(candidates[0])
 	if latest.routine != "" {
-		all.Last = rivals[0].Last
+		all.Last = candidates[0].Last
 	}
 	c.offer(Span{First: series.First, Last: min(series.Last, all.Last)})
 	c.offer(all)
@@ -95,22 +97,22 @@ func onlyExpired(deletions []deletion) bool {
 	return !slices.ContainsFunc(deletions, func(d deletion) bool { return d.routine == "" || d.open > 0 || d.undoneAt > 0 })
 }
 
-// rivalsOf returns the earlier deletions that may be the mistake, or a part of it. Those before one that was
+// earlierCandidates returns the earlier deletions that may be the mistake, or a part of it. Those before one that was
 // undone in the meantime are not: the operator has left them.
-func rivalsOf(deletions []deletion) (rivals []deletion) {
+func earlierCandidates(deletions []deletion) (candidates []deletion) {
 	latest, settled := deletions[0], false
 	for _, d := range deletions[1:] {
 		plausible := !settled && (d.routine == "" || latest.routine != "")
 		if d.open > 0 && (plausible || d.undoneAt > 0) {
-			rivals = append(rivals, d)
+			candidates = append(candidates, d)
 		}
 		settled = settled || (d.undoneAt > 0 && d.undoneAt < latest.First)
 	}
-	return rivals
+	return candidates
 }
 
-// passedOver returns a doubt if a run after the latest deletion has chosen another one.
-func passedOver(deletions []deletion) string {
+// skippedDeletionDoubt returns a doubt if an earlier undelete skipped the latest deletion and undid an older one.
+func skippedDeletionDoubt(deletions []deletion) string {
 	latest := deletions[0]
 	i := slices.IndexFunc(deletions, func(d deletion) bool { return d.undoneAt > latest.Last })
 	if i <= 0 || latest.open == 0 {
@@ -120,15 +122,15 @@ func passedOver(deletions []deletion) string {
 		deletions[i].describe(), latest.describe())
 }
 
-// rivalry returns why one of the rivals may be meant, or "". series is that of the latest deletion.
-func rivalry(latest deletion, rivals []deletion, series Span) string {
-	if len(rivals) == 0 {
+// candidateDoubt returns why one of the candidates may be meant, or "". series is that of the latest deletion.
+func candidateDoubt(latest deletion, candidates []deletion, series Span) string {
+	if len(candidates) == 0 {
 		return ""
 	}
 
 	var keys, open int
 	var loop, deliberate bool
-	for _, d := range rivals {
+	for _, d := range candidates {
 		switch {
 		case d.undoneAt > 0:
 			return fmt.Sprintf("the deletion at %s is only partly undone, and it is not the latest", d.describe())
@@ -141,9 +143,9 @@ func rivalry(latest deletion, rivals []deletion, series Span) string {
 		deliberate = deliberate || d.routine == ""
 	}
 
-	loss := largestLoss(rivals)
+	loss := largestLoss(candidates)
 	outweighed := loss >= latest.keys || (latest.undoneAt == 0 && loss > latest.open)
-	if backupFavours(rivals, latest) {
+	if backupFavours(candidates, latest) {
 		outweighed = keys >= latest.keys || (latest.undoneAt == 0 && open >= latest.open)
 	}
 
@@ -159,7 +161,7 @@ func rivalry(latest deletion, rivals []deletion, series Span) string {
 		return ""
 	}
 	return fmt.Sprintf("the latest deletion, at %s, %s; the cluster lacks %s of %s",
-		latest.describe(), what, display.Count(open, "key"), display.Count(len(rivals), "earlier deletion"))
+		latest.describe(), what, display.Count(open, "key"), display.Count(len(candidates), "earlier deletion"))
 }
 
 // series returns the deletions around one that follow each other.

@@ -203,7 +203,7 @@ func (d *deletion) placeInTimeline(r Request, keys Keys) {
 	case d.First == gap.First:
 		d.Span, d.undated = gap, true
 		if !r.Force && repeatsRun(keys, gap) {
-			d.suspect = leftovers
+			d.suspect = partlyRestoredDoubt
 		}
 	case d.First < gap.First && d.open > 0:
 		d.suspect = fmt.Sprintf("the latest known deletion, at %s, came before the backup, and the cluster has compacted %s",

@@ -169,7 +169,7 @@ func (o objects) deletions() (deletions []deletion) {
 			d.routine = "may be the work of the object's controller"
 		}
 		if d.undated && d.open > 0 && !o.request.Force && o.found.ReturnedBeforeCompaction(g) {
-			d.suspect = leftovers
+			d.suspect = partlyRestoredDoubt
 		}
 		deletions = append(deletions, d)
 	}
