@@ -33,11 +33,11 @@ func TestCtlObjectStore(t *testing.T) {
 	address := regexp.MustCompile(`s3://etcd/all/east/east-\S+\.db`).FindString(first.out)
 	run(0, "removed "+address, "snapshot", "save", "--keep=1", "s3://etcd/all/east/")
 	run(0, "Snapshot saved at s3://etcd/my.db", "snapshot", "save", "--no-proof", "s3://etcd/my.db")
-	run(2, "--keep needs a directory", "snapshot", "save", "--keep=1", "s3://etcd/my.db")
+	run(2, "--keep requires FILE to be a directory", "snapshot", "save", "--keep=1", "s3://etcd/my.db")
 	run(0, "s3://etcd/my.db can be restored", "snapshot", "check", "s3://etcd/my.db")
 	run(1, "there is no backup none.db", "snapshot", "check", "s3://etcd/none.db")
 	run(0, "etcdutl snapshot restore my.db", "snapshot", "restore", "s3://etcd/my.db")
-	run(1, "my.db exists already", "snapshot", "restore", "s3://etcd/my.db")
+	run(1, "my.db already exists", "snapshot", "restore", "s3://etcd/my.db")
 	run(1, "bucket does not exist", "snapshot", "save", "s3://nowhere/x.db")
 	if entries, err := os.ReadDir(filepath.Join(server.Dir, "etcd/all/east")); err != nil || len(entries) != 2 {
 		t.Errorf("want a backup and its record: %v, %v", entries, err)

@@ -93,7 +93,7 @@ func TestCtl(t *testing.T) {
 		{"put /b 1\nget\nput /b 2\n", "batch", 1, "line 2 failed; 1 command skipped"},
 		{"", "get /b --print-value-only", 0, "1"},
 		{"put /b 1\nget\nput /b 2\n", "batch --continue-on-error -w json", 1, `{"line":3,"command":["put","/b","2"],"exit_code":0`},
-		{"put /b 'x\n", "batch", 2, "standard input:1: the quote ' is not closed"},
+		{"put /b 'x\n", "batch", 2, "standard input:1: unterminated ' quote"},
 		{"put /b 3 --cluster=west\ndefrag --cluster=west --dry-run\n", "batch --continue-on-error", 1, "put --cluster before batch"},
 		{"defrag --dry-run\n", "batch", 0, "less than 1024.0 GiB"},    // as configured
 		{"", "defrag --cluster --dry-run", 0, "less than 1024.0 GiB"}, // as in etcdctl
@@ -102,7 +102,7 @@ func TestCtl(t *testing.T) {
 		{"", "compaction --keep=1h", 2, "--keep requires --yes"},
 		{"", "compaction --keep=1h --dry-run", 0, "Plan for cluster east"},
 		{"", "repair nospace --keep-revisions=-1", 2, "must not be negative"},
-		{"", "snapshot save - --keep=1", 2, "--keep needs a directory"},
+		{"", "snapshot save - --keep=1", 2, "--keep requires FILE to be a directory"},
 		{"", "snapshot save --keep=1", 0, "Tested by restoring it"},
 		{"", "snapshot save --no-proof", 0, "Snapshot saved at " + dir + "/backups/east-"},
 		{"", "snapshot save " + dir + "/none/none/", 1, "no such file"},

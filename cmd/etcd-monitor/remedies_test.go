@@ -36,7 +36,7 @@ func TestRemediesTest(t *testing.T) {
 			"  The history covers only 2h1m of the requested 5h.\n",
 			"  The cluster is not responding",
 			"  fragmentation: 1 proposal in 2h1m\n",
-			"  nospace: not tested\n    for 2h1m: the history has no events of that time, so alarms are unknown\n",
+			"  nospace: not tested\n    for 2h1m: the history has no events for that period, so alarms are unknown\n",
 		} {
 			if !strings.Contains(out, want) {
 				t.Errorf("lacks %q:\n%s", want, out)

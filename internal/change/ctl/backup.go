@@ -66,7 +66,7 @@ func (b *backupFlags) read(ctx context.Context, file string, stderr io.Writer, u
 	defer removeDownload()
 
 	if backup.InUse(local) {
-		return fmt.Errorf("%s belongs to a running member, and changes while it is read: use a backup instead, see ctl snapshot save", file)
+		return fmt.Errorf("%s belongs to a running member and may change while it is being read: use a backup instead (see ctl snapshot save)", file)
 	}
 	contents, database, removeUnpacked, err := snapshot.Open(local, cmp.Or(b.work, backup.WorkDirectory(ctx, local)), b.minFree)
 	if err != nil {
@@ -77,7 +77,7 @@ func (b *backupFlags) read(ctx context.Context, file string, stderr io.Writer, u
 	b.target.Warn(stderr, cli.NoEffect{
 		When:  database == file && !b.several,
 		Flags: "work-dir min-free",
-		Why:   "the backup is read where it is, as it is on disk and not packed",
+		Why:   "a local, uncompressed backup needs no temporary copy",
 	})
 	if contents.Copied {
 		fmt.Fprintln(stderr, "etcd-monitor: "+copiedDatabaseWarning(file))
@@ -114,13 +114,13 @@ func (t *target) download(ctx context.Context, address, directory string, minFre
 // doubtWarning returns the warning about a backup whose record has a doubt. It is one line, whatever
 // the record contains.
 func doubtWarning(file string, r backup.Record) string {
-	return fmt.Sprintf("the data in %q may be wrong; the record about its member says: %q", file, r.Doubt)
+	return fmt.Sprintf("the data in %q may be wrong; the backup record notes this about the source member: %q", file, r.Doubt)
 }
 
 // copiedDatabaseWarning explains what is uncertain about a copied database file.
 func copiedDatabaseWarning(file string) string {
 	return file + " is not a snapshot, but a copy of a member's database file (member/snap/db). " +
-		"It has no hash, so changed bytes may stay unnoticed. " +
+		"It has no hash, so corruption may go unnoticed. " +
 		"It is only consistent if etcd was stopped when it was copied, and the last writes may be missing. " +
 		"etcdutl restores it with --skip-hash-check. Compare its revision with that of your other backups first."
 }

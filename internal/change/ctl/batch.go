@@ -113,7 +113,7 @@ func (b *batch) read() ([]BatchLine, error) {
 
 	text, err := io.ReadAll(io.LimitReader(from, maxBatch+1))
 	if err == nil && len(text) > maxBatch {
-		err = fmt.Errorf("it is larger than %d MiB: split it into several batches", maxBatch>>20)
+		err = fmt.Errorf("the batch is larger than %d MiB: split it into several batches", maxBatch>>20)
 	}
 	if err == nil {
 		text, err = textfile.Text(text)
@@ -123,7 +123,7 @@ func (b *batch) read() ([]BatchLine, error) {
 	}
 
 	if line, column, why := textfile.MisprintedCommand(string(text)); why != "" {
-		return nil, cli.UsageError(fmt.Errorf("%s:%d:%d: %s, or put the word in quotes if it is meant", name, line, column, why))
+		return nil, cli.UsageError(fmt.Errorf("%s:%d:%d: %s, or quote the word if it is intentional", name, line, column, why))
 	}
 
 	var lines []BatchLine

@@ -125,13 +125,14 @@ func (c *censusCommand) countCluster(ctx context.Context, stderr io.Writer) (*ce
 	}
 	cluster.Close()
 	if err := facts.CheckSnapshotSpace(); err != nil {
-		return nil, fmt.Errorf("no snapshot was taken, because it could fill the database: %w. Count an existing backup instead: etcd-monitor ctl census FILE. "+
-			"Without one, this estimates the sizes of the prefixes and changes nothing: `%s repair nospace --dry-run`", err, c.target.command(cluster.Settings()))
+		return nil, fmt.Errorf("no snapshot was taken, because it could fill the database: %w. Use an existing backup instead: "+
+			"etcd-monitor ctl census FILE. If you have no backup, estimate the prefix sizes with this read-only command: "+
+			"`%s repair nospace --dry-run`", err, c.target.command(cluster.Settings()))
 	}
 
 	directory, done, err := backup.TempDir(cmp.Or(c.work, os.TempDir()), "etcd-monitor-census")
 	if err != nil {
-		return nil, fmt.Errorf("no directory for a temporary snapshot, see --work-dir: %w", err)
+		return nil, fmt.Errorf("create a directory for a temporary snapshot (see --work-dir): %w", err)
 	}
 	defer done()
 
@@ -196,7 +197,7 @@ func (t *target) report(ctx context.Context, c *census.Census, stdout, stderr io
 		t.Warn(stderr, cli.NoEffect{
 			When:  t.output == "json",
 			Flags: "census",
-			Why:   "-w json prints only the record of the backup, and no Pushgateway is configured",
+			Why:   "-w json prints only the backup record, and no Pushgateway is configured",
 		})
 		return nil
 	}

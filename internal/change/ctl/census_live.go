@@ -9,17 +9,18 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/census"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
 // runLive counts what is written to the cluster from now on. If the watch ends early, it prints
 // what it has counted, and fails.
 func (c *censusCommand) runLive(ctx context.Context, stdout, stderr io.Writer) error {
 	if c.file != "" {
-		return cli.UsageError(fmt.Errorf("--live watches a running cluster, and cannot count the backup %s: leave out one of them", c.file))
+		return cli.UsageError(fmt.Errorf("--live watches a running cluster and cannot be combined with the backup file %s", c.file))
 	}
 	c.target.Warn(stderr,
 		cli.NoEffect{When: true, Flags: "work-dir min-free", Why: "--live takes no snapshot"},
-		cli.NoEffect{When: true, Flags: "since push", Why: "--live counts writes, not what the database holds"})
+		cli.NoEffect{When: true, Flags: "since push", Why: "--live counts writes, not stored data"})
 
 	cluster, facts, err := c.target.open(ctx)
 	if err != nil {
@@ -31,7 +32,7 @@ func (c *censusCommand) runLive(ctx context.Context, stdout, stderr io.Writer) e
 	watched, err := cluster.WatchWrites(ctx, &facts, ops.WriteWatch{
 		Duration: c.live, Count: counter.Count,
 		Started: func(member string) {
-			fmt.Fprintf(stderr, "etcd-monitor: watching all keys on %s for %s; Ctrl-C prints the result so far\n", member, c.live)
+			fmt.Fprintf(stderr, "etcd-monitor: watching all keys on %s for %s; Ctrl-C prints the result so far\n", member, config.FormatDuration(c.live))
 		},
 	})
 	if err != nil && ctx.Err() != nil {

@@ -79,7 +79,7 @@ func TestLiveCensus(t *testing.T) {
 		t.Errorf("the member is gone: exit code %d: %+v", code, l)
 	}
 
-	if code, _, stderr := runLine(t.Context(), "census a.db --live=1s"); code != cli.ExitUsage || !strings.Contains(stderr, "cannot count the backup a.db") {
+	if code, _, stderr := runLine(t.Context(), "census a.db --live=1s"); code != cli.ExitUsage || !strings.Contains(stderr, "cannot be combined with the backup file a.db") {
 		t.Errorf("with a file: exit code %d: %s", code, stderr)
 	}
 }
@@ -108,7 +108,7 @@ func TestLiveCensusNeedsAllKeys(t *testing.T) {
 		},
 	}})
 	line := "census --live=1s --endpoints=" + c.Endpoints()[0]
-	if code, stdout, stderr := runLine(t.Context(), line, "--user=some:secret"); code != cli.ExitFailed || stdout != "" || !strings.Contains(stderr, "may not read all keys") {
+	if code, stdout, stderr := runLine(t.Context(), line, "--user=some:secret"); code != cli.ExitFailed || stdout != "" || !strings.Contains(stderr, "requires read access to all keys") {
 		t.Errorf("exit code %d: %s%s", code, stdout, stderr)
 	}
 	if code, _, stderr := runLine(t.Context(), line, "--user=all:secret"); code != cli.ExitOK {

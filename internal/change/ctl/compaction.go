@@ -12,6 +12,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
 const compactionHelp = "Compact the history: delete old revisions of the keys and keep the latest ones. " +
@@ -82,7 +83,8 @@ func revisionBefore(ctx context.Context, t *target, o ops.CompactHistory, keep t
 		return revision, nil
 	}
 
-	_, _ = fmt.Fprintf(stderr, "etcd-monitor: the cluster is at revision %d; waiting %s, to keep everything written from now on\n", revision, keep)
+	_, _ = fmt.Fprintf(stderr, "etcd-monitor: the cluster is at revision %d; waiting %s to keep everything written from now on\n",
+		revision, config.FormatDuration(keep))
 	background.Sleep(ctx, keep)
 	return revision, ctx.Err()
 }

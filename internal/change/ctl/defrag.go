@@ -64,7 +64,7 @@ func addOutage(cmd *kingpin.CmdClause, to *bool) {
 func fraction(s string) (float64, error) {
 	v, err := cli.Number(s)
 	if err == nil && v > 1 {
-		err = fmt.Errorf("%s is more than 1", s)
+		err = fmt.Errorf("%s must be between 0 and 1", s)
 	}
 	return v, err
 }

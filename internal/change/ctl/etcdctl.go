@@ -222,7 +222,7 @@ func etcdctlSettings(c config.Cluster) (map[string]string, error) {
 	if c.Auth.PasswordFile != "" {
 		var err error
 		if s["password"], err = textfile.Secret(c.Auth.PasswordFile); err != nil {
-			return nil, fmt.Errorf("password of cluster %s: %w", c.Name, err)
+			return nil, fmt.Errorf("read the password for cluster %s: %w", c.Name, err)
 		}
 	}
 	return s, nil

@@ -17,13 +17,13 @@ func (t *target) noEffect(c *command) []cli.NoEffect {
 	withMembers := namesOf(func(c command) bool { return c.printsMembers })
 
 	return []cli.NoEffect{
-		{When: true, Flags: "debug keepalive-time keepalive-timeout max-recv-bytes max-request-bytes", Why: "only the commands of etcdctl use it"},
+		{When: true, Flags: "debug keepalive-time keepalive-timeout max-recv-bytes max-request-bytes", Why: "only etcdctl commands use it"},
 		withoutCluster(c.offline),
-		{When: !c.hasTimeout, Flags: "command-timeout", Why: "of the commands of etcd-monitor, only " + strings.Join(withTimeout, " and ") + " use it"},
-		{When: !slices.Contains(formats, t.output), Flags: "write-out", Why: "the formats of this command are " + strings.Join(formats, ", ")},
-		{When: !c.printsMembers || t.output != "json", Flags: "hex", Why: "it is for " + strings.Join(withMembers, ", ") + " with -w json"},
+		{When: !c.hasTimeout, Flags: "command-timeout", Why: "among etcd-monitor's own commands, only " + strings.Join(withTimeout, " and ") + " use it"},
+		{When: !slices.Contains(formats, t.output), Flags: "write-out", Why: "this command supports only " + strings.Join(formats, ", ")},
+		{When: !c.printsMembers || t.output != "json", Flags: "hex", Why: "it applies only to " + strings.Join(withMembers, ", ") + " with -w json"},
 
-		{When: t.batchCluster != nil, Flags: "config.file", Why: "all commands of a batch use its configuration"},
+		{When: t.batchCluster != nil, Flags: "config.file", Why: "all commands in a batch use the batch's configuration"},
 		{When: t.Value("dry-run") == "true", Flags: "yes", Why: "--dry-run changes nothing"},
 		{When: t.Value("learner") == "false", Flags: "learner", Why: "new members are always learners; use --promote"},
 		{When: t.Value("physical") == "false", Flags: "physical", Why: "the command always waits until the revisions are removed"},
@@ -41,7 +41,7 @@ func withoutCluster(when bool) cli.NoEffect {
 	return cli.NoEffect{
 		When:  when,
 		Flags: "login dial-timeout " + strings.Join(connectionFlags, " "),
-		Why:   "the command reads a backup, and does not connect to etcd",
+		Why:   "the command reads a backup and does not connect to etcd",
 	}
 }
 

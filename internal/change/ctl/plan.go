@@ -68,7 +68,7 @@ func (f *changeFlags) change(ctx context.Context, o ops.Operation, stdout, stder
 	}
 	defer c.Close()
 	p := c.Plan(ctx, o, facts, func(err error) {
-		_, _ = fmt.Fprintf(stderr, "etcd-monitor: cannot show all keys that use space: %s\n", err)
+		_, _ = fmt.Fprintf(stderr, "etcd-monitor: the list of the largest key prefixes is incomplete: %s\n", err)
 	})
 	return f.execute(ctx, c, o, p, stdout, stderr)
 }

@@ -23,7 +23,7 @@ const (
 func printKeyPlan(w *strings.Builder, p *ops.KeyPlan) {
 	fmt.Fprintf(w, "Values from %s.\n", p.Source)
 	if len(p.Groups) > 0 {
-		w.WriteString("Deletions, the latest first:\n")
+		w.WriteString("Deletions, latest first:\n")
 		t := &strings.Builder{}
 		_, _ = fmt.Fprintln(t, "  REVISION\tKEYS\tMISSING NOW\tCHOSEN\tFIRST KEY")
 		for _, g := range p.Groups[:min(len(p.Groups), shownGroups)] {
@@ -54,7 +54,7 @@ func printKeys(w io.Writer, title string, keys []string) {
 
 func printChoices(w io.Writer, choices []ops.KeyChoice) {
 	if len(choices) > 0 {
-		fmt.Fprintln(w, "Choose one, or give --deletion any other range of the table:")
+		fmt.Fprintln(w, "Choose one, or pass any other range from the table to --deletion:")
 	}
 	for _, c := range choices {
 		fmt.Fprintf(w, "  %s:\n    %s\n", c.Text, c.Command)
@@ -64,7 +64,7 @@ func printChoices(w io.Writer, choices []ops.KeyChoice) {
 // printOwnCommand prints the command that continues a run. That is done beforehand, since it may be killed.
 func printOwnCommand(w io.Writer, p *ops.KeyPlan) {
 	if p.Command != "" {
-		fmt.Fprintf(w, "For exactly this plan, also after an interruption: %s\n", p.Command)
+		fmt.Fprintf(w, "To run or resume exactly this plan: %s\n", p.Command)
 	}
 }
 
@@ -100,8 +100,8 @@ func describeKeys(c *ops.KeyCounts) string {
 		count int
 		what  string
 	}{
-		{count: c.Existed, what: "appeared meanwhile and stayed unchanged"},
-		{count: c.LeaseGone, what: "left out because the lease ended meanwhile"},
+		{count: c.Existed, what: "created by another client and left unchanged"},
+		{count: c.LeaseGone, what: "left out because the lease has since ended"},
 		{count: c.TooLarge, what: "too large"},
 	} {
 		if other.count > 0 {
@@ -129,6 +129,6 @@ func progressPrinter(w io.Writer) func(ops.Result) {
 			return
 		}
 		last = time.Now()
-		_, _ = fmt.Fprintf(w, "  %d. %d of %d keys (%d %%)\n", len(r.Steps), s.Keys.Handled(), s.Keys.Planned, 100*s.Keys.Handled()/s.Keys.Planned)
+		_, _ = fmt.Fprintf(w, "  %d. %d of %d keys (%d%%)\n", len(r.Steps), s.Keys.Handled(), s.Keys.Planned, 100*s.Keys.Handled()/s.Keys.Planned)
 	}
 }

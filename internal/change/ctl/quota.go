@@ -25,7 +25,7 @@ func withQuota(add func(*kingpin.CmdClause, *target) cli.Action) func(*kingpin.C
 func parseQuota(text string) (int64, error) {
 	bytes, err := config.ParseSize(text)
 	if err == nil && bytes == 0 {
-		return 0, errors.New("must be more than 0; for etcd's default, use 2GiB")
+		return 0, errors.New("must be greater than 0; for etcd's default, use 2GiB")
 	}
 	return bytes, err
 }

@@ -125,7 +125,7 @@ func (q *repairQuorum) plan(ctx context.Context, site platform.Site, stderr io.W
 // fetchBackups replaces the addresses of objects by the names of their downloaded copies.
 func (q *repairQuorum) fetchBackups(ctx context.Context, stderr io.Writer) (err error) {
 	if slices.Contains(q.backups, "") { // A script passes a variable that is empty if there is no backup.
-		fmt.Fprint(stderr, comment("etcd-monitor: warning: --snapshot is empty, and names no backup"))
+		fmt.Fprint(stderr, comment("etcd-monitor: warning: --snapshot is empty and was ignored"))
 		q.backups = slices.DeleteFunc(q.backups, func(name string) bool { return name == "" })
 	}
 

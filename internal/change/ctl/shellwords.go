@@ -31,7 +31,7 @@ func SplitWords(text string) (words []string, length int, err error) {
 			comment, _, _ := strings.Cut(s.rest, "\n")
 			s.skip(comment)
 		case s.rest == `\`:
-			err = errors.New("nothing follows the last backslash")
+			err = errors.New("unexpected backslash at the end of the input")
 		case s.skip("\\\n", "\\\r\n"): // the line continues
 		case s.skip("'"):
 			err = s.quoted("'")
@@ -95,7 +95,7 @@ func (s *splitter) quoted(quote string) error {
 			s.take()
 		}
 	}
-	return fmt.Errorf("the quote %s is not closed", quote)
+	return fmt.Errorf("unterminated %s quote", quote)
 }
 
 // ansi handles $'...', in which \n is a line break. `printf %q` writes values like this.
@@ -126,5 +126,5 @@ func (s *splitter) ansi() error {
 			s.rest = tail
 		}
 	}
-	return errors.New("the quote $' is not closed")
+	return errors.New("unterminated $' quote")
 }

@@ -60,7 +60,7 @@ func (s *snapshotCheck) run(ctx context.Context, stdout, stderr io.Writer) error
 		}
 		errs = append(errs, s.moveHazards(ctx, backend, name))
 		if isRecord {
-			s.warn(file + " was not checked: its name is that of a record, not of a backup")
+			s.warn(file + " was not checked: its name indicates a backup record, not a backup")
 			continue
 		}
 		errs = append(errs, s.check(ctx, backend, name, file))
@@ -85,7 +85,7 @@ func (s *snapshotCheck) warn(text string) {
 func (s *snapshotCheck) moveHazards(ctx context.Context, backend backup.Backend, name string) error {
 	hazards, err := backup.HazardsNear(ctx, backend, name)
 	if err != nil {
-		s.warn("cannot look for records of earlier versions, which may endanger the backups: " + err.Error())
+		s.warn("cannot search for record files left by earlier versions (such files can put backups at risk): " + err.Error())
 	}
 
 	var errs []error
@@ -96,7 +96,7 @@ func (s *snapshotCheck) moveHazards(ctx context.Context, backend backup.Backend,
 		}
 		moved, err := h.Move(ctx, backend)
 		s.moved += moved
-		s.warn(fmt.Sprintf("%s: %d of them were moved out of its way", h.Text, moved))
+		s.warn(fmt.Sprintf("%s: %d of them were moved to a safe place", h.Text, moved))
 		errs = append(errs, err)
 	}
 	return errors.Join(errs...)
@@ -106,9 +106,9 @@ func (s *snapshotCheck) check(ctx context.Context, backend backup.Backend, name,
 	r, failure := s.test(ctx, file)
 	if !s.noRecord && r.Size > 0 {
 		if err := backup.UpdateRecord(ctx, backend, name, r); err != nil {
-			s.warn("cannot record the result, so serve does not show it: " + err.Error())
+			s.warn("cannot record the result, so the serve command will not show it: " + err.Error())
 		} else if err := backup.RemoveOrphans(ctx, backend, name); err != nil {
-			s.warn("cannot remove the records of backups that are gone: " + err.Error())
+			s.warn("cannot remove the records of deleted backups: " + err.Error())
 		}
 	}
 	if failure != nil {

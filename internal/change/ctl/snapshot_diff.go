@@ -61,7 +61,7 @@ func (s *snapshotDiff) run(ctx context.Context, stdout, stderr io.Writer) error 
 	s.target.Warn(stderr, cli.NoEffect{
 		When:  !s.madeCopy,
 		Flags: "work-dir min-free",
-		Why:   "the backups are read where they are, as they are on disk and not packed",
+		Why:   "local, uncompressed backups need no temporary copy",
 	})
 
 	result := differ.Diff(s.prefix, s.listKeys)
@@ -96,7 +96,7 @@ func (s *snapshotDiff) describe(ctx context.Context, file, local string) census.
 	}
 
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		s.warnings = append(s.warnings, fmt.Sprintf("the record of %s cannot be read: %v", file, err))
+		s.warnings = append(s.warnings, fmt.Sprintf("the backup record for %s cannot be read: %v", file, err))
 	}
 	if r.Doubt != "" {
 		s.warnings = append(s.warnings, doubtWarning(file, r))

@@ -72,7 +72,7 @@ func TestSnapshotDiff(t *testing.T) {
 		{"new.db old.db", cli.ExitOK, "deleted 1 ", "OLD is newer than NEW"},
 		{"old.db west.db", cli.ExitOK, "NEW west.db west (ID ", "different clusters"},
 		{"old.db overwritten.db", cli.ExitOK, "NEW overwritten.db unknown unknown", "it is unknown whether"},
-		{"old.db unreadable.db", cli.ExitOK, "added 1 ", "the record of unreadable.db cannot be read"},
+		{"old.db unreadable.db", cli.ExitOK, "added 1 ", "the backup record for unreadable.db cannot be read"},
 		{"old.db damaged.db", cli.ExitFailed, "", "damaged.db: "},
 		{"damaged.db new.db", cli.ExitFailed, "", "damaged.db: "},
 		{"damaged.db absent.db", cli.ExitFailed, "", "absent.db: no such file"},

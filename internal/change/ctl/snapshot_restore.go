@@ -144,7 +144,8 @@ func (s *snapshotRestore) plan(ctx context.Context, stderr io.Writer) (snapshot.
 	if len(r.Members) == 0 {
 		r.Members, err = contents.Members(s.file, os.TempDir())
 		if len(r.Members) == 0 {
-			return none, cli.UsageError(errors.Join(errors.New("--initial-cluster is required, because neither the backup nor a record next to it has the members"), err))
+			return none, cli.UsageError(errors.Join(errors.New("--initial-cluster is required because neither the backup nor its record "+
+				"file lists the members"), err))
 		}
 	}
 
@@ -184,7 +185,8 @@ func (s *snapshotRestore) bump(contents snapshot.Contents, stderr io.Writer) boo
 	found, err := contents.Kubernetes(s.file, os.TempDir())
 	if err != nil {
 		// The warning is a comment, because the output may be passed to a shell.
-		_, _ = fmt.Fprintf(stderr, "# etcd-monitor: warning: the commands assume that the backup belongs to Kubernetes; if it does not, add --kubernetes=no. It is unknown because of %q\n", err.Error())
+		_, _ = fmt.Fprintf(stderr, "# etcd-monitor: warning: the commands assume that the backup belongs to Kubernetes; "+
+			"if it does not, add --kubernetes=no. Detection failed with %q\n", err.Error())
 		return true
 	}
 	return found

@@ -67,10 +67,10 @@ func (s *snapshotSave) run(ctx context.Context, stdout, stderr io.Writer) error 
 	o := s.options(c, s.skipTest, stderr)
 
 	if s.file == "-" && s.keep != 0 {
-		return cli.UsageError(errors.New("--keep needs a directory as FILE"))
+		return cli.UsageError(errors.New("--keep requires FILE to be a directory"))
 	}
 	if s.file == "-" && s.census {
-		return cli.UsageError(errors.New("--census needs a backup in a file"))
+		return cli.UsageError(errors.New("--census cannot be used when the backup is written to standard output"))
 	}
 	s.target.Warn(stderr, s.noEffect(c)...)
 
@@ -93,7 +93,7 @@ func (s *snapshotSave) run(ctx context.Context, stdout, stderr io.Writer) error 
 			return cli.UsageError(errors.New("FILE is required, because the configuration has no backup directory for this cluster"))
 		}
 		if strings.ContainsAny(c.Backups.Place, "*?[") {
-			return cli.UsageError(fmt.Errorf("FILE is required, because backups in the configuration is %q, which is not a directory", c.Backups.Place))
+			return cli.UsageError(fmt.Errorf("FILE is required because the configured backup location %q is a pattern, not a directory", c.Backups.Place))
 		}
 		s.file = c.Backups.Place + "/"
 	}
@@ -133,7 +133,7 @@ func (s *snapshotSave) save(ctx context.Context, o snapshot.Options, stdout io.W
 		return backup.Record{}, err
 	}
 	if s.keep < 0 || s.keep > 0 && !named {
-		return backup.Record{}, cli.UsageError(errors.New("--keep needs a directory as FILE"))
+		return backup.Record{}, cli.UsageError(errors.New("--keep requires FILE to be a directory"))
 	}
 
 	var r backup.Record

@@ -32,7 +32,7 @@ func parseDataDir(flag, typed string) (string, error) {
 	dir := path.Clean(typed)
 	switch name := path.Base(dir); {
 	case typed == "", name == "/", strings.HasPrefix(dir, "~"):
-		return "", cli.UsageError(fmt.Errorf("%s: %q is not a data directory: give its full path", flag, typed))
+		return "", cli.UsageError(fmt.Errorf("%s: %q is not a data directory: specify the full path", flag, typed))
 	case name == ".", name == "..":
 		return filepath.Abs(dir)
 	}
@@ -62,7 +62,7 @@ func parseInitialCluster(list string) (members []backup.Member, err error) {
 	for entry := range strings.SplitSeq(list, ",") {
 		name, url, ok := strings.Cut(strings.TrimSpace(entry), "=")
 		if !ok || name == "" || !strings.Contains(url, "://") {
-			return nil, cli.UsageError(fmt.Errorf("--initial-cluster: %q is not name=URL", entry))
+			return nil, cli.UsageError(fmt.Errorf("--initial-cluster: %q is not in the form name=URL", entry))
 		}
 		if n := len(members); n > 0 && members[n-1].Name == name {
 			members[n-1].PeerURLs = append(members[n-1].PeerURLs, url)
@@ -171,7 +171,7 @@ func (t *target) site(ctx context.Context, dataDir func(platform.Site) string, p
 		return platform.Site{}, err
 	}
 	if err != nil && t.platform == "" { // A restore must not fail for a configuration that it hardly needs.
-		fmt.Fprint(t.stderr, comment("etcd-monitor: warning: the platform is not taken from the configuration: "+err.Error()))
+		fmt.Fprint(t.stderr, comment("etcd-monitor: warning: cannot read the platform from the configuration: "+err.Error()))
 	}
 
 	c.Site.Name = cmp.Or(platform.Name(t.platform), c.Site.Name)

@@ -220,12 +220,12 @@ func TestCtlStoreAsItBehaves(t *testing.T) {
 		t.Errorf("it is elsewhere: %v", slices.Sorted(maps.Keys(store.Objects())))
 	}
 	store.Set("endless.db", make([]byte, 100_000))
-	run(false, "more than the 100000 bytes", "restore", "s3://etcd/endless.db")
+	run(false, "more than the expected 100000 bytes", "restore", "s3://etcd/endless.db")
 	isEmpty(t, ".")
 
 	mayNotList.Store(true)
 	store.Set("east//night.db", l.objects[l.older])
 	run(true, "can be restored", "check", "s3://etcd/east//night.db")
 	run(true, "etcdutl snapshot restore other.db", "restore", "s3://etcd/east/other.db")
-	run(false, "or does not exist", "check", "s3://etcd/east/none.db")
+	run(false, "or it does not exist", "check", "s3://etcd/east/none.db")
 }

@@ -129,7 +129,8 @@ func (t *target) config(ctx context.Context) (_ *config.File, err error) {
 func (t *target) configured(ctx context.Context) (config.Cluster, error) {
 	if t.batchCluster != nil {
 		if t.name != "" && t.name != t.batchCluster.Name {
-			return config.Cluster{}, cli.UsageError(fmt.Errorf("--cluster=%s: all commands of a batch use the cluster %s; put --cluster before batch instead", t.name, t.batchCluster.Name))
+			return config.Cluster{}, cli.UsageError(fmt.Errorf("--cluster=%s: all commands in a batch use the cluster %s; "+
+				"put --cluster before batch instead", t.name, t.batchCluster.Name))
 		}
 		return *t.batchCluster, nil
 	}
@@ -164,7 +165,11 @@ func (t *target) warnOfCluster(file *config.File, c config.Cluster) {
 	if t.stderr == nil {
 		return
 	}
-	t.Warn(t.stderr, cli.NoEffect{When: t.login == loginOperations && !c.Operations.Enabled, Flags: "login", Why: "the cluster has no login for operations"})
+	t.Warn(t.stderr, cli.NoEffect{
+		When:  t.login == loginOperations && !c.Operations.Enabled,
+		Flags: "login",
+		Why:   "no operations credentials are configured for the cluster",
+	})
 	if len(t.endpoints) == 0 && t.domain == "" && !t.hasOwnEndpoints { // other endpoints may need other keys
 		i := slices.IndexFunc(file.Clusters(), func(other config.Cluster) bool { return other.Name == c.Name })
 		t.WarnOfKeys(t.stderr, file, "etcd", fmt.Sprintf("clusters[%d]", i))
@@ -336,7 +341,7 @@ func (t *target) auth() (config.Auth, error) {
 	}
 
 	if password == "" && t.canAsk() {
-		_, _ = fmt.Fprintf(os.Stderr, "Password of %s: ", name)
+		_, _ = fmt.Fprintf(os.Stderr, "Password for %s: ", name)
 		typed, err := term.ReadPassword(int(os.Stdin.Fd()))
 		_, _ = fmt.Fprintln(os.Stderr)
 		if err != nil {

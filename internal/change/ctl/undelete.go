@@ -53,7 +53,7 @@ func selectByKey(cmd *kingpin.CmdClause) selection {
 		case keys.Key == "" && !keys.Prefix:
 			return nil, errors.New("KEY is empty; to select all keys, add --prefix")
 		case strings.HasPrefix(keys.Key, ops.OwnPrefix):
-			return nil, fmt.Errorf("the keys below %s are those of etcd-monitor, such as its lock, and are never brought back", ops.OwnPrefix)
+			return nil, fmt.Errorf("keys under %s are internal to etcd-monitor (its lock, for example) and cannot be restored", ops.OwnPrefix)
 		}
 		return keys, nil
 	}
@@ -103,7 +103,7 @@ func addUndelete(cmd *kingpin.CmdClause, t *target) cli.Action {
 // parseBackupName rejects an empty name, such as that of an unset variable, which would select the history.
 func parseBackupName(text string) (string, error) {
 	if text == "" {
-		return "", errors.New("the name of the backup is empty")
+		return "", errors.New("the backup name is empty")
 	}
 	return text, nil
 }
@@ -111,7 +111,7 @@ func parseBackupName(text string) (string, error) {
 func parseRevision(text string) (int64, error) {
 	revision, err := strconv.ParseInt(text, 10, 64)
 	if err != nil || revision < 1 {
-		return 0, errors.New("not a revision, which is a number from 1 on")
+		return 0, errors.New("not a revision: must be a positive integer")
 	}
 	return revision, nil
 }
@@ -133,11 +133,11 @@ func (u *undeleteCommand) selected() (undelete.Chooser, error) {
 
 	switch len(choosers) {
 	case 0:
-		return nil, errors.New("select what to bring back, with " + strings.Join(usages, ", or with "))
+		return nil, errors.New("select what to restore with " + strings.Join(usages, ", or with "))
 	case 1:
 		return choosers[0], nil
 	}
-	return nil, errors.New("select what to bring back either with " + strings.Join(usages, ", or with "))
+	return nil, errors.New("conflicting selections: select what to restore either with " + strings.Join(usages, ", or with "))
 }
 
 func (u *undeleteCommand) run(ctx context.Context, stdout, stderr io.Writer) (err error) {
@@ -205,7 +205,7 @@ func (u *undeleteCommand) prepare(ctx context.Context, r undelete.Request, from 
 func (u *undeleteCommand) snapshot(ctx context.Context, stderr io.Writer) (d *undelete.Database, done func(), err error) {
 	directory, remove, err := backup.TempDir(cmp.Or(u.work, os.TempDir()), "etcd-monitor-undelete")
 	if err != nil {
-		return nil, nil, fmt.Errorf("no directory for a temporary snapshot, see --work-dir: %w", err)
+		return nil, nil, fmt.Errorf("create a directory for a temporary snapshot (see --work-dir): %w", err)
 	}
 	// An open file stays readable without its name, so a kill leaves no copy of the data behind. Windows
 	// removes it only after it is closed.
@@ -217,7 +217,7 @@ func (u *undeleteCommand) snapshot(ctx context.Context, stderr io.Writer) (d *un
 		return err
 	})
 	if err != nil {
-		return nil, nil, fmt.Errorf("take a snapshot, in which to find the deletions: %w", err)
+		return nil, nil, fmt.Errorf("take a snapshot to search for deletions: %w", err)
 	}
 
 	if d, err = undelete.Open(ctx, file, "the cluster"); err != nil {

@@ -120,7 +120,7 @@ func TestUndeleteDoesNotGuess(t *testing.T) {
 		{name: "all newer than the backup", script: "x backup -x a1 a2 -a", want: "a1 a2"},
 		{name: "newer and compacted", script: "a backup b - compact", want: "a", says: "Still missing (1)", code: cli.ExitFailed},
 		{name: "saved after the mistake", script: "a x -a backup", want: "a x"},
-		{name: "the lease of the backup is gone", script: "~a backup a expire -a", want: "a", says: "not their last ones (1)"},
+		{name: "the lease of the backup is gone", script: "~a backup a expire -a", want: "a", says: "outdated values from the backup (1)"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			l, prefix := *shared, "/"+c.name+"/"
@@ -173,6 +173,6 @@ func TestUndeleteSaysWhereTheRestIs(t *testing.T) {
 	// After a compaction, the command of a plan cannot do the same, and does nothing else.
 	text = l.expect(cli.ExitOK, append(l.act("/c/", "x a1 a2 backup -x -a"), "--dry-run"))
 	l.compactAll()
-	l.follow(text, "after an interruption: ", cli.ExitFailed, "--yes")
+	l.follow(text, "resume exactly this plan: ", cli.ExitFailed, "--yes")
 	l.wantStored("/c/", keyState{})
 }

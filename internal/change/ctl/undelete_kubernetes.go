@@ -31,7 +31,7 @@ func selectByObject(cmd *kingpin.CmdClause) selection {
 // parseSelector rejects an empty value, such as that of an unset variable, which would select more.
 func parseSelector(text string) (string, error) {
 	if text == "" {
-		return "", errors.New("it is empty")
+		return "", errors.New("must not be empty")
 	}
 	return text, nil
 }

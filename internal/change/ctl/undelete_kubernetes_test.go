@@ -36,15 +36,15 @@ func TestUndeleteObjects(t *testing.T) {
 		want string
 	}{
 		{args: "--name=web", code: cli.ExitUsage, want: "--name needs --resource"},
-		{args: "--namespace=", code: cli.ExitUsage, want: "--namespace: it is empty"},
+		{args: "--namespace=", code: cli.ExitUsage, want: "--namespace: must not be empty"},
 		{args: "--resource=deploy/web", code: cli.ExitUsage, want: "each take one name"},
 		{args: "/a --namespace=shop", code: cli.ExitUsage, want: "either with KEY"},
 		{args: "--namespace=shop", code: cli.ExitFailed, want: "choose one of /kubernetes.io/, /other/ with --etcd-prefix"},
 		{args: "--namespace=shop --etcd-prefix=/other", code: cli.ExitFailed, want: "no deletion"},
-		{args: "--namespace=shop --etcd-prefix=/kubernetes.io", code: cli.ExitFailed, want: "not seen in use"},
-		{args: "/kubernetes.io/secrets/ --prefix", code: cli.ExitFailed, want: "not seen in use"},
+		{args: "--namespace=shop --etcd-prefix=/kubernetes.io", code: cli.ExitFailed, want: "no existing object is stored that way"},
+		{args: "/kubernetes.io/secrets/ --prefix", code: cli.ExitFailed, want: "no existing object is stored that way"},
 		{args: "/kubernetes.io/secrets/ --prefix --force", code: cli.ExitOK, want: "Select with --namespace"},
-		{args: "/kubernetes.io/namespaces/shop", code: cli.ExitOK, want: "will delete again what has a deletionTimestamp"},
+		{args: "/kubernetes.io/namespaces/shop", code: cli.ExitOK, want: "will delete objects again if they have a deletionTimestamp"},
 	} {
 		if out := l.expect(c.code, strings.Fields("undelete --dry-run "+c.args), c.want); strings.Contains(out, "sesame") {
 			t.Errorf("%s prints a value:\n%s", c.args, out)
@@ -95,11 +95,11 @@ func TestUndeleteObjectsDoesNotGuess(t *testing.T) {
 	t.Parallel()
 	l := newUndeleteLab(t, etcdtest.Options{Members: 1})
 	for i, c := range []struct{ script, says string }{
-		{script: "ns a b -a -b", says: "may be the end of a loop"},
-		{script: "ns a dying -a -ns ns b -b", says: "1 key of 1 earlier deletion"},
-		{script: "ns a b backup -a -b b compact", says: "may have left them out on purpose"},
+		{script: "ns a b -a -b", says: "may be the end of a deletion loop"},
+		{script: "ns a dying -a -ns ns b -b", says: "1 key from 1 earlier deletion"},
+		{script: "ns a b backup -a -b b compact", says: "may have skipped them on purpose"},
 		{script: "ns a b backup -a compact dying -b -ns", says: "does not show when"},
-		{script: "ns a backup b -a -b compact", says: "still lacks 1 deleted key"},
+		{script: "ns a backup b -a -b compact", says: "still missing 1 deleted key"},
 		{script: "ns a b -a ns compact -b", says: "whose beginning is compacted"},
 		{script: "ns x backup a b b -a ns compact -b", says: "whose beginning is compacted"},
 		{script: "ns a b dying -a compact -b -ns", says: "the state before it is compacted"},

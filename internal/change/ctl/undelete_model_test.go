@@ -343,7 +343,7 @@ func (m *keyModel) undeleteAndCompare(args []string, want keyState, kill bool) {
 	if code != cli.ExitOK {
 		m.t.Fatalf("%s: exit %d: %s%s", command, code, stdout, stderr)
 	}
-	m.seen["appeared meanwhile"] += strings.Count(stdout, "appeared meanwhile")
+	m.seen["created by another client"] += strings.Count(stdout, "created by another client")
 	m.compare(command)
 
 	// A repeated run may be refused, but does not go on to other keys.
@@ -426,7 +426,7 @@ func (m *keyModel) killMidway(args []string) []string {
 	}
 	m.seen["kills"]++
 
-	commands := printedCommands(m.t, out.String(), "after an interruption: ")
+	commands := printedCommands(m.t, out.String(), "resume exactly this plan: ")
 	if len(commands) != 1 {
 		m.t.Fatalf("%s: no command to continue in:\n%s", args, &out)
 	}

@@ -27,7 +27,7 @@ func (u *undeleteCommand) countMissing(
 	// The count matters most after an interruption. Each of its requests has a timeout.
 	missing, err := u.cluster.MissingKeys(context.WithoutCancel(ctx), keys)
 	if err != nil {
-		result.Uncounted = "the cluster could not be asked (" + err.Error() + ")"
+		result.Uncounted = "the cluster could not be queried (" + err.Error() + ")"
 	} else {
 		result.Missing = []string{}
 	}
@@ -58,12 +58,12 @@ func (u *undeleteCommand) countMissing(
 func incomplete(r *ops.KeyResult) error {
 	switch {
 	case r.Uncounted != "" && len(r.Missing) > 0:
-		return fmt.Errorf("the cluster still lacks %s, and perhaps more, because %s",
+		return fmt.Errorf("the cluster is still missing %s, and perhaps more, because %s",
 			display.Count(len(r.Missing), "deleted key"), r.Uncounted)
 	case r.Uncounted != "":
 		return fmt.Errorf("it is unknown how many keys are still missing, because %s", r.Uncounted)
 	case len(r.Missing) > 0:
-		return fmt.Errorf("the cluster still lacks %s", display.Count(len(r.Missing), "deleted key"))
+		return fmt.Errorf("the cluster is still missing %s", display.Count(len(r.Missing), "deleted key"))
 	}
 	return nil
 }

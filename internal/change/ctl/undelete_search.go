@@ -24,7 +24,7 @@ const maxSearchedBackups = 10
 func (u *undeleteCommand) findBackup(ctx context.Context, lacking undelete.Prepared, stderr io.Writer) (advice []string) {
 	r := u.request
 	r.Deletion = cmp.Or(lacking.Search, lacking.Span, r.Deletion)
-	howToLook := "To see what a backup would bring back: " + u.command("BACKUP", r.Revision, r.Deletion, "--dry-run")
+	howToLook := "To see what a backup would restore: " + u.command("BACKUP", r.Revision, r.Deletion, "--dry-run")
 	names, err := u.backups(ctx)
 	if err != nil {
 		return []string{"No backup was searched: " + textfile.Visible(err.Error()) + ".", howToLook}
@@ -56,9 +56,9 @@ func (u *undeleteCommand) findBackup(ctx context.Context, lacking undelete.Prepa
 			advice = append(advice, "A backup could not be searched: "+textfile.Visible(err.Error())+".")
 		case found == 0 && !deletion.IsZero(), found+len(p.Options) == 0:
 		case len(p.Refusals) > 0:
-			advice = append(advice, fmt.Sprintf("%s has missing keys, but %s.", ops.ShowKey(name), p.Refusals[0]))
+			advice = append(advice, fmt.Sprintf("%s contains missing keys, but %s.", ops.ShowKey(name), p.Refusals[0]))
 		case p.Span.Last > end:
-			return append(advice, fmt.Sprintf("The newest backup found from before a deletion ends at revision %d: %s",
+			return append(advice, fmt.Sprintf("The newest backup that predates a deletion ends at revision %d: %s",
 				end, command))
 		case !inHistory:
 			inHistory = true
@@ -71,7 +71,7 @@ func (u *undeleteCommand) findBackup(ctx context.Context, lacking undelete.Prepa
 		return append(advice, fmt.Sprintf("Only the newest %d of %d backups were searched.", len(searched), len(names)), howToLook)
 	}
 	if len(advice) == 0 {
-		return []string{fmt.Sprintf("Found %s of the cluster, and no further keys to bring back.",
+		return []string{fmt.Sprintf("Found %s of the cluster, but no further keys to restore.",
 			display.Count(len(names), "backup")), howToLook}
 	}
 	return advice
@@ -81,7 +81,7 @@ func (u *undeleteCommand) findBackup(ctx context.Context, lacking undelete.Prepa
 func (u *undeleteCommand) backups(ctx context.Context) ([]string, error) {
 	settings := u.cluster.Settings()
 	if settings.Backups.Place == "" {
-		return nil, errors.New("the configuration does not say where they are (backup.directory)")
+		return nil, errors.New("no backup location is configured (backup.directory)")
 	}
 	backend, err := objectstore.Find(settings.Backups.Place, settings.Backups.Store)
 	if err != nil {

@@ -187,7 +187,7 @@ func TestUndeleteOfOverwrittenKeys(t *testing.T) {
 	before := fmt.Sprintf("--rev=%d", l.revision()-1)
 	l.put("/routes/same", "1")
 
-	const named = "to 1 key, last to /routes/a"
+	const named = "1 key with an overwritten value, most recently /routes/a"
 	l.expect(cli.ExitFailed, strings.Fields("undelete /routes/ --prefix --dry-run"), named, before)
 	text := l.expect(cli.ExitOK, strings.Fields("undelete /routes/a --dry-run"), named, before)
 	if old := l.follow(text, "the old value: ", cli.ExitOK); !strings.Contains(old, "with plugins") {
@@ -216,7 +216,7 @@ func TestUndeleteWhileKeysAndLeasesChange(t *testing.T) {
 			etcdtest.OK(t, err)
 		}}
 		code := Run(t.Context(), []string{l.endpoints, "undelete", "--prefix", prefix, "--yes", flag}, out, out)
-		if code != cli.ExitOK || !strings.Contains(out.String(), created+" keys created") || !strings.Contains(out.String(), "1 appeared meanwhile") {
+		if code != cli.ExitOK || !strings.Contains(out.String(), created+" keys created") || !strings.Contains(out.String(), "1 created by another client") {
 			t.Errorf("exit %d:\n%s", code, out)
 		}
 
@@ -252,7 +252,7 @@ func TestUndeleteFromBackup(t *testing.T) {
 	l.expect(cli.ExitOK, fromPacked, "deleted earlier (1)")
 	l.expect(cli.ExitOK, fromPacked, "nothing to do")
 	l.compactAll()
-	l.expect(cli.ExitFailed, fromPacked, "back already", "--force")
+	l.expect(cli.ExitFailed, fromPacked, "already back", "--force")
 	l.wantStored("/a/", want)
 
 	// The commands that it prints work.
@@ -268,7 +268,7 @@ func TestUndeleteFromBackup(t *testing.T) {
 			t.Fatalf("%s: exit %d, want %d keys:\n%s%s", command[1], code, count, stdout, stderr)
 		}
 	}
-	l.expect(cli.ExitFailed, strings.Fields("undelete --prefix /a/ --from="+dir+"/1.db"), "the backup does not have a key with the prefix /a/")
+	l.expect(cli.ExitFailed, strings.Fields("undelete --prefix /a/ --from="+dir+"/1.db"), "the backup does not contain a key with the prefix /a/")
 	l.expect(cli.ExitFailed, strings.Fields("undelete --prefix /a/ --from="+configuration), "no etcd database")
 }
 
@@ -358,7 +358,7 @@ func TestUndeleteNearTheQuota(t *testing.T) {
 	l.deletePrefix("/large/")
 
 	l.expect(cli.ExitOK, strings.Fields("undelete --prefix /small/ --yes"), "10 verified")
-	l.expect(cli.ExitFailed, strings.Fields("undelete --prefix /large/ --yes"), "with a quota of 16.0 MiB", "snapshot save")
+	l.expect(cli.ExitFailed, strings.Fields("undelete --prefix /large/ --yes"), "reach its quota of 16.0 MiB", "snapshot save")
 	l.writeDuringSnapshot()
 	etcdtest.OK(t, l.cluster.RaiseNoSpace(t.Context()))
 	l.expect(cli.ExitFailed, strings.Fields("undelete --prefix /large/ --yes"), "NOSPACE", "To be created (100)")
@@ -419,7 +419,7 @@ func TestUndeleteInterrupted(t *testing.T) {
 	host, err := os.Hostname()
 	etcdtest.OK(t, err)
 	l.put(ops.OwnPrefix+"operation", fmt.Sprintf(`{"id":"x","operation":"undelete","host":%q,"pid":%d}`, host, os.Getpid()))
-	l.expect(cli.ExitFailed, strings.Fields("undelete --prefix /a/ --yes"), "holds the lock")
+	l.expect(cli.ExitFailed, strings.Fields("undelete --prefix /a/ --yes"), "holds the cluster lock")
 	l.ok("unlock", "--yes")
 
 	if missing := 300 - len(l.stored("/a/")); !strings.Contains(out.String(), fmt.Sprintf("Still missing (%d)", missing)) {

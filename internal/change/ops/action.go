@@ -90,7 +90,9 @@ var stepHandlers = map[Action]stepHandler{
 		check:    func(f *Facts, s *Step) error { return errors.Join(f.checkHours(s.hours), f.checkTransfer(s)) },
 		needless: func(f *Facts, s *Step) bool { return f.Leader.Leader != s.member || f.gainTooSmall(s) },
 		do:       transferLeadership,
-		pending:  func(f *Facts, s *Step) error { return errorIf(f.Leader.Leader == s.member, s.Member+" still leads") },
+		pending: func(f *Facts, s *Step) error {
+			return errorIf(f.Leader.Leader == s.member, s.Member+" is still the leader")
+		},
 	},
 	Defrag: {
 		check: func(f *Facts, s *Step) error {
@@ -114,13 +116,13 @@ var stepHandlers = map[Action]stepHandler{
 		},
 		needless: func(f *Facts, _ *Step) bool { return !f.NoSpace() },
 		do:       disarmAll,
-		pending:  func(f *Facts, _ *Step) error { return errorIf(f.NoSpace(), "the alarm NOSPACE is still raised") },
+		pending:  func(f *Facts, _ *Step) error { return errorIf(f.NoSpace(), "the NOSPACE alarm is still active") },
 	},
 	DisarmCorrupt: {
 		check:    noCheck,
 		needless: func(f *Facts, _ *Step) bool { return !f.corrupt() },
 		do:       disarmCorrupt,
-		pending:  func(f *Facts, _ *Step) error { return errorIf(f.corrupt(), "the alarm CORRUPT is still raised") },
+		pending:  func(f *Facts, _ *Step) error { return errorIf(f.corrupt(), "the CORRUPT alarm is still active") },
 	},
 	RemoveMember: {
 		check: func(f *Facts, s *Step) error {
@@ -168,7 +170,7 @@ var stepHandlers = map[Action]stepHandler{
 		check: func(f *Facts, s *Step) error {
 			m := f.Member(s.member)
 			if m == nil {
-				return fmt.Errorf("%s is gone", s.Member)
+				return fmt.Errorf("%s is no longer in the cluster", s.Member)
 			}
 			return f.checkMovable(m)
 		},
@@ -209,7 +211,7 @@ func errorIf(condition bool, text string) error {
 func (f *Facts) checkHealthy(s *Step) error {
 	m := f.Member(s.member)
 	if m == nil {
-		return fmt.Errorf("%s is gone", s.Member)
+		return fmt.Errorf("%s is no longer in the cluster", s.Member)
 	}
 	if why := unhealthyReason(m); why != "" {
 		return fmt.Errorf("%s: %s", s.Member, why)
@@ -260,7 +262,7 @@ func promote(ctx context.Context, c clusterClient, f *Facts, s *Step) error {
 
 	err := c.promote(ctx, s.member)
 	if errors.Is(err, rpctypes.ErrMemberLearnerNotReady) {
-		return fmt.Errorf("%w: repeat the promotion when %s runs and has caught up, or remove it with %s", err, s.Member, f.command("remove", s.ID))
+		return fmt.Errorf("%w: retry the promotion when %s is running and has caught up, or remove it with %s", err, s.Member, f.command("remove", s.ID))
 	}
 	return err
 }

@@ -96,7 +96,7 @@ func readRecord(ctx context.Context, attempts func(context.Context) ([]Attempt, 
 	return r, err
 }
 
-var errBadRecord = errors.New("the record of the last remedies cannot be read; to delete it, use `etcd-monitor remedies reset`")
+var errBadRecord = errors.New("the stored remedy history is invalid; delete it with `etcd-monitor remedies reset`")
 
 // Forget removes the record of the last remedies, so that policies which were stopped can act
 // again. It takes the lock, because a remedy that is running would write the record back.

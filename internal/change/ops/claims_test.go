@@ -25,7 +25,7 @@ func TestClaimsOfPlans(t *testing.T) {
 		},
 		"the full member may be the one that is down": {
 			do: RepairNoSpace{}, facts: healthy(3, full, sized(9, 8, 1, 2), down(3)),
-			want: "m3 is down", wrong: "outlived",
+			want: "m3 is down", wrong: "cause is gone",
 		},
 		"one prefix contains another": {do: RepairNoSpace{}, facts: healthy(3, full, nested), wrong: "current keys"},
 		"the quota is unknown":        {do: RepairNoSpace{}, facts: healthy(3, full, unknownQuotas), want: "--db-quota-bytes"},

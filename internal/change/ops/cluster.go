@@ -194,7 +194,7 @@ func (c *Cluster) conn(id cluster.ID) (*etcd.Conn, error) {
 		}
 		return conn, err
 	}
-	return nil, fmt.Errorf("no endpoint leads to member %s", id)
+	return nil, fmt.Errorf("no endpoint reaches member %s; add its client URL to the endpoints", id)
 }
 
 // callMember makes one call through that member, after checking that the connection leads
@@ -207,10 +207,10 @@ func (c *Cluster) callMember(ctx context.Context, id cluster.ID, limit time.Dura
 
 	st, failure := conn.Status(ctx)
 	if failure != nil {
-		return fmt.Errorf("check the status of the member: %s", failure.Text)
+		return fmt.Errorf("check the member's status: %s", failure.Text)
 	}
 	if st.MemberID != id {
-		return fmt.Errorf("member %s answers at %s, not %s: a load balancer cannot be used for that", st.MemberID, conn.URL, id)
+		return fmt.Errorf("reached member %s at %s instead of member %s: this operation cannot go through a load balancer", st.MemberID, conn.URL, id)
 	}
 
 	ctx, cancel := context.WithTimeout(ctx, limit)
@@ -358,7 +358,7 @@ func (c *Cluster) raise(ctx context.Context, a cluster.Alarm) error {
 func (c *Cluster) alarm(ctx context.Context, action pb.AlarmRequest_AlarmAction, a cluster.Alarm) error {
 	kind, known := pb.AlarmType_value[a.Type]
 	if !known {
-		return fmt.Errorf("there is no alarm %q", a.Type)
+		return fmt.Errorf("unknown alarm type %q", a.Type)
 	}
 	return c.retryFor(ctx, lockTimeout, func(ctx context.Context, conn *etcd.Conn) error {
 		_, err := conn.Maintenance.Alarm(ctx, &pb.AlarmRequest{

@@ -36,14 +36,15 @@ func (c CompactHistory) Plan(f Facts) Plan {
 
 	if err := f.checkWatchers(c.Behind); err != nil {
 		p.refuse(err)
-		p.advise("A watcher that loses events gets an error, and has to read its keys again. To accept that, add --ignore-watchers (over HTTP: ignore_watchers).")
+		p.advise("A watcher that misses events gets an error and has to read its keys again. " +
+			"To accept that, add --ignore-watchers (over HTTP: ignore_watchers).")
 	}
 	if f.compactedByKubernetes() {
 		p.advise("Kubernetes stores its objects here and normally compacts them every five minutes: unless that has stopped, there is little to gain. Clients that are behind have to list all objects again.")
 	}
 
 	if now := f.Revision(); now > 0 && c.UpTo > now {
-		p.refuse(fmt.Errorf("the cluster is only at revision %d", f.Revision()))
+		p.refuse(fmt.Errorf("cannot compact to a future revision: the cluster is only at revision %d", f.Revision()))
 		return p
 	}
 
@@ -58,7 +59,7 @@ func (c CompactHistory) Plan(f Facts) Plan {
 func (c CompactHistory) add(p *Plan, f *Facts) {
 	now, before := f.compactable(), f.compacted()
 	if now == 0 {
-		p.refuse(errors.New("no member reports the revision of the cluster"))
+		p.refuse(errors.New("no member reports the cluster's revision"))
 		return
 	}
 
@@ -115,10 +116,10 @@ func (f *Facts) checkWatchers(accepted bool) error {
 	for _, m := range f.healthyVoters() {
 		slow, known := f.Digests[m.ID].Value(cluster.DigestSlowWatchers).Get()
 		if !known {
-			return fmt.Errorf("the metrics of %s cannot be read, so it is unknown whether its watchers are behind", m.Label)
+			return fmt.Errorf("cannot read the metrics of %s, so it is unknown whether its watchers are behind", m.Label)
 		}
 		if slow > 0 {
-			return fmt.Errorf("%s of %s are behind, and may lose events", display.Count(int(slow), "watcher"), m.Label)
+			return fmt.Errorf("compaction could drop events for %s lagging behind on %s", display.Count(int(slow), "watcher"), m.Label)
 		}
 	}
 	return nil

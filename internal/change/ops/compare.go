@@ -74,7 +74,7 @@ func (c *Cluster) compare(ctx context.Context, f *Facts) {
 }
 
 // errWritten means that a member was to be hashed at its latest revision, and got another one.
-var errWritten = errors.New("it was written to during the comparison")
+var errWritten = errors.New("the member received a write during the comparison")
 
 // fingerprints hashes the members at one point in their history. It reports false if a write or a
 // compaction may have come in between. busy means that writes are expected.

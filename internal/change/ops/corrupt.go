@@ -106,8 +106,8 @@ func (f *Facts) sides() (s sides, err error) {
 // of the member which the operator trusts.
 func (f *Facts) reference() (cluster.Fingerprint, error) {
 	if f.Data == nil || f.corrupt() && !f.Data.Alarm {
-		return cluster.Fingerprint{}, errors.New("the alarm CORRUPT was raised, and the members' data have not been compared since: " +
-			f.quoted("repair corrupt") + " does that")
+		return cluster.Fingerprint{}, errors.New("the CORRUPT alarm was raised, and the members' data has not been compared since; run " +
+			f.quoted("repair corrupt") + " to compare it")
 	}
 
 	// A single member agrees with itself, which says nothing against the alarm.
@@ -128,9 +128,10 @@ func (f *Facts) reference() (cluster.Fingerprint, error) {
 	trusted, known := fingerprints[m.ID]
 	switch {
 	case !known:
-		return common, fmt.Errorf("--trust: %s; give a voting member that answers", f.uncompared(m))
+		return common, fmt.Errorf("--trust: %s; specify a voting member that is responding", f.uncompared(m))
 	case exists && trusted != common:
-		return common, fmt.Errorf("--trust: a majority of the members has different data from %s. Leave the flag out, or if the majority is wrong, restore the cluster from %[1]s: see %s",
+		return common, fmt.Errorf("--trust: a majority of the members has different data from %s. "+
+			"Omit the flag or, if the majority is wrong, restore the cluster from %[1]s: see %s",
 			m.Label, corruptRunbook)
 	}
 	return trusted, nil
@@ -138,9 +139,9 @@ func (f *Facts) reference() (cluster.Fingerprint, error) {
 
 // noMajority describes what the members have, and how to come to a decision.
 func (f *Facts) noMajority() error {
-	text := "no majority of the voting members was found to have the same data"
+	text := "found no majority of voting members with identical data"
 	if f.voters() == 1 {
-		text = "the data of the only voting member cannot be compared with any others"
+		text = "there is only one voting member, so its data cannot be compared"
 	}
 	if groups := f.groups(); len(groups) > 1 {
 		text += fmt.Sprintf(": there are %d different copies, one on %s", len(groups), enumerate(groups[0]))
@@ -161,7 +162,7 @@ func (f *Facts) noMajority() error {
 	} else {
 		text += ". Find"
 	}
-	return fmt.Errorf("%s out which member has the right data (see %s), and name it: %s", text, corruptRunbook, f.quoted("repair corrupt --trust=MEMBER"))
+	return fmt.Errorf("%s out which member has the right data (see %s), then run %s", text, corruptRunbook, f.quoted("repair corrupt --trust=MEMBER"))
 }
 
 // uncompared says why a member has no fingerprint.
@@ -169,7 +170,7 @@ func (f *Facts) uncompared(m *cluster.Member) string {
 	why := cmp.Or(unhealthyReason(m), "it was not a healthy voting member at the time")
 	switch err := f.Data.Failed[m.ID]; {
 	case m.Learner:
-		why = "a learner returns no hash"
+		why = "learners do not support hash requests"
 	case errors.Is(err, rpctypes.ErrPermissionDenied):
 		why = errNeedsRoot.Error()
 	case err != nil:
@@ -197,9 +198,9 @@ func (f *Facts) rightLeader() (sides, error) {
 	way := "stop it"
 	if endpoint := f.Endpoints[leader.ID]; endpoint != "" && unhealthyReason(leader) == "" {
 		// etcdctl sends the request only to the leader, and fails if any of its endpoints is down.
-		way = fmt.Sprintf("hand the leadership to %s with `%s move-leader %s`", s.right[0].Label, f.ctl(endpoint), s.right[0].ID)
+		way = fmt.Sprintf("transfer leadership to %s with `%s move-leader %s`", s.right[0].Label, f.ctl(endpoint), s.right[0].ID)
 	}
-	return s, fmt.Errorf("%s. It is the leader, whose data a new member would get: %s, then repeat the command", why, way)
+	return s, fmt.Errorf("%s. It is the leader, so a new member would copy its data: %s, then repeat the command", why, way)
 }
 
 func (s sides) against(m *cluster.Member) string {
@@ -223,7 +224,7 @@ func (f *Facts) suspect(s sides) error {
 	case m.Learner:
 		return fmt.Errorf("%s. Remove it with %s, and add it again later", f.uncompared(m), f.command("remove", reference(m)))
 	case unhealthyReason(m) == "":
-		return fmt.Errorf("%s. Repeat the command when that no longer fails", f.uncompared(m))
+		return fmt.Errorf("%s. Fix that error and repeat the command", f.uncompared(m))
 	}
 	return fmt.Errorf("%s. Bring it back and repeat the command, or replace it with %s", f.uncompared(m), f.replacement(m))
 }
@@ -246,10 +247,10 @@ func (f *Facts) checkDispensable(m *cluster.Member) error {
 		return err
 	}
 	if err := f.suspect(s); err != nil {
-		return fmt.Errorf("it has the right data, whichever member an alarm names; %w", err)
+		return fmt.Errorf("it has the right data, even if an alarm names it; %w", err)
 	}
 	if f.corrupt() {
-		return errors.New("all members have the same data, whichever member the alarm CORRUPT names: end the alarm with " + f.quoted("repair corrupt"))
+		return errors.New("all members have the same data, despite the CORRUPT alarm: disarm it with " + f.quoted("repair corrupt"))
 	}
 	return nil
 }
@@ -288,11 +289,11 @@ func (f *Facts) planCorruptAlarm(p *Plan, gone cluster.ID) {
 	err := f.checkAllAgree(gone)
 	switch {
 	case err != nil && f.corrupt():
-		p.advise("The alarm CORRUPT stays, and the cluster accepts no writes, because " + err.Error() + ".")
+		p.advise("The CORRUPT alarm stays active and the cluster will keep rejecting writes, because " + err.Error() + ".")
 	case err != nil:
 		p.advise("Afterwards, " + err.Error() + ".")
 	case f.corrupt():
-		p.step(DisarmCorrupt, nil, "compare the members' data once more, and disarm the alarm CORRUPT if they are the same")
+		p.step(DisarmCorrupt, nil, "compare the members' data again, and disarm the CORRUPT alarm if it matches")
 	}
 }
 
@@ -334,15 +335,15 @@ func (r RepairCorrupt) Plan(f Facts) Plan {
 	p.refuse(f.checkAllCompared())
 	switch {
 	case len(p.Refusals) > 0:
-		p.advise("The alarm CORRUPT is not raised, but it is unknown whether all members have the same data.")
+		p.advise("The CORRUPT alarm is not active, but it is unknown whether all members have the same data.")
 		if found := f.divergence(); found != "" {
 			p.advise(found + ".")
 		}
 		return p
 	case len(f.fingerprints()) > 1:
-		p.advise("The alarm CORRUPT is not raised, and " + enumerate(f.groups()[0]) + " have the same data.")
+		p.advise("The CORRUPT alarm is not active, and " + enumerate(f.groups()[0]) + " have the same data.")
 	default:
-		p.advise("The alarm CORRUPT is not raised, and there is no second voting member to compare with.")
+		p.advise("The CORRUPT alarm is not active, and there is no second voting member to compare with.")
 	}
 
 	f.warnOfUncompared(&p)
@@ -352,7 +353,7 @@ func (r RepairCorrupt) Plan(f Facts) Plan {
 // checkAllCompared returns an error if a member has data that were not compared with those of the others.
 func (f *Facts) checkAllCompared() error {
 	if f.Data == nil {
-		return errors.New("the members' data were not compared")
+		return errors.New("the members' data was not compared")
 	}
 
 	var missing []string
@@ -393,7 +394,7 @@ func disarmCorrupt(ctx context.Context, c clusterClient, f *Facts, _ *Step) erro
 	for _, change := range []func(context.Context, cluster.Alarm) error{c.disarm, c.raise} {
 		for _, a := range f.alarms(cluster.NoSpace) {
 			if err := change(ctx, a); err != nil {
-				return fmt.Errorf("renew the alarm NOSPACE: %w", err)
+				return fmt.Errorf("re-raise the NOSPACE alarm: %w", err)
 			}
 		}
 	}

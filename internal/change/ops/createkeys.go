@@ -78,7 +78,7 @@ func createKeys(ctx context.Context, c clusterClient, f *Facts, s *Step) error {
 	}
 
 	if len(w.waiting) == 0 && counts.TooLarge > 0 {
-		return fmt.Errorf("etcd rejected %s as too large, such as %s: raise its %s",
+		return fmt.Errorf("etcd rejected %s as too large (for example %s): raise etcd's %s",
 			display.Count(counts.TooLarge, "key"), ShowKey(w.tooLarge), f.style().Mention("max-request-bytes", ""))
 	}
 	return nil
@@ -190,8 +190,7 @@ func (w *keyWriter) verify(ctx context.Context, batch []keyValue, revision int64
 		case len(stored) == 0 && found[i].GetHeader().GetRevision() > revision, len(stored) > 0 && stored[0].ModRevision > revision:
 			continue // Another client has changed it since.
 		case len(stored) == 0, stored[0].ModRevision != revision, !bytes.Equal(stored[0].Value, kv.value), stored[0].Lease != kv.lease:
-			return fmt.Errorf("%s was written at revision %d, but etcd does not return it as it was written: "+
-				"compare the members with %s",
+			return fmt.Errorf("%s was written at revision %d, but reading it back returned a different result: compare the members with %s",
 				ShowKey(string(kv.key)), revision, w.compare)
 		}
 		w.counts.Verified++
@@ -221,7 +220,7 @@ func (c *Cluster) create(ctx context.Context, batch []keyValue) (revision int64,
 		}
 	}
 	if len(existing) == 0 {
-		return 0, nil, errors.New("etcd reports that one of the keys exists, but does not find it")
+		return 0, nil, errors.New("inconsistent response from etcd: the transaction failed because a key exists, but none of its keys was found")
 	}
 	return 0, existing, nil
 }
@@ -255,7 +254,7 @@ func (c *Cluster) txn(ctx context.Context, txn *pb.TxnRequest) (resp *pb.TxnResp
 		return err
 	})
 	if err == nil && len(resp.GetResponses()) != len(txn.Success) {
-		err = fmt.Errorf("etcd has answered %d of %d operations of a transaction", len(resp.GetResponses()), len(txn.Success))
+		err = fmt.Errorf("etcd returned %d responses for a transaction with %d operations", len(resp.GetResponses()), len(txn.Success))
 	}
 	return resp, err
 }

@@ -50,7 +50,7 @@ func (d Defragment) Plan(f Facts) Plan {
 	p.pause = d.Pause
 	if err := f.checkHours(d.Hours); err != nil {
 		p.refuse(err)
-		p.advise("Wait for these hours, or run it at any time with --hours=''.")
+		p.advise("Wait for the allowed hours, or override them with --hours=''.")
 	}
 
 	needsOutage := d.addAll(&p, &f)
@@ -78,7 +78,7 @@ func (f *Facts) refuseUnmeasured(p *Plan) {
 		m := &f.Members[slices.IndexFunc(f.Members, func(m cluster.Member) bool { return m.Label == l.Member })]
 		_, sized := databaseOf(m)
 		if !m.Learner && m.Started && (unhealthyReason(m) != "" || !sized || l.Why == unknownQuota) {
-			p.refuse(fmt.Errorf("it is unknown whether %s needs a defragmentation, because %s", m.Label, l.Why))
+			p.refuse(fmt.Errorf("it is unknown whether %s needs to be defragmented, because %s", m.Label, l.Why))
 		}
 	}
 }
@@ -93,7 +93,7 @@ func (d Defragment) addAll(p *Plan, f *Facts) (needsOutage bool) {
 	}
 	if busy := f.defragmentingMember(); busy != "" {
 		p.refuse(errors.New(busy + " is already being defragmented"))
-		p.advise("Wait until it answers again, and repeat this command.")
+		p.advise("Wait until it responds again, then repeat this command.")
 		return false
 	}
 
@@ -112,7 +112,8 @@ func (d Defragment) addAll(p *Plan, f *Facts) (needsOutage bool) {
 
 	long := func(s Step) bool { return s.Standstill != nil && *s.Standstill >= livenessThreshold }
 	if (f.Kubernetes || f.KubernetesUnknown) && slices.ContainsFunc(p.Steps, long) {
-		p.advise("If etcd runs as a static pod, the kubelet restarts it after 8 failed liveness probes, which takes about 80 seconds: increase failureThreshold in the manifest of etcd first.")
+		p.advise("If etcd runs as a static pod, the kubelet restarts it after 8 failed liveness probes, which takes about 80 seconds: " +
+			"increase failureThreshold in etcd's manifest first.")
 	}
 	return false
 }
@@ -145,7 +146,7 @@ func defragment(ctx context.Context, c clusterClient, f *Facts, s *Step) error {
 		need += ", up to " + display.Bytes(data)
 	}
 	return fmt.Errorf("%w. The disk of %s has no space for a copy of %s; a larger quota does not help. "+
-		"Enlarge that disk or free space on it, but delete nothing in the data directory of etcd. Then repeat this command", err, s.Member, need)
+		"Enlarge that disk or free space on it, but delete nothing in etcd's data directory. Then repeat this command", err, s.Member, need)
 }
 
 // checkHours returns an error outside the hours, unless the cluster accepts no writes.
@@ -153,7 +154,7 @@ func (f *Facts) checkHours(hours config.Hours) error {
 	if hours.Contains(f.Now) || f.NoSpace() {
 		return nil
 	}
-	return fmt.Errorf("it is %s, outside the allowed hours %s", f.Now.Format("15:04"), hours)
+	return fmt.Errorf("the current time, %s, is outside the allowed hours %s", f.Now.Format("15:04"), hours)
 }
 
 // add adds the steps for one member.
@@ -164,7 +165,7 @@ func (d Defragment) add(p *Plan, f *Facts, m *cluster.Member) {
 
 	if m.ID == f.Leader.Leader && f.voters() > 1 && standstill >= transferThreshold {
 		if transferee := f.bestTransferee(m.ID); transferee != nil {
-			s := p.step(MoveLeader, m, fmt.Sprintf("%s hands the leadership to %s, so that leases can be renewed", m.Label, transferee.Label))
+			s := p.step(MoveLeader, m, fmt.Sprintf("%s transfers leadership to %s, so that leases can be renewed", m.Label, transferee.Label))
 			s.hours, s.minGain = d.Hours, d.MinGain
 		}
 	}
@@ -175,7 +176,7 @@ func (d Defragment) add(p *Plan, f *Facts, m *cluster.Member) {
 	s.hours, s.minGain = d.Hours, d.MinGain
 }
 
-const unknownQuota = "its quota is not known"
+const unknownQuota = "its quota is unknown"
 
 // skipReason returns why a member is not defragmented, or "" if it is.
 func (d Defragment) skipReason(f *Facts, m *cluster.Member) string {
@@ -188,7 +189,7 @@ func (d Defragment) skipReason(f *Facts, m *cluster.Member) string {
 
 	db, sized := databaseOf(m)
 	if !sized {
-		return "it does not report the size of its database"
+		return "it does not report its database size"
 	}
 
 	gain := db.gain()
@@ -201,7 +202,7 @@ func (d Defragment) skipReason(f *Facts, m *cluster.Member) string {
 
 	quota, known := f.Quotas[m.ID]
 	if fraction := float64(db.size) / quota.Bytes; d.MinQuotaShare > 0 && known && fraction < d.MinQuotaShare {
-		return fmt.Sprintf("its database takes %.0f %% of the quota, less than %.0f %%", fraction*100, d.MinQuotaShare*100)
+		return fmt.Sprintf("its database uses %.0f%% of the quota, below the minimum of %.0f%%", fraction*100, d.MinQuotaShare*100)
 	}
 	if d.MinQuotaShare > 0 && !known {
 		return unknownQuota
@@ -234,7 +235,7 @@ func (f *Facts) standstill(id cluster.ID, db database) (seconds float64, basis s
 	if mean := earlier.Sum / float64(earlier.Count); earlier.Count > 0 && mean > bySize/10 {
 		return mean, "the mean of " + display.Count(int(earlier.Count), "earlier run")
 	}
-	return bySize, "by its size"
+	return bySize, "estimated from its size"
 }
 
 // selectMembers returns the members with those names, or all if there are no names, the leader last.

@@ -43,8 +43,8 @@ func (f *Facts) checkSameRevisions() error {
 	if found == "" {
 		return nil
 	}
-	return errors.New("the revisions of the members differ, which neither waiting nor a restart repairs. " + found + ". " +
-		f.quoted("repair corrupt") + " says which member to replace, and how")
+	return errors.New("the members' revisions have diverged, and neither waiting nor restarting will fix that. " + found + ". " +
+		f.quoted("repair corrupt") + " shows which member to replace, and how")
 }
 
 // compactable returns the highest revision at which a compaction reaches all healthy voters; 0 if unknown.

@@ -71,14 +71,14 @@ func TestUncheckedIsNotNothingToDo(t *testing.T) {
 		want  string
 	}{
 		{"a hash is missing", RepairCorrupt{}, healthy(3, hashed("aa-"), failed), "refused: the data of m3 could not be compared: timeout"},
-		{"a member is down", RepairCorrupt{}, healthy(3, down(3), hashed("aa-")), "refused: the data of m3 could not be compared: it does not answer"},
-		{"a learner", RepairCorrupt{}, healthy(2, learner(2), hashed("a-")), "refused: the data of m2 could not be compared: a learner"},
+		{"a member is down", RepairCorrupt{}, healthy(3, down(3), hashed("aa-")), "refused: the data of m3 could not be compared: it is not responding"},
+		{"a learner", RepairCorrupt{}, healthy(2, learner(2), hashed("a-")), "refused: the data of m2 could not be compared: learners"},
 		{"the chosen member is down", third, healthy(3, down(3)), "refused: it is unknown whether m3"},
 		{"its size is unknown", third, healthy(3, unsized), "refused: it is unknown whether m3"},
 		{"its quota is unknown", byQuota, healthy(3, func(f *Facts) { delete(f.Quotas, 3) }), "refused: it is unknown whether m3"},
 		{"a member has missed a compaction", CompactHistory{}, healthy(3, compactedAt(1, 50_000)), "compact"},
 		{"its last one is unknown", CompactHistory{Keep: 49_500, Behind: true}, healthy(3, func(f *Facts) { delete(f.Digests, 3) }), "compact"},
-		{"the leader is not listed", HandOver{"m2"}, healthy(3, func(f *Facts) { f.Leader.Leader = 9 }), "refused: the leader is not known"},
+		{"the leader is not listed", HandOver{"m2"}, healthy(3, func(f *Facts) { f.Leader.Leader = 9 }), "refused: the leader is unknown"},
 	} {
 		if got := in(c.do.Plan(c.facts)); !strings.HasPrefix(got, c.want) {
 			t.Errorf("%s: %q, want %q", c.name, got, c.want)

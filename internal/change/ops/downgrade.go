@@ -37,7 +37,8 @@ func (o AllowDowngrade) Plan(f Facts) Plan {
 	}
 
 	if f.downgrade() != to {
-		p.step(EnableDowngrade, nil, fmt.Sprintf("the cluster works like etcd %s, and its members convert their data, so that they can be restarted with it",
+		p.step(EnableDowngrade, nil, fmt.Sprintf("switch the cluster to etcd %s and convert the members' data, "+
+			"so that they can be restarted with that version",
 			minor(to))).release = to
 		p.advise("Before you restart a member, take a backup with " + f.quoted("snapshot save FILE") +
 			", and remove the flags that the older version lacks: " + check.DowngradeGuide)
@@ -46,9 +47,10 @@ func (o AllowDowngrade) Plan(f Facts) Plan {
 		return p
 	}
 
-	p.advise(fmt.Sprintf("Restart one member at a time with the latest etcd %s, while all others are healthy. With the last one, the downgrade ends by itself.",
+	p.advise(fmt.Sprintf("Restart one member at a time with the latest etcd %s, while all others are healthy. "+
+		"The downgrade completes automatically after the last restart.",
 		minor(to)))
-	p.advise("Until then, no newer member can join. To take it back: " + f.quoted("downgrade cancel") + ".")
+	p.advise("Until then, no newer member can join. To cancel the downgrade: " + f.quoted("downgrade cancel") + ".")
 	return p
 }
 
@@ -86,7 +88,7 @@ func (f *Facts) checkDowngrade(to cluster.Release) error {
 	}
 
 	if list := f.learners(); len(list) > 0 {
-		return errors.New("there is a learner: " + strings.Join(list, "; "))
+		return errors.New("cannot downgrade while there is a learner: " + strings.Join(list, "; "))
 	}
 	if list := f.Troubles(); len(list) > 0 {
 		return errors.New("not every member is healthy: " + strings.Join(list, "; "))
@@ -99,10 +101,12 @@ func (f *Facts) checkDowngrade(to cluster.Release) error {
 	oldest, newest := slices.MinFunc(all, cluster.Release.Compare), slices.MaxFunc(all, cluster.Release.Compare)
 	switch previous := (cluster.Release{newest[0], newest[1] - 1}); {
 	case oldest.Minor() != newest.Minor():
-		return fmt.Errorf("the members run etcd %s to %s: complete the upgrade, or restart the newer ones with %s, which needs no downgrade",
+		return fmt.Errorf("the members run etcd %s to %s: complete the upgrade, "+
+			"or restart the newer members with %s (no downgrade is needed for that)",
 			oldest, newest, minor(oldest))
 	case newest.Compare(cluster.Release{3, 6}) < 0:
-		return fmt.Errorf("the members run etcd %s: before 3.6, a member that restarts while a downgrade is enabled does not start again. There is another way (%s)",
+		return fmt.Errorf("the members run etcd %s: before 3.6, a member that restarts while a downgrade is enabled fails to start. "+
+			"Follow the manual procedure instead (%s)",
 			newest, check.DowngradeGuide)
 	case to != previous:
 		return fmt.Errorf("the members run etcd %s, which can only be downgraded to %s", newest, minor(previous))
@@ -128,14 +132,14 @@ func releaseOf(m *cluster.Member) (r cluster.Release) {
 func (f *Facts) checkStorageVersion(to cluster.Release) (err error) {
 	for _, m := range f.Members {
 		if m.Status == nil {
-			return fmt.Errorf("%s does not answer", m.Label)
+			return fmt.Errorf("%s is not responding", m.Label)
 		}
 		has, ok := cluster.ParseRelease(m.Status.StorageVersion)
 		if !ok {
 			has = releaseOf(&m) // 3.5 does not report the format
 		}
 		if has.Minor() != to {
-			err = fmt.Errorf("the data of %s still has the format of etcd %s", m.Label, minor(has))
+			err = fmt.Errorf("%s still uses the storage format of etcd %s", m.Label, minor(has))
 		}
 	}
 	return err

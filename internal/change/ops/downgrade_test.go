@@ -44,20 +44,20 @@ func TestAllowDowngrade(t *testing.T) {
 		{"the same version", "3.7", healthy(3), "can only be downgraded to 3.6"},
 		{"a newer version", "3.8", healthy(3), "can only be downgraded to 3.6"},
 		{"no version", "v3.6", healthy(3), `"v3.6" is not a version`},
-		{"from 3.5", "3.4", healthy(3, release("3.5.35")), "does not start again"},
-		{"from 3.4", "3.3", healthy(3, release("3.4.45")), "does not start again"},
-		{"from an unknown version", "3.6", healthy(3, release("?")), "does not start again"},
-		{"during an upgrade", "3.6", healthy(3, only(2, release("3.6.16"))), "restart the newer ones with 3.6"},
-		{"one member still has 3.5", "3.5", healthy(3, release("3.6.16"), only(2, release("3.5.35"))), "restart the newer ones with 3.5"},
+		{"from 3.5", "3.4", healthy(3, release("3.5.35")), "fails to start"},
+		{"from 3.4", "3.3", healthy(3, release("3.4.45")), "fails to start"},
+		{"from an unknown version", "3.6", healthy(3, release("?")), "fails to start"},
+		{"during an upgrade", "3.6", healthy(3, only(2, release("3.6.16"))), "restart the newer members with 3.6"},
+		{"one member still has 3.5", "3.5", healthy(3, release("3.6.16"), only(2, release("3.5.35"))), "restart the newer members with 3.5"},
 		{"during an update", "3.6", healthy(3, only(2, release("3.7.1"))), "enable_downgrade"},
-		{"just after an upgrade", "3.6", healthy(3, stored("3.6.0")), "the data of m1 still has the format of etcd 3.6; try again"},
-		{"a member is down", "3.6", healthy(3, down(3)), "m3: it does not answer"},
-		{"a member has never started", "3.6", healthy(3, unstarted(3)), "it was added and has never started"},
+		{"just after an upgrade", "3.6", healthy(3, stored("3.6.0")), "m1 still uses the storage format of etcd 3.6; try again"},
+		{"a member is down", "3.6", healthy(3, down(3)), "m3: it is not responding"},
+		{"a member has never started", "3.6", healthy(3, unstarted(3)), "it was added but has never started"},
 		{"a learner", "3.6", healthy(4, learner(4)), "`ctl member promote m4`"},
 		{"without a quorum", "3.6", healthy(3, func(f *Facts) { f.HasQuorum = cluster.Known(false) }), "lost its quorum"},
 		{"enabled", "3.6", healthy(3, release("3.6.16"), only(3, release("3.7.3")), downgrading("3.6.0")), ""},
-		{"enabled, while a member restarts", "3.6", healthy(3, down(1), downgrading("3.6.0")), "do not restart another member now: m1 does not answer"},
-		{"enabled a moment ago", "3.6", healthy(3, downgrading("3.6.0")), "do not restart another member now: the data of m2"},
+		{"enabled, while a member restarts", "3.6", healthy(3, down(1), downgrading("3.6.0")), "do not restart another member now: m1 is not responding"},
+		{"enabled a moment ago", "3.6", healthy(3, downgrading("3.6.0")), "do not restart another member now: m2 still uses"},
 		{"enabled to another version", "3.5", healthy(3, downgrading("3.6.0")), "a downgrade to etcd 3.6 is enabled"},
 	} {
 		p := AllowDowngrade{c.to}.Plan(c.facts)
@@ -95,5 +95,5 @@ func TestDowngrade(t *testing.T) {
 			await("3.5", func(p Plan) bool { return in(p) == "" })
 		}
 	}
-	await("3.4", func(p Plan) bool { return strings.Contains(in(p), "does not start again") })
+	await("3.4", func(p Plan) bool { return strings.Contains(in(p), "fails to start") })
 }

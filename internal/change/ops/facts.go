@@ -57,19 +57,19 @@ func unhealthyReason(m *cluster.Member) string {
 	case !m.Listed:
 		return "it is not in the member list"
 	case !m.Started:
-		return "it was added and has never started"
+		return "it was added but has never started"
 	case m.Status == nil && m.Failure != nil && m.Failure.Reason == cluster.ReasonAuth:
 		return m.Failure.Text
 	case m.Unreached, !m.Up.OK:
-		return "no endpoint leads to it; add its client URL to the endpoints"
+		return "no endpoint reaches it; add its client URL to the endpoints"
 	case cluster.IsFalse(m.Up):
-		return "it does not answer"
+		return "it is not responding"
 	case m.Learner:
 		return ""
 	case !m.Confirmed.OK:
 		return "it is unknown whether it serves linearizable reads"
 	case cluster.IsFalse(m.Confirmed):
-		return "it serves no linearizable reads"
+		return "it is not serving linearizable reads"
 	}
 
 	// An unknown lag is no trouble: a member serves a linearizable read only when it has caught up.
@@ -124,7 +124,7 @@ func (f *Facts) NoSpace() bool { return len(f.alarms("NOSPACE")) > 0 }
 func (f *Facts) checkChangeable() error {
 	err := f.checkOperable()
 	if err == nil && f.corrupt() {
-		return f.refusedFor(check.AlarmActive, "the alarm CORRUPT is raised: at least one member may have wrong data")
+		return f.refusedFor(check.AlarmActive, "the CORRUPT alarm is active: at least one member may have wrong data")
 	}
 	return err
 }
@@ -138,15 +138,15 @@ func (f *Facts) checkFitFor(o Operation) error {
 	return f.checkChangeable()
 }
 
-var errNoLeader = errors.New("the leader is not known: repeat the command when the election is over")
+var errNoLeader = errors.New("the leader is unknown: repeat the command when the election is over")
 
 // checkOperable returns an error if nothing at all may be changed in this cluster.
 func (f *Facts) checkOperable() error {
 	switch {
 	case !f.Up:
-		return f.refusedFor(check.Unreachable, "no member answers"+f.failures())
+		return f.refusedFor(check.Unreachable, "no member is responding"+f.failures())
 	case cluster.IsTrue(f.SplitBrain.ClusterID):
-		return f.refusedFor(check.ClusterIDMismatch, "the endpoints belong to different clusters: give only those of one")
+		return f.refusedFor(check.ClusterIDMismatch, "the endpoints belong to different clusters: specify the endpoints of one cluster only")
 	case cluster.IsTrue(f.SplitBrain.Leaders):
 		return f.refusedFor(check.SplitBrain, "two parts of the cluster have different leaders")
 	case cluster.IsFalse(f.HasQuorum):
@@ -154,7 +154,7 @@ func (f *Facts) checkOperable() error {
 	case !f.HasQuorum.OK:
 		return f.refusedFor(check.QuorumUnknown, fmt.Sprintf("it is unknown whether the cluster has a quorum (%s)%s", f.QuorumUnknown, f.failures()))
 	case !f.Voters.OK || !f.QuorumSize.OK || !cluster.IsFalse(f.MembershipStale):
-		return errors.New("there is no confirmed member list: give the endpoint of a voting member, and a login that may read the list")
+		return errors.New("cannot confirm the member list: specify the endpoint of a voting member and a user with permission to list members")
 	case f.Leader.Leader == 0:
 		return errNoLeader
 	}
@@ -199,7 +199,7 @@ func (f *Facts) checkCanSpare(id cluster.ID, outage bool) error {
 		return nil
 	}
 	if f.voters() > 2 {
-		return fmt.Errorf("the cluster cannot do without %s now: %s", f.LabelOf(id), f.describeUnhealthy(id))
+		return fmt.Errorf("the cluster would lose its quorum without %s: %s", f.LabelOf(id), f.describeUnhealthy(id))
 	}
 	if !outage {
 		return fmt.Errorf("with %s, all clients have to wait while %s is defragmented", display.Count(f.voters(), "voting member"), f.LabelOf(id))

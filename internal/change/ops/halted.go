@@ -28,7 +28,7 @@ func (r *runner) halted(ctx context.Context, p Plan, err error) error {
 	defer cancel()
 	f, observeErr := r.client.observe(ctx)
 	if observeErr != nil || f.checkOperable() != nil {
-		return haltedError{err, "Which members the cluster has now is not certain: see " + f.quoted("member list") + " before you continue"}
+		return haltedError{err, "The cluster's current membership is uncertain: check " + f.quoted("member list") + " before you continue"}
 	}
 	return haltedError{err, f.remainder(p.Steps)}
 }
@@ -54,7 +54,7 @@ func (f *Facts) remainder(steps []Step) string {
 			old = s.member
 			add(cluster.Listed(f.List, s.member).ID == 0, s.Member+" was removed", f.command("remove", s.Member))
 		case DisarmCorrupt:
-			add(!f.corrupt(), "the alarm CORRUPT was disarmed", f.quoted("repair corrupt"))
+			add(!f.corrupt(), "the CORRUPT alarm was disarmed", f.quoted("repair corrupt"))
 		case AddLearner:
 			added = f.withPeerURLs(s.PeerURLs, old)
 			add(added != nil, s.Member+" was added as a learner", f.command("add", s.Member, urls))
@@ -65,7 +65,7 @@ func (f *Facts) remainder(steps []Step) string {
 			if s.member == 0 {
 				m = added
 			}
-			add(m != nil && !m.Learner, s.Member+" votes", f.command("promote", s.Member))
+			add(m != nil && !m.Learner, s.Member+" is a voting member", f.command("promote", s.Member))
 		case UpdateMember:
 			add(f.hasPeerURLs(s.member, s.PeerURLs), s.Member+" has its new peer URLs", f.command("update", s.Member, urls))
 		}

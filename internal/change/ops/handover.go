@@ -30,7 +30,7 @@ func (o HandOver) Plan(f Facts) Plan {
 		return p
 	}
 	if transferee == leader {
-		p.advise(transferee.Label + " leads already.")
+		p.advise(transferee.Label + " is already the leader.")
 		return p
 	}
 
@@ -43,6 +43,6 @@ func (o HandOver) Plan(f Facts) Plan {
 		return p
 	}
 
-	p.step(MoveLeader, leader, leader.Label+" hands the leadership to "+transferee.Label).transferee = transferee.ID
+	p.step(MoveLeader, leader, leader.Label+" transfers leadership to "+transferee.Label).transferee = transferee.ID
 	return p
 }

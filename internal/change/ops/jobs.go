@@ -40,10 +40,10 @@ type Job struct {
 
 // Errors of Jobs.
 var (
-	ErrNoJob        = errors.New("there is no such operation, or it was deleted")
+	ErrNoJob        = errors.New("no such operation; it may have been deleted")
 	ErrNotPlanned   = errors.New("the operation was already started")
-	ErrTooOld       = errors.New("the plan is older than 15 minutes: make a new one")
-	ErrNoOperations = errors.New("the cluster has no login for operations")
+	ErrTooOld       = errors.New("the plan is older than 15 minutes: create a new one")
+	ErrNoOperations = errors.New("no operations credentials are configured for the cluster")
 	ErrStopping     = errors.New("etcd-monitor is stopping")
 )
 
@@ -88,7 +88,7 @@ func (j *Jobs) Plan(ctx context.Context, c config.Cluster, by string, o Operatio
 		return Job{}, err
 	}
 	p := cluster.Plan(ctx, o, f, func(err error) {
-		j.log.Warn("largest key prefixes could not be determined", "cluster", c.Name, "err", err)
+		j.log.Warn("failed to find the largest key prefixes", "cluster", c.Name, "err", err)
 	})
 
 	job := &Job{ID: rand.Text(), Cluster: c.Name, By: by, State: Planned, Created: time.Now().UTC().Truncate(time.Millisecond), Plan: p, operation: o}

@@ -95,7 +95,7 @@ func (f *Facts) checkAddable(gone cluster.ID) error {
 
 // tooManyLearners says why etcd accepts no learner beside these ones.
 func tooManyLearners(learners []string) string {
-	return "etcd accepts one learner at a time, or as many as --max-learners allows from 3.6 on: " + strings.Join(learners, "; ")
+	return "etcd accepts one learner at a time (in 3.6 and later, up to --max-learners): " + strings.Join(learners, "; ")
 }
 
 // learners describes the learners of the cluster, and what to do about them.
@@ -120,15 +120,15 @@ func (f *Facts) describeBlocker(m *cluster.Member) string {
 	case m.Learner && f.dataDiffer():
 		why, help = "it is a learner", remove
 	case m.Learner && cluster.IsFalse(m.Up) && !m.Unreached:
-		why, help = "it is a learner, and does not answer", remove
+		why, help = "it is a learner and is not responding", remove
 	case m.Learner && m.Unreached:
-		why, help = "it is a learner, to which no endpoint leads", remove+", or if it runs, promote it with "+f.command("promote", reference(m))
+		why, help = "it is a learner that no endpoint reaches", remove+" or, if it is running, promote it with "+f.command("promote", reference(m))
 	case m.Learner:
 		why, help = "it is a learner", "promote it with "+f.command("promote", reference(m))+", or "+remove
 	case why == "" && len(f.healthyVoters(m.ID)) < f.quorum():
 		return f.describe(m) + ", which the quorum needs: choose another name and peer URL"
 	case why == "": // a voting member in service
-		return f.describe(m) + ", which works: choose another name and peer URL, or stop that member and replace it"
+		return f.describe(m) + ", which is healthy: choose another name and peer URL, or stop that member and replace it"
 	case (m.Unreached || !m.Up.OK) && f.checkRemovable(m.ID) == nil: // The reason says how to reach it.
 		help = "if it is lost, " + remove
 	case m.Unreached || !m.Up.OK:
@@ -137,7 +137,7 @@ func (f *Facts) describeBlocker(m *cluster.Member) string {
 		help = "repair it, or " + remove
 	}
 
-	return f.describe(m) + ": " + why + ": " + help
+	return f.describe(m) + ": " + why + "; " + help
 }
 
 // describeBlockingVoters describes the voting members that are in trouble, and the commands that help.

@@ -67,14 +67,15 @@ type Locked struct {
 
 // Error implements error.
 func (l Locked) Error() string {
-	return "another operation holds the lock of this cluster: " +
+	return "another operation holds the cluster lock: " +
 		l.Holder.String() + "; if it has crashed, release the lock with " + cmp.Or(l.unlock, new(Facts).quoted("unlock"))
 }
 
-var errNeedsRoot = errors.New("permission denied: operations need an etcd user with the role root: give one with --user, or under operations in the configuration")
+var errNeedsRoot = errors.New("permission denied: operations need an etcd user with the root role: " +
+	"specify one with --user or under the operations key in the configuration")
 
 // errLockLost is returned if our lock was released by someone else.
-var errLockLost = errors.New("the lock of this operation was released by someone else")
+var errLockLost = errors.New("this operation's lock was released by someone else")
 
 // releaseError is returned if our lock could not be released.
 type releaseError struct{ error }
@@ -123,7 +124,7 @@ func (c *Cluster) lock(ctx context.Context, operation string) (heldLock, error) 
 	}
 
 	if _, taken := errors.AsType[Locked](err); !taken {
-		err = fmt.Errorf("take the lock of the cluster: %w", err)
+		err = fmt.Errorf("acquire the cluster lock: %w", err)
 	}
 	// The lock may exist even though there was no response.
 	return nil, errors.Join(err, l.release(context.WithoutCancel(ctx)))
@@ -144,7 +145,7 @@ func (c *Cluster) unlockKilledUndelete(ctx context.Context, host string) error {
 			continue
 		}
 		if err := c.unlock(ctx, text); err != nil {
-			return fmt.Errorf("release the lock of an undelete that was killed: %w", err)
+			return fmt.Errorf("release the lock left by a killed undelete: %w", err)
 		}
 	}
 	return nil
@@ -179,7 +180,8 @@ func (l *lock) checkHeld(ctx context.Context) error {
 // release implements heldLock. It never removes another operation's lock.
 func (l *lock) release(ctx context.Context) error {
 	if err := l.c.unlock(ctx, l.text); err != nil {
-		return releaseError{fmt.Errorf("release the lock of the cluster: %w; it may remain: when the cluster has a quorum, check and release it with %s",
+		return releaseError{fmt.Errorf("release the cluster lock: %w; the lock may still be held: "+
+			"once the cluster has a quorum, release it with %s",
 			err, l.c.quoted("unlock"))}
 	}
 	return nil
@@ -194,7 +196,7 @@ func (l *lock) leftovers(ctx context.Context) ([]string, error) {
 
 	left := l.c.staleNames(ctx)
 	if slices.Contains(all, l.text) {
-		left = append(left, "the lock of this operation remains: release it with "+l.c.quoted("unlock"))
+		left = append(left, "this operation's lock is still held: release it with "+l.c.quoted("unlock"))
 	}
 	return left, nil
 }
@@ -231,11 +233,11 @@ func (c *Cluster) explainReadError(err error) error {
 	why := f.checkOperable()
 	switch {
 	case !f.Up && !errors.Is(err, context.Canceled): // err would only repeat that no member is reachable.
-		return fmt.Errorf("read the lock of the cluster: %w", why)
+		return fmt.Errorf("read the cluster lock: %w", why)
 	case why != nil:
-		return fmt.Errorf("read the lock of the cluster: %w; %w", err, why)
+		return fmt.Errorf("read the cluster lock: %w; %w", err, why)
 	}
-	return fmt.Errorf("read the lock of the cluster: %w", err)
+	return fmt.Errorf("read the cluster lock: %w", err)
 }
 
 // quoted returns a command of ctl for this cluster, as it is printed within a sentence.

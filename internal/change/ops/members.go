@@ -29,7 +29,7 @@ func (f *Facts) checkRemovable(id cluster.ID) error {
 		if left == 1 {
 			verb = "is"
 		}
-		return fmt.Errorf("without it, the quorum is %d of %d voting members, but only %d %s healthy: %s",
+		return fmt.Errorf("without it, the quorum would be %d of %d voting members, but only %d %s healthy: %s",
 			need, f.voters()-1, left, verb, f.describeUnhealthy(id))
 	}
 	return nil
@@ -44,7 +44,7 @@ func (f *Facts) checkCaughtUp(id cluster.ID) error {
 	case !m.Started:
 		return errors.New("it has not been started yet")
 	case cluster.IsFalse(m.Up) && !m.Unreached:
-		return errors.New("it does not answer")
+		return errors.New("it is not responding")
 	}
 
 	if lag, known := m.Lag.Get(); known && lag > cluster.CaughtUp {
@@ -60,10 +60,10 @@ func (f *Facts) checkPromotable(id cluster.ID) error {
 		return errors.New("it is not in the member list")
 	}
 	if !m.Learner {
-		return errors.New("it is not a learner, and has its vote already")
+		return errors.New("it is already a voting member, not a learner")
 	}
 	if err := f.checkCaughtUp(id); err != nil {
-		return fmt.Errorf("%w: repeat the command when it runs and has caught up, or remove it with %s", err, f.command("remove", reference(m)))
+		return fmt.Errorf("%w: repeat the command when it is running and has caught up, or remove it with %s", err, f.command("remove", reference(m)))
 	}
 	return f.checkExtraVoter(0)
 }
@@ -76,7 +76,7 @@ func (f *Facts) checkExtraVoter(gone cluster.ID) error {
 		voters--
 	}
 	if have, need := len(f.healthyVoters(gone))+1, cluster.QuorumSize(voters); have < need {
-		return fmt.Errorf("with its vote, the quorum is %d of %d voting members, but only %d would be healthy: %s",
+		return fmt.Errorf("after the promotion, the quorum would be %d of %d voting members, but only %d would be healthy: %s",
 			need, voters, have, f.describeBlockingVoters())
 	}
 	return nil
@@ -100,14 +100,14 @@ func (r RemoveFromCluster) Plan(f Facts) Plan {
 	if err != nil {
 		p.refuse(err)
 		if f.corrupt() {
-			p.advise("If it was removed already, end the alarm CORRUPT with " + f.quoted("repair corrupt") + ".")
+			p.advise("If it was already removed, disarm the CORRUPT alarm with " + f.quoted("repair corrupt") + ".")
 		}
 		return p
 	}
 
 	f.remove(&p, m)
 	if after := f.voters() - 1; p.Allowed() && !m.Learner && len(f.healthyVoters(m.ID)) == cluster.QuorumSize(after) {
-		p.advise(fmt.Sprintf("Afterwards, none of the %d voting members may fail.", after))
+		p.advise(fmt.Sprintf("Afterwards, the cluster will lose its quorum if any voting member fails (%d remaining).", after))
 	}
 	return p
 }
@@ -115,7 +115,7 @@ func (r RemoveFromCluster) Plan(f Facts) Plan {
 // remove adds the steps that remove a member, or refuses and says what has to be done first.
 func (f *Facts) remove(p *Plan, m *cluster.Member) {
 	if err := f.checkDispensable(m); err != nil {
-		p.refuse(fmt.Errorf("%s stays: %w", f.describe(m), err))
+		p.refuse(fmt.Errorf("%s cannot be removed: %w", f.describe(m), err))
 		return
 	}
 	if err := f.checkRemovable(m.ID); err != nil {
@@ -125,12 +125,12 @@ func (f *Facts) remove(p *Plan, m *cluster.Member) {
 	}
 
 	if m.ID == f.Leader.Leader {
-		p.step(MoveLeader, m, m.Label+" hands the leadership over, so that writes continue")
+		p.step(MoveLeader, m, m.Label+" transfers leadership so that writes continue")
 	}
 	p.step(RemoveMember, m, "remove "+f.describe(m)+" from the cluster")
 	f.planCorruptAlarm(p, m.ID)
 	if f.NoSpace() {
-		p.advise("The alarm NOSPACE stays, even if it names " + m.Label + ": end it afterwards with " + f.quoted("repair nospace") + ".")
+		p.advise("The NOSPACE alarm stays active, even if it names " + m.Label + ": clear it afterwards with " + f.quoted("repair nospace") + ".")
 	}
 }
 
@@ -187,7 +187,7 @@ func (a AddToCluster) Plan(f Facts) Plan {
 	f.planCorruptAlarm(&p, 0)
 	a.add(&p, &f, 0)
 	if !a.Promote {
-		p.advise("Once it runs and has caught up, promote it: " + f.ctl() + " member promote " + display.ShellQuote(a.Member))
+		p.advise("Once it is running and has caught up, promote it: " + f.ctl() + " member promote " + display.ShellQuote(a.Member))
 	}
 	return p
 }
@@ -199,7 +199,8 @@ func (a AddToCluster) validate(f *Facts, gone cluster.ID) (advice []string, err 
 		return nil, errors.New("the new member needs a name")
 	}
 	if f.downgrade() != (cluster.Release{}) {
-		return nil, errors.New("a downgrade is enabled, so that only a new member with the older version could join: complete it, or cancel it with " +
+		return nil, errors.New("a downgrade is enabled, so only members running the older version can join: " +
+			"complete the downgrade, or cancel it with " +
 			f.quoted("downgrade cancel"))
 	}
 	if err := f.checkLeaderData(); err != nil {
@@ -275,7 +276,7 @@ func (o Promote) Plan(f Facts) Plan {
 
 	err = f.checkPromotable(m.ID)
 	if m.Learner && f.dataDiffer() {
-		err = errors.New("members have different data or the alarm CORRUPT is raised, and those of a learner cannot be compared: remove it with " +
+		err = errors.New("the members have different data or the CORRUPT alarm is active, and a learner's data cannot be compared: remove it with " +
 			f.command("remove", reference(m)) + ", and add it again later")
 	}
 	if err == nil && m.Unreached && len(f.healthyVoters()) < cluster.QuorumSize(f.voters()+1) {

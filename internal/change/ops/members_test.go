@@ -56,34 +56,34 @@ func TestMembershipLimits(t *testing.T) {
 		{"two of five are dead", Replace{"m4", added}, healthy(5, down(4), down(5)), replaced},
 		{"two of five, from 3.6.11 on", Replace{"m4", added}, healthy(5, down(4), down(5), release("3.6.11")), replaced},
 		{"two of five, from 3.5.30 on", Replace{"m4", added}, healthy(5, down(4), down(5), release("3.5.30")), replaced},
-		{"two of five, before 3.6.11", Replace{"m4", added}, healthy(5, down(4), down(5), release("3.6.10")), "refused: m4 stays|4 of 4|m5: it does not answer|`ctl member remove m5`"},
-		{"two of five, before 3.5.30", Replace{"m4", added}, healthy(5, down(4), down(5), release("3.5.29")), "refused: m4 stays|`ctl member remove m5`"},
-		{"two of five, 3.4", Replace{"m4", added}, healthy(5, down(4), down(5), release("3.4.45")), "refused: m4 stays|`ctl member remove m5`"},
-		{"a member of an old release is left", Replace{"m4", added}, healthy(5, down(4), down(5), func(f *Facts) { f.Members[1].Status.Version = "3.5.9" }), "refused: m4 stays|etcd 3.5.9"},
-		{"a dead voter, and a learner", Replace{"m4", added}, healthy(5, down(4), learner(5)), "refused: m4 stays|m5: it is a learner|`ctl member promote m5`|`ctl member remove m5`"},
-		{"a dead voter, and a learner that never started", Replace{"m4", added}, healthy(5, down(4), learner(5), unstarted(5)), "refused: m4 stays|5 (c, http://m5:2380)|`ctl member remove 5`"},
+		{"two of five, before 3.6.11", Replace{"m4", added}, healthy(5, down(4), down(5), release("3.6.10")), "refused: m4 cannot be replaced|4 of 4|m5: it is not responding|`ctl member remove m5`"},
+		{"two of five, before 3.5.30", Replace{"m4", added}, healthy(5, down(4), down(5), release("3.5.29")), "refused: m4 cannot be replaced|`ctl member remove m5`"},
+		{"two of five, 3.4", Replace{"m4", added}, healthy(5, down(4), down(5), release("3.4.45")), "refused: m4 cannot be replaced|`ctl member remove m5`"},
+		{"a member of an old release is left", Replace{"m4", added}, healthy(5, down(4), down(5), func(f *Facts) { f.Members[1].Status.Version = "3.5.9" }), "refused: m4 cannot be replaced|etcd 3.5.9"},
+		{"a dead voter, and a learner", Replace{"m4", added}, healthy(5, down(4), learner(5)), "refused: m4 cannot be replaced|m5: it is a learner|`ctl member promote m5`|`ctl member remove m5`"},
+		{"a dead voter, and a learner that never started", Replace{"m4", added}, healthy(5, down(4), learner(5), unstarted(5)), "refused: m4 cannot be replaced|5 (c, http://m5:2380)|`ctl member remove 5`"},
 		{"a dead learner is replaced", Replace{"m4", added}, healthy(4, learner(4), down(4), release("3.5.9")), replaced},
 		{"one of two dead learners is replaced", Replace{"m4", added}, healthy(5, learner(4), learner(5), down(4)), replaced},
 		{"a healthy voter, and a learner", Replace{"m2", added}, healthy(4, learner(4)), "add_learner new, await_member new, promote_member new, remove_member m2"},
-		{"a healthy voter, and a learner, 3.5", Replace{"m2", added}, healthy(4, learner(4), release("3.5.35")), "refused: m2 stays|m4: it is a learner"},
+		{"a healthy voter, and a learner, 3.5", Replace{"m2", added}, healthy(4, learner(4), release("3.5.35")), "refused: m2 cannot be replaced|m4: it is a learner"},
 		{"a single member is replaced", Replace{"m1", added}, healthy(1), "add_learner new, await_member new, promote_member new, move_leader m1, remove_member m1"},
 
-		{"one of three is dead", added, healthy(3, down(3)), "refused: |3 of 3|m3: it does not answer|`ctl member remove m3`"},
+		{"one of three is dead", added, healthy(3, down(3)), "refused: |3 of 3|m3: it is not responding|`ctl member remove m3`"},
 		{"one of five is dead", added, healthy(5, down(3)), "add_learner new"},
 		{"one of five is dead, 3.4", added, healthy(5, down(3), release("3.4.23")), "refused: |5 of 5|`ctl member remove m3`"},
 		{"a second learner, 3.4", added, healthy(4, learner(4), release("3.4.23")), "refused: |m4: it is a learner|`ctl member promote m4`"},
 		{"a second learner, 3.6", added, healthy(4, learner(4), release("3.6.0")), "add_learner new"},
-		{"a voter has never started", added, healthy(4, unstarted(4)), "refused: 4 (c, http://m4:2380): it was added and has never started: start it, or|`ctl member remove 4`"},
+		{"a voter has never started", added, healthy(4, unstarted(4)), "refused: 4 (c, http://m4:2380): it was added but has never started; start it, or|`ctl member remove 4`"},
 		{"the same one again", AddToCluster{Member: "c", PeerURLs: []string{"http://new:2380"}}, healthy(4, learner(4), unstarted(4)), "refused: there is already a member 4 (c, http://m4:2380)"},
 
 		{"the only member has its peers on localhost", AddToCluster{"new", []string{"http://new:2380"}, true}, healthy(1, at(1, "http://localhost:2380")), "refused: |m1 has the peer URL http://localhost:2380|`ctl member update m1 --peer-urls=http://ADDRESS:2380`"},
 		{"the update", UpdatePeerURLs{"m1", []string{"http://10.0.0.1:2380"}}, healthy(1, at(1, "http://localhost:2380")), "update_member m1"},
 		{"nothing to update", UpdatePeerURLs{"m1", []string{"http://m1:2380"}}, healthy(3), ""},
-		{"an update that risks the quorum", UpdatePeerURLs{"m1", []string{"http://10.0.0.1:2380"}}, healthy(3, down(3)), "refused: the quorum would be lost|m3: it does not answer"},
+		{"an update that risks the quorum", UpdatePeerURLs{"m1", []string{"http://10.0.0.1:2380"}}, healthy(3, down(3)), "refused: the quorum would be lost|m3: it is not responding"},
 		{"a dead member comes back elsewhere", UpdatePeerURLs{"m3", []string{"http://10.0.0.1:2380"}}, healthy(3, down(3)), "update_member m3"},
 		{"another member's peer URL", UpdatePeerURLs{"m3", []string{"http://M2:2380"}}, healthy(3), "refused: http://M2:2380 already belongs to member m2"},
-		{"a client URL", AddToCluster{Member: "new", PeerURLs: []string{"http://m2:2379"}}, healthy(3), "refused: http://m2:2379 is where m2 serves clients"},
-		{"localhost", AddToCluster{Member: "new", PeerURLs: []string{"http://127.0.0.1:2380"}}, healthy(3), "refused: http://127.0.0.1:2380 leads every member to itself"},
+		{"a client URL", AddToCluster{Member: "new", PeerURLs: []string{"http://m2:2379"}}, healthy(3), "refused: http://m2:2379 is a client URL of m2"},
+		{"localhost", AddToCluster{Member: "new", PeerURLs: []string{"http://127.0.0.1:2380"}}, healthy(3), "refused: http://127.0.0.1:2380 is a loopback address"},
 	} {
 		p := c.do.Plan(c.facts)
 		got := in(p)
@@ -105,7 +105,7 @@ func TestMembershipLimits(t *testing.T) {
 // peer URLs does no harm.
 func TestPeerURLAdvice(t *testing.T) {
 	for url, want := range map[string]string{
-		"http://new:2380": "", "https://new:2380": "peer URLs like http://m3:2380", "http://new:2379": "usually open for clients",
+		"http://new:2380": "", "https://new:2380": "peer URLs like http://m3:2380", "http://new:2379": "standard client port",
 	} {
 		f := healthy(3, func(f *Facts) { f.List[0].PeerURLs = nil })
 		p := AddToCluster{Member: "new", PeerURLs: []string{url}}.Plan(f)

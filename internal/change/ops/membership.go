@@ -24,7 +24,7 @@ const namePrefix = "/etcd-monitor/members/"
 // connections that have lasted for 5 seconds, as seen by the member that is asked.
 func explainUnhealthy(err error) error {
 	if errors.Is(err, rpctypes.ErrUnhealthy) {
-		return fmt.Errorf("%w: too few voting members have been connected to each other for 5 seconds; repeat the command when they have", err)
+		return fmt.Errorf("%w: too few voting members have been connected to each other for the required 5 seconds; wait and repeat the command", err)
 	}
 	return err
 }
@@ -75,7 +75,7 @@ func (c *Cluster) addLearner(ctx context.Context, name string, peerURLs []string
 	}
 
 	if err := c.storeName(ctx, id, name); err != nil {
-		return id, warningError{fmt.Errorf("the name could not be stored (%w), so call the member %s until it has started", err, id)}
+		return id, warningError{fmt.Errorf("the member's name could not be stored (%w), so refer to it as %s until it has started", err, id)}
 	}
 	return id, nil
 }
@@ -159,7 +159,8 @@ func (c *Cluster) staleNames(ctx context.Context) (left []string) {
 	for _, id := range stale {
 		if err := c.dropName(ctx, id); err != nil && !errors.Is(err, rpctypes.ErrCorrupt) {
 			remain = append(remain, id)
-			left = append(left, fmt.Sprintf("the name of member %s could not be deleted (%v): delete it with %s, or if it is a role, look for it with %s",
+			left = append(left, fmt.Sprintf("the stored name of member %s could not be deleted (%v): "+
+				"delete it with %s or, if it was stored as a role, find it with %s",
 				id, err, c.quoted("del "+namePrefix+id.String()), c.quoted("role list")))
 		}
 	}

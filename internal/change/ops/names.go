@@ -79,9 +79,9 @@ func (f *Facts) findMember(name string) (*cluster.Member, error) {
 		return found[0], nil
 	}
 
-	candidates, text := found, fmt.Sprintf("several members are called %q: give the ID of one: ", name)
+	candidates, text := found, fmt.Sprintf("several members are called %q: specify one by ID: ", name)
 	if len(found) == 0 {
-		text = fmt.Sprintf("the cluster has no member %q, only ", name)
+		text = fmt.Sprintf("the cluster has no member %q; its members are ", name)
 		for i := range f.Members {
 			candidates = append(candidates, &f.Members[i])
 		}

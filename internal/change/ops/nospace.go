@@ -33,7 +33,7 @@ func (r RepairNoSpace) Plan(f Facts) Plan {
 		return p
 	}
 	if f.QuorumUnknown == cluster.UnknownLearnerOnly {
-		p.advise("Only learners answer, which reject this repair. Add the client URL of a voting member to the endpoints.")
+		p.advise("Only learners are responding, and they cannot perform this repair. Add the client URL of a voting member to the endpoints.")
 	}
 
 	// The fewest flags that help come first.
@@ -44,7 +44,7 @@ func (r RepairNoSpace) Plan(f Facts) Plan {
 	}
 	for _, more := range alternatives {
 		if len(more.plan(&f).Refusals) == 0 {
-			p.advise("To go on all the same, run " + more.command(&f) + ". Over HTTP, the flags are allow_outage and ignore_watchers.")
+			p.advise("To proceed anyway, run " + more.command(&f) + ". Over HTTP, the flags are allow_outage and ignore_watchers.")
 			break
 		}
 	}
@@ -58,29 +58,29 @@ func (r RepairNoSpace) plan(f *Facts) Plan {
 		return p
 	}
 	if !f.NoSpace() {
-		p.advise("The alarm NOSPACE is not raised: there is nothing to repair.")
+		p.advise("The NOSPACE alarm is not active: there is nothing to repair.")
 		return p
 	}
 
 	survey := f.survey()
 	if survey.Ample() {
-		p.advise("No member that runs uses more than half of its quota, so the history is kept.")
+		p.advise("No running member uses more than half of its quota, so the history is kept.")
 		if len(survey.Down) == 0 {
-			p.advise("The alarm has outlived its cause.")
+			p.advise("The alarm is still active, but its cause is gone.")
 		}
 	} else {
 		r.free(&p, f)
 		p.Advice = append(p.Advice, f.forecast()...)
 	}
 	if err := checkQuotasKnown(survey); err != nil {
-		p.advise("The alarm will stay, because " + err.Error() + ".")
+		p.advise("The alarm will stay active because " + err.Error() + ".")
 	}
 	for _, m := range survey.Down {
 		p.advise(space.Returning(m) + " Then repeat this command.")
 	}
 	p.advise(f.preventNoSpace())
 
-	p.step(Disarm, nil, "disarm the alarm NOSPACE, if every database is well below its quota by then").repair = r
+	p.step(Disarm, nil, "disarm the NOSPACE alarm, if every database is well below its quota by then").repair = r
 	return p
 }
 
@@ -126,16 +126,18 @@ func (f *Facts) forecast() (advice []string) {
 	}
 	largest := survey.Largest()
 	if largest.Quota > 0 && keys > largest.Quota/2 {
-		advice = append(advice, fmt.Sprintf("The current keys take about %s of a quota of %s. No compaction or defragmentation frees that.",
+		advice = append(advice, fmt.Sprintf("The current keys take about %s of a quota of %s. "+
+			"Neither compaction nor defragmentation can free that space.",
 			display.Bytes(keys), display.Bytes(largest.Quota)))
 	}
 
 	for _, d := range survey.Databases {
 		switch {
 		case d.Learner && d.Full():
-			advice = append(advice, d.Usage()+". The alarm stays until you have shrunk or removed it; this command says how when it has done the rest.")
+			advice = append(advice, d.Usage()+". The alarm stays active until you shrink or remove this learner; "+
+				"instructions follow after the other steps.")
 		case d.Learner && !d.Ample():
-			advice = append(advice, "For afterwards: "+space.ShrinkLearner(d, f.Connection.SiteOf()).String())
+			advice = append(advice, "Afterwards: "+space.ShrinkLearner(d, f.Connection.SiteOf()).String())
 		}
 		if d.Quota > 0 && !d.Ample() && d.Quota < largest.Quota {
 			advice = append(advice, fmt.Sprintf("%s has a smaller quota than %s. Give all members the same %s: the smallest limits the whole cluster.",
@@ -173,12 +175,12 @@ func (f *Facts) checkSpace(r RepairNoSpace) error {
 			advice = append(advice, "Not all members report their quota: if you raise it, raise --db-quota-bytes too.")
 		}
 		r.Keep = 0 // Deleted keys are history, too.
-		return finalError{fmt.Errorf("the alarm stays. %s Then run %s", strings.Join(advice, " "), r.command(f))}
+		return finalError{fmt.Errorf("the alarm stays active. %s Then run %s", strings.Join(advice, " "), r.command(f))}
 	}
 
 	if len(survey.Unknown) > 0 {
 		m := survey.Unknown[0]
-		return fmt.Errorf("the size of the database of %s is not known, because %s. If that member runs with enough space, or not at all, run %s",
+		return fmt.Errorf("the database size of %s is unknown, because %s. If that member has enough space or is not running, run %s",
 			m.Label, cmp.Or(unhealthyReason(m), "it does not report it"), f.quoted("alarm disarm"))
 	}
 	if err := checkQuotasKnown(survey); err != nil {
@@ -191,9 +193,8 @@ func (f *Facts) checkSpace(r RepairNoSpace) error {
 func checkQuotasKnown(survey space.Survey) error {
 	for _, d := range survey.Databases {
 		if d.Quota == 0 {
-			return fmt.Errorf("the quota of %s is not known: it is not in its status, and was not found in its metrics. "+
-				"Give its quota-backend-bytes (by default 2GiB) with --db-quota-bytes, "+
-				"or as db_quota_bytes in the configuration of the cluster", d.Label)
+			return fmt.Errorf("the quota of %s is unknown: neither its status nor its metrics report it. "+
+				"Pass the member's quota-backend-bytes (default: 2GiB) with --db-quota-bytes, or set db_quota_bytes in the cluster's configuration", d.Label)
 		}
 	}
 	return nil
@@ -206,7 +207,7 @@ func checkQuotasKnown(survey space.Survey) error {
 func (f *Facts) checkSpaceFreed(earlier *Facts) error {
 	survey := f.survey()
 	if len(survey.Unknown) > 0 {
-		return fmt.Errorf("the size of the database of %s is not known", survey.Unknown[0].Label)
+		return fmt.Errorf("the database size of %s is unknown", survey.Unknown[0].Label)
 	}
 
 	for _, d := range survey.Databases {
@@ -233,16 +234,17 @@ func (f *Facts) adviceToFree(survey space.Survey, d space.Database, r RepairNoSp
 	case cause == space.FreePages && f.divergence() != "":
 		return d.Usage() + ", and " + f.checkSameRevisions().Error() + "."
 	case cause == space.FreePages && unhealthyReason(d.Member) == "" && float64(d.Status.DBInUse.Or(0)) > space.Full*d.Quota:
-		return d.Usage() + ", and it stores more than another member: it was defragmented before it had finished the compaction, or their data differ. " +
-			"Compare them with " + f.quoted("repair corrupt") + "."
+		return d.Usage() + ", and it stores more than another member: " +
+			"it was defragmented before it had finished the compaction, or their data differs. Compare them with " + f.quoted("repair corrupt") + "."
 	case cause == space.FreePages:
-		return d.Usage() + ", although its data need less: it was skipped, or defragmented before it had finished the compaction. Wait until it is healthy and has caught up."
+		return d.Usage() + ", although its data needs less space: it was skipped, or defragmented before it had finished the compaction. " +
+			"Wait until it is healthy and has caught up."
 	case r.Keep > 0:
-		return fmt.Sprintf("%s, with the last %d revisions, which may be what fills it. Give those up, too.", d.Usage(), r.Keep)
+		return fmt.Sprintf("%s. That includes the last %d revisions, which may be what fills it. Compact those too.", d.Usage(), r.Keep)
 	}
-	return d.Usage() + " without history and free pages, so the current keys fill it. " +
+	return d.Usage() + " even after compaction and defragmentation, so the current keys fill it. " +
 		"Restart the members one at a time with a larger " + f.style().Mention("quota-backend-bytes", "") + ". " + f.style().Where() +
-		" Or delete keys that are no longer needed, which etcd still accepts: " +
+		" Or delete keys that are no longer needed (etcd still accepts deletions): " +
 		f.quoted("del --prefix PREFIX") + ", with a prefix from the plan."
 }
 

@@ -29,7 +29,7 @@ func quota(id cluster.ID, mib float64) change {
 // that is left, and no other.
 func TestWhyTheAlarmStays(t *testing.T) {
 	const again = "Then run `CTL repair nospace --allow-outage`"
-	cures := []string{"etcdutl defrag", "del --prefix", "--quota-backend-bytes=", "Give those up", "has caught up", "alarm disarm"}
+	cures := []string{"etcdutl defrag", "del --prefix", "--quota-backend-bytes=", "Compact those too", "has caught up", "alarm disarm"}
 	for _, c := range []struct {
 		name  string
 		keep  int64
@@ -38,7 +38,7 @@ func TestWhyTheAlarmStays(t *testing.T) {
 	}{
 		{"current keys", 0, healthy(3, sized(399, 399, 1, 2, 3)), []string{"`CTL del --prefix PREFIX`", "--config-file", again}},
 		{"current keys, also on a learner", 0, healthy(2, learner(1), sized(399, 399, 1, 2)), []string{"del --prefix", again}},
-		{"kept revisions", 50, healthy(3, sized(399, 399, 1, 2, 3)), []string{"the last 50 revisions", "Give those up", again}},
+		{"kept revisions", 50, healthy(3, sized(399, 399, 1, 2, 3)), []string{"the last 50 revisions", "Compact those too", again}},
 		{"a learner", 0, healthy(2, learner(2), sized(8, 8, 1), sized(399, 399, 2)), []string{"etcdutl defrag", "`CTL member remove m2`", again}},
 		{"a voter that was skipped", 0, healthy(3, sized(8, 8, 1, 2), sized(399, 9, 3)), []string{"of m3", "has caught up", again}},
 		{"a smaller quota", 0, healthy(3, sized(99, 99, 1, 2, 3), quota(2, 100)), []string{"host of m2, set etcd's --quota-backend-bytes=419430400", again}},
@@ -84,7 +84,7 @@ func TestWayOn(t *testing.T) {
 		{"both", RepairNoSpace{}, healthy(2, full, slowWatcher), "refused", "`CTL repair nospace --allow-outage --ignore-watchers`"},
 		{"a member is down", RepairNoSpace{}, healthy(3, full, down(3)), "refused", "`CTL repair nospace --allow-outage`"},
 		{"and that is accepted", RepairNoSpace{Outage: true}, healthy(3, full, down(3)), "compact, defragment m2", "m3 is down"},
-		{"the alarm of a removed member", RepairNoSpace{}, healthy(1, removed, sized(9, 8, 1)), "disarm", "outlived its cause"},
+		{"the alarm of a removed member", RepairNoSpace{}, healthy(1, removed, sized(9, 8, 1)), "disarm", "its cause is gone"},
 		{"nothing compacts", RepairNoSpace{}, healthy(3, full), "compact", "retention=1h (or ETCD_AUTO_COMPACTION_RETENTION=1h)"},
 		{"Kubernetes compacts", RepairNoSpace{}, healthy(3, full, func(f *Facts) { f.Kubernetes = true }), "compact", "limit the client"},
 		{"a new address", UpdatePeerURLs{"m3", []string{"http://new:2380"}}, healthy(3), "update_member", "ETCD_ADVERTISE_CLIENT_URLS"},

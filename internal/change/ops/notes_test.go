@@ -161,7 +161,7 @@ func TestMemberLostAtTheEnd(t *testing.T) {
 		Wanted: func(context.Context, []Attempt) error { return nil }, Helped: func(context.Context) error { return victim.Kill() },
 	}
 	result, _ := c.Run(t.Context(), o, planned(t, c, o), nil)
-	want := victim.Name() + " was healthy, and now it does not answer"
+	want := victim.Name() + " was healthy, but now it is not responding"
 	if result.State != Failed || !strings.Contains(result.Error, want) {
 		t.Errorf("%s: %s", result.State, result.Error)
 	}

@@ -254,7 +254,7 @@ func TestLockNeedsRoot(t *testing.T) {
 	t.Cleanup(c.Close)
 	_, err = c.Observe(t.Context())
 	etcdtest.OK(t, err)
-	if _, err := c.lock(t.Context(), "defragment"); err == nil || !strings.Contains(err.Error(), "the role root") || strings.Contains(err.Error(), "unlock") {
+	if _, err := c.lock(t.Context(), "defragment"); err == nil || !strings.Contains(err.Error(), "the root role") || strings.Contains(err.Error(), "unlock") {
 		t.Errorf("as a user without any role: %v", err)
 	}
 }

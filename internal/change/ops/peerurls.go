@@ -42,7 +42,7 @@ func peerURLProblem(s string) string {
 	host, _, _ := strings.Cut(rest, "/")
 	switch {
 	case !found:
-		return "it needs http:// or https:// in front"
+		return "it must start with http:// or https://"
 	case scheme != "http" && scheme != "https":
 		return "the scheme must be http or https"
 	case strings.ContainsAny(s, "@, ?#") || host != rest:
@@ -87,21 +87,21 @@ func (f *Facts) checkNewPeerURLs(urls []string, own cluster.ID) (advice []string
 			case l.ID != own && slices.ContainsFunc(l.PeerURLs, same):
 				return nil, fmt.Errorf("%s already belongs to member %s", u, f.owner(l.ID))
 			case slices.ContainsFunc(l.ClientURLs, same):
-				return nil, fmt.Errorf("%s is where %s serves clients: give the URL for the other members, usually with port 2380", u, f.LabelOf(l.ID))
+				return nil, fmt.Errorf("%s is a client URL of %s: specify a peer URL, usually on port 2380", u, f.LabelOf(l.ID))
 			}
 		}
 
 		if elsewhere := slices.IndexFunc(others, func(l cluster.ListedMember) bool { return !allLoopback(l.PeerURLs) }); elsewhere >= 0 && etcd.Loopback(u) {
-			return nil, fmt.Errorf("%s leads every member to itself: give an address at which %s can reach the member", u, f.LabelOf(others[elsewhere].ID))
+			return nil, fmt.Errorf("%s is a loopback address: specify an address at which %s can reach the member", u, f.LabelOf(others[elsewhere].ID))
 		}
 
 		if _, port, _ := net.SplitHostPort(cluster.HostPort(u)); port == clientPort {
-			advice = append(advice, fmt.Sprintf("%s has the port that members usually open for clients; the one for other members is usually 2380.", u))
+			advice = append(advice, fmt.Sprintf("%s uses the standard client port; the peer port is usually 2380.", u))
 		}
 	}
 
 	if other := otherScheme(urls[0], others); other != "" {
-		advice = append(advice, fmt.Sprintf("The other members have peer URLs like %s: check whether this one should begin in the same way.",
+		advice = append(advice, fmt.Sprintf("The other members have peer URLs like %s: check whether this one should use the same scheme.",
 			cluster.SafeEndpoint(other)))
 	}
 	return advice, nil
@@ -152,8 +152,8 @@ func (f *Facts) checkLoopbackPeers(urls []string, gone cluster.ID) error {
 		if allLoopback(l.ClientURLs) {
 			flags = append(flags, "--listen-client-urls", "--advertise-client-urls")
 		}
-		return fmt.Errorf("%s has the peer URL %s, which leads nowhere from other machines, so no member can join from there. "+
-			"Restart it with an address that they can reach in %s, then run %s",
+		return fmt.Errorf("%s has the peer URL %s, which other machines cannot reach, so members on them cannot join. "+
+			"Restart it with a reachable address in %s, then run %s",
 			f.LabelOf(l.ID), cluster.SafeEndpoint(l.PeerURLs[0]), f.style().Rewrite(display.List(flags)),
 			f.command("update", f.LabelOf(l.ID), "--peer-urls="+scheme+"://ADDRESS:"+port))
 	}

@@ -116,34 +116,34 @@ func TestPlans(t *testing.T) {
 		{"nothing to gain", gain(config.Defragment{MinGain: 200 << 20}), healthy(3), ""},
 		{"nothing to gain, but no space", gain(config.Defragment{MinGain: 200 << 20, Hours: night}), healthy(3, full), "defragment m2, defragment m3, move_leader m1, defragment m1"},
 		{"little of the quota", gain(config.Defragment{MinQuotaShare: 0.8}), healthy(3), ""},
-		{"at noon", gain(config.Defragment{Hours: night}), healthy(3), "refused: it is 12:00, outside the allowed hours 22:00-05:30"},
-		{"a member is down", Defragment{}, healthy(3, down(3)), "refused: the cluster cannot do without m2 now: m3: it does not answer"},
+		{"at noon", gain(config.Defragment{Hours: night}), healthy(3), "refused: the current time, 12:00, is outside the allowed hours 22:00-05:30"},
+		{"a member is down", Defragment{}, healthy(3, down(3)), "refused: the cluster would lose its quorum without m2: m3: it is not responding"},
 		{"one of five is down", Defragment{}, healthy(5, down(3)), "defragment m2, defragment m4, defragment m5, move_leader m1, defragment m1"},
-		{"two of five are down", Defragment{}, healthy(5, down(3), down(4)), "refused: the cluster cannot do without m2 now"},
+		{"two of five are down", Defragment{}, healthy(5, down(3), down(4)), "refused: the cluster would lose its quorum without m2"},
 		{"learners are left out", Defragment{}, healthy(4, learner(4)), "defragment m2, defragment m3, move_leader m1, defragment m1"},
 		{"another defragmentation is running", Defragment{}, healthy(3, defragmenting(2)), "refused: m2 is already being defragmented"},
-		{"wrong data", Defragment{}, healthy(3, corrupt), "refused: the alarm CORRUPT is raised"},
+		{"wrong data", Defragment{}, healthy(3, corrupt), "refused: the CORRUPT alarm is active"},
 		{"no quorum", Defragment{}, healthy(3, func(f *Facts) { f.HasQuorum = cluster.Known(false) }), "refused: the cluster has lost its quorum"},
 		{"a single member", Defragment{}, healthy(1), "refused: with 1 voting member, all clients have to wait while m1 is defragmented"},
 		{"a single member, accepted", Defragment{Outage: true}, healthy(1), "defragment m1"},
-		{"accepting an outage does not help if a member is down", Defragment{Outage: true}, healthy(3, down(2)), "refused: the cluster cannot do without m3 now"},
+		{"accepting an outage does not help if a member is down", Defragment{Outage: true}, healthy(3, down(2)), "refused: the cluster would lose its quorum without m3"},
 
 		{"the leadership moves", HandOver{"m3"}, healthy(3), "move_leader m1"},
 		{"it is there already", HandOver{"m1"}, healthy(3), ""},
-		{"to a member that is down", HandOver{"m3"}, healthy(3, down(3)), "refused: m3 cannot take over the leadership: it does not answer"},
+		{"to a member that is down", HandOver{"m3"}, healthy(3, down(3)), "refused: m3 cannot take over the leadership: it is not responding"},
 		{"to a learner", HandOver{"m4"}, healthy(4, learner(4)), "refused: m4 cannot take over the leadership: it is a learner"},
 
 		{"compaction", CompactHistory{Keep: 1000}, healthy(3), "compact"},
-		{"compaction to a future revision", CompactHistory{UpTo: 50_001}, healthy(3), "refused: the cluster is only at revision 50000"},
+		{"compaction to a future revision", CompactHistory{UpTo: 50_001}, healthy(3), "refused: cannot compact to a future revision: the cluster is only at revision 50000"},
 		{"compacted already", CompactHistory{Keep: 49_500}, healthy(3), ""},
-		{"watchers are behind", CompactHistory{Keep: 1000}, healthy(3, slowWatcher), "refused: 3 watchers of m2 are behind, and may lose events"},
-		{"the state of the watchers is unknown", CompactHistory{}, healthy(3, func(f *Facts) { delete(f.Digests, 3) }), "refused: the metrics of m3 cannot be read"},
+		{"watchers are behind", CompactHistory{Keep: 1000}, healthy(3, slowWatcher), "refused: compaction could drop events for 3 watchers lagging behind on m2"},
+		{"the state of the watchers is unknown", CompactHistory{}, healthy(3, func(f *Facts) { delete(f.Digests, 3) }), "refused: cannot read the metrics of m3"},
 		{"watchers are ignored", CompactHistory{Behind: true}, healthy(3, slowWatcher), "compact"},
 
 		{"a member is removed", RemoveFromCluster{"m3"}, healthy(3), "remove_member m3"},
 		{"the leader is removed", RemoveFromCluster{"m1"}, healthy(3), "move_leader m1, remove_member m1"},
 		{"a dead member is removed", RemoveFromCluster{"m3"}, healthy(3, down(3)), "remove_member m3"},
-		{"a healthy member, while another one is dead", RemoveFromCluster{"m2"}, healthy(3, down(3)), "refused: m2 cannot be removed: without it, the quorum is 2 of 2 voting members, but only 1 is healthy: m3: it does not answer"},
+		{"a healthy member, while another one is dead", RemoveFromCluster{"m2"}, healthy(3, down(3)), "refused: m2 cannot be removed: without it, the quorum would be 2 of 2 voting members, but only 1 is healthy: m3: it is not responding"},
 		{"the only member", RemoveFromCluster{"m1"}, healthy(1), "refused: m1 cannot be removed: it is the only voting member"},
 		{"a learner is removed", RemoveFromCluster{"m3"}, healthy(3, learner(3)), "remove_member m3"},
 		{"a member is added", added, healthy(3), "add_learner new"},
@@ -151,11 +151,11 @@ func TestPlans(t *testing.T) {
 		{"the name is taken", AddToCluster{Member: "m2", PeerURLs: []string{"http://new:2380"}}, healthy(3), "refused: there is already a member m2"},
 		{"the address is taken", AddToCluster{Member: "new", PeerURLs: []string{"http://m2:2380"}}, healthy(3), "refused: http://m2:2380 already belongs to member m2"},
 		{"a learner is promoted", Promote{"m3"}, healthy(3, learner(3)), "promote_member m3"},
-		{"a voter cannot be promoted", Promote{"m3"}, healthy(3), "refused: m3 cannot be promoted: it is not a learner"},
-		{"too many are down for one more vote", Promote{"m4"}, healthy(4, learner(4), down(3), down(2)), "refused: m4 cannot be promoted: with its vote, the quorum is 3 of 4 voting members, but only 2 would be healthy"},
+		{"a voter cannot be promoted", Promote{"m3"}, healthy(3), "refused: m3 cannot be promoted: it is already a voting member"},
+		{"too many are down for one more vote", Promote{"m4"}, healthy(4, learner(4), down(3), down(2)), "refused: m4 cannot be promoted: after the promotion, the quorum would be 3 of 4 voting members, but only 2 would be healthy"},
 		{"a dead member is replaced", Replace{"m3", added}, healthy(3, down(3)), "remove_member m3, add_learner new, await_member new, promote_member new"},
 		{"a dead member is replaced under the same name", Replace{"m3", AddToCluster{Member: "m3", PeerURLs: []string{"http://m3:2380"}}}, healthy(3, down(3)), "remove_member m3, add_learner m3, await_member m3, promote_member m3"},
-		{"a dead member is replaced by one that etcd would reject", Replace{"m3", AddToCluster{Member: "new", PeerURLs: []string{"127.0.0.1:2380"}}}, healthy(3, down(3)), `refused: m3 stays, because new could not join: "127.0.0.1:2380" is not a peer URL`},
+		{"a dead member is replaced by one that etcd would reject", Replace{"m3", AddToCluster{Member: "new", PeerURLs: []string{"127.0.0.1:2380"}}}, healthy(3, down(3)), `refused: m3 cannot be replaced because new would be unable to join: "127.0.0.1:2380" is not a peer URL`},
 		{"a healthy member is replaced", Replace{"m1", added}, healthy(3), "add_learner new, await_member new, promote_member new, move_leader m1, remove_member m1"},
 
 		{"no space", RepairNoSpace{Keep: 100}, healthy(3, full), "compact, defragment m2, defragment m3, move_leader m1, defragment m1, disarm"},
@@ -181,7 +181,7 @@ func TestDisarmRequiresSpace(t *testing.T) {
 		"enough":            {func(*Facts) {}, ""},
 		"too little":        {func(f *Facts) { f.Quotas[2] = cluster.Quota{Bytes: 301 << 20} }, "The database of m2 uses"},
 		"an unknown quota":  {func(f *Facts) { delete(f.Quotas, 2) }, "db_quota_bytes"},
-		"an unknown size":   {func(f *Facts) { down(3)(f); f.Member(3).Unreached = true }, "m3 is not known"},
+		"an unknown size":   {func(f *Facts) { down(3)(f); f.Member(3).Unreached = true }, "m3 is unknown"},
 		"one is down":       {down(3), ""},
 		"no limit at all":   {func(f *Facts) { f.Quotas[2] = cluster.Quota{Bytes: math.Inf(1)} }, ""},
 		"one never started": {func(f *Facts) { down(3)(f); f.Member(3).Started = false }, ""},
@@ -195,7 +195,7 @@ func TestDisarmRequiresSpace(t *testing.T) {
 
 // TestStandstill: earlier runs count unless there was far less data then.
 func TestStandstill(t *testing.T) {
-	for sum, want := range map[float64]string{3: "1.5 s, the mean of 2 earlier runs", 0.2: "4.0 s, by its size"} {
+	for sum, want := range map[float64]string{3: "1.5 s, the mean of 2 earlier runs", 0.2: "4.0 s, estimated from its size"} {
 		f := healthy(3)
 		f.Digests[2] = cluster.Digest{Histograms: []cluster.DigestHistogram{{Name: "defrag_duration_seconds", Count: 2, Sum: sum}}}
 		db, _ := databaseOf(f.Member(2))

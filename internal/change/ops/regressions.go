@@ -38,7 +38,7 @@ func (a *beforeAndAfter) regressions() []regression {
 		list = append(list, regression{text: note, permanent: true})
 	}
 	if a.notesErr != nil {
-		list = append(list, regression{text: fmt.Sprintf("it is unknown whether the lock is gone (%v): check and release it with %s",
+		list = append(list, regression{text: fmt.Sprintf("it is unknown whether the lock was released (%v): check and release it with %s",
 			a.notesErr, a.before.quoted("unlock"))})
 	}
 	return list
@@ -67,7 +67,7 @@ func (a *beforeAndAfter) newAlarms() (list []regression) {
 		}
 		seen = append(seen, alarm.Type)
 
-		text := "the alarm " + cluster.SafeLabel(alarm.Type) + " was raised"
+		text := "the " + cluster.SafeLabel(alarm.Type) + " alarm was raised"
 		switch alarm.Type {
 		case cluster.NoSpace:
 			text += ", and the cluster rejects writes: run " + a.before.quoted("repair nospace")
@@ -98,7 +98,7 @@ func (a *beforeAndAfter) lostMembers() (list []regression) {
 		case gone:
 			list = append(list, regression{text: was.Label + " is no longer in the member list: see " + a.before.quoted("member list")})
 		case unhealthyReason(now) != "":
-			list = append(list, regression{text: fmt.Sprintf("%s was healthy, and now %s: read its log, and start it if it has stopped",
+			list = append(list, regression{text: fmt.Sprintf("%s was healthy, but now %s: read its log, and start it if it has stopped",
 				was.Label, unhealthyReason(now))})
 		}
 	}

@@ -37,16 +37,16 @@ func TestHarms(t *testing.T) {
 		"no leader":           {ends(func(f *Facts) { f.Leader.Leader = 0 }), []string{"no leader is known: see `ctl endpoint status`"}},
 		"quorum lost":         {ends(down(2), down(3), func(f *Facts) { f.HasQuorum.V = false }), []string{"lost its quorum", "m2 was healthy", "m3 was healthy"}},
 		"quorum unknown":      {ends(func(f *Facts) { f.HasQuorum = cluster.Opt[bool]{} }), []string{"unknown whether the cluster has a quorum"}},
-		"nothing answers":     {beforeAndAfter{before: well, steps: defragmented}, []string{"no member answers"}},
+		"nothing answers":     {beforeAndAfter{before: well, steps: defragmented}, []string{"no member is responding"}},
 		"split brain":         {ends(func(f *Facts) { f.SplitBrain.Leaders = cluster.Known(true) }), []string{"different leaders"}},
-		"NOSPACE":             {ends(full), []string{"NOSPACE was raised, and the cluster rejects writes: run `ctl repair nospace`"}},
+		"NOSPACE":             {ends(full), []string{"NOSPACE alarm was raised, and the cluster rejects writes: run `ctl repair nospace`"}},
 		"CORRUPT":             {ends(corrupt), []string{"`ctl repair corrupt`"}},
-		"an alarm of nobody":  {ends(alarm("NEW")), []string{"NEW was raised"}},
+		"an alarm of nobody":  {ends(alarm("NEW")), []string{"NEW alarm was raised"}},
 		"an alarm spreads":    {beforeAndAfter{before: healthy(3, alarm("NOSPACE")), after: healthy(3, full), steps: defragmented}, nil},
 		"a second alarm":      {beforeAndAfter{before: healthy(3, corrupt), after: healthy(3, corrupt, alarm("NOSPACE")), steps: defragmented}, []string{"NOSPACE"}},
 		"an alarm ends":       {beforeAndAfter{before: healthy(3, full), after: well, steps: defragmented}, nil},
-		"a member is down":    {ends(down(3)), []string{"m3 was healthy, and now it does not answer"}},
-		"a member is unknown": {ends(func(f *Facts) { f.Member(2).Confirmed = cluster.Opt[bool]{} }), []string{"m2 was healthy, and now it is unknown"}},
+		"a member is down":    {ends(down(3)), []string{"m3 was healthy, but now it is not responding"}},
+		"a member is unknown": {ends(func(f *Facts) { f.Member(2).Confirmed = cluster.Opt[bool]{} }), []string{"m2 was healthy, but now it is unknown"}},
 		"it was down before":  {beforeAndAfter{before: healthy(3, down(3)), after: healthy(3, down(3)), steps: defragmented}, nil},
 		"a member is gone":    {ends(without(3)), []string{"m3 is no longer in the member list"}},
 		"we removed it":       {beforeAndAfter{before: well, after: healthy(3, without(3)), steps: removed}, nil},
@@ -55,7 +55,7 @@ func TestHarms(t *testing.T) {
 		"no step, a failure":  {beforeAndAfter{before: well, after: healthy(3, down(3))}, nil},
 		"no step, an alarm":   {beforeAndAfter{before: well, after: healthy(3, full)}, []string{"NOSPACE"}},
 		"a note remains":      {beforeAndAfter{before: well, after: well, notes: []string{"the lock remains"}}, []string{"the lock remains"}},
-		"notes are unknown":   {beforeAndAfter{before: well, after: well, notesErr: errors.New("timeout")}, []string{"whether the lock is gone (timeout)"}},
+		"notes are unknown":   {beforeAndAfter{before: well, after: well, notesErr: errors.New("timeout")}, []string{"whether the lock was released (timeout)"}},
 	} {
 		got := c.regressions()
 		if !slices.EqualFunc(got, c.want, func(h regression, part string) bool { return strings.Contains(h.text, part) }) {
@@ -96,7 +96,7 @@ func TestWorseIsFailed(t *testing.T) {
 		want   string
 	}{
 		"all steps are done":  {func(s *scripted, _ func()) { down(3)(&s.facts) }, "m3 was healthy"},
-		"cancelled":           {func(s *scripted, cancel func()) { full(&s.facts); cancel() }, "`ctl repair nospace`. Before that: cancelled"},
+		"cancelled":           {func(s *scripted, cancel func()) { full(&s.facts); cancel() }, "`ctl repair nospace`. Earlier error: cancelled"},
 		"after the release":   {func(s *scripted, _ func()) { s.notes = []string{"a name remains"} }, "a name remains"},
 		"the lock stays, too": {func(s *scripted, _ func()) { down(3)(&s.facts); s.stuck = true }, "m3 was healthy"},
 	} {

@@ -30,7 +30,7 @@ type Remedy struct {
 func (r *Remedy) carryOut(ctx context.Context, c clusterClient, steps func() error) error {
 	past, err := c.attempts(ctx)
 	if err != nil {
-		return fmt.Errorf("read the last remedies: %w", err)
+		return fmt.Errorf("read the remedy history: %w", err)
 	}
 	if err := r.Wanted(ctx, past); err != nil {
 		return err
@@ -68,7 +68,7 @@ func (r *Remedy) retract(ctx context.Context, c clusterClient, started time.Time
 		err = c.saveAttempts(ctx, past)
 	}
 	if err != nil {
-		return fmt.Errorf("record that the remedy has failed: %w", err)
+		return fmt.Errorf("record the remedy's failure: %w", err)
 	}
 	return nil
 }

@@ -56,7 +56,7 @@ func TestRemedy(t *testing.T) {
 		{name: "it helps", did: "remember, lead 2, remember"},
 		{name: "it does not help", helped: no, did: "remember, lead 2, remember", failed: "no"},
 		{name: "no longer wanted", wanted: no, failed: "no"},
-		{name: "the history is not known", alter: func(s *scripted) { s.unknown = errors.New("timeout") }, failed: "read the last remedies: timeout"},
+		{name: "the history is not known", alter: func(s *scripted) { s.unknown = errors.New("timeout") }, failed: "read the remedy history: timeout"},
 		{
 			name: "it cannot be recorded", alter: func(s *scripted) { s.before = func(string) error { return errors.New("no quorum") } },
 			did: "remember", failed: "record the remedy: no quorum",

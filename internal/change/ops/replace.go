@@ -51,7 +51,7 @@ func (r Replace) Plan(f Facts) Plan {
 	advice, err := r.By.validate(&f, gone)
 	if err != nil {
 		p.Steps, p.Advice = []Step{}, []string{}
-		p.refuse(fmt.Errorf("%s stays, because %s could not join: %w", f.describe(old), r.By.Member, err))
+		p.refuse(fmt.Errorf("%s cannot be replaced because %s would be unable to join: %w", f.describe(old), r.By.Member, err))
 		return p
 	}
 
@@ -62,7 +62,7 @@ func (r Replace) Plan(f Facts) Plan {
 	}
 
 	if old.ID == f.Leader.Leader {
-		p.step(MoveLeader, old, old.Label+" hands the leadership over, so that writes continue")
+		p.step(MoveLeader, old, old.Label+" transfers leadership so that writes continue")
 	}
 	p.step(RemoveMember, old, "remove "+old.Label+" from the cluster")
 	return p
@@ -75,7 +75,7 @@ func (r Replace) removedAlready(f Facts, p Plan, missing error) Plan {
 	named := slices.ContainsFunc(f.alarms(cluster.Corrupt), func(a cluster.Alarm) bool { return a.Member.String() == r.Member })
 	if meant := named || f.corrupt() && r.Member == r.By.Member; !meant {
 		p.refuse(missing)
-		p.advise("If it was removed already, add the new member with " + f.command("add", r.By.Member, peerURLsFlag(r.By.PeerURLs), "--promote") + ".")
+		p.advise("If it was already removed, add the new member with " + f.command("add", r.By.Member, peerURLsFlag(r.By.PeerURLs), "--promote") + ".")
 		return p
 	}
 

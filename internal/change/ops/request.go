@@ -70,7 +70,7 @@ func (r *Request) membership() (Operation, error) {
 	case !slices.Contains(Requests, r.Operation):
 		return nil, fmt.Errorf("operation: %q is not one of %s", r.Operation, strings.Join(Requests, ", "))
 	case len(r.Members) != 1:
-		return nil, errors.New("members: give exactly one")
+		return nil, errors.New("members: specify exactly one member")
 	}
 	switch r.Operation {
 	case "promote_member":

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
@@ -366,7 +367,7 @@ func (r *runner) do(ctx context.Context, handler stepHandler, f *Facts, s *Step)
 	if f.Leader.Leader == s.member && f.voters() > 1 && f.bestTransferee(s.member) != nil && r.standstill(s) >= transferThreshold {
 		move := Step{Action: MoveLeader, Member: s.Member, member: s.member}
 		if err := transferLeadership(ctx, r.client, f, &move); err != nil {
-			return fmt.Errorf("hand the leadership over: %w", err)
+			return fmt.Errorf("transfer leadership: %w", err)
 		}
 		after, err := r.awaitSettled(ctx, stepHandlers[MoveLeader], &move)
 		if err != nil {
@@ -423,7 +424,8 @@ func (r *runner) awaitEnd(ctx context.Context, s *Step, cause error) error {
 			return cause
 		}
 	}
-	return blockedError{fmt.Errorf("%w, and %s has not answered since: the defragmentation may still be running, so the lock is kept; release it with %s once the member answers",
+	return blockedError{fmt.Errorf("%w, and %s has not responded since: the defragmentation may still be running, so the lock is kept; "+
+		"release it with %s once the member responds",
 		cause, s.Member, unlock)}
 }
 
@@ -454,7 +456,7 @@ func (r *runner) awaitSettled(ctx context.Context, handler stepHandler, s *Step)
 	}
 	f, err := r.waitFor(ctx, timeout, func(f *Facts) error { return handler.pending(f, s) })
 	if err != nil && ctx.Err() == nil {
-		err = fmt.Errorf("waited %s without success: %w", timeout, err)
+		err = fmt.Errorf("timed out after %s: %w", display.Seconds(timeout.Seconds()), err)
 	}
 	return f, err
 }

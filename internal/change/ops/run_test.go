@@ -106,12 +106,12 @@ func TestRun(t *testing.T) {
 				down(3)(&s.facts)
 			}
 			return nil
-		}, "defragment 2", "m3: it does not answer", false},
+		}, "defragment 2", "m3: it is not responding", false},
 		{"the call fails, and the member answers", func(*scripted, string) error { return errors.New("no root") }, "defragment 2", "no root", false},
 		{"the call fails, and the member does not answer", func(s *scripted, _ string) error {
 			down(2)(&s.facts)
 			return errors.New("connection lost")
-		}, "defragment 2", "connection lost, and m2 has not answered since", true},
+		}, "defragment 2", "connection lost, and m2 has not responded since", true},
 		{"the lock is released by someone else", func(s *scripted, _ string) error {
 			s.lost = true
 			return nil

@@ -54,7 +54,7 @@ func (f *Facts) settingsAfterUpdate(m *cluster.Member, peerURLs []string) string
 	if to.TLS() {
 		needs = append(needs, "a certificate for "+to.Host+style.Rewrite(" in --peer-cert-file, with its key in --peer-key-file"))
 	}
-	text := m.Label + " must listen there. Unless that is done, restart it with: " + strings.Join(needs, "; ") + "."
+	text := m.Label + " must listen on the new URLs. If it does not yet, restart it with: " + strings.Join(needs, "; ") + "."
 
 	for _, client := range hostsOf(listed.ClientURLs) {
 		if slices.Contains(hostsOf(listed.PeerURLs), client) && !slices.Contains(hostsOf(peerURLs), client) {

@@ -28,7 +28,7 @@ func (f *Facts) CheckSnapshotSpace() error {
 			used, known = m.Status.DBSize.Get()
 		}
 		if !known {
-			return fmt.Errorf("the size of the database of %s is not known", m.Label)
+			return fmt.Errorf("the database size of %s is unknown", m.Label)
 		}
 
 		quota, size := f.Quotas[m.ID].Bytes, float64(used)
@@ -37,10 +37,11 @@ func (f *Facts) CheckSnapshotSpace() error {
 			continue
 		}
 		if quota == 0 {
-			return fmt.Errorf("keys and their history already take %s on %s, whose quota is not known and by default %s: set db_quota_bytes in the configuration of the cluster",
+			return fmt.Errorf("keys and their history already use %s on %s, whose quota is unknown (default: %s): "+
+				"set db_quota_bytes in the cluster's configuration",
 				display.Bytes(size), m.Label, display.Bytes(cluster.DefaultQuota))
 		}
-		return fmt.Errorf("keys and their history already take %s of a quota of %s on %s", display.Bytes(size), display.Bytes(quota), m.Label)
+		return fmt.Errorf("keys and their history already use %s of the %s quota on %s", display.Bytes(size), display.Bytes(quota), m.Label)
 	}
 	return nil
 }

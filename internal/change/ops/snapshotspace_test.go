@@ -13,9 +13,9 @@ func TestCopyable(t *testing.T) {
 		return func(f *Facts) { f.Quotas[id] = cluster.Quota{Bytes: bytes} }
 	}
 	for want, f := range map[string]Facts{
-		"":                         healthy(3),
-		"quota of 220.0 MiB on m2": healthy(3, quota(2, 220<<20)),
-		"on m3, whose quota is not known and by default 2.0 GiB: set db_quota_bytes": healthy(3, func(f *Facts) {
+		"":                          healthy(3),
+		"the 220.0 MiB quota on m2": healthy(3, quota(2, 220<<20)),
+		"on m3, whose quota is unknown (default: 2.0 GiB): set db_quota_bytes": healthy(3, func(f *Facts) {
 			delete(f.Quotas, 3)
 			f.Members[2].Status.DBInUse.V = 1900 << 20
 		}),

@@ -148,7 +148,8 @@ func (u Undelete) Plan(f Facts) Plan {
 
 	p.refuse(f.checkRoom(space))
 	if i := slices.IndexFunc(f.Members, func(m cluster.Member) bool { return m.Status != nil && f.Quotas[m.ID].Bytes == 0 }); i >= 0 {
-		p.advise(fmt.Sprintf("The quota of %s is not known, and etcd's default of %s is assumed: set db_quota_bytes in the configuration of the cluster if it has another.",
+		p.advise(fmt.Sprintf("The quota of %s is unknown, so etcd's default of %s is assumed. "+
+			"If that is wrong, set db_quota_bytes in the cluster's configuration.",
 			f.Members[i].Label, display.Bytes(cluster.DefaultQuota)))
 	}
 	return p
@@ -184,10 +185,10 @@ func spaceOf(keys []NewKey) (space int64) {
 
 // checkRoom returns an error if a member cannot store that many more bytes within its quota.
 func (f *Facts) checkRoom(space int64) error {
-	remedy := "Making room compacts the history, so first save it with " + f.quoted("snapshot save FILE") +
+	remedy := "Freeing space compacts the history, so first save a backup with " + f.quoted("snapshot save FILE") +
 		", then run " + f.quoted("repair nospace") + " or raise the quota, and then undelete with --from=FILE"
 	if f.NoSpace() {
-		return errors.New("the alarm NOSPACE is raised, so etcd accepts no writes. " + remedy)
+		return errors.New("the NOSPACE alarm is active, so etcd is rejecting writes. " + remedy)
 	}
 
 	for _, m := range f.Members {
@@ -196,7 +197,7 @@ func (f *Facts) checkRoom(space int64) error {
 		}
 		size, known := m.Status.DBSize.Get()
 		if !known {
-			return fmt.Errorf("the size of the database of %s is not known", m.Label)
+			return fmt.Errorf("the database size of %s is unknown", m.Label)
 		}
 
 		// Free pages may be too scattered for large values, so the file must also have room to grow
@@ -206,10 +207,11 @@ func (f *Facts) checkRoom(space int64) error {
 		switch {
 		case float64(needed) < cmp.Or(quota, cluster.DefaultQuota):
 		case quota == 0:
-			return fmt.Errorf("the database of %s could grow to %s, and its quota is not known and by default %s: set db_quota_bytes in the configuration of the cluster",
+			return fmt.Errorf("the database of %s could grow to %s, and its quota is unknown (default: %s): "+
+				"set db_quota_bytes in the cluster's configuration",
 				m.Label, display.Bytes(float64(needed)), display.Bytes(cluster.DefaultQuota))
 		default:
-			return fmt.Errorf("the keys need up to %s, so the database of %s could grow to %s, with a quota of %s. %s",
+			return fmt.Errorf("the keys need up to %s, so the database of %s could grow to %s and reach its quota of %s. %s",
 				display.Bytes(float64(space)), m.Label, display.Bytes(float64(needed)), display.Bytes(quota), remedy)
 		}
 	}
@@ -235,7 +237,7 @@ func (c *Cluster) GuardSnapshot(ctx context.Context, f *Facts, take func(context
 		size, known := m.Status.DBSize.Get()
 		quota := int64(cmp.Or(f.Quotas[m.ID].Bytes, cluster.DefaultQuota))
 		if !known || size >= quota {
-			return fmt.Errorf("it could fill the database: %w", risk)
+			return fmt.Errorf("the snapshot could fill the database: %w", risk)
 		}
 		limits[m.ID] = size + (quota-size)/2
 	}
@@ -251,7 +253,7 @@ func (c *Cluster) GuardSnapshot(ctx context.Context, f *Facts, take func(context
 	err := take(guarded)
 	cancel()
 	if why := <-grown; why != nil && err != nil {
-		return fmt.Errorf("it was stopped, because %w, and %w: stop the clients that write most, or raise the quota", risk, why)
+		return fmt.Errorf("the snapshot was aborted because %w, and %w: stop the heaviest writers or raise the quota", risk, why)
 	}
 	return err
 }
@@ -271,7 +273,7 @@ func (c *Cluster) awaitGrowth(ctx context.Context, limits map[cluster.ID]int64) 
 			case ctx.Err() != nil:
 				return nil
 			case failure != nil:
-				return fmt.Errorf("the size of the database at %s is not known (%s)", conn.URL, failure.Text)
+				return fmt.Errorf("the size of the database at %s is unknown (%s)", conn.URL, failure.Text)
 			case status.DBSize.Or(limit) >= limit:
 				return fmt.Errorf("the database at %s was growing towards the quota", conn.URL)
 			}

@@ -26,7 +26,7 @@ func TestUnknownReadIsNotAFailedOne(t *testing.T) {
 func TestUnknownRevisionRefusesACompaction(t *testing.T) {
 	f := healthy(1)
 	f.Member(1).Status.Revision = cluster.Opt[int64]{}
-	if got := in(CompactHistory{}.Plan(f)); got != "refused: no member reports the revision of the cluster" {
+	if got := in(CompactHistory{}.Plan(f)); got != "refused: no member reports the cluster's revision" {
 		t.Errorf("got %q", got)
 	}
 }

@@ -41,7 +41,7 @@ func (u UpdatePeerURLs) Plan(f Facts) Plan {
 
 	p.Advice = append(p.Advice, advice...)
 	urls := strings.Join(u.PeerURLs, ",")
-	p.step(UpdateMember, m, fmt.Sprintf("the other members reach %s at %s", m.Label, urls)).PeerURLs = u.PeerURLs
+	p.step(UpdateMember, m, fmt.Sprintf("change the peer URLs of %s to %s", m.Label, urls)).PeerURLs = u.PeerURLs
 	p.advise(f.settingsAfterUpdate(m, u.PeerURLs))
 	if f.voters() == 2 && !m.Learner {
 		p.advise("If the other member cannot reach it there, the cluster loses its quorum.")

@@ -20,11 +20,11 @@ type worseError struct {
 }
 
 func (e worseError) Error() string {
-	text := "the cluster is worse than before the operation: " + e.regressions
+	text := "the cluster is in a worse state than before the operation: " + e.regressions
 	if e.earlier == "" {
 		return text
 	}
-	return text + ". Before that: " + e.earlier
+	return text + ". Earlier error: " + e.earlier
 }
 
 func (e worseError) Unwrap() error { return e.blocked }
@@ -44,7 +44,7 @@ func (r *runner) disarmNew(ctx context.Context) error {
 		return err
 	}
 	if f.NoSpace() && f.checkChangeable() == nil && f.checkSpaceFreed(&r.before) == nil {
-		return r.step(ctx, Step{Action: Disarm, Text: "disarm the alarm NOSPACE, which was raised during the operation", earlier: &r.before})
+		return r.step(ctx, Step{Action: Disarm, Text: "disarm the NOSPACE alarm, which was raised during the operation", earlier: &r.before})
 	}
 	return nil
 }

@@ -30,7 +30,7 @@ const (
 )
 
 // ErrBehind is returned by WatchWrites if it gave up.
-var ErrBehind = fmt.Errorf("the watch fell more than %s behind and was ended, because catching up could stall the member", maxWatchLag)
+var ErrBehind = fmt.Errorf("the watch fell more than %s behind and was stopped, because catching up could stall the member", maxWatchLag)
 
 // WriteWatch says how long to watch all keys, and who receives the changes.
 type WriteWatch struct {
@@ -116,9 +116,9 @@ func (f *Facts) memberToWatch() (cluster.ID, error) {
 func watchError(member string, err error) error {
 	switch {
 	case status.Code(err) == codes.PermissionDenied:
-		return errors.New("permission denied: this user may not read all keys, which a watch of all writes needs; use one with the role root")
+		return errors.New("permission denied: watching all writes requires read access to all keys; log in as a user with the root role")
 	case errors.Is(err, rpctypes.ErrNoLeader):
-		return fmt.Errorf("%s has lost its leader, and receives no more writes: `etcd-monitor diagnose` shows why", member)
+		return fmt.Errorf("%s has lost its leader and is no longer receiving writes: `etcd-monitor diagnose` shows why", member)
 	}
 	return fmt.Errorf("watch %s: %w", member, err)
 }
@@ -170,7 +170,7 @@ func (w *writeWatcher) sample(ctx context.Context, conn *etcd.Conn) error {
 
 		switch {
 		case status.Code(err) == codes.DeadlineExceeded:
-			return fmt.Errorf("it has not answered for %s", callTimeout)
+			return fmt.Errorf("the member has not responded for %s", callTimeout)
 		case err != nil && etcd.LeaderChanged(err.Error()):
 			continue
 		case err != nil:

@@ -33,7 +33,7 @@ func rank(sources []*Source) {
 // chosen source; "" if it is.
 func conflict(chosen, other *Source, difference Difference) string {
 	if other.Revision == nil && !other.hasWholeLog() {
-		return fmt.Sprintf("%v cannot be read, and may have later data (%s)", other, other.Damage)
+		return fmt.Sprintf("%v cannot be read and may contain newer data (%s)", other, other.Damage)
 	}
 	if why := foreign(chosen, other); why != "" {
 		return why
@@ -42,7 +42,7 @@ func conflict(chosen, other *Source, difference Difference) string {
 	// A restore begins the raft log anew, and keeps the revisions.
 	if outruns(chosen, other) || outruns(other, chosen) {
 		return fmt.Sprintf("%v has revision %d at raft entry %d, but %v has revision %d at entry %d: "+
-			"the cluster was restored or created again between them, or one has lost data",
+			"the cluster was restored or recreated in between, or one of them has lost data",
 			other, *other.Revision, other.applied, chosen, *chosen.Revision, chosen.applied)
 	}
 
@@ -89,9 +89,9 @@ func (p *planner) objection(s *Source) string {
 		return fmt.Sprintf("the data in %v may be wrong: %s", s, s.Doubt)
 	case chosen.Kind == RunningMember && s.id == chosen.id && s.Damage != "":
 		return fmt.Sprintf("%v may not start again, because %v is damaged: "+
-			"before you stop it, save its data with etcdctl snapshot save, and give that file too", chosen, s)
+			"before you stop it, save its data with etcdctl snapshot save, and pass that file with --snapshot", chosen, s)
 	case s.repaired != nil && s.database == nil && s.dir.Start == 0 && s.dir.Log.Commit > *chosen.Index:
-		return fmt.Sprintf("the log in %v has later data: repair that member as sudo etcd-monitor diagnose prints on its host, "+
+		return fmt.Sprintf("the log in %v has newer data: run sudo etcd-monitor diagnose on that member's host, follow its repair steps, "+
 			"and run this command again", s)
 	}
 	return ""

@@ -31,14 +31,14 @@ func (p *planner) describeLoss() {
 	lines = append(lines, describeKeys(p.LostKeys))
 
 	if _, unread := p.voters((*Source).hasWholeLog); len(unread) > 0 && !p.losesNothing() {
-		lines = append(lines, fmt.Sprintf("How much that is in all is unknown, because no whole log of %s was given (--data-dir).",
+		lines = append(lines, fmt.Sprintf("The total loss is unknown, because no complete log of %s was given (--data-dir).",
 			english.WordSeries(unread, "or")))
 	}
 	for _, doubt := range p.doubts {
 		lines = append(lines, "Warning: "+doubt+".")
 	}
 	if len(p.relatedSources) < len(p.Sources) {
-		lines = append(lines, "Whatever is only in a source that could not be compared is lost, too.")
+		lines = append(lines, "Data that exists only in a source that could not be compared is lost, too.")
 	}
 
 	p.Lost = strings.Join(slices.DeleteFunc(lines, func(line string) bool { return line == "" }), "\n")
@@ -52,7 +52,7 @@ func (p *planner) outlineLoss() string {
 
 	text := fmt.Sprintf("all writes later than %s of %v", p.chosen.end(), p.chosen)
 	if len(p.LostKeys) > 0 {
-		text += ", to at least " + display.Count(len(p.LostKeys), "key")
+		text += ", affecting at least " + display.Count(len(p.LostKeys), "key")
 	}
 	return text
 }
@@ -139,8 +139,9 @@ func (p *planner) beside(s *Source) string {
 	case *s.Index > *chosen.Index:
 		return fmt.Sprintf("Not used, although it has later data, which is lost: %v, up to %s.", s, s.end())
 	case s.ofMember() && s.Revision != nil && chosen.database != nil && chosen.database.Compacted >= *s.Revision:
-		return fmt.Sprintf("Not used, because %v is ahead of it: %v, which ends at %s. A compaction has removed the proof that "+
-			"its last writes are kept. If it is of a cluster that was restored later with the same IDs, choose it with --use.",
+		return fmt.Sprintf("Not used, because %v is ahead of it: %v, which ends at %s. "+
+			"The history was compacted, so it is unknown whether its last writes are kept. "+
+			"If it belongs to a cluster that was restored later with the same IDs, choose it with --use.",
 			chosen, s, s.end())
 	default:
 		return fmt.Sprintf("Not used, because %v is ahead of it: %v, which ends at %s.", chosen, s, s.end())
@@ -157,7 +158,7 @@ func (p *planner) onlyInLog(s *Source) string {
 		p.LostKeys = append(p.LostKeys, w.Keys...)
 	}
 
-	text := fmt.Sprintf("The log in %v has %s after that, which clients may have seen succeed, and which these steps lose.",
+	text := fmt.Sprintf("The log in %v has %s after that point, which clients may have seen succeed. These steps discard that part of the log.",
 		s, display.Count(len(writes), "write"))
 	if committed := len(writes) - len(s.writesAfter(max(s.dir.Log.Commit, *p.chosen.Index))); committed > 0 && s.Role == Learner && s.Damage == "" {
 		text += fmt.Sprintf(" To keep %d of them, start etcd on that directory as usual, stop it after a minute, and run this command again.", committed)
@@ -177,5 +178,5 @@ func describeKeys(keys []string) string {
 	if more := len(keys) - len(shown); more > 0 {
 		shown = append(shown, fmt.Sprintf("and %d more, which -w json lists", more))
 	}
-	return "The keys of those writes (of a range, the first): " + strings.Join(shown, ", ")
+	return "Affected keys (first key only for a range): " + strings.Join(shown, ", ")
 }

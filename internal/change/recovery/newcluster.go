@@ -24,11 +24,11 @@ func (p *planner) startAsUsual(check platform.ManualStep) {
 // forceNewCluster adds the steps that start the chosen member from its log.
 func (p *planner) forceNewCluster(check platform.ManualStep) {
 	note, place := p.prepare()
-	text := "On " + p.chosen.Member + ", keep a copy of the data. " +
-		"Then start etcd once with --force-new-cluster, so that the member forms a cluster of its own." + note +
-		" If etcd reads its flags from a file (--config-file), it ignores variables, " +
-		"and needs the line force-new-cluster: true in that file for this one start, unless the commands add it. " +
-		"If the start fails, the flag must go all the same: at a later start, it would split the cluster."
+	text := "On " + p.chosen.Member + ", keep a copy of the data. Then start etcd once with --force-new-cluster, " +
+		"so that the member forms a single-member cluster." + note +
+		" If etcd reads its flags from a file (--config-file), it ignores variables, and needs the line force-new-cluster: " +
+		"true in that file for this one start, unless the commands add it. Remove the flag even if the start fails: " +
+		"at a later start, it would split the cluster."
 
 	// The second test is for a machine without etcd-monitor.
 	answers := "{ " + check.Commands[0] + ` || [ "$(own_state)" = has-leader ]; }`
@@ -40,7 +40,7 @@ func (p *planner) forceNewCluster(check platform.ManualStep) {
 func (p *planner) restoreNewCluster(self backup.Member, check platform.ManualStep) {
 	s := p.chosen
 	why := "the database is ahead of the log, so etcd before 3.5.22 and 3.6.1 would skip new writes, " +
-		"and give other data to the members that join"
+		"and send different data to the members that join"
 	if s.Role != Voter {
 		why = "etcd panics if the member does not vote"
 	}
@@ -50,8 +50,9 @@ func (p *planner) restoreNewCluster(self backup.Member, check platform.ManualSte
 		Members: []backup.Member{self}, Token: fmt.Sprintf("recovered-%s-%d", s.id, *s.Index),
 	}
 	note, place := p.placeDirectory()
-	text := "On " + s.Member + ", restore the member's own database. It then forms a cluster of its own with new IDs, " +
-		"and the old data stays beside the data directory. Do not use --force-new-cluster: " + why + ". " + snapshot.WhereEtcdutlIs + note
+	text := "On " + s.Member + ", restore the member's own database. " +
+		"It then forms a single-member cluster with new IDs, and the old data stays beside the data directory. " +
+		"Do not use --force-new-cluster: " + why + ". " + snapshot.WhereEtcdutlIs + note
 
 	const does = "moves the data aside, starts a new cluster from its database"
 	p.Steps = append(p.Steps, p.onSurvivor(does, text, append(place, restore.Replacing(self)...), platform.Site.StartAndWait), check)
@@ -61,7 +62,7 @@ func (p *planner) restoreNewCluster(self backup.Member, check platform.ManualSte
 func (p *planner) onOthers() platform.ManualStep {
 	name := p.chosen.Member
 	outline := p.otherMachines() + ": stops etcd, moves the data aside"
-	text := "On every other machine of the cluster than that of " + name + ", and NOT on that one, stop etcd and move any data away. " +
+	text := "On every other machine of the cluster (NOT on " + name + "), stop etcd and move any data away. " +
 		"Lost machines must never start etcd again with their old data."
 	isOther := display.Require("! "+p.hasChosenData(), "This is the machine of "+name+". Run this step only on the others.")
 	hasRoom := platform.Call("require_room_to_move", p.DataDir)
@@ -148,8 +149,8 @@ func (p *planner) placeDirectory() (note string, commands []string) {
 		display.If(p.hasOtherDirectory(), chain...),
 	)
 
-	return fmt.Sprintf(" If that machine has %[2]s, the commands put it in place of %[1]s, which they move aside even if it is later. "+
-		"If it has not, copy it to that path, unless %[1]s there is its original.", member, from), commands
+	return fmt.Sprintf(" If that machine has %[2]s, the commands put it in place of %[1]s, which they move aside even if it is newer. "+
+		"Otherwise, copy it to that path, unless it was copied from %[1]s on that machine.", member, from), commands
 }
 
 // at returns a path in or beside the data directory, quoted for a shell.

@@ -101,7 +101,7 @@ func (f *Files) readBackup(ctx context.Context, name string) (*Source, error) {
 		s.Kind = DatabaseFile
 	}
 	if disk.Full(err) {
-		return nil, fmt.Errorf("%s: too little space in %s to unpack or copy it: set TMPDIR to another directory", name, os.TempDir())
+		return nil, fmt.Errorf("%s: not enough space in %s to unpack or copy it: set TMPDIR to another directory", name, os.TempDir())
 	}
 	if datadir.Unreadable(err) {
 		return nil, err

@@ -161,14 +161,14 @@ func (p *planner) checkCluster() {
 	case cluster.IsTrue(f.HasQuorum):
 		p.refuse("the cluster has a quorum: a recovery is not needed and would destroy data")
 	case cluster.IsTrue(f.SplitBrain.ClusterID):
-		p.refuse("the endpoints belong to different clusters: give only those of one cluster")
+		p.refuse("the endpoints belong to different clusters: specify the endpoints of one cluster only")
 	case f.QuorumUnknown == cluster.UnknownTLS:
-		p.refuse("the TLS connections to the members fail, so the cluster may still have a quorum: correct the certificates first")
+		p.refuse("TLS connections to the members are failing, so the cluster may still have a quorum: correct the certificates first")
 	}
 }
 
-const rejectedLogin = "members reject the login, which they also do without a quorum, so their data is unknown. " +
-	"If the login is right, give the data directories of the members that are left, even of running ones (--data-dir)"
+const rejectedLogin = "cannot inspect the members' data because they reject the login, which also happens without a quorum. " +
+	"If the credentials are correct, pass the data directories of the remaining members with --data-dir, even if they are running"
 
 // choose takes the source that the operator has named, or else the most advanced.
 func (p *planner) choose() {
@@ -181,18 +181,18 @@ func (p *planner) choose() {
 
 	switch {
 	case p.Use != "":
-		p.refuse(fmt.Sprintf("--use: %q is not among the sources that can be used", p.Use))
+		p.refuse(fmt.Sprintf("--use: %q is not a usable source", p.Use))
 		p.offerChoices()
 	case len(p.Sources) > 0:
 		for _, s := range p.Sources {
 			p.refuse(fmt.Sprintf("%v cannot be used: %s", s, cmp.Or(s.Damage, "it has no database, and its member does not vote")))
 		}
-		p.refuse("give the data directory of another member (--data-dir), or a backup (--snapshot)")
+		p.refuse("specify the data directory of another member (--data-dir), or a backup (--snapshot)")
 	case p.Facts.QuorumUnknown == cluster.UnknownAuth:
 		p.refuse(rejectedLogin)
 	default:
-		p.refuse("no member answers, and no data directory was given: " +
-			"copy the directory of a stopped member to this machine (--data-dir), or give a snapshot (--snapshot)")
+		p.refuse("no member is responding, and no data directory was given: " +
+			"copy the directory of a stopped member to this machine (--data-dir), or specify a snapshot (--snapshot)")
 	}
 }
 

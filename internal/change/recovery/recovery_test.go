@@ -169,11 +169,11 @@ func TestRefusals(t *testing.T) {
 	plans{
 		"a quorum":           {given(directory(1, 50), func(r *Request) { r.Facts.HasQuorum = cluster.Known(true) }), "refused|has a quorum"},
 		"certificates":       {given(directory(1, 50), unknown(cluster.UnknownTLS)), "refused|TLS"},
-		"nothing":            {given(), "refused|no member answers"},
+		"nothing":            {given(), "refused|no member is responding"},
 		"nothing usable":     {given(directory(1, 50, noDatabase)), "refused|no database"},
 		"login":              {given(login), "refused|reject the login"},
 		"login, a backup":    {given(login, saved(50)), "refused|reject the login|--use=b.db"},
-		"login, a directory": {given(login, directory(1, 50)), "uses /d1|not certain"},
+		"login, a directory": {given(login, directory(1, 50)), "uses /d1|cannot be confirmed"},
 		"login, another directory": {
 			given(login, directory(2, 50), func(r *Request) {
 				r.Facts.Failed = []cluster.EndpointFailure{{Endpoint: "http://m1:2379", Failure: cluster.Failure{Reason: cluster.ReasonAuth}}}
@@ -197,12 +197,12 @@ func TestWhatCannotBeCompared(t *testing.T) {
 		"beside a log":        {given(directory(1, 50), directory(8, 50, noLog, among(8))), "refused|no member in common"},
 		"no members":          {given(directory(1, 50, noLog), directory(2, 50, noLog, among())), "refused|no member in common"},
 		"a member replaced":   {given(directory(1, 50, noLog, among(1, 2)), directory(3, 60, noLog, among(2, 3))), "uses /d3"},
-		"a restore between":   {given(directory(1, 50), saved(900, beforeRestore)), "refused|restored or created again"},
+		"a restore between":   {given(directory(1, 50), saved(900, beforeRestore)), "refused|restored or recreated"},
 		"other content":       {given(directory(1, 50), saved(60), differ(7, nil)), "refused|differ at revision 7"},
 		"a failed comparison": {given(runs(1, 50), saved(60), differ(0, errors.New("timeout"))), "refused|timeout"},
 		"its own directory":   {given(runs(1, 50), directory(1, 50), differ(0, errors.New("denied"))), "uses m1"},
-		"compacted":           {given(runs(1, 50), saved(90, func(d *datadir.Database) { d.Compacted = 70 })), "removed the proof"},
-		"nothing readable":    {given(runs(1, 50), directory(2, 60, noLog, noDatabase)), "refused|may have later data|!--use=/d2"},
+		"compacted":           {given(runs(1, 50), saved(90, func(d *datadir.Database) { d.Compacted = 70 })), "unknown whether its last writes are kept"},
+		"nothing readable":    {given(runs(1, 50), directory(2, 60, noLog, noDatabase)), "refused|may contain newer data|!--use=/d2"},
 		"a doubt":             {given(runs(1, 50), saved(60, corrupt)), "refused|may be wrong"},
 		"a doubt, no choice":  {given(saved(60, corrupt)), "uses b.db|may be wrong|ctl repair corrupt"},
 		// The steps must not send the operator to the machines of the other cluster.
@@ -212,7 +212,7 @@ func TestWhatCannotBeCompared(t *testing.T) {
 
 func TestLoss(t *testing.T) {
 	plans{
-		"a minority":           {given(directory(1, 50)), "!Nothing|no whole log of m2 or m3|as soon as 2 of 3"},
+		"a minority":           {given(directory(1, 50)), "!Nothing|no complete log of m2 or m3|as soon as 2 of 3"},
 		"a majority":           {given(directory(1, 50), directory(2, 45)), "Nothing|m1 and m2 is intact"},
 		"one on an empty disk": {given(directory(1, 50), directory(2, 3)), "!Nothing|!is intact"},
 		"old copies of it":     {given(directory(1, 50), directory(2, 45), saved(60)), "!Nothing|!is intact"},

@@ -110,8 +110,8 @@ func (p *planner) replayInPlace() {
 
 	if _, others := p.voters(func(s *Source) bool { return slices.Contains(p.toReplay(), s) }); len(others) > 0 {
 		names := english.WordSeries(others, "and")
-		p.Steps = append(p.Steps, platform.Manual(names+": starts etcd", "On "+names+", start etcd as usual, unless it runs. "+
-			"Replace a member that has lost its data only when the cluster has a quorum.", platform.Site.Resume))
+		p.Steps = append(p.Steps, platform.Manual(names+": starts etcd", "On "+names+", start etcd as usual, "+
+			"unless it is already running. Replace a member that has lost its data only when the cluster has a quorum.", platform.Site.Resume))
 	}
 
 	p.step("you: print another plan if the addresses have changed",
@@ -151,8 +151,8 @@ func (p *planner) adviseReplay() {
 			p.step(outline, fmt.Sprintf("First unpack %v, and run this command again with that file: "+
 				"etcd can replay the log in %v onto it, which keeps the later writes.", s.packed, s))
 		case s.repaired != nil && s.Role == Learner && s.dir.Log.Commit > *p.chosen.Index:
-			p.step(outline, fmt.Sprintf("The log in %v has later writes, which etcd can replay. First repair that member "+
-				"as sudo etcd-monitor diagnose prints on its host, and run this command again.", s))
+			p.step(outline, fmt.Sprintf("The log in %v has later writes, which etcd can replay. "+
+				"First run sudo etcd-monitor diagnose on that member's host and follow its repair steps. Then run this command again.", s))
 		case s.replay != nil && s.intactVoter() && !s.votesAlone():
 			p.step(outline, fmt.Sprintf("%s can come back with all its writes, because etcd can replay its log. For steps that keep every member, "+
 				"give the directories of a majority (--data-dir), or run sudo etcd-monitor diagnose on each host.", s.Member))

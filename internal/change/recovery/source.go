@@ -199,7 +199,7 @@ func (s *Source) setDatabase(d *datadir.Database) {
 func (s *Source) setAlarms(alarms []cluster.Alarm) {
 	s.alarms = alarms
 	if s.Doubt == "" && s.hasAlarm(cluster.Corrupt) {
-		s.Doubt = "the alarm CORRUPT is active in it"
+		s.Doubt = "the CORRUPT alarm is active"
 	}
 }
 

@@ -27,8 +27,8 @@ func (p *planner) addSteps() {
 	}
 
 	if !p.Facts.HasQuorum.OK {
-		p.step("you: confirm the loss of the quorum", fmt.Sprintf("Make sure that the quorum is lost: that is not certain from here (%s). "+
-			"If the cluster works, the following steps destroy data.", p.Facts.QuorumUnknown))
+		p.step("you: confirm the loss of the quorum", fmt.Sprintf("Make sure that the quorum is lost: "+
+			"this cannot be confirmed from here (%s). If the cluster works, the following steps destroy data.", p.Facts.QuorumUnknown))
 	}
 	p.adviseReplay()
 	p.adviseRestart()
@@ -36,7 +36,7 @@ func (p *planner) addSteps() {
 	for _, alarm := range []string{cluster.NoSpace, cluster.Corrupt} {
 		if p.chosen.hasAlarm(alarm) {
 			p.step("you: plan to clear the "+alarm+" alarm afterwards",
-				fmt.Sprintf("The alarm %s is active in %v, and the new cluster keeps it. As soon as that runs, use ctl repair %s.",
+				fmt.Sprintf("The %s alarm is active in %v and carries over to the new cluster. Once the cluster is running, use ctl repair %s.",
 					alarm, p.chosen, strings.ToLower(alarm)))
 		}
 	}
@@ -52,7 +52,7 @@ func (p *planner) addSteps() {
 		p.SiteSteps = append(p.SiteSteps, step.At(p.Site))
 	}
 	if own, ok := platform.OwnRecovery(p.Site, p.leastSize(), p.guard(p.Site)); ok && p.Restore == nil {
-		own.Text = fmt.Sprintf("Go on from %v, on the machine of %s. If that is a copy, first put it in place of %s/member there. %s",
+		own.Text = fmt.Sprintf("Recover from %v, on the machine of %s. If that is a copy, first put it in place of %s/member there. %s",
 			p.chosen, p.chosen.Member, p.DataDir, own.Text)
 		p.SiteSteps = p.SiteSteps[:warnings]
 		if p.chosen.replay != nil {
@@ -70,7 +70,8 @@ func (p *planner) ctlAfterRestore() string {
 	return p.Facts.Ctl(nil)
 }
 
-const findSetting = " If etcd does not start, sudo etcd-monitor diagnose on its host looks for a setting, mount or permission to put back."
+const findSetting = " If etcd does not start, sudo etcd-monitor diagnose on its host looks for a setting, " +
+	"mount or permission that needs fixing."
 
 // adviseRestart names the way that needs no recovery, if there may be one.
 func (p *planner) adviseRestart() {
@@ -80,7 +81,7 @@ func (p *planner) adviseRestart() {
 
 	switch quorum := cluster.QuorumSize(voters); {
 	case p.chosen.method == startAlone: // The steps are that way.
-		p.step("you: note that a normal start is enough", "The data needs no new cluster."+findSetting)
+		p.step("you: note that a normal start is enough", "There is no need to create a new cluster."+findSetting)
 	case len(intact) >= quorum && p.votersAreCurrent():
 		p.step(outline, fmt.Sprintf("The data of %s is intact, which is enough for a quorum. First try to start etcd there as usual, "+
 			"at the old peer addresses: that also keeps what is only in the logs. Continue only if that is impossible."+findSetting,
@@ -124,11 +125,11 @@ func (p *planner) fromSurvivor() {
 	if i := slices.IndexFunc(members, func(m backup.Member) bool { return m.Name == self.Name }); i >= 0 {
 		self, members = members[i], slices.Delete(slices.Clone(members), i, i+1)
 	} else if len(p.Members) > 0 {
-		p.refuse(fmt.Sprintf("--initial-cluster does not have %s, from which the new cluster begins", s.Member))
+		p.refuse(fmt.Sprintf("--initial-cluster must include %s, the member that the new cluster is created from", s.Member))
 	}
 	if s.method == restoreOwn && len(self.PeerURLs) == 0 {
-		p.refuse(fmt.Sprintf("no source has a member list with %s, which a restore needs: "+
-			"give its data directory, even while it runs (--data-dir), or name it first in --initial-cluster", s.Member))
+		p.refuse(fmt.Sprintf("cannot restore %s because it is not in any source's member list: "+
+			"pass its data directory with --data-dir, even if it is running, or list it first in --initial-cluster", s.Member))
 	}
 
 	if len(p.members()) != 1 || len(members) > 0 {

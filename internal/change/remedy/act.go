@@ -31,9 +31,10 @@ type run struct {
 
 // Errors of Approve.
 var (
-	ErrNotProposed = errors.New("the policy proposes nothing for this cluster now")
-	ErrOnlyPlans   = errors.New("the policy may only plan: use its command, or change its mode (remediation)")
-	errBusy        = errors.New("a remedy for this cluster is running")
+	ErrNotProposed = errors.New("the policy currently proposes no remedy for this cluster")
+	ErrOnlyPlans   = errors.New("the policy is only allowed to plan: " +
+		"run the proposed command yourself, or change the policy's mode in the remediation configuration")
+	errBusy = errors.New("a remedy is already running on this cluster")
 )
 
 // unwantedError means that a remedy is not necessary or not allowed now. Nothing was changed.
@@ -66,7 +67,7 @@ func (ctrl *Controller) Approve(ctx context.Context, name, policy, by string) (o
 	}
 
 	if _, err := ctrl.confirm(ctx, &p, ctrl.read(ctx, logins[i], c)); err != nil {
-		return ops.Job{}, fmt.Errorf("not now: %w", err)
+		return ops.Job{}, fmt.Errorf("the remedy cannot run now: %w", err)
 	}
 
 	ctrl.mu.Lock()
@@ -130,16 +131,16 @@ func (ctrl *Controller) confirm(ctx context.Context, p *Proposal, record Record)
 	ctrl.mu.Unlock()
 	policy, ok := s.acting(p.Cluster, view.Labels, p.Policy.Name)
 	if !ok || policy.Action != p.Policy.Action {
-		return view, unwantedError{errors.New("the policy was switched off or changed")}
+		return view, unwantedError{errors.New("the policy was disabled or changed")}
 	}
 
 	again, proposed := Decide(Case{View: view, Policy: policy, Since: p.Since, Now: time.Now(), Record: record, Settings: s})
 	_, holds := evaluate(&view, policy)
 	switch {
 	case !holds.OK:
-		return view, unwantedError{errors.New("the conditions of the policy cannot be measured now")}
+		return view, unwantedError{errors.New("the policy's conditions cannot be evaluated at the moment")}
 	case !proposed:
-		return view, unwantedError{errors.New("the problem is over")}
+		return view, unwantedError{errors.New("the problem has already been resolved")}
 	case len(again.Held) > 0:
 		return view, unwantedError{errors.New(strings.Join(again.Held, "; "))}
 	}
@@ -195,7 +196,7 @@ func (ctrl *Controller) ended(ctx context.Context, login config.Cluster, r *run,
 	background.Wake(ctrl.changed)
 
 	if !report {
-		ctrl.Logger.Info("remedy not begun", "cluster", login.Name, "policy", r.proposal.Policy.Name, "reason", err)
+		ctrl.Logger.Info("remedy not started", "cluster", login.Name, "policy", r.proposal.Policy.Name, "reason", err)
 		return
 	}
 	event, change := r.outcome(ops.FailureOf(err), now)

@@ -247,7 +247,7 @@ func (ctrl *Controller) read(ctx context.Context, login config.Cluster, c *clust
 		c.record = Record{Record: found, Read: true}
 	}
 	if err != nil && before.Err == nil {
-		ctrl.Logger.Warn("last remedies and lock could not be read", "cluster", login.Name, "err", err)
+		ctrl.Logger.Warn("failed to read remedy history and lock", "cluster", login.Name, "err", err)
 	}
 	if !reflect.DeepEqual(before.Record, c.record.Record) || before.Read != c.record.Read || fmt.Sprint(before.Err) != fmt.Sprint(err) {
 		background.Wake(ctrl.changed)

@@ -90,7 +90,7 @@ func TestEvents(t *testing.T) {
 // TestSummary: every proposal has a reason, also those without a figure.
 func TestSummary(t *testing.T) {
 	for trigger, want := range map[string]string{
-		"nospace": "Policy nospace would repair nospace, because the alarm NOSPACE is active",
+		"nospace": "Policy nospace would repair nospace, because the NOSPACE alarm is active",
 		"learner": "Policy learner would promote member, because a learner has caught up",
 	} {
 		if p := (Proposal{Policy: bundled(t, trigger)}); p.Summary() != want {
@@ -129,7 +129,7 @@ func TestLoginRemoved(t *testing.T) {
 	w := New(Options{Logger: slog.New(slog.DiscardHandler), Clusters: func() []config.Cluster { return []config.Cluster{login} }})
 	w.clusters["east"] = &clusterState{record: recordOf()}
 
-	for _, want := range []string{"", "the cluster has no login for operations"} {
+	for _, want := range []string{"", "no operations credentials are configured for the cluster"} {
 		w.decide(views, s, noon)
 		if held := strings.Join(w.Report("east").Proposals[0].Held, "; "); held != want {
 			t.Errorf("held by %q, want %q", held, want)
@@ -178,7 +178,7 @@ func TestUnmeasuredIsNotOver(t *testing.T) {
 	w.Follow(acting(t))
 
 	_, err := w.confirm(t.Context(), &Proposal{Policy: acting(t).Policies[0], Since: noon}, recordOf())
-	if err == nil || !strings.Contains(err.Error(), "cannot be measured") {
+	if err == nil || !strings.Contains(err.Error(), "cannot be evaluated") {
 		t.Error(err)
 	}
 }

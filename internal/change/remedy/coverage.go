@@ -111,12 +111,12 @@ func (c *coverageTracker) skip(why string, length time.Duration) {
 func (r *Replay) untestable(view *fleet.View, p config.Policy, holds cluster.Opt[bool]) string {
 	switch {
 	case r.Step > p.When.For:
-		return fmt.Sprintf("the history has one point in %s, which is too coarse for conditions that must hold for %s",
+		return fmt.Sprintf("the history has one point every %s, which is too coarse for conditions that must hold for %s",
 			config.FormatDuration(r.Step), config.FormatDuration(p.When.For))
 	case cluster.IsTrue(holds):
 		return ""
 	case !view.Verdict.Up:
-		return "the cluster did not answer then"
+		return "the cluster was not responding at the time"
 	}
 
 	// A view cannot express that these are unknown: it looks as if there were no problem.
@@ -133,12 +133,12 @@ func (r *Replay) untestable(view *fleet.View, p config.Policy, holds cluster.Opt
 			return why
 		}
 	}
-	return "a member did not answer then, or the history lacks its figures"
+	return "a member was not responding at the time, or its metrics are missing from the history"
 }
 
 // unrecorded returns what the history lacks to show the problem of a trigger, or "".
 func (r *Replay) unrecorded(view *fleet.View, trigger string) string {
-	const noEvents = "the history has no events of that time, so "
+	const noEvents = "the history has no events for that period, so "
 
 	switch {
 	case trigger == "nospace" && r.next == 0:
@@ -146,7 +146,7 @@ func (r *Replay) unrecorded(view *fleet.View, trigger string) string {
 	case trigger == "learner" && r.next == 0:
 		return noEvents + "it is unknown which members were learners"
 	case trigger == "learner" && len(r.Now.Verdict.Members) == 0:
-		return "the cluster does not answer now, so it is unknown which members are learners"
+		return "the cluster is not responding now, so it is unknown which members are learners"
 	case trigger != "slow_leader":
 		return ""
 	}
@@ -155,7 +155,7 @@ func (r *Replay) unrecorded(view *fleet.View, trigger string) string {
 		return why
 	}
 	if len(view.Disks) == 1 && len(view.Verdict.Members) > 1 {
-		return "the history has no WAL fsync durations of the followers"
+		return "the history has no WAL fsync durations for the followers"
 	}
 	return ""
 }
@@ -167,9 +167,9 @@ func (r *Replay) withoutFsync(view *fleet.View) string {
 	case len(view.Disks) == 0:
 		return "the history has no WAL fsync durations"
 	case leader == noMember:
-		return "the history has no event that names the leader of that time"
+		return "the history has no event that identifies the leader at the time"
 	case !view.Disks[leader].WALFsync.OK:
-		return "the history has no WAL fsync durations of the leader"
+		return "the history has no WAL fsync durations for the leader"
 	}
 	return ""
 }
@@ -184,7 +184,7 @@ func (r *Replay) unmeasured(view *fleet.View, c config.Comparison) string {
 		m := &view.Verdict.Members[i]
 		switch quota, known := view.Quotas[m.ID]; {
 		case !known && len(r.Now.Verdict.Members) == 0:
-			return "the quotas are unknown, because the cluster does not answer now; set db_quota_bytes"
+			return "the quotas are unknown, because the cluster is not responding now; set db_quota_bytes"
 		case !known:
 			return "the quota of " + m.Label + " is unknown, because that member does not report it now; set db_quota_bytes"
 		case math.IsInf(quota.Bytes, 1):

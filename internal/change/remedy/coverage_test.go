@@ -42,15 +42,15 @@ func TestCoverage(t *testing.T) {
 	}{
 		"complete": {},
 		"no events": {replay: func(r *Replay) { r.Events = nil }, want: map[string]string{
-			"nospace": "0 in 0s|alarms are unknown", "slow_leader": "0 in 0s|no event that names the leader", "learner": "0 in 0s|which members were learners",
+			"nospace": "0 in 0s|alarms are unknown", "slow_leader": "0 in 0s|no event that identifies the leader", "learner": "0 in 0s|which members were learners",
 		}},
 		"unreachable now": {replay: func(r *Replay) { r.Now = fleet.View{} }, want: map[string]string{
-			"fragmentation": "0 in 0s|the cluster does not answer now; set db_quota_bytes", "learner": "0 in 0s|does not answer now",
+			"fragmentation": "0 in 0s|the cluster is not responding now; set db_quota_bytes", "learner": "0 in 0s|is not responding now",
 		}},
 		"one quota":            {replay: func(r *Replay) { delete(r.Now.Quotas, 2) }, want: map[string]string{"fragmentation": "0 in 0s|the quota of m2 is unknown"}},
 		"no fsync":             {point: without(store.Fsync, 0), want: map[string]string{"slow_leader": "0 in 0s|no WAL fsync durations"}},
-		"only the leader's":    {point: without(store.Fsync, 1), want: map[string]string{"slow_leader": "0 in 0s|of the followers"}},
-		"no sizes of the data": {point: without(store.InUse, 0), want: map[string]string{"fragmentation": "0 in 0s|lacks its figures"}},
+		"only the leader's":    {point: without(store.Fsync, 1), want: map[string]string{"slow_leader": "0 in 0s|for the followers"}},
+		"no sizes of the data": {point: without(store.InUse, 0), want: map[string]string{"fragmentation": "0 in 0s|its metrics are missing"}},
 		"gaps": {point: func(minute int, _ *store.Point) bool { return minute%30 < 20 }, want: map[string]string{
 			"fragmentation": "0 in 0s|too many gaps", "nospace": "0 in 1h20m0s", "slow_leader": "0 in 1h20m0s", "learner": "0 in 1h20m0s",
 		}},

@@ -130,9 +130,9 @@ func TestDecide(t *testing.T) {
 	}{
 		{"there is space", "nospace", healthy(3), ""},
 		{"there is no space", "nospace", healthy(3, full), "compact, " + whole + ", disarm"},
-		{"no space, and a member is down", "nospace", healthy(3, full, down(3)), " | the cluster cannot do without m2 now: m3: it does not answer; not every member is healthy: m3: it does not answer; the cluster cannot lose a member"},
+		{"no space, and a member is down", "nospace", healthy(3, full, down(3)), " | the cluster would lose its quorum without m2: m3: it is not responding; not every member is healthy: m3: it is not responding; the cluster might not survive the loss of a member"},
 		{"no space is not a matter of fragmentation", "fragmentation", healthy(3, full, fragmented), ""},
-		{"a single member", "nospace", healthy(1, full), " | with 1 voting member, all clients have to wait while m1 is defragmented; the cluster cannot lose a member"},
+		{"a single member", "nospace", healthy(1, full), " | with 1 voting member, all clients have to wait while m1 is defragmented; the cluster might not survive the loss of a member"},
 
 		{"little to gain", "fragmentation", healthy(3), ""},
 		{"much to gain", "fragmentation", healthy(3, fragmented), whole},
@@ -143,11 +143,11 @@ func TestDecide(t *testing.T) {
 		{"a downgrade", "fragmentation", healthy(3, fragmented, func(v *fleet.View) { v.Verdict.Members[2].Status.DowngradeEnabled = cluster.Known(true) }), whole + " | a downgrade is under way"},
 		{"a backup is being taken", "fragmentation", healthy(3, fragmented, func(v *fleet.View) { v.Digests[1].Digest = digest("active_snapshots", 1) }), whole + " | a backup is being taken from m2"},
 		{"a defragmentation is running", "fragmentation", healthy(3, fragmented, func(v *fleet.View) { v.Digests[1].Digest = digest("defrag_inflight", 1) }), " | m2 is already being defragmented"},
-		{"an election", "fragmentation", healthy(3, fragmented, func(v *fleet.View) { v.Track.LeaderSince = cluster.Known(noon.Add(-time.Minute)) }), whole + " | the leader changed less than 5m0s ago"},
+		{"an election", "fragmentation", healthy(3, fragmented, func(v *fleet.View) { v.Track.LeaderSince = cluster.Known(noon.Add(-time.Minute)) }), whole + " | the leader changed less than 5 minutes ago"},
 		{"different data", "fragmentation", healthy(3, fragmented, func(v *fleet.View) { v.Hash = &fleet.HashReport{Mismatch: cluster.Known(true)} }), whole + " | the members have different data"},
-		{"no backups", "fragmentation", healthy(3, fragmented, func(v *fleet.View) { v.Backups = nil }), whole + " | no backups are configured, and this cannot be undone"},
-		{"backups cannot be read", "fragmentation", healthy(3, fragmented, func(v *fleet.View) { v.Backups = &fleet.Backups{} }), whole + " | the backups cannot be read, and this cannot be undone"},
-		{"an old backup", "fragmentation", healthy(3, fragmented, func(v *fleet.View) { v.Backups.Proven = noon.Add(-48 * time.Hour) }), whole + " | no backup of the last 26h0m0s has passed a test restore, and this cannot be undone"},
+		{"no backups", "fragmentation", healthy(3, fragmented, func(v *fleet.View) { v.Backups = nil }), whole + " | no backups are configured, and this action cannot be undone"},
+		{"backups cannot be read", "fragmentation", healthy(3, fragmented, func(v *fleet.View) { v.Backups = &fleet.Backups{} }), whole + " | the backups cannot be read, and this action cannot be undone"},
+		{"an old backup", "fragmentation", healthy(3, fragmented, func(v *fleet.View) { v.Backups.Proven = noon.Add(-48 * time.Hour) }), whole + " | no backup from the last 26h has passed a test restore, and this action cannot be undone"},
 
 		{"a fast leader", "slow_leader", healthy(3), ""},
 		{"a slow leader", "slow_leader", healthy(3, slow(1)), "move_leader m1"},
@@ -171,7 +171,7 @@ func TestDecide(t *testing.T) {
 func TestHours(t *testing.T) {
 	p := bundled(t, "slow_leader")
 	p.Hours, _ = config.ParseHours("22:00-05:30")
-	for hour, want := range map[int]string{12: "move_leader m1 | it is 12:00, outside the hours of the policy, 22:00-05:30", 23: "move_leader m1"} {
+	for hour, want := range map[int]string{12: "move_leader m1 | the current time, 12:00, is outside the policy's hours (22:00-05:30)", 23: "move_leader m1"} {
 		now := noon.Add(time.Duration(hour-12) * time.Hour)
 		if got, _ := Decide(Case{View: healthy(3, slow(1)), Policy: p, Since: noon.Add(-time.Hour), Now: now}); in(got) != want {
 			t.Errorf("at %d: %q, want %q", hour, in(got), want)

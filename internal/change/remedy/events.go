@@ -25,7 +25,8 @@ func newEvents(before, r *Report, now time.Time) []store.Event {
 		}
 		list = append(list, store.Event{
 			Time: now.UTC(), Type: store.LockLeftBehind, Severity: store.Warning, Cluster: r.Cluster,
-			Message: fmt.Sprintf("No operation or remedy can start, because the lock is held by %s. If that has crashed, release the lock with `%s`",
+			Message: fmt.Sprintf("No operation or remedy can start, because the lock is held by %s. "+
+				"If that operation has crashed, release the lock with `%s`",
 				holder, r.Unlock),
 			Data: map[string]any{"lock": holder.ID, "command": r.Unlock},
 		})
@@ -40,7 +41,7 @@ func (ctrl *Controller) publish(e store.Event) {
 			"cluster", e.Cluster, "policy", e.Data["policy"], "action", e.Data["action"], "held_back_by", e.Data["held_back_by"])
 	}
 	if e.Type == store.LockLeftBehind {
-		ctrl.Logger.Warn("lock of an operation was left behind", "cluster", e.Cluster, "command", e.Data["command"])
+		ctrl.Logger.Warn("operation lock may be stale", "cluster", e.Cluster, "command", e.Data["command"])
 	}
 	ctrl.Events.Add(e)
 }
@@ -58,7 +59,7 @@ func (p *Proposal) event() store.Event {
 }
 
 // reasons are those of triggers that need no figure.
-var reasons = map[string]string{"nospace": "the alarm NOSPACE is active", "learner": "a learner has caught up"}
+var reasons = map[string]string{"nospace": "the NOSPACE alarm is active", "learner": "a learner has caught up"}
 
 // Summary describes the proposal in one line.
 func (p *Proposal) Summary() string {
@@ -83,7 +84,7 @@ func (r *run) outcome(failure string, now time.Time) (store.Event, store.Change)
 	p := &r.proposal
 	e := store.Event{
 		Time: now.UTC(), Type: store.RemedySucceeded, Severity: store.Info, Cluster: p.Cluster,
-		Message: "Policy " + p.Policy.Name + " has helped: " + strings.ReplaceAll(p.Policy.Action, "_", " "),
+		Message: "Policy " + p.Policy.Name + " succeeded: " + strings.ReplaceAll(p.Policy.Action, "_", " "),
 		Data:    map[string]any{"policy": p.Policy.Name, "action": p.Policy.Action, "by": r.by, "before": r.before, "after": r.after},
 	}
 	c := store.Change{
@@ -92,7 +93,7 @@ func (r *run) outcome(failure string, now time.Time) (store.Event, store.Change)
 	}
 
 	if failure != "" {
-		e.Type, e.Severity, e.Message = store.RemedyFailed, store.Warning, "Policy "+p.Policy.Name+" has failed: "+failure
+		e.Type, e.Severity, e.Message = store.RemedyFailed, store.Warning, "Policy "+p.Policy.Name+" failed: "+failure
 		e.Data["command"] = p.Command // It completes the rest.
 		c.Outcome, c.Reason = store.Failed, failure+"; "+c.Reason
 	}

@@ -3,8 +3,8 @@ package remedy
 import (
 	"fmt"
 	"math"
-	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
@@ -39,7 +39,7 @@ func (f Figure) String() string {
 	if v, known := f.Value.Get(); known {
 		value = fmt.Sprintf("%.2f", v)
 		if f.Figure == "wal_fsync" {
-			value = time.Duration(v * float64(time.Second)).Round(time.Millisecond).String()
+			value = display.Seconds(v)
 		}
 	}
 	return f.Figure + " is " + value + " (" + f.Comparison.String() + ")"

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
@@ -42,7 +43,7 @@ func guards(c *Case, f *ops.Facts, a action, plan ops.Plan) []blocker {
 		block("not every member is healthy: " + troubles[0])
 	}
 	if t, known := c.View.Verdict.FailureTolerance.Get(); !known || t < 1 {
-		block("the cluster cannot lose a member")
+		block("the cluster might not survive the loss of a member")
 	}
 	list = append(list, election(c)...)
 	block(upgrading(c.View.Verdict.Members))
@@ -77,7 +78,7 @@ func dataDiffer(c *Case, f *ops.Facts) bool {
 func wentBack(f *ops.Facts) []blocker {
 	for _, finding := range f.Findings {
 		if finding.Member == 0 {
-			return []blocker{{why: "the revision of the cluster went back, and a compaction cannot be undone", until: finding.Until()}}
+			return []blocker{{why: "the cluster's revision went backwards, and a compaction cannot be undone", until: finding.Until()}}
 		}
 	}
 	return nil
@@ -88,12 +89,13 @@ func wentBack(f *ops.Facts) []blocker {
 func election(c *Case) []blocker {
 	track := c.View.Track
 	if since, changed := track.LeaderSince.Get(); changed && c.Now.Sub(since) < minLeaderAge {
-		return []blocker{{why: "the leader changed less than " + minLeaderAge.String() + " ago", until: since.Add(minLeaderAge)}}
+		return []blocker{{why: "the leader changed less than " + display.Duration(minLeaderAge) + " ago", until: since.Add(minLeaderAge)}}
 	}
 
 	neverChanged := c.View.Verdict.Leader.Term <= firstTerm
 	if seen, ok := track.FirstLeader.Get(); ok && !neverChanged && c.Now.Sub(seen) < minLeaderAge {
-		why := "the cluster has been monitored for less than " + minLeaderAge.String() + ", and its leader may have changed just before"
+		why := "the cluster has been monitored for less than " + display.Duration(minLeaderAge) +
+			", and its leader may have changed just before monitoring began"
 		return []blocker{{why: why, until: seen.Add(minLeaderAge)}}
 	}
 	return nil
@@ -180,17 +182,17 @@ func missingBackup(c *Case) string {
 	b := c.View.Backups
 	switch {
 	case b == nil:
-		return "no backups are configured, and this cannot be undone"
+		return "no backups are configured, and this action cannot be undone"
 	case !b.OK:
-		return "the backups cannot be read, and this cannot be undone"
+		return "the backups cannot be read, and this action cannot be undone"
 	}
 
 	i := slices.IndexFunc(c.View.Thresholds, func(t config.Threshold) bool { return t.Name == config.ThresholdSnapshotMaxAge })
 	if i < 0 {
-		return "it is unknown how old a backup may be, and this cannot be undone"
+		return "the maximum backup age is unknown, and this action cannot be undone"
 	}
 	if oldest := time.Duration(c.View.Thresholds[i].Value * float64(time.Second)); c.Now.Sub(b.Proven) > oldest {
-		return fmt.Sprintf("no backup of the last %s has passed a test restore, and this cannot be undone", oldest)
+		return fmt.Sprintf("no backup from the last %s has passed a test restore, and this action cannot be undone", config.FormatDuration(oldest))
 	}
 	return ""
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
 const (
@@ -19,7 +20,7 @@ const (
 func limits(c *Case) []blocker {
 	var list []blocker
 	if hours := c.Policy.Hours; !hours.Contains(c.Now) {
-		why := fmt.Sprintf("it is %s, outside the hours of the policy, %s", c.Now.Format("15:04"), hours)
+		why := fmt.Sprintf("the current time, %s, is outside the policy's hours (%s)", c.Now.Format("15:04"), hours)
 		list = append(list, blocker{why: why, until: hours.Next(c.Now)})
 	}
 	list = append(list, locked(c)...)
@@ -32,9 +33,9 @@ func limits(c *Case) []blocker {
 	case c.Record.noLogin:
 		return append(list, blocker{why: ops.ErrNoOperations.Error()})
 	case c.Record.Err != nil:
-		return append(list, blocker{why: "the last remedies and the lock cannot be read: " + c.Record.Err.Error()})
+		return append(list, blocker{why: "the remedy history and the lock cannot be read: " + c.Record.Err.Error()})
 	case !c.Record.Read:
-		return append(list, blocker{why: "the last remedies and the lock have not been read yet"})
+		return append(list, blocker{why: "the remedy history and the lock have not been read yet"})
 	case c.Now.Before(c.retry.until):
 		list = append(list, c.retry)
 	}
@@ -43,7 +44,7 @@ func limits(c *Case) []blocker {
 
 func locked(c *Case) []blocker {
 	if c.Record.Busy {
-		return []blocker{{why: "an operation of this etcd-monitor is running"}}
+		return []blocker{{why: "this etcd-monitor instance is already running an operation"}}
 	}
 
 	var list []blocker
@@ -68,11 +69,12 @@ func cooldown(c *Case) []blocker {
 
 	switch {
 	case at.Sub(c.Now) > clockSkew:
-		why := fmt.Sprintf("the last remedy is recorded for %s, which is in the future: a clock was set back; to forget it, use `%s`",
+		why := fmt.Sprintf("the last remedy is dated %s, which is in the future: a clock was set back; clear the remedy history with `%s`",
 			timestamp(at), c.resetCommand())
 		return []blocker{{why: why, until: until}}
 	case c.Now.Before(until):
-		why := fmt.Sprintf("the pause after the last remedy (%s) lasts until %s (cooldown: %s)", last.Policy, timestamp(until), c.Cooldown)
+		why := fmt.Sprintf("the pause after the last remedy (%s) lasts until %s (cooldown: %s)",
+			last.Policy, timestamp(until), config.FormatDuration(c.Cooldown))
 		return []blocker{{why: why, until: until}}
 	}
 	return nil
@@ -108,7 +110,7 @@ func failedTooOften(c *Case) []blocker {
 	if !c.Record.stopped(c.Policy.Name) {
 		return nil
 	}
-	return []blocker{{why: fmt.Sprintf("the policy has failed %d times in a row: repair the cluster, then let it act again with `%s`",
+	return []blocker{{why: fmt.Sprintf("the policy has failed %d times in a row: repair the cluster, then re-enable the policy with `%s`",
 		ops.MaxFailures, c.resetCommand())}}
 }
 

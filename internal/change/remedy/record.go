@@ -52,7 +52,7 @@ func (r *Record) outcomes() []Outcome {
 		case a.Open() && isLast && slices.ContainsFunc(r.Holders, holds):
 			list[i] = Outcome{a, Running}
 		default:
-			a.Failure = cmp.Or(a.Failure, "its process has recorded no result, and may have been killed")
+			a.Failure = cmp.Or(a.Failure, "the process running the remedy recorded no result and may have been killed")
 			list[i] = Outcome{a, Failed}
 		}
 	}

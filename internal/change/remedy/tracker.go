@@ -129,7 +129,7 @@ func (t *Tracker) Fail(a ops.Attempt) {
 // Postpone holds a policy back after an attempt that could not begin, and so has no pause after it.
 func (t *Tracker) Postpone(policy, why string, until time.Time) {
 	if p := t.policies[policy]; p != nil {
-		p.retry = blocker{why: "the last attempt could not begin, and is repeated at " + timestamp(until) + ": " + why, until: until}
+		p.retry = blocker{why: "the last attempt could not start and will be retried at " + timestamp(until) + ": " + why, until: until}
 	}
 }
 

@@ -90,7 +90,7 @@ func TestReplacedDuringRemedy(t *testing.T) {
 		view           fleet.View
 		wanted, helped string
 	}{
-		{time.Minute, healthy(3), "the problem is over", "<nil>"},
+		{time.Minute, healthy(3), "the problem has already been resolved", "<nil>"},
 		{time.Minute, healthy(3, fragmented), "<nil>", "the problem remains"},
 		{time.Hour, healthy(3), "could not be observed", "could not be observed"},
 	} {

@@ -10,9 +10,9 @@ import (
 
 func TestGuardsHoldWhatIsUnknown(t *testing.T) {
 	for want, hide := range map[string]change{
-		"it is unknown how old a backup may be": func(v *fleet.View) { v.Thresholds = nil },
-		"the metrics of m3 cannot be read":      func(v *fleet.View) { v.Digests = v.Digests[:2] },
-		"the metrics of m1 cannot be read":      func(v *fleet.View) { v.Digests[0].Truncated = true },
+		"the maximum backup age is unknown": func(v *fleet.View) { v.Thresholds = nil },
+		"the metrics of m3 cannot be read":  func(v *fleet.View) { v.Digests = v.Digests[:2] },
+		"the metrics of m1 cannot be read":  func(v *fleet.View) { v.Digests[0].Truncated = true },
 	} {
 		p, _ := Decide(Case{View: healthy(3, fragmented, hide), Policy: bundled(t, "fragmentation"), Since: noon.Add(-time.Hour), Now: noon})
 		if got := strings.Join(p.Held, "; "); !strings.Contains(got, want) {

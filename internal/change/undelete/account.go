@@ -52,8 +52,8 @@ func (p *Prepared) account(r Request, c *Choice) []ops.KeyList {
 		keyList("left_out", "Left out, for the reasons below", c.LeftOut),
 		keyList("deleted_earlier", "Left out, because they were deleted earlier", earlier),
 		keyList("deleted_later", "Left out, because they were created and deleted again later", later),
-		keyList("not_at_revision", fmt.Sprintf("Left out, because they are no part of the state at --rev=%d", r.Revision), newer),
-		keyList("unavailable", "Cannot be brought back from this source, because their values are compacted", p.Unavailable),
+		keyList("not_at_revision", fmt.Sprintf("Left out, because they did not exist at --rev=%d", r.Revision), newer),
+		keyList("unavailable", "Cannot be restored from this source because their values were compacted", p.Unavailable),
 	}
 }
 
@@ -81,8 +81,8 @@ func (p Prepared) Beyond(other Prepared) (n int) {
 func (c *Choice) blindSpots(r Request) (advice []string) {
 	chosen := c.chosen()
 	if slices.ContainsFunc(chosen, func(d deletion) bool { return d.undated && d.open > 0 }) {
-		advice = append(advice, "The history does not show when this deletion began. Any keys of the backup that were "+
-			"deleted on purpose before it come back too, and values from the backup lack later changes.")
+		advice = append(advice, "The history does not show when this deletion began. "+
+			"Keys in the backup that were deleted on purpose earlier will be restored too, and values from the backup lack later changes.")
 	}
 
 	gap, start := r.gap(), r.timelineStart()
@@ -93,8 +93,8 @@ func (c *Choice) blindSpots(r Request) (advice []string) {
 			"and deleted in that time.", gap.describe()))
 	case start == 0 || r.Revision != 0 || len(chosen) == 0:
 	case !c.Search.IsZero() || c.deletions[len(c.deletions)-1].overlaps(c.Span):
-		advice = append(advice, fmt.Sprintf("The history is compacted up to revision %d. If the mistake began before that, "+
-			"only an earlier backup has its first keys.", start))
+		advice = append(advice, fmt.Sprintf("The history is compacted up to revision %d. "+
+			"If the mistake began before that, the keys that were deleted first can only be found in an earlier backup.", start))
 	}
 	return advice
 }

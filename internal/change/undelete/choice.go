@@ -219,17 +219,18 @@ func (p *Prepared) addStages(ctx context.Context, r Request, stages []Stage) ([]
 	leaseless := ops.KeyList{Name: "without_lease", Title: "Created without their lease, which is gone, so they will never expire", Keys: leaseGone}
 	if !r.WithoutLease && len(leaseGone) > 0 {
 		leaseless.Name, leaseless.Title = "lease_gone", "Left out, because their lease is gone"
-		p.Advice = append(p.Advice, fmt.Sprintf("With --without-lease, %s whose lease is gone would come back too, and never expire.", display.Count(len(leaseGone), "key")))
+		p.Advice = append(p.Advice, fmt.Sprintf("With --without-lease, "+
+			"%s whose lease is gone would be restored too and would never expire.", display.Count(len(leaseGone), "key")))
 	}
 	if len(outdated) > 0 && p.Span.First > r.Live.Compacted {
-		p.Advice = append(p.Advice, fmt.Sprintf("The history of the cluster has another value than the backup for %s. "+
-			"To get that one instead, leave out --from.", display.Count(len(outdated), "key")))
+		p.Advice = append(p.Advice, fmt.Sprintf("The history of the cluster and the backup have different values for %s. "+
+			"To restore from the history instead, omit --from.", display.Count(len(outdated), "key")))
 	}
 
 	return []ops.KeyList{
 		{Name: "create", Title: "To be created", Keys: created},
 		{Name: "from_history", Title: "With values from the history of the cluster, because the backup lacks them", Keys: unsaved},
-		{Name: "outdated", Title: "With values from the backup that are not their last ones", Keys: outdated},
+		{Name: "outdated", Title: "With outdated values from the backup", Keys: outdated},
 		{Name: "exists", Title: "Left as they are, because they exist again", Keys: existing},
 		leaseless,
 	}, nil

@@ -273,7 +273,7 @@ func TestWhichSource(t *testing.T) {
 	expect(t, []choiceCase{
 		{
 			name: "the value of the backup", history: "a backup a -a", creates: "a=2", lists: "outdated:a",
-			advice: "leave out --from",
+			advice: "omit --from",
 		},
 		{name: "with the last lease", history: "a@2 backup a@1 -a", creates: "a=2@1", lists: "outdated:a"},
 		{name: "a key that is newer", history: "a backup b -a,b", creates: "a=2 b=3", lists: "from_history:b"},
@@ -306,7 +306,7 @@ func TestWhichSource(t *testing.T) {
 		},
 		{
 			name: "a backup without the key", history: "a backup b -b", chooser: ByKey{Key: "b"},
-			refusal: "the backup does not have the key b",
+			refusal: "the backup does not contain the key b",
 		},
 		{name: "another cluster", history: "x x x", foreign: "a,b -b", refusal: "from another cluster"},
 		{

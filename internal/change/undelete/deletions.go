@@ -187,7 +187,7 @@ func (c *Choice) checkRequested(r Request) {
 		if whole := c.Span.with(d.Span); whole != c.Span {
 			c.Span = whole
 			if d.open > 0 {
-				c.Doubt = fmt.Sprintf("%s are compacted, so what was deleted at %s cannot be separated from their other deletions",
+				c.Doubt = fmt.Sprintf("%s are compacted, so the deletion at %s cannot be separated from other deletions in that range",
 					d.describe(), r.Deletion.describe())
 				c.offer(whole)
 			}
@@ -213,9 +213,9 @@ func (c *Choice) adviseOfOthers(r Request) {
 		return
 	}
 
-	text := fmt.Sprintf("This plan leaves out %s of other deletions, which --deletion selects.", display.Count(open, "missing key"))
+	text := fmt.Sprintf("This plan leaves out %s from other deletions; use --deletion to select those.", display.Count(open, "missing key"))
 	if oldest < c.Span.First && r.Origin.Foreign == "" && r.Deletion.IsZero() {
-		text += fmt.Sprintf(" To bring back all that existed before revision %d, use --rev=%d.", oldest, oldest-1)
+		text += fmt.Sprintf(" To restore everything that existed before revision %d, use --rev=%d.", oldest, oldest-1)
 	}
 	c.Advice = append(c.Advice, text)
 }

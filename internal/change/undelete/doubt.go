@@ -16,8 +16,9 @@ type Option struct {
 }
 
 // partlyRestoredDoubt applies to a deletion that was partly undone before a compaction.
-const partlyRestoredDoubt = "some of the deleted keys are back already, and a compaction has removed when the others were deleted, " +
-	"so an earlier run may have left them out on purpose; --force brings them back too"
+const partlyRestoredDoubt = "some of the deleted keys are already back, " +
+	"and the compacted history no longer shows when the others were deleted. An earlier run may have skipped them on purpose; " +
+	"use --force to restore them too"
 
 // loopStride is how many revisions before a deletion are searched for a compacted step of the same loop. Without a
 // limit, every single deletion in a cluster that compacts would be in doubt.
@@ -118,7 +119,7 @@ func skippedDeletionDoubt(deletions []deletion) string {
 	if i <= 0 || latest.open == 0 {
 		return ""
 	}
-	return fmt.Sprintf("an earlier run brought back keys of %s, and left those of the latest deletion, at %s",
+	return fmt.Sprintf("an earlier run restored the keys deleted at %s but skipped the latest deletion, at %s",
 		deletions[i].describe(), latest.describe())
 }
 
@@ -135,8 +136,8 @@ func candidateDoubt(latest deletion, candidates []deletion, series Span) string 
 		case d.undoneAt > 0:
 			return fmt.Sprintf("the deletion at %s is only partly undone, and it is not the latest", d.describe())
 		case d.undated:
-			return fmt.Sprintf("the history does not show when the cluster lost %s of the backup, which may be the same mistake "+
-				"as the deletion at %s", display.Count(d.open, "key"), latest.describe())
+			return fmt.Sprintf("the history does not show when the cluster lost %s found in the backup; "+
+				"this may be part of the same mistake as the deletion at %s", display.Count(d.open, "key"), latest.describe())
 		}
 		keys, open = keys+d.keys, open+d.open
 		loop = loop || latest.continues(d, series)
@@ -156,11 +157,11 @@ func candidateDoubt(latest deletion, candidates []deletion, series Span) string 
 	case len(latest.missing) == 0 && latest.undoneAt == 0:
 		what = "has no missing keys"
 	case loop || outweighed:
-		what = "has " + display.Count(latest.keys, "key") + " and may be the end of a loop, or have come after the mistake"
+		what = "has " + display.Count(latest.keys, "key") + " and may be the end of a deletion loop, or may have happened after the mistake"
 	default:
 		return ""
 	}
-	return fmt.Sprintf("the latest deletion, at %s, %s; the cluster lacks %s of %s",
+	return fmt.Sprintf("the latest deletion, at %s, %s; the cluster is missing %s from %s",
 		latest.describe(), what, display.Count(open, "key"), display.Count(len(candidates), "earlier deletion"))
 }
 
@@ -195,6 +196,6 @@ func (c *Choice) offer(within Span) {
 		return
 	}
 
-	text := fmt.Sprintf("%s of %s (first key %s)", display.Count(open, "missing key"), s.describe(), ops.ShowKey(example))
+	text := fmt.Sprintf("%s from %s (first key %s)", display.Count(open, "missing key"), s.describe(), ops.ShowKey(example))
 	c.Options = append(c.Options, Option{Span: s, Text: text})
 }

@@ -94,7 +94,7 @@ func (b ByKey) chooseAmong(r Request, now present, saved Keys) Choice {
 	}
 	if r.Backup != nil && !slices.ContainsFunc(saved, hasValue) {
 		revision := min(cmp.Or(r.Revision, r.Backup.Revision), r.Backup.Revision)
-		return Choice{Refusals: []string{fmt.Sprintf("at revision %d, the backup does not have %s", revision, b.describe())}}
+		return Choice{Refusals: []string{fmt.Sprintf("at revision %d, the backup does not contain %s", revision, b.describe())}}
 	}
 
 	keys := r.timeline(saved, now.keys)
@@ -130,7 +130,7 @@ func (b ByKey) withoutDeletion(r Request, live Keys) Choice {
 	case !b.Prefix && live.Find(b.Key).Exists():
 		return Choice{Advice: []string{"The key exists."}}
 	case r.Live.Compacted > 0:
-		why := fmt.Sprintf("the history has no deletion of %s after revision %d, and what came before is compacted", b.describe(), r.Live.Compacted)
+		why := fmt.Sprintf("the history has no deletion of %s after revision %d, and earlier revisions are compacted", b.describe(), r.Live.Compacted)
 		return Choice{Refusals: []string{why}, Scope: Scope{NeedsBackup: true}}
 	case !b.Prefix:
 		return Choice{Refusals: []string{"the history has no deletion of " + b.describe() + "; for all keys that begin with it, use --prefix"}}

@@ -115,14 +115,14 @@ func (b ByObject) notFound(r Request, found *cascade.Found) string {
 	case group != nil:
 		return ""
 	case r.Revision > 0:
-		return fmt.Sprintf("at revision %d, %s has no object with %s", min(r.Revision, source.Revision), source.name, b.Arguments())
+		return fmt.Sprintf("at revision %d, %s has no object matching %s", min(r.Revision, source.Revision), source.name, b.Arguments())
 	case r.Backup != nil:
-		return fmt.Sprintf("%s has no object with %s", source.name, b.Arguments())
+		return fmt.Sprintf("%s has no object matching %s", source.name, b.Arguments())
 	case source.Compacted > 0:
-		return fmt.Sprintf("the history has no deletion of an object with %s after revision %d, and what came before is compacted",
+		return fmt.Sprintf("the history has no deletion of an object matching %s after revision %d, and earlier revisions are compacted",
 			b.Arguments(), source.Compacted)
 	}
-	return "the history has no deletion of an object with " + b.Arguments()
+	return "the history has no deletion of an object matching " + b.Arguments()
 }
 
 // objects joins the cascades with the values of their objects.

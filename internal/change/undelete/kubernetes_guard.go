@@ -48,10 +48,11 @@ func (c *Choice) guardKubernetes(ctx context.Context, r Request) error {
 
 	c.Lists = append(c.Lists, sensitiveList(cascade.Sensitive(missing)))
 	c.addTexts([]string{cascade.DirectWrite}, nil)
-	c.Advice = append(c.Advice, "These are objects of Kubernetes, which deletes a namespace, a CRD or an owner over many revisions. "+
-		"Select with --namespace, or with --resource and --name, to get all of that as it was before, and in an order in which it is not deleted again.")
+	c.Advice = append(c.Advice, "These keys are Kubernetes objects. Deleting a namespace, a CRD or an owner takes many revisions. "+
+		"Select with --namespace, or with --resource and --name, "+
+		"to restore all affected objects in an order that keeps Kubernetes from deleting them again.")
 	if terminating := slices.DeleteFunc(missing, func(o cascade.Object) bool { return !o.Terminating }); len(terminating) > 0 {
-		c.Advice = append(c.Advice, fmt.Sprintf("Kubernetes will delete again what has a deletionTimestamp: %s, such as %s.",
+		c.Advice = append(c.Advice, fmt.Sprintf("Kubernetes will delete objects again if they have a deletionTimestamp: %s, such as %s.",
 			display.Count(len(terminating), "key"), shown(terminating[:1])[0]))
 	}
 	return nil

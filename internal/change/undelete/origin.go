@@ -28,7 +28,7 @@ func OriginOf(r Request, file string, record backup.Record, v *cluster.Verdict) 
 	case record.ClusterID != "" && record.ClusterID != id:
 		return Origin{Foreign: fmt.Sprintf("its record has the cluster ID %s, not %s", ops.ShowKey(record.ClusterID), id)}
 	case r.Backup.Revision > r.Live.Revision:
-		return Origin{Foreign: fmt.Sprintf("it ends at revision %d, and the cluster is only at %d", r.Backup.Revision, r.Live.Revision)}
+		return Origin{Foreign: fmt.Sprintf("it ends at revision %d, but the cluster is only at %d", r.Backup.Revision, r.Live.Revision)}
 	case record.ClusterID != "":
 		return Origin{}
 	}
@@ -84,10 +84,11 @@ func contradiction(ctx context.Context, live, saved *Database) (text string, err
 func (o Origin) report(u *ops.Undelete, force bool) {
 	switch {
 	case o.Foreign != "" && !force:
-		u.Refusals = append(u.Refusals, "the backup is from another cluster, or from this one before it was restored: "+o.Foreign+"; use --force to take its keys all the same")
+		u.Refusals = append(u.Refusals, "the backup is from another cluster, or from this one before it was restored: "+o.Foreign+
+			"; use --force to restore its keys anyway")
 	case o.Foreign != "":
 		u.Advice = append(u.Advice, "The backup is from another cluster, or from this one before it was restored: "+o.Foreign+".")
 	case o.Unknown != "":
-		u.Advice = append(u.Advice, "It is not known whether the backup is from this cluster: "+o.Unknown+".")
+		u.Advice = append(u.Advice, "It is unknown whether the backup is from this cluster: "+o.Unknown+".")
 	}
 }

@@ -37,8 +37,8 @@ func (c *Choice) adviseOfOverwritten(r Request, live, saved Keys) {
 		return
 	}
 
-	c.Advice = append(c.Advice, fmt.Sprintf("Another value was written to %s, last to %s at revision %d, "+
-		"and undelete changes no key that exists. The manual of undelete shows how to put it back.",
+	c.Advice = append(c.Advice, fmt.Sprintf("Found %s with an overwritten value, most recently %s at revision %d. "+
+		"undelete never changes an existing key; its documentation shows how to restore the old value.",
 		display.Count(count, "key"), ops.ShowKey(example), changed),
 		whereIs(r, live.Find(example), old))
 }

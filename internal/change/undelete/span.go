@@ -20,7 +20,7 @@ func ParseSpan(text string) (Span, error) {
 	first, firstErr := strconv.ParseInt(from, 10, 64)
 	last, lastErr := strconv.ParseInt(to, 10, 64)
 	if firstErr != nil || lastErr != nil || first < 1 || last < first {
-		return Span{}, errors.New("not a revision such as 12, nor a range of revisions such as 12-40")
+		return Span{}, errors.New("must be a revision such as 12 or a range such as 12-40")
 	}
 	return Span{First: first, Last: last}, nil
 }

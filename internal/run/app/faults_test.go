@@ -143,7 +143,7 @@ func corruptionFoundPeriodically(r *trial) {
 	if !strings.Contains(saved, "a majority of the members has the same data") || strings.Contains(saved, bad.Endpoint()) {
 		r.t.Errorf("the damaged member is %s, and the backup says:\n%s", bad.Endpoint(), saved)
 	}
-	if out, err := r.ctl("defrag", "--yes"); err == nil || !strings.Contains(out, "the alarm CORRUPT is raised") {
+	if out, err := r.ctl("defrag", "--yes"); err == nil || !strings.Contains(out, "the CORRUPT alarm is active") {
 		r.t.Errorf("a defragmentation was not refused: %s", out)
 	}
 

@@ -43,7 +43,7 @@ var backupDrills = []Drill{{
 		login := writeLogins(s)
 		m1 := withBackups(s, login)
 		m1.Inspect(neverTaken+"diagnosis", "BACKUPS", "None were found")
-		s.Shows(m1.Refused(s.Commands(neverTaken + "mitigation")[0]), "under operations")
+		s.Shows(m1.Refused(s.Commands(neverTaken + "mitigation")[0]), "under the operations key")
 
 		withBackups(s, login+", "+operationsLogin)
 		m1.Follow(neverTaken + "mitigation")
@@ -87,9 +87,9 @@ var backupDrills = []Drill{{
 		watchBackups(s, "snapshots_proven", func(n float64) bool { return n == 0 })
 
 		for _, c := range []struct{ damage, message string }{
-			{"head -c 12000 good.db", "it was truncated"},
+			{"head -c 12000 good.db", "the file was truncated"},
 			{"cat /var/lib/etcd/member/snap/db", "a copy of a member's database file"},
-			{"sed s/" + Value + "/WRONG-CONTENT/g good.db", "the hash at its end does not match"},
+			{"sed s/" + Value + "/WRONG-CONTENT/g good.db", "the snapshot's hash does not match"},
 		} {
 			m1.Run(c.damage + " > " + newest)
 			m1.Inspect(unproven+"diagnosis", c.message)

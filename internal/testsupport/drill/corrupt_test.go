@@ -63,7 +63,7 @@ var alarmedDrills = []Drill{{
 		m1.Run(bare + wayOn(s, m1.Refused(blamed), "move-leader"))
 
 		refusal := m1.Refused(blamed)
-		s.Shows(refusal, "m1 stays: it has the right data")
+		s.Shows(refusal, "m1 cannot be removed: it has the right data")
 		replaceSpoiled(m3, bare+wayOn(s, refusal, "member replace m3"))
 		s.ran[s.Blocks(replaceCorrupt)[1][0]] = true // The refusal has printed the same command.
 		agreed(s, 3)
@@ -123,7 +123,7 @@ var alarmedDrills = []Drill{{
 		s.Shows(m1.Refused("etcd-monitor ctl member promote m4"), "member remove m4")
 
 		refusal := m1.Refused(s.Commands(repairCorrupt)[0])
-		s.Shows(refusal, "a learner returns no hash")
+		s.Shows(refusal, "learners do not support hash requests")
 		s.Shows(m1.Run(wayOn(s, refusal, "member remove m4")), fmt.Sprintf("%x removed from", m4.ID()))
 		agreed(s, 3)
 	},
@@ -390,7 +390,7 @@ func replaceSpoiled(m *Machine, command string) string {
 // agreed checks that it is over, by the runbook and with a plain client.
 func agreed(s *Site, voters int) {
 	s.T.Helper()
-	s.Shows(s.Machine(1).Follow(repairCorrupt), "is not raised", "have the same data")
+	s.Shows(s.Machine(1).Follow(repairCorrupt), "is not active", "have the same data")
 	s.Recovered(voters)
 }
 

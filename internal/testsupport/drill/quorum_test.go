@@ -246,7 +246,7 @@ func recoverFromDataDir(s *Site) {
 
 var (
 	namedMachine = regexp.MustCompile(`^On (?:the machine of )?m(\d)`)
-	survivor     = regexp.MustCompile(`than that of m(\d)`)
+	survivor     = regexp.MustCompile(`NOT on m(\d)`)
 	addedMember  = regexp.MustCompile(` member add m(\d) `)
 )
 

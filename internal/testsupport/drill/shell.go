@@ -81,7 +81,7 @@ func (p *Process) Write(output []byte) (int, error) {
 	switch shown := p.output.String(); {
 	case strings.HasSuffix(shown, "[y/N] "):
 		_, err = p.terminal.WriteString("y\n")
-	case strings.HasSuffix(shown, "Password: "), strings.HasSuffix(shown, "Password of root: "):
+	case strings.HasSuffix(shown, "Password: "), strings.HasSuffix(shown, "Password for root: "):
 		_, err = p.terminal.WriteString(p.site.drill.Options.Auth.RootPassword + "\n")
 	}
 	return len(output), err

@@ -108,7 +108,7 @@ var noSpaceDrills = []Drill{{
 		m1 := overflow(s, sameKeys)
 		removeThird(s)
 
-		s.Shows(m1.Follow(repairNoSpace), "outlived its cause")
+		s.Shows(m1.Follow(repairNoSpace), "its cause is gone")
 		m1.Run("etcdctl get --rev=2 " + Prefix + "1") // The history was kept.
 		relieved(s, 2)
 	},

@@ -112,7 +112,7 @@ func TestTheLastMemberRecovers(t *testing.T) {
 	m.expect(repair, 0, "!/etc/etcd.yml", "force-new-cluster: true")
 	m.Write("/etc/etcd.yml", asYAML)
 
-	plan := m.expect(repair, 0, "!ETCD_FORCE_NEW_CLUSTER", "If the start fails")
+	plan := m.expect(repair, 0, "!ETCD_FORCE_NEW_CLUSTER", "if the start fails")
 	_, step, _ := strings.Cut(plan, "On node-a, keep a copy")
 	step, _, _ = strings.Cut(step, "\n\n")
 	m.installSystemctl()

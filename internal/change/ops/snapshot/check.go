@@ -35,7 +35,7 @@ func Check(ctx context.Context, file, work string, minFree int64) (backup.Record
 	r.Replaces = nil
 	if r.SHA256 != "" && r.SHA256 != c.SHA256 {
 		at, name := backup.Of(file)
-		return r, fmt.Errorf("%s has a database, but not the one that its record describes: if it is the right one, remove %s",
+		return r, fmt.Errorf("%s does not match the checksum in its backup record: if this is the right backup, remove %s",
 			file, backup.RecordPath(ctx, at, name))
 	}
 

@@ -59,9 +59,9 @@ func read(file string, w io.Writer) (Contents, error) {
 	case err != nil:
 		return Contents{}, err
 	case info.IsDir():
-		return Contents{}, errors.New("it is a directory: name the file of a backup")
+		return Contents{}, errors.New("is a directory; specify a backup file")
 	case !info.Mode().IsRegular():
-		return Contents{}, errors.New("it is not a regular file")
+		return Contents{}, errors.New("not a regular file")
 	}
 
 	f, err := os.Open(file)
@@ -79,18 +79,19 @@ func read(file string, w io.Writer) (Contents, error) {
 	c := Contents{Size: info.Size(), Packing: database.Packing}
 	d := newDigest()
 	if _, err := io.Copy(io.MultiWriter(d, w), database); err != nil {
-		return c, fmt.Errorf("it is damaged or incomplete: %w", err)
+		return c, fmt.Errorf("the file is damaged or incomplete: %w", err)
 	}
 	c.SHA256, err = d.check()
 	switch {
 	case d.size < database.Size:
-		return c, fmt.Errorf("it was truncated: %d bytes of the database are left of %d", d.size, database.Size)
+		return c, fmt.Errorf("the file was truncated: it contains only %d of the database's %d bytes", d.size, database.Size)
 	case errors.Is(err, ErrNoHash) && d.size%sector != 0: // a member's file has whole pages
 		whole := database.Size + backup.HashSize
 		if d.size < whole {
-			return c, fmt.Errorf("it was truncated: the last %d bytes of its hash are missing", whole-d.size)
+			return c, fmt.Errorf("the file was truncated: the last %d bytes of its hash are missing", whole-d.size)
 		}
-		return c, fmt.Errorf("it has %d bytes too many, such as text that a program printed into it. If they are at its end, head -c %d gives the snapshot", d.size-whole, whole)
+		return c, fmt.Errorf("the file has %d extra bytes, possibly a program's text output. "+
+			"If they are at the end, head -c %d extracts the snapshot", d.size-whole, whole)
 	case errors.Is(err, ErrNoHash):
 		c.Copied, err = true, nil
 	case err != nil:
@@ -126,7 +127,7 @@ func (c Contents) unpack(file, work string, minFree int64) (unpacked string, don
 	}
 	directory, done, err := backup.TempDir(work, "unpacked")
 	if err != nil {
-		return "", nil, fmt.Errorf("no directory to unpack it in: %w", err)
+		return "", nil, fmt.Errorf("create a directory to unpack the backup: %w", err)
 	}
 
 	unpacked = filepath.Join(directory, "db")

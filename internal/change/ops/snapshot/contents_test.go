@@ -20,7 +20,7 @@ func TestWrongEnd(t *testing.T) {
 	sum := sha256.Sum256(db)
 
 	for want, end := range map[string][]byte{
-		"6 bytes too many":          append(sum[:], "saved\n"...),
+		"6 extra bytes":             append(sum[:], "saved\n"...),
 		"last 12 bytes of its hash": sum[:20],
 	} {
 		file := filepath.Join(t.TempDir(), "a.db")

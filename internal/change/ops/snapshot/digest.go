@@ -20,7 +20,7 @@ const (
 
 // ErrNoHash means that the file does not end with a hash, for example because the
 // database was copied from a data directory.
-var ErrNoHash = errors.New("it does not end with a hash: it was truncated, or copied from a data directory")
+var ErrNoHash = errors.New("the file does not end with a hash: it was truncated or copied from a data directory")
 
 // digest checks the snapshot that is written to it. etcd appends the SHA-256 of
 // the database to the snapshot.
@@ -51,11 +51,11 @@ func (d *digest) check() (string, error) {
 	whole := hex.EncodeToString(d.hash.Sum(nil))
 	switch {
 	case d.size < leastSize:
-		return whole, fmt.Errorf("%d bytes are too few for a database", d.size)
+		return whole, fmt.Errorf("the file is too small to be a database (%d bytes)", d.size)
 	case d.size%sector != sha256.Size:
 		return whole, ErrNoHash
 	case !bytes.Equal(want, d.last):
-		return whole, errors.New("the hash at its end does not match: the file is damaged")
+		return whole, errors.New("the snapshot's hash does not match: the file is damaged")
 	}
 	return whole, nil
 }

@@ -40,7 +40,7 @@ func prefix(cluster string) string {
 // rise together, and then nothing is removed. notice is called with such doubts.
 func Keep(ctx context.Context, backend backup.Backend, latest backup.Record, count int, notice func(string)) ([]string, error) {
 	if latest.Doubt != "" {
-		notice("no backup was removed, because the data of the new one may be wrong")
+		notice("no backup was removed, because the new backup's data may be wrong")
 		return nil, nil
 	}
 
@@ -72,7 +72,7 @@ func Keep(ctx context.Context, backend backup.Backend, latest backup.Record, cou
 		}
 	}
 	if others > 0 {
-		notice(fmt.Sprintf("%d backups of another cluster that is also called %q, or of this one before it was restored, were not removed",
+		notice(fmt.Sprintf("%d backups were not removed: they belong to another cluster named %q, or predate a restore of this cluster",
 			others, latest.Cluster))
 	}
 
@@ -95,9 +95,9 @@ func twoHistories(ours []backup.Found) string {
 			continue
 		}
 		if next.Name != "" && f.Record.Revision > next.Record.Revision {
-			return fmt.Sprintf("%s ends at revision %d, but the older %s at %d. "+
-				"They may be from two clusters with the same name and ID, from before and after a restore, "+
-				"or from a member that was behind: move those that do not belong here to another directory",
+			return fmt.Sprintf("%s ends at revision %d, but the older %s ends at %d. "+
+				"They may be from two clusters with the same name and ID, from before and after a restore, or from a member that was behind: "+
+				"move those that do not belong here to another directory",
 				next.Name, next.Record.Revision, f.Name, f.Record.Revision)
 		}
 		next = f
@@ -115,7 +115,8 @@ func remove(ctx context.Context, backend backup.Backend, ours []backup.Found, co
 		switch {
 		case i < count || i == proven:
 		case f.Record.Revision == 0:
-			notice(f.Name + " was not removed, because its revision is unknown, and so whether it is from the same cluster: check it with ctl snapshot check, or remove it yourself")
+			notice(f.Name + " was not removed: its revision is unknown, so it may belong to another cluster. " +
+				"Check it with ctl snapshot check, or remove it yourself")
 		default:
 			err := backup.Remove(ctx, backend, f.Name)
 			if err == nil {
@@ -143,7 +144,8 @@ func unreachable(ctx context.Context, err error) bool {
 func Removed(backend backup.Backend, name string) string {
 	text := "removed " + backend.Path(name)
 	if store, ok := backend.(interface{ KeepsVersions() bool }); ok && store.KeepsVersions() {
-		text += ", but nothing was freed: the bucket keeps it as an old version, until its lock ends, if any, and a lifecycle rule for noncurrent versions deletes it"
+		text += ", but nothing was freed: " +
+			"the bucket keeps it as an old version until any object lock has expired and a lifecycle rule for noncurrent versions deletes it"
 	}
 	return text
 }

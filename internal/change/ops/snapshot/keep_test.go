@@ -41,13 +41,13 @@ func TestKeep(t *testing.T) {
 			map[string]backup.Record{"east-1.db": of("east", other, 1, true), "east-2.db": of("east", other, 2, true), "east-3.db": of("east", one, 3, true), "east-4.db": of("east", one, 4, true)},
 			1,
 			[]string{"east-3.db"},
-			`2 backups of another cluster that is also called "east"`,
+			`2 backups were not removed: they belong to another cluster named "east"`,
 		},
 		"another cluster with the same name and ID": {
 			map[string]backup.Record{
 				"east-1.db": of("east", one, 1, true), "east-2.db": changed(of("east", one, 2, true), func(r *backup.Record) { r.Revision = 7 }),
 				"east-3.db": of("east", one, 3, true), "east-4.db": of("east", one, 4, true),
-			}, 1, nil, "east-2.db ends at revision 7, but the older east-1.db at 100",
+			}, 1, nil, "east-2.db ends at revision 7, but the older east-1.db ends at 100",
 		},
 		"a truncated one does not count": {
 			map[string]backup.Record{"east-1.db": of("east", one, 1, true), "east-2.db": of("east", one, 2, true), "east-3.db": changed(of("east", one, 3, true), func(r *backup.Record) { r.Size = 9 })},
@@ -57,11 +57,11 @@ func TestKeep(t *testing.T) {
 		},
 		"without a revision": {
 			map[string]backup.Record{"east-1.db": changed(of("east", one, 1, false), func(r *backup.Record) { r.Revision = 0 }), "east-2.db": of("east", one, 2, true)},
-			1, nil, "east-1.db was not removed, because its revision is unknown",
+			1, nil, "east-1.db was not removed: its revision is unknown",
 		},
 		"without a cluster ID": {
 			map[string]backup.Record{"east-1.db": of("east", "", 1, true), "east-2.db": of("east", one, 2, true)},
-			1, nil, "1 backups of another cluster",
+			1, nil, "1 backups were not removed",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -55,13 +55,13 @@ func (o Options) notice(text string) {
 func Save(ctx context.Context, o Options, file string) (backup.Record, error) {
 	o.Work = cmp.Or(o.Work, backup.WorkDirectory(ctx, file))
 	if info, err := os.Stat(file); err == nil && !info.Mode().IsRegular() {
-		return backup.Record{}, fmt.Errorf("%s is not a regular file, and would be replaced by one", file)
+		return backup.Record{}, fmt.Errorf("refusing to overwrite %s: not a regular file", file)
 	}
 	if info, err := os.Stat(o.Work); err != nil || !info.IsDir() { // notice before the download
-		return backup.Record{}, fmt.Errorf("%s is not a directory in which the backup can be tested", o.Work)
+		return backup.Record{}, fmt.Errorf("cannot test the backup in %s: not a directory, or not accessible", o.Work)
 	}
 	if tool := backup.ToolOf(ctx, file); tool != "" {
-		o.notice(fmt.Sprintf("%s takes %s for one of its own backups, and may count it when it removes old ones: better save to another directory", tool, file))
+		o.notice(fmt.Sprintf("%s will treat %s as one of its own backups and may count it when removing old ones: use another directory", tool, file))
 	}
 
 	r, err := o.trySources(ctx, func(s source) (backup.Record, error) {
@@ -89,7 +89,7 @@ func Save(ctx context.Context, o Options, file string) (backup.Record, error) {
 			case err != nil:
 				return r, err
 			case r.Revision < s.revision:
-				return r, fmt.Errorf("its backup ends at revision %d, although it had confirmed revision %d before", r.Revision, s.revision)
+				return r, fmt.Errorf("the backup ends at revision %d, but the member had already confirmed revision %d", r.Revision, s.revision)
 			}
 		}
 
@@ -169,7 +169,8 @@ func (o Options) trySources(ctx context.Context, try func(source) (backup.Record
 		}
 		// etcd's error differs between releases. All members have the same users.
 		if strings.Contains(err.Error(), "permission denied") && !errors.Is(err, os.ErrPermission) {
-			errs = append(errs, errors.New("a backup needs an etcd user with the role root: give one with --user, or under operations in the configuration of the cluster"))
+			errs = append(errs, errors.New("a backup needs an etcd user with the root role: "+
+				"specify one with --user or under the operations key in the cluster's configuration"))
 			break
 		}
 	}
@@ -180,7 +181,7 @@ func (o Options) trySources(ctx context.Context, try func(source) (backup.Record
 func (s source) warnIfChanged(ctx context.Context, notice func(string)) {
 	switch now, failure := s.conn.Status(ctx); {
 	case failure != nil:
-		notice(s.conn.URL + " no longer answers after the backup: " + failure.Text)
+		notice(s.conn.URL + " stopped responding after the backup: " + failure.Text)
 	case now.Leader != s.status.Leader:
 		notice("the leader changed during the backup")
 	}

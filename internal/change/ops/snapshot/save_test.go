@@ -168,7 +168,7 @@ func damage(t *testing.T, good string) {
 	for range 2 { // the second time, too
 		at, name := backup.Of(exchanged)
 		etcdtest.OK(t, backup.WriteRecord(t.Context(), at, name, other))
-		if other, err = Check(t.Context(), exchanged, filepath.Dir(exchanged), 0); err == nil || !strings.Contains(err.Error(), "not the one that its record describes") {
+		if other, err = Check(t.Context(), exchanged, filepath.Dir(exchanged), 0); err == nil || !strings.Contains(err.Error(), "does not match the checksum in its backup record") {
 			t.Errorf("another backup: %+v, %v", other, err)
 		}
 	}
@@ -209,9 +209,9 @@ func packed(t *testing.T, good string) {
 		"a.db.gz":        {text: compress(whole)},
 		"copied.db":      {text: whole[:len(whole)-backup.HashSize], copied: true},
 		"copied.db.gz":   {text: compress(whole[:len(whole)-backup.HashSize]), copied: true},
-		"damaged.db.gz":  {text: compress(damaged), err: "the hash at its end does not match"},
+		"damaged.db.gz":  {text: compress(damaged), err: "the snapshot's hash does not match"},
 		"half.db.gz":     {text: compress(whole)[:2000], err: "damaged or incomplete"},
-		"half-copied.db": {text: whole[:len(whole)/2/4096*4096], err: "it was truncated"},
+		"half-copied.db": {text: whole[:len(whole)/2/4096*4096], err: "the file was truncated"},
 		"log.gz":         {text: compress([]byte("no backup")), err: "the file contains no etcd database"},
 		"a.db.age":       {text: []byte("age-encryption.org/v1\n"), err: "the file is encrypted with age: first run age -d"},
 	} {
@@ -324,7 +324,7 @@ func trouble(t *testing.T, c *etcdtest.Cluster, o Options, notices *[]string) {
 	}
 	only := o
 	only.Cluster.Endpoints = o.Cluster.Endpoints[:1]
-	if _, err := Stream(t.Context(), only, io.Discard); err == nil || !strings.Contains(err.Error(), "no member answers") {
+	if _, err := Stream(t.Context(), only, io.Discard); err == nil || !strings.Contains(err.Error(), "no member is responding") {
 		t.Errorf("a member that hangs, alone: %v", err)
 	}
 	etcdtest.OK(t, c.Member(1).Kill())

@@ -48,7 +48,7 @@ func sources(ctx context.Context, dialer *etcd.Dialer, endpoints []string) ([]so
 
 	found = slices.DeleteFunc(found, func(s source) bool { return s.conn == nil })
 	if len(found) == 0 {
-		return nil, fmt.Errorf("no member answers: %w", errors.Join(errs...))
+		return nil, fmt.Errorf("no member is responding: %w", errors.Join(errs...))
 	}
 
 	assess(ctx, found)
@@ -128,7 +128,7 @@ func Voters(list []cluster.ListedMember) []backup.Member {
 func (s source) download(ctx context.Context, w io.Writer) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	stalled := time.AfterFunc(stallLimit, func() { cancel(fmt.Errorf("it has sent nothing for %s", stallLimit)) })
+	stalled := time.AfterFunc(stallLimit, func() { cancel(fmt.Errorf("the member has sent no data for %s", stallLimit)) })
 	defer stalled.Stop()
 
 	err := s.conn.Call(ctx, func(ctx context.Context) error {

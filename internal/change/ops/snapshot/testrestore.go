@@ -33,7 +33,7 @@ func testRestore(r *backup.Record, file, work string, minFree int64) (err error)
 
 	directory, done, err := backup.TempDir(work, "restore-test")
 	if err != nil {
-		return writeError{fmt.Errorf("no directory to restore it in: %w", err)}
+		return writeError{fmt.Errorf("create a directory for the test restore: %w", err)}
 	}
 	defer done()
 

@@ -64,14 +64,14 @@ func Download(ctx context.Context, backend backup.Backend, name, directory strin
 	case errors.Is(err, fs.ErrNotExist):
 		return "", fmt.Errorf("there is no backup %s", name)
 	case errors.Is(err, fs.ErrPermission): // that is all that a store tells access keys which may not list
-		return "", fmt.Errorf("the backup may not be read, or does not exist: %w", err)
+		return "", fmt.Errorf("access to the backup was denied, or it does not exist: %w", err)
 	case err != nil:
 		return "", err
 	}
 
 	file := filepath.Join(directory, path.Base(name))
 	if _, err := os.Lstat(file); err == nil {
-		return "", fmt.Errorf("%s exists already, and was not compared with the backup: move it away", file)
+		return "", fmt.Errorf("%s already exists and may differ from the backup: move or rename it", file)
 	} else if !errors.Is(err, fs.ErrNotExist) {
 		return "", err
 	}
@@ -115,9 +115,10 @@ func (s *exactSizeReader) Read(p []byte) (int, error) {
 
 	switch {
 	case s.read > s.size:
-		return 0, fmt.Errorf("the store sends more than the %d bytes of the object: it was replaced meanwhile, or the store unpacks it", s.size)
+		return 0, fmt.Errorf("the object store sent more than the expected %d bytes: "+
+			"the object was replaced during the download, or the store is decompressing it", s.size)
 	case s.read < s.size && errors.Is(err, io.EOF):
-		return n, fmt.Errorf("the download is incomplete: the store has sent %d of the %d bytes of the object, which may have been replaced meanwhile",
+		return n, fmt.Errorf("the download is incomplete: received %d of %d bytes; the object may have been replaced during the download",
 			s.read, s.size)
 	}
 	return n, err
@@ -128,7 +129,7 @@ func (s *exactSizeReader) Read(p []byte) (int, error) {
 func TempDir(work string) (directory string, done func(), err error) {
 	directory, done, err = backup.TempDir(cmp.Or(work, os.TempDir()), "etcd-monitor-transfer")
 	if err != nil {
-		return "", nil, fmt.Errorf("no directory for a temporary copy of the backup, see --work-dir: %w", err)
+		return "", nil, fmt.Errorf("create a directory for a temporary copy of the backup (see --work-dir): %w", err)
 	}
 	return directory, done, nil
 }

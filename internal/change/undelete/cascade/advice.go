@@ -10,9 +10,9 @@ import (
 )
 
 // DirectWrite is the advice for every write to the keys of Kubernetes.
-const DirectWrite = "The objects are written directly to etcd. That bypasses the API server's authorization, validation, " +
-	"admission webhooks and policies, resource quotas and audit log. What controllers deleted outside etcd, such as " +
-	"load balancers, DNS records and disks, does not come back"
+const DirectWrite = "The objects are written directly to etcd. " +
+	"That bypasses the API server's authorization, validation, admission webhooks and policies, resource quotas and audit log. " +
+	"Anything that controllers deleted outside etcd, such as load balancers, DNS records and disks, is not restored"
 
 // Sensitive returns the objects that can revive access which was revoked. Tokens of a ServiceAccount
 // are valid again once it has its old UID.
@@ -38,23 +38,23 @@ func (p *planner) advice(objects []Object, before int64) []string {
 	advice = append(advice, allocationAdvice(objects)...)
 	for _, o := range objects {
 		if risk := p.risk(o); risk != "" {
-			advice = append(advice, fmt.Sprintf("With --force, %s comes back although %s", o.Name, risk))
+			advice = append(advice, fmt.Sprintf("With --force, %s is restored even though %s", o.Name, risk))
 		}
 	}
 
-	about("etcd does not show whether the data still exist. The reclaim policy Delete removes the disk, "+
-		"and a volume that was retained may be bound to another claim",
+	about("etcd does not show whether the data still exists. "+
+		"The reclaim policy Delete removes the disk, and a volume that was retained may be bound to another claim",
 		func(o Object) bool { return o.Resource == claims || o.Resource == volumes })
-	about("a Pod comes back with its old status and address, which another Pod may have by now",
+	about("a Pod is restored with its old status and address, which another Pod may have by now",
 		func(o Object) bool { return o.Resource == pods })
 	about("the deletionTimestamp and the owners of encrypted objects cannot be read. If one had a finalizer, or its owner is missing, it may be deleted again",
 		func(o Object) bool { return o.EncryptionKey != "" })
 	about("the value is neither protobuf nor JSON with a UID, so its deletionTimestamp and its owners are unknown, and it may be deleted again",
 		func(o Object) bool { return o.EncryptionKey == "" && o.UID == "" })
-	about("the operator of the CRD may create these anew before they are written. Stop it until this command has finished",
+	about("the CRD's operator may recreate these before they are written. Stop it until this command has finished",
 		func(o Object) bool { return slices.ContainsFunc(p.missing.ownersOf(o), p.awaitsDefinition) })
 	about("the garbage collector begins to watch a new CRD within 30 s, and may delete these if it sees their dependents first. "+
-		"To prevent that, restart kube-controller-manager before you go on, which empties its cache of deleted owners", p.racesWithDiscovery())
+		"To prevent that, restart kube-controller-manager first, which clears its cache of deleted owners", p.racesWithDiscovery())
 
 	if found := p.encryptedNeighbours(objects, before); len(found) > 0 {
 		advice = append(advice, fmt.Sprintf("Also missing, but left out because the owners of encrypted objects are unknown: %s. Select each by name, as in %s",

@@ -173,8 +173,8 @@ func (f *Found) unreadableCauses(members []Object, first int64) []string {
 				earlier = append(earlier, v.Revision-1)
 			}
 		}
-		refusals = append(refusals, fmt.Sprintf("%s is encrypted, so it is unknown when its deletion began: "+
-			"choose a revision with --rev; those before each of its changes are %v", d.Name, earlier))
+		refusals = append(refusals, fmt.Sprintf("%s is encrypted, so it is unknown when its deletion began: choose a revision with --rev; "+
+			"the revisions just before each of its changes are %v", d.Name, earlier))
 	}
 	return refusals
 }

@@ -110,7 +110,7 @@ func TestChoose(t *testing.T) {
 		{name: "deleted twice", script: "ns/s cm/s/a ns/s,dying -cm/s/a -ns/s ns/s cm/s/b ns/s,dying -cm/s/b -ns/s", flags: "s//", want: "b@7 | s@6"},
 		{name: "still terminating", script: shop + "ns/s,dying -rs/s/r", flags: "s//", refuses: "namespaces s is still terminating"},
 		{name: "still terminating, forced", script: shop + "ns/s,dying -rs/s/r", flags: "s// force", refuses: "snapshot save"},
-		{name: "part of a missing namespace", script: shop + shopDeleted, flags: "s/deploy/d", refuses: "bring it back with --namespace=s"},
+		{name: "part of a missing namespace", script: shop + shopDeleted, flags: "s/deploy/d", refuses: "restore it with --namespace=s"},
 		{name: "part of a new namespace", script: shop + shopDeleted + "ns/s,uid=new", flags: "s/deployment/d", want: "d@2 r@3", says: "--resource=secrets --name=pw"},
 		{name: "owner created anew", script: shop + shopDeleted + "ns/s,uid=new deploy/s/d,uid=d2", flags: "s//", want: "default@6 | pw@5", says: "garbage collector would delete"},
 		{name: "content alone", script: shop + "-sa/s/default -pods/s/p events/s/e,leased -events/s/e", flags: "s//", want: "default@6"},
@@ -171,15 +171,15 @@ func TestChoose(t *testing.T) {
 		{name: "address taken", script: "ns/s svc/s/a,ip=1 -svc/s/a svc/o/b,ip=1", flags: "s/svc/a", refuses: "address 1 now belongs to services o/b"},
 		{name: "address taken, forced", script: "ns/s svc/s/a,ip=1 -svc/s/a svc/o/b,ip=1", flags: "s/svc/a force", want: "a@2", says: "address 1 now belongs to services o/b"},
 
-		{name: "the only Secret was written long ago", script: "ns/s secrets/s/a,key=k compact -secrets/s/a", flags: "s//", refuses: "not seen in use"},
+		{name: "the only Secret was written long ago", script: "ns/s secrets/s/a,key=k compact -secrets/s/a", flags: "s//", refuses: "no existing object is stored that way"},
 		{name: "retired key", script: shop + shopDeleted + "secrets/o/other,key=k2", flags: "s//", refuses: `(in use: "k2")`},
 		{name: "retired key, forced", script: shop + shopDeleted + "secrets/o/other,key=k2", flags: "s// force", want: wholeShop, says: "cannot list any secrets"},
-		{name: "key of another resource", script: shop + shopDeleted + "secrets/o/other,key=k2 cm/o/c,key=k1", flags: "s//", refuses: "not seen in use"},
+		{name: "key of another resource", script: shop + shopDeleted + "secrets/o/other,key=k2 cm/o/c,key=k1", flags: "s//", refuses: "no existing object is stored that way"},
 		{name: "encrypted since", script: "ns/s secrets/s/a -secrets/s/a secrets/s/b,key=k", flags: "s/secrets/a", refuses: "not encrypted"},
-		{name: "the only Secret", script: "ns/s secrets/s/a,key=k -secrets/s/a", flags: "s/secrets/", want: "a@2", says: "No existing object shows"},
+		{name: "the only Secret", script: "ns/s secrets/s/a,key=k -secrets/s/a", flags: "s/secrets/", want: "a@2", says: "No existing object confirms"},
 		{name: "the only Secret, compacted", script: "ns/s secrets/s/a,key=k backup -secrets/s/a compact", flags: "s/secrets/", refuses: "create any object of the resource secrets"},
 		{name: "KMS v1", script: "ns/s secrets/s/a,key=kms:v1:x secrets/s/b,key=kms:v1:x -secrets/s/a", flags: "s/secrets/", want: "a@2", says: "KMS v1"},
-		{name: "encrypted namespace", script: "ns/s,key=k cm/s/a ns/s,key=k -cm/s/a -ns/s", flags: "s//", refuses: "--rev; those before each of its changes are [2]"},
+		{name: "encrypted namespace", script: "ns/s,key=k cm/s/a ns/s,key=k -cm/s/a -ns/s", flags: "s//", refuses: "--rev; the revisions just before each of its changes are [2]"},
 		{name: "encrypted namespace at a revision", script: "ns/s,key=k cm/s/a ns/s,key=k -cm/s/a -ns/s", flags: "s// 2", want: "a@2 | s@1"},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -45,14 +45,15 @@ func CheckEncryption(cluster *History, plane kubernetes.ControlPlane, objects []
 			advice = append(advice, "Some values are "+subject+". That provider is in use, but KMS v1 does not store which key of the KMS it used: that key must still exist")
 		case use.live[key], key == "" && len(use.live) == 0 && use.newest.EncryptionKey == "":
 		case len(use.live) == 0 && use.newest.Revision > cluster.Compacted && use.newest.EncryptionKey == key:
-			advice = append(advice, fmt.Sprintf("Some values are %s. No existing object shows that this is still in use, but it was for the last write of %s, at revision %d. "+
-				"Do not go on if the API server's encryption configuration has changed since", subject, resource, use.newest.Revision))
+			advice = append(advice, fmt.Sprintf("Some values are %s. No existing object confirms that this setting is still in use, "+
+				"but it was used for the last write of %s, at revision %d. "+
+				"Do not proceed if the API server's encryption configuration has changed since", subject, resource, use.newest.Revision))
 		case force:
 			advice = append(advice, "Some "+unseen(subject, resource, use)+". If that happens, delete their keys with etcdctl")
 		default:
-			remedy := ". Use --force if the encryption configuration of every API server still has it"
+			remedy := ". Use --force if the encryption configuration of every API server still supports these values"
 			if len(use.live) == 0 {
-				remedy += fmt.Sprintf(", or create any object of the resource %s, which shows the key in use, and repeat this command", resource)
+				remedy += fmt.Sprintf(", or create any object of the resource %s to reveal the current key, and repeat this command", resource)
 			}
 			refusals = append(refusals, "some "+unseen(subject, resource, use)+remedy)
 		}
@@ -65,7 +66,8 @@ func unseen(subject string, resource kubernetes.Resource, use keyUse) string {
 	for _, key := range slices.Sorted(maps.Keys(use.live)) {
 		inUse = append(inUse, fmt.Sprintf("%q", cmp.Or(key, "identity")))
 	}
-	return fmt.Sprintf("values are %s, which is not seen in use (in use: %s). If the API server cannot read one of them, it cannot list any %s",
+	return fmt.Sprintf("values are %s, but no existing object is stored that way (in use: %s). "+
+		"If the API server cannot read one of these values, it cannot list any %s",
 		subject, cmp.Or(strings.Join(inUse, ", "), "unknown"), resource)
 }
 

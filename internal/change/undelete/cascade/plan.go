@@ -56,13 +56,13 @@ func (p *planner) plan(c *Choice, before int64) {
 	}
 	objects = p.withoutDoomed(objects)
 	if replaced > 0 {
-		c.Advice = append(c.Advice, fmt.Sprintf("Pods that have a controller are left out (%d): it creates new ones", replaced))
+		c.Advice = append(c.Advice, fmt.Sprintf("Pods that have a controller are left out (%d): their controllers will recreate them", replaced))
 	}
 
 	var reasons []string
 	for _, reason := range slices.Sorted(maps.Keys(p.leftOut)) {
 		c.LeftOut = append(c.LeftOut, p.leftOut[reason]...)
-		reasons = append(reasons, fmt.Sprintf("%s cannot come back, because %s", list(p.leftOut[reason]), reason))
+		reasons = append(reasons, fmt.Sprintf("%s cannot be restored because %s", list(p.leftOut[reason]), reason))
 	}
 
 	// If nothing can come back, the reasons are why the command fails.
@@ -110,7 +110,7 @@ func (p *planner) obstacle(o Object) string {
 		case now.Terminating:
 			return p.terminating(name)
 		case !exists && !returns && p.isNeeded(name):
-			return fmt.Sprintf("%s does not exist: bring it back with %s, or create it and repeat this command", name, flagsFor(name))
+			return fmt.Sprintf("%s does not exist: restore it with %s, or create it and repeat this command", name, flagsFor(name))
 		}
 	}
 	if risk := p.risk(o); risk != "" && !p.Force {
@@ -122,20 +122,19 @@ func (p *planner) obstacle(o Object) string {
 // risk returns an obstacle that --force overrides, or "".
 func (p *planner) risk(o Object) string {
 	if len(o.Owners) > 0 && len(p.live.ownersOf(o))+len(p.missing.ownersOf(o)) == 0 {
-		return fmt.Sprintf("the owner, %s %s, does not exist with its old UID, and the garbage collector would delete what it owned: "+
-			"bring back the owner", o.Owners[0].Kind, o.Owners[0].Name)
+		return fmt.Sprintf("the owner, %s %s, does not exist with its old UID, "+
+			"and the garbage collector would delete what it owned: restore the owner", o.Owners[0].Kind, o.Owners[0].Name)
 	}
 	// Endpoints can exist without a Service.
 	if name, bound := o.boundTo(); bound && o.Resource != endpoints && !p.selection.selects(o.Name) {
 		now, exists := p.live.byName[name]
 		if _, returns := p.missing.byName[name]; !returns && (!exists || o.boundToNamesake(now)) {
-			return fmt.Sprintf("%s does not exist with its old UID, "+
-				"and Kubernetes may delete what was bound to it: bring it back", name)
+			return fmt.Sprintf("%s does not exist with its old UID, and Kubernetes may delete what was bound to it: restore it", name)
 		}
 	}
 	for _, allocation := range o.Allocations {
 		if other, taken := p.allocated[allocation]; taken {
-			return fmt.Sprintf("its %s now belongs to %s, and both would have it: create one of the two anew", allocation, other)
+			return fmt.Sprintf("its %s now belongs to %s, so the two Services would conflict: recreate one of them", allocation, other)
 		}
 	}
 	return ""
@@ -171,7 +170,7 @@ func (p *planner) terminating(n kubernetes.Name) string {
 		get += " --namespace=" + namespace
 	}
 	text := fmt.Sprintf("%s is still terminating, and its deletion cannot be stopped: repeat this command when it is gone; "+
-		"`%s --output=yaml` shows what it waits for", n, get)
+		"`%s --output=yaml` shows what it is waiting for", n, get)
 	if p.Backup == nil {
 		text += ". The history may be compacted by then, so first run `" + p.Ctl + " snapshot save FILE`, and then add --from=FILE"
 	}
@@ -192,7 +191,7 @@ func (p *planner) stillCollected() []string {
 	}
 
 	slices.SortFunc(doomed, func(a, b Object) int { return strings.Compare(a.Key, b.Key) })
-	return []string{fmt.Sprintf("the garbage collector has yet to delete %s, and would do so even if the owner is back: "+
+	return []string{fmt.Sprintf("the garbage collector has yet to delete %s, and would do so even after the owner is restored: "+
 		"repeat this command when it has finished, or use --force if kube-controller-manager is stopped", list(doomed))}
 }
 
@@ -217,5 +216,5 @@ func firstReasons(reasons []string) []string {
 	if len(reasons) <= most+1 {
 		return reasons
 	}
-	return append(reasons[:most:most], fmt.Sprintf("more objects, for %d other reasons; select one by name to see its own", len(reasons)-most))
+	return append(reasons[:most:most], fmt.Sprintf("more objects, for %d other reasons; select one by name to see its reason", len(reasons)-most))
 }
