@@ -165,7 +165,7 @@ func TestUndeleteFromHistory(t *testing.T) {
 	l.expect(cli.ExitFailed, strings.Fields("undelete /ol --yes"), "no deletion of the key /ol", "use --prefix")
 	l.expect(cli.ExitFailed, strings.Fields("undelete /old --rev=1000 --yes"), "in the future")
 	l.compactAll()
-	l.expect(cli.ExitFailed, strings.Fields("undelete / --prefix --yes"), "is compacted", "backup.directory", "--from=BACKUP --dry-run --prefix /")
+	l.expect(cli.ExitFailed, strings.Fields("undelete / --prefix --yes"), "are compacted", "backup.directory", "--from=BACKUP --dry-run --prefix /")
 	l.expect(cli.ExitFailed, strings.Fields("undelete /old --rev=4 --yes"), "--rev=4 is compacted")
 	l.wantStored("/", want)
 
@@ -392,7 +392,7 @@ type cancelling struct {
 }
 
 func (c cancelling) Write(text []byte) (int, error) {
-	if bytes.Contains(text, []byte(" %)")) {
+	if bytes.Contains(text, []byte("%)")) {
 		c.cancel()
 	}
 	return c.Writer.Write(text)

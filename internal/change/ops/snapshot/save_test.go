@@ -84,7 +84,7 @@ func TestBackups(t *testing.T) {
 		}
 		wrong := o
 		wrong.Work = filepath.Join(dir, "missing")
-		if _, err := Save(t.Context(), wrong, file); err == nil || !strings.Contains(err.Error(), "missing is not a directory") {
+		if _, err := Save(t.Context(), wrong, file); err == nil || !strings.Contains(err.Error(), "missing: not a directory") {
 			t.Errorf("no directory for the test: %v", err)
 		}
 	})
