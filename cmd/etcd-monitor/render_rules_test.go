@@ -49,7 +49,7 @@ func TestRenderRules(t *testing.T) {
 
 func TestRenderRunbookOmitsAnchors(t *testing.T) {
 	for _, name := range []string{"README", "EtcdQuorumLost"} {
-		code, out, _ := command(t, "render", "runbook", name)
+		code, out, _ := runCommand(t, "render", "runbook", name)
 		if code != 0 || strings.Contains(out, "<a id=") {
 			t.Errorf("%s: exit %d, want 0 and no HTML anchors:\n%s", name, code, out)
 		}
