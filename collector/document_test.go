@@ -162,7 +162,7 @@ func labelTables() []labelTable {
 	for _, r := range cluster.Reasons {
 		tables[0].values = append(tables[0].values, [2]string{string(r), r.Help()})
 	}
-	for _, u := range cluster.Unknowns {
+	for _, u := range cluster.QuorumUnknownReasons {
 		tables[1].values = append(tables[1].values, [2]string{string(u), u.Help()})
 	}
 	for _, f := range cluster.StatusFields {
@@ -189,7 +189,7 @@ func blindSpotTables() []labelTable {
 		subjects.values = append(subjects.values, [2]string{string(s), s.Help()})
 	}
 	reasons := labelTable{"reason: blind spots", "Description", "reason", []*family{blindSpot}, nil}
-	for _, r := range cluster.BlindReasons {
+	for _, r := range cluster.BlindSpotReasons {
 		reasons.values = append(reasons.values, [2]string{string(r), r.Help()})
 	}
 	for _, r := range cluster.Reasons {

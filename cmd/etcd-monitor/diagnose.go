@@ -94,7 +94,7 @@ func (f *diagnoseFlags) run(ctx context.Context, stdout, stderr io.Writer) error
 		return err
 	}
 	defer monitor.Stop()
-	monitor.AwaitTurns(ctx)
+	monitor.AwaitAdmission(ctx)
 
 	reports, err := f.observe(ctx, reporter{monitor: monitor, settings: f.settings, logEvidence: logEvidence, observedSince: observedSince, hosts: hosts})
 	if err != nil {

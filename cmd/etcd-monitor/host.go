@@ -85,13 +85,13 @@ func (s *settings) discoverLocalClusters(ctx context.Context, file *config.File)
 func (h *localCluster) vantage() cluster.Vantage {
 	switch {
 	case len(h.Members) == 0, h.noMemberRunning(), h.Members[0].OwnNetwork && h.unverified():
-		return cluster.Anywhere
+		return cluster.FromAnywhere
 	case h.unverified():
-		return cluster.SameNetwork
+		return cluster.OnUnverifiedMemberHost
 	case h.discovered:
-		return cluster.BesideMember
+		return cluster.OnMemberHost
 	}
-	return cluster.DefaultEndpoint
+	return cluster.OnDefaultMemberHost
 }
 
 // unverified reports whether the member was detected only from a process that runs in a container or belongs
@@ -103,7 +103,7 @@ func (h *localCluster) unverified() bool { return h.Members[0].Foreign || h.Memb
 func (h *localCluster) ctlFor(v *cluster.Verdict) string {
 	// Recovering from a lost quorum requires the member's systemd unit and file paths, which ctl only gets with
 	// --local.
-	if h.localCtlWorks && h.vantage() == cluster.DefaultEndpoint && !cluster.IsTrue(v.HasQuorum) && len(v.List) > 1 {
+	if h.localCtlWorks && h.vantage() == cluster.OnDefaultMemberHost && !cluster.IsTrue(v.HasQuorum) && len(v.List) > 1 {
 		return localCtl
 	}
 	return h.ctl

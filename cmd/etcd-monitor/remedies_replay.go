@@ -79,7 +79,7 @@ func (r *replayFlags) run(ctx context.Context, h *sql.History, c *config.File, s
 		return err
 	}
 	defer monitor.Stop()
-	monitor.AwaitTurns(ctx)
+	monitor.AwaitAdmission(ctx)
 	if !background.Sleep(ctx, 3*time.Second) { // Allow time for the members' metrics to be read.
 		return cli.Interrupted(ctx, ctx.Err())
 	}

@@ -14,7 +14,7 @@ type BlindSpot struct {
 	Subject Subject
 	Member  string // the affected member's label; empty if unknown or not applicable
 	Where   string // the URL, file or key prefix that was tried; may be empty; untrusted input
-	Reason  Reason // one of Reasons or of BlindReasons
+	Reason  Reason // one of Reasons or of BlindSpotReasons
 	Err     string // the original error text; may be empty; untrusted input
 }
 
@@ -53,8 +53,8 @@ const (
 	ReasonTruncated       Reason = "truncated"
 )
 
-// BlindReasons lists the reasons that apply only to blind spots, not to failed requests.
-var BlindReasons = []Reason{ReasonProxy, ReasonNotEtcd, ReasonAuthDisabled, ReasonAuthNotRequired, ReasonNoURLForMember, ReasonTruncated}
+// BlindSpotReasons lists the reasons that apply only to blind spots, not to failed requests.
+var BlindSpotReasons = []Reason{ReasonProxy, ReasonNotEtcd, ReasonAuthDisabled, ReasonAuthNotRequired, ReasonNoURLForMember, ReasonTruncated}
 
 // blindSpotText holds the user-facing description of a blind spot.
 type blindSpotText struct {
@@ -199,9 +199,9 @@ func SortedBlindSpots(spots []BlindSpot) []BlindSpot {
 	return slices.Compact(spots)
 }
 
-// Unchecked returns a sentence listing what was not checked, to be appended to the summary of a
+// BlindSpotSummary returns a sentence listing what was not checked, to be appended to the summary of a
 // healthy cluster. It returns "" if there is nothing to list.
-func Unchecked(spots []BlindSpot) string {
+func BlindSpotSummary(spots []BlindSpot) string {
 	var names []string
 	for _, b := range spots {
 		if name := subjectTexts[b.Subject].summary; name != "" && !slices.Contains(names, name) {

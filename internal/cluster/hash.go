@@ -9,9 +9,9 @@ type Hash struct {
 	CompactRevision int64 // hashes are comparable only if this matches too
 }
 
-// Comparable returns the size of the largest group of hashes that share a revision and a compact
+// CountComparable returns the size of the largest group of hashes that share a revision and a compact
 // revision. It returns 0 if no two hashes are comparable.
-func Comparable(hashes []Hash) int {
+func CountComparable(hashes []Hash) int {
 	counts := map[[2]int64]int{}
 	largest := 0
 	for _, h := range hashes {
@@ -55,9 +55,9 @@ type Fingerprint struct {
 	Revision, Compacted int64
 }
 
-// Majority returns the fingerprint shared by a majority of the voters, if there is one. If voters
+// MajorityFingerprint returns the fingerprint shared by a majority of the voters, if there is one. If voters
 // is 0 (unknown), it finds no majority.
-func Majority(votes map[ID]Fingerprint, voters int) (common Fingerprint, exists bool) {
+func MajorityFingerprint(votes map[ID]Fingerprint, voters int) (common Fingerprint, exists bool) {
 	count := map[Fingerprint]int{}
 	for _, h := range votes {
 		count[h]++

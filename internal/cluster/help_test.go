@@ -14,10 +14,10 @@ func TestEveryReasonIsExplained(t *testing.T) {
 	for _, r := range Reasons {
 		check(string(r), r.Help())
 	}
-	for _, u := range Unknowns {
+	for _, u := range QuorumUnknownReasons {
 		check(string(u), u.Help())
 	}
-	if len(reasonHelp) != len(Reasons) || len(unknownHelp) != len(Unknowns) {
+	if len(reasonHelp) != len(Reasons) || len(unknownHelp) != len(QuorumUnknownReasons) {
 		t.Error("there is help for an unlisted reason")
 	}
 }

@@ -55,9 +55,9 @@ func (i DigestIncrease) Longest() float64 {
 // double from there.
 const firstSyncBucket = 0.001
 
-// SyncAtLeast rounds an interpolated sync latency quantile down to the lower bound of its bucket.
+// SyncLowerBound rounds an interpolated sync latency quantile down to the lower bound of its bucket.
 // Samples can lie anywhere in a bucket, so only that bound is certain.
-func SyncAtLeast(quantile float64) float64 {
+func SyncLowerBound(quantile float64) float64 {
 	if quantile <= firstSyncBucket {
 		return 0
 	}

@@ -69,7 +69,7 @@ func TestQuantileFloorNeverExceedsTheQuantile(t *testing.T) {
 
 		p99 := seconds[(99*len(seconds)-1)/100]
 		floor := QuantileFloor(0.99, syncsOf(seconds)).Or(-1)
-		if floor > p99+1e-9 || floor < SyncAtLeast(p99) {
+		if floor > p99+1e-9 || floor < SyncLowerBound(p99) {
 			t.Fatalf("the floor is %v, but the p99 is %v: %v", floor, p99, seconds)
 		}
 	}

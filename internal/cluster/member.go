@@ -25,10 +25,10 @@ type Claim struct {
 	Term   uint64
 }
 
-// CaughtUp is the maximum lag, in raft entries, at which a member counts as caught up. A busy
+// MaxCaughtUpLag is the maximum lag, in raft entries, at which a member counts as caught up. A busy
 // cluster can commit a thousand entries during one round. etcd itself starts rejecting requests
 // when more than 5000 entries are waiting to be applied.
-const CaughtUp = 5000
+const MaxCaughtUpLag = 5000
 
 // PeerPort is the result of our last attempt to connect to a peer URL.
 type PeerPort struct {
@@ -56,8 +56,8 @@ func (m ListedMember) Advertises(endpoint string) bool {
 	return slices.ContainsFunc(m.ClientURLs, func(u string) bool { return SameEndpoint(u, endpoint) })
 }
 
-// Listed returns the list entry with the given ID, or the zero value if there is none.
-func Listed(list []ListedMember, id ID) ListedMember {
+// FindMember returns the list entry with the given ID, or the zero value if there is none.
+func FindMember(list []ListedMember, id ID) ListedMember {
 	for _, m := range list {
 		if m.ID == id {
 			return m

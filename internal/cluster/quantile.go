@@ -6,15 +6,15 @@ import (
 	"slices"
 )
 
-// EnoughSamples is how many samples a Latency needs to have all its quantiles.
-const EnoughSamples = minP99Samples
+// MinLatencySamples is how many samples a Latency needs to have all its quantiles.
+const MinLatencySamples = minP99Samples
 
 // quantiles lists the published quantiles and the number of samples that each requires. With fewer
 // samples, a high quantile would just be the maximum.
 var quantiles = []struct {
 	q       float64
 	samples int
-}{{0.5, 10}, {0.95, 20}, {0.99, EnoughSamples}}
+}{{0.5, 10}, {0.95, 20}, {0.99, MinLatencySamples}}
 
 // Latency summarises a window of latency samples, in seconds.
 type Latency struct {
@@ -23,7 +23,7 @@ type Latency struct {
 	Min, Max  float64             // 0 without samples
 	Quantiles map[float64]float64 // 0.5, 0.95 and 0.99, each only if there are enough samples
 
-	recent *Latency // the normal window; set only by StretchLatency
+	recent *Latency // the normal window; set only by ExtendLatencyWindow
 }
 
 // LatencyOf summarises samples in seconds. It sorts them in place. Quantiles use the
@@ -45,17 +45,17 @@ func LatencyOf(samples []float64) Latency {
 	return l
 }
 
-// StretchLatency combines a recent window that has too few samples with a longer window that
+// ExtendLatencyWindow combines a recent window that has too few samples with a longer window that
 // contains it. The longer window supplies only the quantiles that the recent one lacks, so the
 // other quantiles still react quickly.
-func StretchLatency(recent, extended Latency) Latency {
+func ExtendLatencyWindow(recent, extended Latency) Latency {
 	extended.Quantiles = maps.Clone(extended.Quantiles)
 	maps.Copy(extended.Quantiles, recent.Quantiles)
 	extended.recent = &recent
 	return extended
 }
 
-// RecentLatency returns the recent window that was passed to StretchLatency, or l itself if l was
+// RecentLatency returns the recent window that was passed to ExtendLatencyWindow, or l itself if l was
 // not extended. Health checks use it because old samples would make a finding slow to appear and
 // slow to clear.
 func RecentLatency(l Latency) Latency {

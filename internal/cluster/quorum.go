@@ -59,7 +59,7 @@ func quorum(o Observation, main ID, r roster, list chosenList) (Opt[bool], Unkno
 		}
 	}
 
-	for _, u := range Unknowns { // report the first, in documentation order
+	for _, u := range QuorumUnknownReasons { // report the first, in documentation order
 		if slices.Contains(reasons, u) {
 			return Opt[bool]{}, u
 		}
@@ -71,7 +71,7 @@ func quorum(o Observation, main ID, r roster, list chosenList) (Opt[bool], Unkno
 // does, there is no NAT between us and the cluster.
 func advertisedURLsReachable(o Observation, list chosenList) bool {
 	return slices.ContainsFunc(o.Answers, func(a Answer) bool {
-		return a.Status != nil && !a.Balanced && Listed(list.Members, a.Identity().Member).Advertises(a.Endpoint)
+		return a.Status != nil && !a.Balanced && FindMember(list.Members, a.Identity().Member).Advertises(a.Endpoint)
 	})
 }
 

@@ -77,8 +77,8 @@ const (
 	UnknownStuck             Unknown = "stuck"                // etcd-monitor's own rounds are not finishing
 )
 
-// Unknowns lists every Unknown, in documentation order.
-var Unknowns = []Unknown{
+// QuorumUnknownReasons lists every Unknown, in documentation order.
+var QuorumUnknownReasons = []Unknown{
 	UnknownNoAnswer, UnknownAuth, UnknownTLS, UnknownLearnerOnly, UnknownProxy,
 	UnknownNoMemberList, UnknownUnconfigured, UnknownDeadlineTooShort, UnknownInconclusiveReads, UnknownStuck,
 }

@@ -38,9 +38,9 @@ func ParseRelease(version string) (Release, bool) {
 	return r, true
 }
 
-// AtLeast reports whether a version of etcd such as 3.6.16 or 3.7.0-rc.1 is at
+// VersionAtLeast reports whether a version of etcd such as 3.6.16 or 3.7.0-rc.1 is at
 // least the given one. It returns false if the version cannot be parsed.
-func AtLeast(version string, major, minor, patch int) bool {
+func VersionAtLeast(version string, major, minor, patch int) bool {
 	r, ok := ParseRelease(version)
 	return ok && r.Compare(Release{major, minor, patch}) >= 0
 }

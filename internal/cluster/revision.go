@@ -6,9 +6,9 @@ import (
 	"time"
 )
 
-// FindingLasts is how long a RevisionFinding is reported after it was last confirmed. A busy
+// RevisionFindingTTL is how long a RevisionFinding is reported after it was last confirmed. A busy
 // cluster soon exceeds its old high-water mark again, but its clients have still missed changes.
-const FindingLasts = time.Hour
+const RevisionFindingTTL = time.Hour
 
 // RevisionMark is the high-water mark of a cluster's revision, together with the findings raised by
 // reads that returned a lower revision.
@@ -50,7 +50,7 @@ type RevisionFinding struct {
 func (f RevisionFinding) Ahead() bool { return f.Revision > f.Expected }
 
 // Until returns when the finding ends, unless it is confirmed again.
-func (f RevisionFinding) Until() time.Time { return f.Last.Add(FindingLasts) }
+func (f RevisionFinding) Until() time.Time { return f.Last.Add(RevisionFindingTTL) }
 
 // Describe returns the finding as a sentence without a full stop. The member argument is the label
 // of f.Member.

@@ -2,26 +2,26 @@ package cluster
 
 import "slices"
 
-// Half is one side of a split brain: the members that serve reads under the same leader.
-type Half struct {
+// SplitBrainSide is one side of a split brain: the members that serve reads under the same leader.
+type SplitBrainSide struct {
 	Leader  string    // the leader's label, even if the leader itself did not respond
 	Members []*Member // the leader comes first if it has responded
 }
 
-// Halves returns the sides of a split brain, or nil if there is no split brain. It is a function
+// SplitBrainSides returns the sides of a split brain, or nil if there is no split brain. It is a function
 // because Verdict's methods are part of the public API.
-func Halves(v *Verdict) []Half {
+func SplitBrainSides(v *Verdict) []SplitBrainSide {
 	if !IsTrue(v.SplitBrain.Leaders) {
 		return nil
 	}
 
-	var sides []Half
+	var sides []SplitBrainSide
 	var followers []*Member
 	for i := range v.Members {
 		switch m := &v.Members[i]; {
 		case !IsTrue(m.Confirmed) || !IsTrue(m.HasLeader):
 		case IsTrue(m.IsLeader):
-			sides = append(sides, Half{Leader: m.Label, Members: []*Member{m}})
+			sides = append(sides, SplitBrainSide{Leader: m.Label, Members: []*Member{m}})
 		default:
 			followers = append(followers, m)
 		}
@@ -32,16 +32,16 @@ func Halves(v *Verdict) []Half {
 			sides[i].Members = append(sides[i].Members, m)
 			continue
 		}
-		sides = append(sides, Half{Leader: v.LabelOf(m.Status.Leader), Members: []*Member{m}})
+		sides = append(sides, SplitBrainSide{Leader: v.LabelOf(m.Status.Leader), Members: []*Member{m}})
 	}
 	return sides
 }
 
 // sideOf returns the index of the side whose leader the follower reports, or -1. Leaders started
 // from copies of one data directory share a member ID, so the term breaks the tie.
-func sideOf(follower *Member, sides []Half) int {
-	sameLeader := func(h Half) bool { return h.Members[0].Status.Leader == follower.Status.Leader }
-	sameTerm := func(h Half) bool { return sameLeader(h) && h.Members[0].Status.Term == follower.Status.Term }
+func sideOf(follower *Member, sides []SplitBrainSide) int {
+	sameLeader := func(h SplitBrainSide) bool { return h.Members[0].Status.Leader == follower.Status.Leader }
+	sameTerm := func(h SplitBrainSide) bool { return sameLeader(h) && h.Members[0].Status.Term == follower.Status.Term }
 
 	if i := slices.IndexFunc(sides, sameTerm); i >= 0 {
 		return i
@@ -52,7 +52,7 @@ func sideOf(follower *Member, sides []Half) int {
 // LeaderOf returns the label of the confirmed leader for the given member, or "" if there is none.
 // The result is the same for all members unless there is a split brain.
 func LeaderOf(v *Verdict, label string) string {
-	for _, h := range Halves(v) {
+	for _, h := range SplitBrainSides(v) {
 		if h.Leader == label || slices.ContainsFunc(h.Members, func(m *Member) bool { return m.Label == label }) {
 			return h.Leader
 		}
@@ -64,5 +64,5 @@ func LeaderOf(v *Verdict, label string) string {
 	return v.LabelOf(v.Leader.Leader)
 }
 
-// Leads reports whether m is a confirmed leader. In a split brain, each side has one.
-func Leads(v *Verdict, m *Member) bool { return LeaderOf(v, m.Label) == m.Label }
+// IsConfirmedLeader reports whether m is a confirmed leader. In a split brain, each side has one.
+func IsConfirmedLeader(v *Verdict, m *Member) bool { return LeaderOf(v, m.Label) == m.Label }

@@ -12,19 +12,19 @@ import (
 type Vantage int
 
 const (
-	// Anywhere makes no assumption about our location. Advertised addresses may be in another
+	// FromAnywhere makes no assumption about our location. Advertised addresses may be in another
 	// network, so failing to reach them proves nothing.
-	Anywhere Vantage = iota
-	// DefaultEndpoint means that we run on the host of a member that listens on the default endpoint.
+	FromAnywhere Vantage = iota
+	// OnDefaultMemberHost means that we run on the host of a member that listens on the default endpoint.
 	// An unroutable peer counts as down only if that is needed to detect a lost quorum, because
 	// existing scripts expect exit code 5 otherwise.
-	DefaultEndpoint
-	// BesideMember means that we run on the host of a member that listens on a non-default endpoint.
+	OnDefaultMemberHost
+	// OnMemberHost means that we run on the host of a member that listens on a non-default endpoint.
 	// Its peers are expected to be reachable.
-	BesideMember
-	// SameNetwork means that we run on the host of a member that we know only from its process. A
+	OnMemberHost
+	// OnUnverifiedMemberHost means that we run on the host of a member that we know only from its process. A
 	// peer counts as down only if it refuses connections while the cluster has a quorum.
-	SameNetwork
+	OnUnverifiedMemberHost
 )
 
 // applyVantage returns the answers with Reached set for each advertised address that should be
@@ -33,7 +33,7 @@ const (
 // A timeout never counts while the cluster has a quorum, because many firewalls open the client
 // port only to certain hosts.
 func applyVantage(o Observation) []Answer {
-	if o.Vantage == Anywhere {
+	if o.Vantage == FromAnywhere {
 		return o.Answers
 	}
 	hasQuorum := slices.ContainsFunc(o.Answers, func(a Answer) bool { return a.Read.Confirmed() })
@@ -57,8 +57,8 @@ func applyVantage(o Observation) []Answer {
 		connectFailed := reason == ReasonRefused || reason == ReasonUnreachable
 		switch {
 		case refuses(a),
-			withoutQuorum && reason.suggestsQuorumLoss() && o.Vantage != SameNetwork,
-			connectFailed && o.Vantage == BesideMember:
+			withoutQuorum && reason.suggestsQuorumLoss() && o.Vantage != OnUnverifiedMemberHost,
+			connectFailed && o.Vantage == OnMemberHost:
 			answers[i].Reached = true
 		}
 	}
@@ -87,7 +87,7 @@ func refusesEverywhere(answers []Answer, member ID) (refuses bool) {
 // localhost. A refused connection then comes from our own host, not from that member.
 func advertisesOurHost(o Observation, member ID) bool {
 	return slices.ContainsFunc(o.Lists, func(l MemberList) bool {
-		m := Listed(l.Members, member)
+		m := FindMember(l.Members, member)
 		return AllLocal(m.ClientURLs) && len(m.PeerURLs) > 0 && !AllLocal(m.PeerURLs)
 	})
 }

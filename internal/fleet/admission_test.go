@@ -103,9 +103,9 @@ func TestAddedClustersAreAdmitted(t *testing.T) {
 		withdrawn := f.monitors
 		etcdtest.OK(t, f.Apply(many(right)))
 		withdrawn = slices.DeleteFunc(slices.Clone(withdrawn), func(m *monitor) bool { return m.admitted.Load() == nil })
-		f.AwaitTurns(t.Context())
+		f.AwaitAdmission(t.Context())
 		if slices.ContainsFunc(f.monitors, func(m *monitor) bool { return m.admitted.Load() != nil }) {
-			t.Error("AwaitTurns returned before a cluster's turn")
+			t.Error("AwaitAdmission returned before a cluster's turn")
 		}
 		etcdtest.Eventually(t, 30*time.Second, "a round of every cluster", func() bool {
 			return !slices.ContainsFunc(f.Latest(), func(v View) bool { return v.Health.State != cluster.Healthy })

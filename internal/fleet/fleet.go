@@ -40,7 +40,7 @@ type Options struct {
 	Records store.Keeper  // receives discovered backups and revision marks; may be nil
 	Archive store.Archive // provides the history stored by previous runs; may be nil
 
-	Vantages map[string]cluster.Vantage // by cluster; by default, cluster.Anywhere
+	Vantages map[string]cluster.Vantage // by cluster; by default, cluster.FromAnywhere
 
 	// LocalTimeout and LinearizableTimeout override the deadlines of calls to
 	// etcd; 0 means 2 s and 5 s.
@@ -253,21 +253,21 @@ func (f *Fleet) labelNames() []string {
 	return slices.Sorted(maps.Keys(names))
 }
 
-// AwaitBreak returns when a connection to a member of the cluster breaks, or when
+// AwaitDisconnect returns when a connection to a member of the cluster breaks, or when
 // ctx ends.
-func (f *Fleet) AwaitBreak(ctx context.Context, name string) {
+func (f *Fleet) AwaitDisconnect(ctx context.Context, name string) {
 	m, release := f.acquireByName(name)
 	defer release()
 	if m == nil {
 		<-ctx.Done()
 		return
 	}
-	m.observer.AwaitBreak(ctx)
+	m.observer.AwaitDisconnect(ctx)
 }
 
-// SoFar returns a View built from the responses that the running round has received so far. It
+// PartialView returns a View built from the responses that the running round has received so far. It
 // returns false if no round is running. It makes no calls to etcd.
-func (f *Fleet) SoFar(name string) (View, bool) {
+func (f *Fleet) PartialView(name string) (View, bool) {
 	m, release := f.acquireByName(name)
 	defer release()
 	if m == nil {

@@ -147,10 +147,10 @@ func (m *monitor) awaitAdmission(ctx context.Context) bool {
 	}
 }
 
-// AwaitTurns blocks until every cluster's first round has started or ctx is cancelled. The context
+// AwaitAdmission blocks until every cluster's first round has started or ctx is cancelled. The context
 // must not have a deadline. With hundreds of clusters this takes seconds, during which their Views
 // are empty.
-func (f *Fleet) AwaitTurns(ctx context.Context) {
+func (f *Fleet) AwaitAdmission(ctx context.Context) {
 	monitors, release := f.acquire()
 	defer release()
 	for _, m := range monitors {

@@ -25,9 +25,9 @@ const (
 	// that a caller waits for a new round. Even with response caching added, the total stays below 2
 	// s.
 	maxHealthyAge = 1500 * time.Millisecond
-	// Silence is how long a request may be pending before the View of an unfinished round shows the
+	// UnresponsiveAfter is how long a request may be pending before the View of an unfinished round shows the
 	// member as not responding. A healthy member responds in milliseconds.
-	Silence = time.Second
+	UnresponsiveAfter = time.Second
 )
 
 // viewCache shares Views among callers that accept a slightly older one.
@@ -117,7 +117,7 @@ func (m *monitor) partialView() (View, bool) {
 	defer m.cache.mu.Unlock()
 	if time.Since(m.cache.partialAt) >= pollInterval/2 {
 		m.cache.partialAt, m.cache.partial = time.Now(), nil
-		if r, ok := m.observer.SoFar(); ok {
+		if r, ok := m.observer.PartialRound(); ok {
 			m.cache.partial = new(m.view(r.Verdict))
 		}
 	}
@@ -157,7 +157,7 @@ func (v *View) confirms(old *View) bool {
 func (v *View) Conclusive() bool {
 	refused := false
 	for _, f := range v.Verdict.Failed {
-		if f.Failure.Reason == cluster.ReasonTimeout && f.Failure.After < Silence {
+		if f.Failure.Reason == cluster.ReasonTimeout && f.Failure.After < UnresponsiveAfter {
 			return false // The member may just be far away.
 		}
 		refused = refused || f.Failure.Reason == cluster.ReasonRefused

@@ -147,7 +147,7 @@ func TestDistantMembersBesideADeadOne(t *testing.T) {
 		for range 3 {
 			asked := time.Now()
 			v := f.Recent(t.Context(), 0)[0]
-			if took := time.Since(asked); took >= Silence {
+			if took := time.Since(asked); took >= UnresponsiveAfter {
 				t.Errorf("the caller waited for %v", took)
 			}
 			if !v.Verdict.HasQuorum.V || v.Health.State != cluster.Degraded {

@@ -19,8 +19,8 @@ func viewsOfAllCallers(t *testing.T, f *Fleet) map[string]View {
 	defer cancel()
 
 	views := map[string]View{"Latest": f.Latest()[0], "Recent": f.Recent(ctx, time.Second)[0], "Views": f.Views(ctx)[0]}
-	if view, running := f.SoFar("c"); running {
-		views["SoFar"] = view
+	if view, running := f.PartialView("c"); running {
+		views["PartialView"] = view
 	}
 	return views
 }
@@ -54,7 +54,7 @@ func TestStuckRoundsAreNotServed(t *testing.T) {
 
 		time.Sleep(8 * time.Minute)
 		for caller, view := range viewsOfAllCallers(t, f) {
-			if caller != "SoFar" && !cluster.IsTrue(view.Verdict.HasQuorum) {
+			if caller != "PartialView" && !cluster.IsTrue(view.Verdict.HasQuorum) {
 				t.Errorf("%s has not recovered: %s", caller, view.Health.Summary())
 			}
 		}

@@ -112,7 +112,7 @@ func (f *Facts) reference() (cluster.Fingerprint, error) {
 
 	// A single member agrees with itself, which says nothing against the alarm.
 	fingerprints := f.fingerprints()
-	common, exists := cluster.Majority(fingerprints, f.voters())
+	common, exists := cluster.MajorityFingerprint(fingerprints, f.voters())
 	exists = exists && len(fingerprints) > 1
 	if f.Trust == "" && exists {
 		return common, nil
@@ -231,7 +231,7 @@ func (f *Facts) suspect(s sides) error {
 
 // replacement returns the command that replaces a member by one with its name and addresses.
 func (f *Facts) replacement(m *cluster.Member) string {
-	l := cluster.Listed(f.List, m.ID)
+	l := cluster.FindMember(f.List, m.ID)
 	return f.command("replace", reference(m), display.ShellQuote(cmp.Or(l.Name, m.Label)), peerURLsFlag(l.PeerURLs))
 }
 
@@ -387,7 +387,9 @@ func disarmCorrupt(ctx context.Context, c clusterClient, f *Facts, _ *Step) erro
 	// Before 3.6, the end of any alarm makes running members accept writes again, whereas one that
 	// starts later finds NOSPACE in its database and rejects the same writes. Only a first alarm
 	// NOSPACE changes that, so all of them are disarmed and raised again.
-	old := func(m cluster.Member) bool { return m.Status != nil && !cluster.AtLeast(m.Status.Version, 3, 6, 0) }
+	old := func(m cluster.Member) bool {
+		return m.Status != nil && !cluster.VersionAtLeast(m.Status.Version, 3, 6, 0)
+	}
 	if !slices.ContainsFunc(f.Members, old) {
 		return nil
 	}

@@ -73,7 +73,7 @@ func unhealthyReason(m *cluster.Member) string {
 	}
 
 	// An unknown lag is no trouble: a member serves a linearizable read only when it has caught up.
-	if lag, known := m.Lag.Get(); known && lag > cluster.CaughtUp {
+	if lag, known := m.Lag.Get(); known && lag > cluster.MaxCaughtUpLag {
 		return fmt.Sprintf("it is %d raft entries behind", lag)
 	}
 	return ""

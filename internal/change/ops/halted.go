@@ -52,7 +52,7 @@ func (f *Facts) remainder(steps []Step) string {
 		switch s.Action {
 		case RemoveMember:
 			old = s.member
-			add(cluster.Listed(f.List, s.member).ID == 0, s.Member+" was removed", f.command("remove", s.Member))
+			add(cluster.FindMember(f.List, s.member).ID == 0, s.Member+" was removed", f.command("remove", s.Member))
 		case DisarmCorrupt:
 			add(!f.corrupt(), "the CORRUPT alarm was disarmed", f.quoted("repair corrupt"))
 		case AddLearner:

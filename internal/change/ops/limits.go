@@ -27,9 +27,9 @@ type limits struct {
 // limitsOf returns the limits of a version. If it is unknown, they are the strictest.
 func limitsOf(version string) limits {
 	l := limits{allVoters: true, learners: 1}
-	if cluster.AtLeast(version, 3, 6, 0) {
-		l.allVoters, l.learners = !cluster.AtLeast(version, 3, 6, 11), 0
-	} else if cluster.AtLeast(version, 3, 5, 30) {
+	if cluster.VersionAtLeast(version, 3, 6, 0) {
+		l.allVoters, l.learners = !cluster.VersionAtLeast(version, 3, 6, 11), 0
+	} else if cluster.VersionAtLeast(version, 3, 5, 30) {
 		l.allVoters = false
 	}
 	return l

@@ -47,7 +47,7 @@ func (f *Facts) checkCaughtUp(id cluster.ID) error {
 		return errors.New("it is not responding")
 	}
 
-	if lag, known := m.Lag.Get(); known && lag > cluster.CaughtUp {
+	if lag, known := m.Lag.Get(); known && lag > cluster.MaxCaughtUpLag {
 		return fmt.Errorf("it is %d raft entries behind", lag)
 	}
 	return nil // if it cannot be reached from here, the leader decides when it is promoted

@@ -59,7 +59,7 @@ func (f *Facts) describe(m *cluster.Member) string {
 	if name := f.AddedNames[m.ID]; name != "" {
 		more = append(more, cluster.SafeLabel(name))
 	}
-	for _, u := range cluster.Listed(f.List, m.ID).PeerURLs {
+	for _, u := range cluster.FindMember(f.List, m.ID).PeerURLs {
 		more = append(more, cluster.SafeEndpoint(u))
 	}
 	return m.ID.String() + " (" + strings.Join(more, ", ") + ")"
@@ -107,7 +107,7 @@ type noMemberError struct{ error }
 
 // hasName reports whether a member can be called that.
 func (f *Facts) hasName(m *cluster.Member, name string) bool {
-	l := cluster.Listed(f.List, m.ID)
+	l := cluster.FindMember(f.List, m.ID)
 	if name == "" {
 		return false
 	}

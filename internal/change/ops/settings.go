@@ -44,7 +44,7 @@ func (f *Facts) adviseStart(p *Plan, a AddToCluster, initialCluster []string) {
 
 // settingsAfterUpdate names the settings that must match a member's new peer URLs.
 func (f *Facts) settingsAfterUpdate(m *cluster.Member, peerURLs []string) string {
-	style, listed := f.style(), cluster.Listed(f.List, m.ID)
+	style, listed := f.style(), cluster.FindMember(f.List, m.ID)
 	needs := []string{
 		style.Mention("initial-advertise-peer-urls", strings.Join(peerURLs, ",")),
 		style.Rewrite("matching entries in --listen-peer-urls and --initial-cluster"),

@@ -60,5 +60,5 @@ func (f *Facts) checkMovable(m *cluster.Member) error {
 
 // hasPeerURLs reports whether these are the peer URLs of the member, in any order.
 func (f *Facts) hasPeerURLs(id cluster.ID, urls []string) bool {
-	return slices.Equal(slices.Sorted(slices.Values(cluster.Listed(f.List, id).PeerURLs)), slices.Sorted(slices.Values(urls)))
+	return slices.Equal(slices.Sorted(slices.Values(cluster.FindMember(f.List, id).PeerURLs)), slices.Sorted(slices.Values(urls)))
 }

@@ -68,7 +68,7 @@ func foreign(a, b *Source) string {
 	}
 
 	knows := func(m cluster.ListedMember) bool {
-		return m.ID != 0 && (m.ID == a.id || cluster.Listed(a.members, m.ID).ID != 0)
+		return m.ID != 0 && (m.ID == a.id || cluster.FindMember(a.members, m.ID).ID != 0)
 	}
 	if knows(cluster.ListedMember{ID: b.id}) || slices.ContainsFunc(b.members, knows) {
 		return ""

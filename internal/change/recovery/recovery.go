@@ -126,12 +126,12 @@ func (p *planner) nameMembers() {
 			continue
 		}
 
-		name := cluster.Listed(s.members, s.id).Name
+		name := cluster.FindMember(s.members, s.id).Name
 		for _, other := range p.Sources {
-			name = cmp.Or(name, cluster.Listed(other.members, s.id).Name)
+			name = cmp.Or(name, cluster.FindMember(other.members, s.id).Name)
 		}
 		if s.dir != nil {
-			name = cmp.Or(name, cluster.Listed(s.dir.Log.Members, s.id).Name)
+			name = cmp.Or(name, cluster.FindMember(s.dir.Log.Members, s.id).Name)
 		}
 		s.Member = cmp.Or(cluster.SafeLabel(name), s.Member, s.id.String())
 	}

@@ -118,7 +118,7 @@ func (p *planner) replayInPlace() {
 		"Only if the members cannot run at their old peer addresses, create a new cluster: "+
 			"run this command again with --use="+display.ShellQuote(p.choice(p.chosen)))
 
-	endpoints, note := p.endpointsOf(cluster.Listed(p.members(), p.chosen.id))
+	endpoints, note := p.endpointsOf(cluster.FindMember(p.members(), p.chosen.id))
 	count := platform.ReadBack(p.Facts.Ctl(endpoints))
 	count.Text += note
 	p.Steps = append(p.Steps, count)

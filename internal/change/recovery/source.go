@@ -149,7 +149,7 @@ func (s *Source) votesAlone() bool {
 
 // roleIn returns the role that the member of a directory has once it has replayed its log.
 func roleIn(d *datadir.Directory, members []cluster.ListedMember) (role Role) {
-	switch listed := cluster.Listed(members, d.Log.Member); {
+	switch listed := cluster.FindMember(members, d.Log.Member); {
 	case d.Log.Member == 0:
 		return ""
 	case listed.IsLearner:
@@ -181,7 +181,7 @@ func roleIn(d *datadir.Directory, members []cluster.ListedMember) (role Role) {
 // the entries that were cut. From 3.5.22 and 3.6.1 on, etcd keeps all entries that the database has
 // (its pull requests 20339 and 20071), but a directory does not say which patch release runs on it.
 func forceable(d *datadir.Directory) bool {
-	return d.Database == nil || d.Database.Applied <= d.Log.Commit || cluster.AtLeast(d.Database.Version, 3, 7, 0)
+	return d.Database == nil || d.Database.Applied <= d.Log.Commit || cluster.VersionAtLeast(d.Database.Version, 3, 7, 0)
 }
 
 // setDatabase describes the source by its database, which can always be restored.

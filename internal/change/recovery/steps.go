@@ -116,7 +116,7 @@ func (p *planner) newMembers() []backup.Member {
 // fromSurvivor adds the steps that start the chosen member as a cluster of its own, and then add the others.
 func (p *planner) fromSurvivor() {
 	s, members := p.chosen, p.newMembers()
-	listed := cluster.Listed(p.members(), s.id)
+	listed := cluster.FindMember(p.members(), s.id)
 
 	self := backup.Member{Name: listed.Name, PeerURLs: listed.PeerURLs}
 	if self.Name == "" && len(p.Members) > 0 { // No source knows its name, so the operator's first is taken.

@@ -28,7 +28,7 @@ func TestRevisionHoldsRemedies(t *testing.T) {
 		if got := in(decide(0, noon)); strings.Contains(got, "went back") != (trigger == "nospace") {
 			t.Errorf("%s, and the revision went back: %q", trigger, got)
 		}
-		if got := in(decide(2, noon.Add(-cluster.FindingLasts))); strings.Contains(got, "different data") {
+		if got := in(decide(2, noon.Add(-cluster.RevisionFindingTTL))); strings.Contains(got, "different data") {
 			t.Errorf("%s, and the finding has expired: %q", trigger, got)
 		}
 	}

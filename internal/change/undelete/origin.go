@@ -40,7 +40,7 @@ func OriginOf(r Request, file string, record backup.Record, v *cluster.Verdict) 
 		return Origin{Unknown: "it has no record, and its members cannot be read: " + err.Error()}
 	case len(members) == 0:
 		return Origin{Unknown: "it has no record, and lists no members"}
-	case !slices.ContainsFunc(members, func(m cluster.ListedMember) bool { return cluster.Listed(v.List, m.ID).ID != 0 }):
+	case !slices.ContainsFunc(members, func(m cluster.ListedMember) bool { return cluster.FindMember(v.List, m.ID).ID != 0 }):
 		return Origin{Foreign: "none of its members is a member of this cluster"}
 	}
 	return Origin{}

@@ -96,7 +96,7 @@ func (w *wal) continues(db *Database) bool {
 	case w.Commit == 0, w.Last < max(w.Commit, db.Applied):
 		// Nothing is committed, or the log ends before the last committed or applied entry.
 		return false
-	case db.Applied > 0 && cluster.Listed(db.Members, w.Member).ID == 0:
+	case db.Applied > 0 && cluster.FindMember(db.Members, w.Member).ID == 0:
 		// The database does not list the member that wrote the log.
 		return false
 	case w.First == 0 && w.floor == 0 && db.Revision > int64(db.Applied)+1:

@@ -231,7 +231,7 @@ func (w *wal) apply(record []byte) error {
 }
 
 // ignoresSnapFiles reports whether etcd of that version takes its snapshots from the log alone.
-func ignoresSnapFiles(version string) bool { return cluster.AtLeast(version, 3, 7, 0) }
+func ignoresSnapFiles(version string) bool { return cluster.VersionAtLeast(version, 3, 7, 0) }
 
 // newestSnapshot returns the raft index from which etcd replays the log: that of the newest
 // committed snapshot in it. Until etcd 3.6, that also needs an intact file in dir.

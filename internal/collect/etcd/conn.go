@@ -85,8 +85,8 @@ func (c *Conn) ConnectedSince() time.Time {
 	return time.Time{}
 }
 
-// AwaitBreak returns when the connection is not up, or when ctx ends.
-func (c *Conn) AwaitBreak(ctx context.Context) {
+// AwaitDisconnect returns when the connection is not up, or when ctx ends.
+func (c *Conn) AwaitDisconnect(ctx context.Context) {
 	if l := c.channel.connected(); l != nil {
 		select {
 		case <-l.gone:

@@ -92,7 +92,7 @@ func upTo[T int64 | uint64](most, v T, field string, reject func(string)) cluste
 // quotaOf reads the quota, which Status includes since 3.6 and reports correctly
 // since 3.6.6.
 func quotaOf(version string, quota int64, reject func(string)) cluster.Opt[float64] {
-	if !cluster.AtLeast(version, 3, 6, 6) {
+	if !cluster.VersionAtLeast(version, 3, 6, 6) {
 		return cluster.Opt[float64]{}
 	}
 	size := cluster.QuotaOfFlag(float64(quota))

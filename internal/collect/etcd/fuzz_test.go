@@ -89,7 +89,7 @@ func FuzzVersion(f *testing.F) {
 		f.Add(seed, uint8(3), uint8(6), uint8(6))
 	}
 	f.Fuzz(func(t *testing.T, s string, major, minor, patch uint8) {
-		if cluster.AtLeast(s, int(major), int(minor), int(patch)) && !cluster.AtLeast(s, 0, 0, 0) {
+		if cluster.VersionAtLeast(s, int(major), int(minor), int(patch)) && !cluster.VersionAtLeast(s, 0, 0, 0) {
 			t.Errorf("%q is at least %d.%d.%d, but not 0.0.0", s, major, minor, patch)
 		}
 		if v := version(s); v != cluster.SafeLabel(v) {

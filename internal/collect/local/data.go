@@ -120,7 +120,7 @@ func inspect(ctx context.Context, d *host.Data, depth datadir.Depth) error {
 // withoutEarlyList drops a member list from before the member was added. A member that joins replays the history of
 // its cluster, so it would seem to belong to a smaller one.
 func withoutEarlyList(stored host.Stored) host.Stored {
-	if stored.ID != 0 && !stored.Removed && cluster.Listed(stored.Members, stored.ID).ID == 0 {
+	if stored.ID != 0 && !stored.Removed && cluster.FindMember(stored.Members, stored.ID).ID == 0 {
 		stored.Members = nil
 	}
 	return stored

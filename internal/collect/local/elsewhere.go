@@ -45,7 +45,7 @@ func dataElsewhere(ctx context.Context, m *host.Member, mayUse func(dir string) 
 			log = m.Site.WALDir
 		}
 		stored, err := datadir.Inspect(ctx, dir, log, datadir.Identity)
-		listed := cluster.Listed(stored.Members, stored.ID)
+		listed := cluster.FindMember(stored.Members, stored.ID)
 		if err != nil || listed.ID == 0 {
 			continue
 		}

@@ -141,13 +141,13 @@ func (o *Observer) Dialer() *etcd.Dialer { return o.dialer }
 
 // Observe returns the result of a round that starts after the call. Concurrent callers share the
 // round. If ctx ends first, Observe returns the responses so far and treats pending calls as
-// timeouts. If the round has not even started by then, it falls back to SoFar.
+// timeouts. If the round has not even started by then, it falls back to PartialRound.
 func (o *Observer) Observe(ctx context.Context) Round { return o.rounds.get(ctx) }
 
-// SoFar returns the partial result of the newest running round, treating pending calls as timeouts.
+// PartialRound returns the partial result of the newest running round, treating pending calls as timeouts.
 // It returns false if no round is running, and it never calls etcd. If the rounds are stuck, the
 // verdict is empty except for UnknownStuck.
-func (o *Observer) SoFar() (Round, bool) { return o.rounds.partial() }
+func (o *Observer) PartialRound() (Round, bool) { return o.rounds.partial() }
 
 // Rounds returns the number of rounds that were started.
 func (o *Observer) Rounds() uint64 { return o.roundsStarted.Load() }
@@ -160,16 +160,16 @@ func (o *Observer) currentEndpoints() []*endpoint {
 	return slices.Clone(o.endpoints)
 }
 
-// AwaitBreak blocks until an established connection breaks or ctx ends. This detects a killed
+// AwaitDisconnect blocks until an established connection breaks or ctx ends. This detects a killed
 // member immediately, without sending a request.
-func (o *Observer) AwaitBreak(ctx context.Context) {
+func (o *Observer) AwaitDisconnect(ctx context.Context) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	var wg sync.WaitGroup
 	for _, e := range o.currentEndpoints() {
 		if e.Connected() {
 			wg.Go(func() {
-				e.AwaitBreak(ctx)
+				e.AwaitDisconnect(ctx)
 				cancel()
 			})
 		}

@@ -84,7 +84,7 @@ func (r *round) newQuery(e *endpoint) *query {
 			Reached: e.search.found, Balanced: e.balanced, Scattered: e.balancedPerCall,
 		},
 	}
-	if f := e.search.failure; e.Advertised && f != nil && r.observer.opts.Vantage == cluster.Anywhere {
+	if f := e.search.failure; e.Advertised && f != nil && r.observer.opts.Vantage == cluster.FromAnywhere {
 		q.answer.StatusFailure = f
 		q.answer.Read = cluster.Read{Outcome: cluster.ReadFailed, Failure: *f}
 		return q
@@ -133,7 +133,7 @@ func (r *round) firstPass(ctx context.Context) {
 
 	// Without a quorum, the reads use up the diagnose command's whole deadline. If they are slow,
 	// query the discovered peers without waiting for them.
-	if r.observer.opts.Vantage != cluster.Anywhere {
+	if r.observer.opts.Vantage != cluster.FromAnywhere {
 		done := make(chan struct{})
 		timer := time.AfterFunc(roundGrace, func() {
 			defer close(done)

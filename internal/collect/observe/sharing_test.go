@@ -61,12 +61,12 @@ func TestRoundThatNeverBegan(t *testing.T) {
 	})
 }
 
-// SoFar starts no round, and returns the answers of a running one.
+// PartialRound starts no round, and returns the answers of a running one.
 func TestSoFar(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newRoundLog(time.Second)
 		if _, ok := l.rounds.partial(); ok || len(l.starts) != 0 {
-			t.Error("SoFar returned a result although no round is running")
+			t.Error("PartialRound returned a result although no round is running")
 		}
 		var asking sync.WaitGroup
 		asking.Go(func() { l.rounds.get(t.Context()) })

@@ -21,14 +21,14 @@ func TestPeersFromTheHostOfAMember(t *testing.T) {
 		up      cluster.Opt[bool] // of those peers
 		quorum  bool
 	}{
-		"one killed":                      {vantage: cluster.BesideMember, fault: kill, peers: 1, up: cluster.Known(false), quorum: true},
-		"one killed, by default":          {vantage: cluster.DefaultEndpoint, fault: kill, peers: 1, up: cluster.Known(false), quorum: true},
-		"one killed, beside a container":  {vantage: cluster.SameNetwork, fault: kill, peers: 1, up: cluster.Known(false), quorum: true},
-		"one dropped, by default":         {vantage: cluster.DefaultEndpoint, fault: drop, peers: 1, quorum: true},
-		"one killed, from anywhere":       {vantage: cluster.Anywhere, fault: kill, peers: 1, quorum: true},
-		"both behind a firewall":          {vantage: cluster.BesideMember, fault: drop, peers: 2, quorum: true},
-		"both killed":                     {vantage: cluster.BesideMember, fault: kill, peers: 2, up: cluster.Known(false)},
-		"both frozen, at default address": {vantage: cluster.DefaultEndpoint, fault: freeze, peers: 2, up: cluster.Known(false)},
+		"one killed":                      {vantage: cluster.OnMemberHost, fault: kill, peers: 1, up: cluster.Known(false), quorum: true},
+		"one killed, by default":          {vantage: cluster.OnDefaultMemberHost, fault: kill, peers: 1, up: cluster.Known(false), quorum: true},
+		"one killed, beside a container":  {vantage: cluster.OnUnverifiedMemberHost, fault: kill, peers: 1, up: cluster.Known(false), quorum: true},
+		"one dropped, by default":         {vantage: cluster.OnDefaultMemberHost, fault: drop, peers: 1, quorum: true},
+		"one killed, from anywhere":       {vantage: cluster.FromAnywhere, fault: kill, peers: 1, quorum: true},
+		"both behind a firewall":          {vantage: cluster.OnMemberHost, fault: drop, peers: 2, quorum: true},
+		"both killed":                     {vantage: cluster.OnMemberHost, fault: kill, peers: 2, up: cluster.Known(false)},
+		"both frozen, at default address": {vantage: cluster.OnDefaultMemberHost, fault: freeze, peers: 2, up: cluster.Known(false)},
 	} {
 		simulate(t, name, func(t *testing.T) {
 			f := newFake(t, 3)
@@ -53,7 +53,7 @@ func TestPeersFromTheHostOfAMember(t *testing.T) {
 				f.Server(2 - i).Restart()
 			}
 			judge(t, c)
-			if v := judge(t, c); test.vantage != cluster.Anywhere && v.VotersUp != cluster.Known(3) {
+			if v := judge(t, c); test.vantage != cluster.FromAnywhere && v.VotersUp != cluster.Known(3) {
 				t.Errorf("when they are back: %s", summary(v))
 			}
 		})

@@ -165,7 +165,7 @@ func (l Load) fsyncP99AtLeast() float64 {
 	if !known {
 		return 0
 	}
-	return max(cluster.SyncAtLeast(p99), l.FsyncFloor.Or(0))
+	return max(cluster.SyncLowerBound(p99), l.FsyncFloor.Or(0))
 }
 
 func (l Load) longestSync() float64 { return max(l.Fsyncs.Longest(), l.Commits.Longest()) }

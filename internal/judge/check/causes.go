@@ -144,10 +144,10 @@ func pingPeers(s *Situation, f Finding) []display.Step {
 	}
 
 	step := display.Do("From another member's host, measure latency and packet loss to " + cmp.Or(f.Member, "the leader") + ":")
-	urls := cluster.Listed(v.List, target).PeerURLs
+	urls := cluster.FindMember(v.List, target).PeerURLs
 	if f.Detail == FromMonitor {
 		step.Text = "From etcd-monitor's host, measure latency and packet loss to " + f.Member + ":"
-		urls = cluster.Listed(v.List, target).ClientURLs
+		urls = cluster.FindMember(v.List, target).ClientURLs
 	}
 
 	for _, address := range urls {

@@ -271,7 +271,7 @@ func (e *Evidence) presenterOf(c cluster.Certificate) string {
 	var labels []string
 	for i := range e.Verdict.Members {
 		m := &e.Verdict.Members[i]
-		listed := cluster.Listed(e.Verdict.List, m.ID)
+		listed := cluster.FindMember(e.Verdict.List, m.ID)
 		addresses := slices.Concat(listed.ClientURLs, listed.PeerURLs, []string{e.Endpoints[m.ID]})
 		for _, f := range e.failedAt(m) {
 			addresses = append(addresses, f.Endpoint)

@@ -46,7 +46,7 @@ var data = subject{name: Data, detectors: []func(*search){findInconsistency, fin
 	byRule("keys_fell", "EtcdKeysFell", "The number of keys dropped sharply."),
 }}
 
-var lastsAnHour = "Reported for " + display.Duration(cluster.FindingLasts) + " after it was last confirmed."
+var lastsAnHour = "Reported for " + display.Duration(cluster.RevisionFindingTTL) + " after it was last confirmed."
 
 const (
 	compareRevisions = "Compare the members' revisions. At the same applied index they must be equal:"

@@ -96,7 +96,7 @@ func TestOurOwnHostsRefusalSaysNothingOfAPeer(t *testing.T) {
 			Killed(a, l)
 			Listed(client, peerURL)(a, l)
 		})
-		o.Vantage = cluster.DefaultEndpoint
+		o.Vantage = cluster.OnDefaultMemberHost
 
 		if v := cluster.Judge(o); cluster.IsFalse(v.Member(3).Up) != down {
 			t.Errorf("with the peer URL %s, want down to be %t", peerURL, down)

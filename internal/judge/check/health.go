@@ -18,7 +18,7 @@ type Health struct {
 
 // Assess runs the catalogue on the evidence.
 func Assess(e *Evidence) Health {
-	h := Health{Members: map[string]cluster.HealthState{}, unchecked: cluster.Unchecked(e.BlindSpots)}.With(find(e)...)
+	h := Health{Members: map[string]cluster.HealthState{}, unchecked: cluster.BlindSpotSummary(e.BlindSpots)}.With(find(e)...)
 
 	for i := range e.Verdict.Members {
 		m := &e.Verdict.Members[i]

@@ -138,7 +138,7 @@ func (in *inspection) checkStored(stored host.Stored, v *cluster.Verdict) {
 
 	// The list of a member without a quorum may be from before this one was added.
 	current := cluster.IsFalse(v.MembershipStale) && slices.Contains(v.ClusterIDs, stored.ClusterID)
-	dropped := current && len(in.list) > 0 && stored.ID != 0 && cluster.Listed(in.list, stored.ID).PeerURLs == nil
+	dropped := current && len(in.list) > 0 && stored.ID != 0 && cluster.FindMember(in.list, stored.ID).PeerURLs == nil
 	onlyDatabaseLost := stored.Replay != nil && stored.Replay.DropsDatabase && len(stored.Replay.Snapshots) == 0
 
 	switch {

@@ -28,7 +28,7 @@ func (in *inspection) memberList() (own cluster.ID, members []cluster.ListedMemb
 // asListed returns the member as its peers know it; it has no URLs if that is unknown.
 func (in *inspection) asListed() cluster.ListedMember {
 	own, members := in.memberList()
-	return cluster.Listed(members, own)
+	return cluster.FindMember(members, own)
 }
 
 // hasMoved reports whether the settings give a member with data other peer URLs than the member list has.

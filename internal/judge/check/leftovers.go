@@ -170,7 +170,7 @@ func (in *inspection) hasRootCertificate() bool {
 // listed reports whether a member that was not taken for one of the cluster is in its list after all.
 func (in *inspection) listed() bool {
 	own := host.Texts(in.InUse().URLs("initial-advertise-peer-urls"))
-	return in.live != nil && len(own) > 0 && slices.Contains(cluster.Listed(in.list, in.live.ID).PeerURLs, own[0])
+	return in.live != nil && len(own) > 0 && slices.Contains(cluster.FindMember(in.list, in.live.ID).PeerURLs, own[0])
 }
 
 // hintAtForcedStart completes the finding of a removed member whose cluster has only one left. Its own host cannot show why.

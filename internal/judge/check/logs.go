@@ -168,7 +168,7 @@ func (l Logs) Beside(e *Evidence) (findings []Finding, notes []string) {
 // stillListed reports whether a quorum has the ID of the writer of a log in its member list.
 func (l Logs) stillListed(v *cluster.Verdict, label string) bool {
 	m := l.live(v, label)
-	return m != nil && m.ID == parseID(l.writer(label).ID) && cluster.IsFalse(v.MembershipStale) && cluster.Listed(v.List, m.ID).PeerURLs != nil
+	return m != nil && m.ID == parseID(l.writer(label).ID) && cluster.IsFalse(v.MembershipStale) && cluster.FindMember(v.List, m.ID).PeerURLs != nil
 }
 
 // showsOver reports whether what a log has shown is over now. m is nil if its member is not identified.

@@ -149,7 +149,7 @@ func (s *Situation) withoutData() int {
 	count := func(w LoggedMember, live *cluster.Member) {
 		if live != nil && live.ID != 0 {
 			w.ID = live.ID.String()
-			w.Name = cmp.Or(cluster.Listed(s.Verdict.List, live.ID).Name, w.Name)
+			w.Name = cmp.Or(cluster.FindMember(s.Verdict.List, live.ID).Name, w.Name)
 		}
 		if !slices.ContainsFunc(counted, w.mayBe) {
 			counted = append(counted, w)
@@ -234,7 +234,7 @@ func (s *Situation) nameOf(label string) string {
 		name = m.InUse().Value("name")
 	}
 	if m := s.member(label); m != nil {
-		name = cluster.Listed(s.Verdict.List, m.ID).Name
+		name = cluster.FindMember(s.Verdict.List, m.ID).Name
 	}
 	return display.ShellQuote(cmp.Or(name, "NAME"))
 }

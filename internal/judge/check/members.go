@@ -60,7 +60,7 @@ var members = subject{name: Members, detectors: []func(*search){eachMember(findM
 	},
 	{
 		ID: Learner, Meaning: "A member is a learner.", Needs: []Source{ClientAPI}, Alert: "EtcdLearnerStuck", Kinds: []string{"learner_stuck"},
-		Limits: fmt.Sprintf("A learner has caught up if it is at most %d raft entries behind.", cluster.CaughtUp), Steps: promoteIfCaughtUp,
+		Limits: fmt.Sprintf("A learner has caught up if it is at most %d raft entries behind.", cluster.MaxCaughtUpLag), Steps: promoteIfCaughtUp,
 	},
 	byRule("member_restarting", "EtcdMemberRestarting", "A member keeps restarting."),
 	byRule("membership_changed", "EtcdMembershipChanged", "A member was added, removed or promoted."),
@@ -272,7 +272,7 @@ func promoteIfCaughtUp(s *Situation, f Finding) []display.Step {
 		return do("Do not promote it before the cluster is repaired: it may have the same fault, such as wrong data or a full database.")
 	case !known:
 		return do("It is not known how far behind "+m.Label+" is. This command promotes it if it has caught up:", promote)
-	case lag > cluster.CaughtUp:
+	case lag > cluster.MaxCaughtUpLag:
 		return do(fmt.Sprintf("Member %s is %d entries behind. If the lag does not shrink, follow the runbook:",
 			m.Label, lag), showRunbook+"EtcdLearnerStuck")
 	}

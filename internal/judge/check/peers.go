@@ -116,7 +116,7 @@ func findClosedPeerPort(s *search, m *cluster.Member) {
 }
 
 func findLocalURLs(s *search, m *cluster.Member) {
-	listed := cluster.Listed(s.Verdict.List, m.ID)
+	listed := cluster.FindMember(s.Verdict.List, m.ID)
 	if len(listed.ClientURLs) == 0 {
 		return
 	}
@@ -134,7 +134,7 @@ func findLocalURLs(s *search, m *cluster.Member) {
 
 // findLocalClientURL is for a cluster that is known to serve other hosts.
 func findLocalClientURL(s *search, m *cluster.Member) {
-	if listed := cluster.Listed(s.Verdict.List, m.ID); cluster.AllLocal(listed.ClientURLs) {
+	if listed := cluster.FindMember(s.Verdict.List, m.ID); cluster.AllLocal(listed.ClientURLs) {
 		s.add(ClientURLLocal, cluster.Info, m.Label, "Member %s advertises only %s, which points each client to its own host. "+
 			"Clients that take their endpoints from the member list, as Patroni and Milvus do, then fail or report the member as unhealthy.",
 			m.Label, cluster.SafeEndpoint(listed.ClientURLs[0]))

@@ -129,7 +129,7 @@ func findSplit(s *search) {
 
 // describeHalves includes the revisions, because the operator has to choose which half to keep.
 func (e *Evidence) describeHalves() (figures []string) {
-	for _, half := range cluster.Halves(&e.Verdict) {
+	for _, half := range cluster.SplitBrainSides(&e.Verdict) {
 		var labels []string
 		for _, m := range half.Members {
 			label := m.Label

@@ -124,7 +124,7 @@ func findSlowSyncs(s *search, m *cluster.Member) {
 		return
 	}
 
-	least := cluster.SyncAtLeast(s.Digests[m.ID].SinceStart(0.99, cluster.DigestWALFsync).Or(0))
+	least := cluster.SyncLowerBound(s.Digests[m.ID].SinceStart(0.99, cluster.DigestWALFsync).Or(0))
 	if limit := s.limit(config.ThresholdWALFsyncWarning); limit > 0 && least >= limit {
 		s.add(DiskWasSlow, cluster.Info, m.Label, "Disk syncs on member %s have been slow: "+
 			"since it started, 1 in 100 WAL fsyncs took %s or longer, and etcd recommends at most 10 ms. "+
@@ -139,7 +139,7 @@ func p99AtLeast(interpolated, floor cluster.Opt[float64], mean float64) float64 
 	if !known {
 		return 0
 	}
-	return max(cluster.SyncAtLeast(p99), floor.Or(0), min(mean, p99))
+	return max(cluster.SyncLowerBound(p99), floor.Or(0), min(mean, p99))
 }
 
 // findStalls reports stalls of a member that repeat, or else a long and recent one.

@@ -98,8 +98,8 @@ func TestPlan(t *testing.T) {
 		"an idle member of Kubernetes":  {Watched(400, 380, 2).With(usedByKubernetes), []string{"server on the idle member"}, "restart"},
 		"Kubernetes fills the database": {Of(Holds(0.9 * GiB)).With(usedByKubernetes), []string{"defrag", "with kubectl"}, "current keys"},
 
-		"a learner has caught up":         {Of(Well, behind(cluster.CaughtUp)), []string{"ctl member promote 2"}, "behind"},
-		"a learner is behind":             {Of(Well, behind(cluster.CaughtUp+1)), []string{"5001 entries behind"}, "promote"},
+		"a learner has caught up":         {Of(Well, behind(cluster.MaxCaughtUpLag)), []string{"ctl member promote 2"}, "behind"},
+		"a learner is behind":             {Of(Well, behind(cluster.MaxCaughtUpLag+1)), []string{"5001 entries behind"}, "promote"},
 		"a learner with an unknown lag":   {Of(Well, lagUnknown), []string{"not known how far"}, ""},
 		"a learner of a cluster in fault": {Of(Alarms(full), Learner), []string{"ctl repair nospace", "Do not promote it"}, "member promote"},
 

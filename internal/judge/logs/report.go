@@ -322,7 +322,7 @@ func (a *Analysis) notes(r Report, findings int) (notes []string) {
 	add(hasCallers, "Callers are logged for requests that take 300 ms or longer. "+
 		"On Kubernetes, the callers are the API servers, whose audit log identifies the client. For HTTP clients, the caller is etcd itself.")
 
-	streams := a.newTrace || slices.ContainsFunc(r.Members, func(m Member) bool { return cluster.AtLeast(m.Version, 3, 7, 0) })
+	streams := a.newTrace || slices.ContainsFunc(r.Members, func(m Member) bool { return cluster.VersionAtLeast(m.Version, 3, 7, 0) })
 	add(streams, "etcd 3.7 does not log RangeStream, which Kubernetes 1.37 and later use for lists, so large reads may be missing here.")
 	return notes
 }

@@ -62,7 +62,7 @@ func (w *window) expire(now, maxAge int32) {
 	}
 
 	for w.old > 0 {
-		needed := w.samples.n <= cluster.EnoughSamples
+		needed := w.samples.n <= cluster.MinLatencySamples
 		withinReach := now-w.samples.at(0).at <= maxStretch*maxAge
 		if needed && withinReach {
 			return
@@ -96,7 +96,7 @@ func (w *window) sum(scratch []float64) cluster.Latency {
 		for i := w.old; i < w.samples.n; i++ {
 			recent = append(recent, inSeconds(w.samples.at(i).took))
 		}
-		w.latency = cluster.StretchLatency(cluster.LatencyOf(recent), w.latency)
+		w.latency = cluster.ExtendLatencyWindow(cluster.LatencyOf(recent), w.latency)
 	}
 	return w.latency
 }

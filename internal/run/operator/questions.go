@@ -69,14 +69,14 @@ func consistency(a *clusterReport) (metav1.ConditionStatus, string) {
 		}
 		if m.Lag == nil {
 			silent = append(silent, m.Name)
-		} else if *m.Lag > cluster.CaughtUp {
+		} else if *m.Lag > cluster.MaxCaughtUpLag {
 			behind = append(behind, m.Name)
 		}
 	}
 
 	switch c := a.Comparison; {
 	case len(behind) > 0:
-		return metav1.ConditionFalse, fmt.Sprintf("These members are more than %d raft entries behind: %s.", cluster.CaughtUp, strings.Join(behind, ", "))
+		return metav1.ConditionFalse, fmt.Sprintf("These members are more than %d raft entries behind: %s.", cluster.MaxCaughtUpLag, strings.Join(behind, ", "))
 	case len(a.Members) == 0:
 		return metav1.ConditionUnknown, "No member is responding."
 	case len(silent) > 0:

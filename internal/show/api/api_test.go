@@ -43,9 +43,9 @@ func (s *stub) Ready() bool                        { return !s.starts }
 func (s *stub) Latest() []fleet.View               { return s.views }
 func (s *stub) Views(context.Context) []fleet.View { return s.views }
 
-func (s *stub) AwaitBreak(ctx context.Context, _ string) { <-ctx.Done() }
+func (s *stub) AwaitDisconnect(ctx context.Context, _ string) { <-ctx.Done() }
 
-func (s *stub) SoFar(string) (fleet.View, bool) { return fleet.View{}, false }
+func (s *stub) PartialView(string) (fleet.View, bool) { return fleet.View{}, false }
 
 func (s *stub) Names() []string {
 	var names []string

@@ -73,7 +73,7 @@ func (a *api) oneMember(q *apiRequest, view *fleet.View) (any, error) {
 
 func memberOf(view *fleet.View, m *cluster.Member) member {
 	v := &view.Verdict
-	state, listed := view.Health.Members[m.Label], cluster.Listed(v.List, m.ID)
+	state, listed := view.Health.Members[m.Label], cluster.FindMember(v.List, m.ID)
 	a := member{
 		ID: m.ID.String(), Name: m.Label, PeerURLs: orEmpty(listed.PeerURLs), ClientURLs: orEmpty(listed.ClientURLs),
 		State: cmp.Or(state, cluster.HealthUnknown), IsHealthy: state == cluster.Healthy,
@@ -169,7 +169,7 @@ func (a *api) leader(q *apiRequest) (any, error) {
 	answer.LeaderID, answer.LeaderName = leaderOf(g, v)
 	answer.HasLeader = nullable(g, "has_leader", v.HasLeader, cmp.Or(v.QuorumUnknown.Help(), "it could not be determined"))
 	answer.RaftTerm = nullable(g, "raft_term", v.Term, "no member has a confirmed term")
-	endpoint := first(cluster.Listed(v.List, v.Leader.Leader).ClientURLs)
+	endpoint := first(cluster.FindMember(v.List, v.Leader.Leader).ClientURLs)
 	endpoint.OK = endpoint.OK && v.Leader.Leader != 0
 	answer.Endpoint = nullable(g, "endpoint", endpoint, "there is no confirmed leader, or it advertises no client URL")
 

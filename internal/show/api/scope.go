@@ -152,19 +152,19 @@ func (f scopedFleet) View(ctx context.Context, name string) (fleet.View, error) 
 	return ifVisible(f.visible, name, func() (fleet.View, error) { return f.all.View(ctx, name) })
 }
 
-func (f scopedFleet) AwaitBreak(ctx context.Context, name string) {
+func (f scopedFleet) AwaitDisconnect(ctx context.Context, name string) {
 	if !f.visible[name] {
 		<-ctx.Done()
 		return
 	}
-	f.all.AwaitBreak(ctx, name)
+	f.all.AwaitDisconnect(ctx, name)
 }
 
-func (f scopedFleet) SoFar(name string) (fleet.View, bool) {
+func (f scopedFleet) PartialView(name string) (fleet.View, bool) {
 	if !f.visible[name] {
 		return fleet.View{}, false
 	}
-	return f.all.SoFar(name)
+	return f.all.PartialView(name)
 }
 
 func (f scopedFleet) RecentView(ctx context.Context, name string, maxAge time.Duration) (fleet.View, error) {

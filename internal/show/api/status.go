@@ -66,7 +66,7 @@ func comparisonOf(r *fleet.HashReport) *comparison {
 	if r == nil {
 		return nil
 	}
-	return &comparison{Time: timeOf(r.At), Members: cluster.Comparable(r.Hashes), Differs: r.Mismatch.Ptr()}
+	return &comparison{Time: timeOf(r.At), Members: cluster.CountComparable(r.Hashes), Differs: r.Mismatch.Ptr()}
 }
 
 type reason struct {

@@ -53,7 +53,7 @@ func memberOf(e *check.Evidence, m *cluster.Member, health cluster.HealthState) 
 	switch {
 	case m.Learner:
 		out.Role = "learner"
-	case cluster.Leads(&e.Verdict, m):
+	case cluster.IsConfirmedLeader(&e.Verdict, m):
 		out.Role = "leader"
 	case cluster.IsTrue(m.IsLeader):
 		out.Role = "voter" // No read has confirmed its claim.

@@ -121,9 +121,9 @@ func OlderReadsTook(seconds float64) func(*fleet.View) {
 	return func(v *fleet.View) {
 		v.Latency = slices.Clone(v.Latency)
 		for i, l := range v.Latency {
-			older := slices.Repeat([]float64{seconds}, cluster.EnoughSamples-l.Count)
+			older := slices.Repeat([]float64{seconds}, cluster.MinLatencySamples-l.Count)
 			recent := slices.Repeat([]float64{l.Max}, l.Count)
-			v.Latency[i].Latency = cluster.StretchLatency(l.Latency, cluster.LatencyOf(slices.Concat(older, recent)))
+			v.Latency[i].Latency = cluster.ExtendLatencyWindow(l.Latency, cluster.LatencyOf(slices.Concat(older, recent)))
 		}
 	}
 }

@@ -72,7 +72,7 @@ func assessHashes(ctx context.Context, found []source, named []cluster.ID) {
 			votes[s.status.MemberID] = hashes[i]
 		}
 	}
-	common, exists := cluster.Majority(votes, len(found[0].members(ctx)))
+	common, exists := cluster.MajorityFingerprint(votes, len(found[0].members(ctx)))
 
 	for i := range found {
 		s := &found[i]

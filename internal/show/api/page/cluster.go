@@ -204,7 +204,7 @@ func quorumFact(view *fleet.View) fact {
 func leaderFact(view *fleet.View, events []store.Event, now time.Time) fact {
 	v := &view.Verdict
 	var leaders []string
-	for _, half := range cluster.Halves(v) {
+	for _, half := range cluster.SplitBrainSides(v) {
 		leaders = append(leaders, half.Leader)
 	}
 	if len(leaders) > 1 {
@@ -366,7 +366,7 @@ func roleOf(m *cluster.Member, v *cluster.Verdict) string {
 		return "never started"
 	case m.Learner:
 		return "learner"
-	case cluster.Leads(v, m):
+	case cluster.IsConfirmedLeader(v, m):
 		return "leader"
 	case !m.Listed && len(v.List) > 0:
 		return "no longer a member"

@@ -89,7 +89,7 @@ func (l *live) refreshLoop(ctx context.Context, name string, w *subscription, st
 		began := time.Now()
 		l.refresh(ctx, name, w)
 		pause, cancel := context.WithDeadline(ctx, began.Add(refreshInterval))
-		l.fleet.AwaitBreak(pause, name)
+		l.fleet.AwaitDisconnect(pause, name)
 		cancel()
 		wait = time.Until(began.Add(firstWait)) // a flapping member must not cause rounds without a pause
 	}
@@ -118,7 +118,7 @@ func (l *live) refresh(ctx context.Context, name string, w *subscription) {
 	for {
 		select {
 		case <-waiting.C:
-			if view, ok := l.fleet.SoFar(name); ok && view.Conclusive() {
+			if view, ok := l.fleet.PartialView(name); ok && view.Conclusive() {
 				waiting.Stop()
 				l.publish(w, &view)
 			}

@@ -72,15 +72,15 @@ func (c *counted) View(ctx context.Context, _ string) (fleet.View, error) {
 	return *v, nil
 }
 
-// AwaitBreak returns when breaks has a value, which stands for a broken connection.
-func (c *counted) AwaitBreak(ctx context.Context, _ string) {
+// AwaitDisconnect returns when breaks has a value, which stands for a broken connection.
+func (c *counted) AwaitDisconnect(ctx context.Context, _ string) {
 	select {
 	case <-c.breaks:
 	case <-ctx.Done():
 	}
 }
 
-func (c *counted) SoFar(string) (fleet.View, bool) {
+func (c *counted) PartialView(string) (fleet.View, bool) {
 	if c.soFar == nil {
 		return fleet.View{}, false
 	}
@@ -140,9 +140,9 @@ func TestViewsBeforeTheEndOfARound(t *testing.T) {
 	}{
 		"certain":       {viewOf(1), firstWait},
 		"not known":     {&fleet.View{Health: check.Health{State: cluster.Unhealthy, Findings: []check.Finding{{Severity: cluster.Critical}, {Severity: cluster.SeverityUnknown}}}}, roundWait},
-		"may answer":    {&fleet.View{Verdict: cluster.Verdict{Failed: []cluster.EndpointFailure{{Failure: cluster.Failure{Reason: cluster.ReasonTimeout, After: fleet.Silence / 2}}}}}, roundWait},
+		"may answer":    {&fleet.View{Verdict: cluster.Verdict{Failed: []cluster.EndpointFailure{{Failure: cluster.Failure{Reason: cluster.ReasonTimeout, After: fleet.UnresponsiveAfter / 2}}}}}, roundWait},
 		"gone":          {&fleet.View{Health: check.Health{Findings: []check.Finding{{Severity: cluster.SeverityUnknown}}}, Verdict: cluster.Verdict{Failed: []cluster.EndpointFailure{{Failure: cluster.Failure{Reason: cluster.ReasonRefused}}}}}, firstWait},
-		"has timed out": {&fleet.View{Verdict: cluster.Verdict{Failed: []cluster.EndpointFailure{{Failure: cluster.Failure{Reason: cluster.ReasonTimeout, After: fleet.Silence}}}}}, firstWait},
+		"has timed out": {&fleet.View{Verdict: cluster.Verdict{Failed: []cluster.EndpointFailure{{Failure: cluster.Failure{Reason: cluster.ReasonTimeout, After: fleet.UnresponsiveAfter}}}}}, firstWait},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

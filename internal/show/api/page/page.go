@@ -45,8 +45,8 @@ type Fleet interface {
 	Names() []string
 	Latest() []fleet.View
 	View(ctx context.Context, name string) (fleet.View, error)
-	SoFar(name string) (fleet.View, bool)
-	AwaitBreak(ctx context.Context, name string)
+	PartialView(name string) (fleet.View, bool)
+	AwaitDisconnect(ctx context.Context, name string)
 	History(name string, since time.Time) ([]store.Point, error)
 }
 

@@ -55,7 +55,7 @@ func topologyOf(view *fleet.View) topology {
 		x, y := position(i, len(members))
 		n := node{
 			X: x, Y: y, Name: m.Label, Short: shorten(m.Label), State: view.Health.Members[m.Label],
-			Leader: cluster.Leads(v, m), Down: cluster.IsFalse(m.Up) || !m.Started,
+			Leader: cluster.IsConfirmedLeader(v, m), Down: cluster.IsFalse(m.Up) || !m.Started,
 		}
 		n.Note = noteOf(m, n.Leader)
 		n.NameY = nameY(y, n.Note != "")
