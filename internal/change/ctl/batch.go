@@ -68,7 +68,7 @@ func (b *batch) run(ctx context.Context, stdout, stderr io.Writer) error {
 		l.ExitCode = t.run(ctx, l.Command, &out, &errs)
 		l.Seconds, l.Output, l.Errors = time.Since(began).Seconds(), out.String(), errs.String()
 		if err := l.print(stdout, b.target.output); err != nil {
-			return fmt.Errorf("standard output: %w", err)
+			return fmt.Errorf("cannot write to standard output: %w", err)
 		}
 
 		if l.ExitCode == cli.ExitOK {

@@ -97,7 +97,7 @@ func (c *cas) run(ctx context.Context, stdout, _ io.Writer) error {
 
 	switch {
 	case err != nil:
-		return fmt.Errorf("standard output: %w", err)
+		return fmt.Errorf("cannot write to standard output: %w", err)
 	case r.Swapped:
 		return nil
 	case c.absent:

@@ -129,7 +129,7 @@ func asksForHelp(args []string) bool {
 // usage prints the help of ctl, followed by that of etcdctl.
 func (t *target) usage(ctx context.Context, stdout, stderr io.Writer) int {
 	if _, err := io.WriteString(stdout, ctlHelp+ourCommands("")+"etcdctl commands:\n\n"); err != nil {
-		return cli.Fail(stderr, fmt.Errorf("standard output: %w", err))
+		return cli.Fail(stderr, fmt.Errorf("cannot write to standard output: %w", err))
 	}
 	return etcdctl(ctx, os.Environ(), []string{"help"}, nil, stdout, stderr)
 }

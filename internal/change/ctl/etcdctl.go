@@ -187,7 +187,7 @@ func etcdctl(ctx context.Context, env, args []string, stdin io.Reader, stdout, s
 
 	switch {
 	case checked && out.Err() != nil:
-		return cli.Fail(stderr, fmt.Errorf("standard output: %w", out.Err()))
+		return cli.Fail(stderr, fmt.Errorf("cannot write to standard output: %w", out.Err()))
 	case cmd.ProcessState == nil:
 		return cli.Fail(stderr, fmt.Errorf("start etcdctl: %w", err))
 	}

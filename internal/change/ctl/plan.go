@@ -85,7 +85,7 @@ func (f *changeFlags) execute(ctx context.Context, c *ops.Cluster, o ops.Operati
 	}
 	if !asJSON {
 		if err := printPlan(text, &p); err != nil {
-			return fmt.Errorf("standard output: %w", err)
+			return fmt.Errorf("cannot write to standard output: %w", err)
 		}
 	}
 	ask := p.Allowed() && !f.dryRun && !f.yes
@@ -188,12 +188,12 @@ func (t *target) notConfirmed() error {
 func printRefusal(w, stderr io.Writer, p *ops.Plan) error {
 	refused := ops.Refused{Plan: *p}
 	if _, err := io.WriteString(w, formatPlan(p)+"  Refused: nothing was changed.\n"); err != nil {
-		return errors.Join(refused, fmt.Errorf("standard output: %w", err))
+		return errors.Join(refused, fmt.Errorf("cannot write to standard output: %w", err))
 	}
 	cli.Fail(stderr, refused)
 
 	if _, err := io.WriteString(w, formatAdvice(p)); err != nil {
-		return fmt.Errorf("standard output: %w", err)
+		return fmt.Errorf("cannot write to standard output: %w", err)
 	}
 	return cli.LoggedError(refused)
 }

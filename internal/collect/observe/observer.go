@@ -3,7 +3,6 @@ package observe
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"log/slog"
 	"net"
 	"net/url"
@@ -115,7 +114,7 @@ func New(opts Options) (*Observer, error) {
 	o.rounds.grace = roundGrace
 	if err := o.SetEndpoints(opts.Cluster.Endpoints); err != nil {
 		o.Close()
-		return nil, fmt.Errorf("cluster %s: %w", opts.Cluster.Name, err)
+		return nil, err
 	}
 	return o, nil
 }

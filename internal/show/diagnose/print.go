@@ -110,7 +110,7 @@ func (r Report) withEnvironment(steps []display.Step) []display.Step {
 }
 
 func (r Report) remarkSection(remarks []check.Finding) display.Section {
-	s := display.Section{Title: "Worth knowing"}
+	s := display.Section{Title: "Remarks"}
 	for _, f := range slices.DeleteFunc(slices.Clone(remarks), AboutVersions) {
 		item := r.itemOf(f)
 		item.Details = slices.Clone(f.Figures)

@@ -108,7 +108,7 @@ func explanation(faults []check.Finding) (why, details display.Section) {
 }
 
 func remarkSection(remarks []check.Finding) display.Section {
-	s := display.Section{Title: "Worth knowing"}
+	s := display.Section{Title: "Remarks"}
 	for _, f := range remarks {
 		item := itemOf(f)
 		item.Details, item.Runbook = slices.Clone(f.Figures), f.Runbook
