@@ -165,7 +165,7 @@ func TestChartUpgradeKeepsRules(t *testing.T) {
 	}
 
 	now := places(chart)
-	for version, commit := range map[string]string{"1.1.0": "e8f1d884", "1.2.0": "c0008bf2"} {
+	for version, commit := range map[string]string{"1.1.0": "e8f1d884", "1.2.0": "c0008bf2", "1.3.0": "4ee301ec"} {
 		before := places(earlierChart(t, commit))
 		for name := range before {
 			if len(now[name]) != 1 {
