@@ -166,7 +166,7 @@ func corruptionWithoutMajority(r *trial) {
 	_, err = client.Compact(ctx, now.Header.Revision)
 	r.ok(err)
 	r.awaitAlarm(r.e.Member(2))
-	r.fails("each member has other data", []string{"CORRUPT is active and refers to no member"})
+	r.fails("each member has other data", []string{"CORRUPT alarm is active and refers to no member"})
 }
 
 func corruptionFoundAtStart(r *trial) {
