@@ -843,7 +843,7 @@ groups:
         annotations:
           summary: 'The database on {{ $labels.member }} in etcd cluster {{ $labels.«cluster:» }} is filling up.'
           description: >-
-            {{ range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='database_filling_up',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='database_filling_up',member=%q}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.member $labels.«cluster:»«keep: $labels.LABEL» $labels.member | query }}{{ .Labels.cause }} {{ end -}} At its current growth rate, {{ $labels.member }} will reach its quota in about {{ $value | humanizeDuration | reReplaceAll "( .+?) .*" "$1" }}. Then {{ $labels.«cluster:» }} will reject writes.
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='database_filling_up',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='database_filling_up',member=%q}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.member $labels.«cluster:»«keep: $labels.LABEL» $labels.member | query }}{{ .Labels.cause }} {{ end -}} At its current growth rate, {{ $labels.member }} will reach its quota in about {{ $value | humanizeDuration | reReplaceAll "([dhm]( [1-9].?[hm])?) .*|[.][0-9]+" "$1" }}. Then {{ $labels.«cluster:» }} will reject writes.
           resolved: 'The database on member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} was filling up.'
           command: etcd-monitor ctl census --live=30s --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
           run_on: the exporter's host, as root
@@ -873,7 +873,7 @@ groups:
         annotations:
           summary: 'The database on {{ $labels.member }} in etcd cluster {{ $labels.«cluster:» }} is about to reach its quota.'
           description: >-
-            {{ range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='database_filling_up',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='database_filling_up',member=%q}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.member $labels.«cluster:»«keep: $labels.LABEL» $labels.member | query }}{{ .Labels.cause }} {{ end -}} {{ if $value }}At its current growth rate, {{ $labels.member }} will be full in about {{ $value | humanizeDuration | reReplaceAll "( .+?) .*" "$1" }}{{ else }}Recovery of {{ $labels.member }} has not been confirmed{{ end }}. At the quota, {{ $labels.«cluster:» }} will reject writes.
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='database_filling_up',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='database_filling_up',member=%q}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.member $labels.«cluster:»«keep: $labels.LABEL» $labels.member | query }}{{ .Labels.cause }} {{ end -}} {{ if $value }}At its current growth rate, {{ $labels.member }} will be full in about {{ $value | humanizeDuration | reReplaceAll "([dhm]( [1-9].?[hm])?) .*|[.][0-9]+" "$1" }}{{ else }}Recovery of {{ $labels.member }} has not been confirmed{{ end }}. At the quota, {{ $labels.«cluster:» }} will reject writes.
           resolved: 'The database on member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} was about to reach its quota.'
           command: etcd-monitor ctl census --live=30s --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
           run_on: the exporter's host, as root
@@ -890,7 +890,7 @@ groups:
         for: 1h
         labels: {severity: warning, origin: exporter, kind: certificate_expiring, type: certificate}
         annotations:
-          summary: 'A certificate for etcd cluster {{ $labels.«cluster:» }} {{ if lt $value 0.0 }}has expired{{ else }}expires in {{ $value | humanizeDuration | reReplaceAll "( .+?) .*" "$1" }}{{ end }}.'
+          summary: 'A certificate for etcd cluster {{ $labels.«cluster:» }} {{ if lt $value 0.0 }}has expired{{ else }}expires in {{ $value | humanizeDuration | reReplaceAll "([dhm]( [1-9].?[hm])?) .*|[.][0-9]+" "$1" }}{{ end }}.'
           description: >-
             {{ range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='certificate_expiring',subject=%q} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='certificate_expiring',subject=%q}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» (print $labels.subject " of " (or $labels.file $labels.endpoint)) $labels.«cluster:»«keep: $labels.LABEL» (print $labels.subject " of " (or $labels.file $labels.endpoint)) | query }}{{ .Labels.cause }} {{ end -}} Renew {{ $labels.subject }} ({{ or $labels.file $labels.endpoint }}) for {{ $labels.«cluster:» }}.
           resolved: 'A certificate for etcd cluster {{ $labels.«cluster:» }} was about to expire, or had expired.'
@@ -919,7 +919,7 @@ groups:
         for: 10m
         labels: {severity: critical, origin: exporter, kind: certificate_expiring, type: certificate}
         annotations:
-          summary: 'A certificate for etcd cluster {{ $labels.«cluster:» }} {{ if lt $value 0.0 }}has expired{{ else if $value }}expires in {{ $value | humanizeDuration | reReplaceAll "( .+?) .*" "$1" }}{{ else }}was about to expire when it was last seen{{ end }}.'
+          summary: 'A certificate for etcd cluster {{ $labels.«cluster:» }} {{ if lt $value 0.0 }}has expired{{ else if $value }}expires in {{ $value | humanizeDuration | reReplaceAll "([dhm]( [1-9].?[hm])?) .*|[.][0-9]+" "$1" }}{{ else }}was about to expire when it was last seen{{ end }}.'
           description: >-
             {{ range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='certificate_expiring',subject=%q} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='certificate_expiring',subject=%q}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» (print $labels.subject " of " (or $labels.file $labels.endpoint)) $labels.«cluster:»«keep: $labels.LABEL» (print $labels.subject " of " (or $labels.file $labels.endpoint)) | query }}{{ .Labels.cause }} {{ end -}} TLS connections fail once a certificate has expired. Renew {{ $labels.subject }} ({{ or $labels.file $labels.endpoint }}) for {{ $labels.«cluster:» }}.
           resolved: 'A certificate for etcd cluster {{ $labels.«cluster:» }} was about to expire, or had expired.'
@@ -936,7 +936,7 @@ groups:
         for: 10m
         labels: {severity: warning, origin: exporter, kind: snapshot_too_old, type: backup}
         annotations:
-          summary: 'The last backup of etcd cluster {{ $labels.«cluster:» }} is {{ $value | humanizeDuration | reReplaceAll "( .+?) .*" "$1" }} old.'
+          summary: 'The last backup of etcd cluster {{ $labels.«cluster:» }} is {{ $value | humanizeDuration | reReplaceAll "([dhm]( [1-9].?[hm])?) .*|[.][0-9]+" "$1" }} old.'
           description: >-
             {{ range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='snapshot_too_old'} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='snapshot_too_old'}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.«cluster:»«keep: $labels.LABEL» | query }}{{ .Labels.cause }} {{ end -}} The backups of {{ $labels.«cluster:» }} have stopped or are failing. A restore would lose all later changes.
           resolved: 'The last backup of etcd cluster {{ $labels.«cluster:» }} was too old.'
@@ -1682,7 +1682,7 @@ groups:
         annotations:
           summary: 'The {{ $labels.benchmark }} benchmark of etcd cluster {{ $labels.«cluster:» }} has stopped running.'
           description: >-
-            The {{ $labels.benchmark }} benchmark against {{ $labels.«cluster:» }} last ran {{ $value | humanizeDuration | reReplaceAll "( .+?) .*" "$1" }} ago, more than twice its interval. A drop in performance would go unnoticed.
+            The {{ $labels.benchmark }} benchmark against {{ $labels.«cluster:» }} last ran {{ $value | humanizeDuration | reReplaceAll "([dhm]( [1-9].?[hm])?) .*|[.][0-9]+" "$1" }} ago, more than twice its interval. A drop in performance would go unnoticed.
           resolved: 'The {{ $labels.benchmark }} benchmark of etcd cluster {{ $labels.«cluster:» }} was overdue.'
           command: kubectl get cronjobs,jobs -A | grep benchmark
           run_on: a machine with kubectl access to the benchmark of {{ $labels.«cluster:» }}
