@@ -196,7 +196,7 @@ func (b *quotaBudget) exhaustedError() error {
 			fullest = d
 		}
 	}
-	return fmt.Errorf("the database of member %s could reach %s of its quota of %s with further writes (its size was %s when checked %s ago)",
+	return fmt.Errorf("with further writes, the database of member %s could reach %s of its quota of %s (its size was %s when checked %s ago)",
 		fullest.label, formatPercent(100*b.maxFraction), formatMiB(fullest.quota),
 		formatMiB(fullest.size), display.PreciseSeconds(time.Since(fullest.at).Seconds()))
 }

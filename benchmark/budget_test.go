@@ -91,7 +91,7 @@ func TestRoom(t *testing.T) {
 	if n := write(silent, 1000, true); n > 30 {
 		t.Errorf("%d more writes while the size is unknown", n)
 	}
-	if err := silent.exhaustedError(); !strings.Contains(err.Error(), "member m0 could reach 80 % of its quota of 100.0 MiB with further writes (its size was 0.0 MiB") {
+	if err := silent.exhaustedError(); !strings.Contains(err.Error(), "with further writes, the database of member m0 could reach 80 % of its quota of 100.0 MiB (its size was 0.0 MiB") {
 		t.Error(err)
 	}
 

@@ -123,7 +123,7 @@ func checkLengths(before, after Report) error {
 	}
 
 	if len(a) < minSlices || len(b) < minSlices {
-		return fmt.Errorf("the runs are too short to compare: they lasted %d and %d full %s, but each needs at least %d; use a longer --duration",
+		return fmt.Errorf("the runs are too short to compare: their lengths are %d and %d (in whole %s), but the minimum is %d; use a longer --duration",
 			len(a), len(b), width, minSlices)
 	}
 	return nil

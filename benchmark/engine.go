@@ -203,9 +203,9 @@ func compareStored(response []byte, expected []*mvccpb.KeyValue) error {
 		want := expected[i]
 		switch {
 		case !bytes.Equal(kv.GetKey(), want.Key) || !bytes.Equal(kv.GetValue(), want.Value):
-			return fmt.Errorf("key %s has a different value than was written", want.Key)
+			return fmt.Errorf("key %s does not have the value that was written", want.Key)
 		case kv.GetModRevision() != want.ModRevision:
-			return fmt.Errorf("key %s has revision %d, but its write returned %d", want.Key, kv.GetModRevision(), want.ModRevision)
+			return fmt.Errorf("key %s has revision %d, but its write returned revision %d", want.Key, kv.GetModRevision(), want.ModRevision)
 		}
 	}
 	return nil

@@ -72,7 +72,7 @@ func TestSelfCheck(t *testing.T) {
 			}
 		}, ""},
 		{"empty responses to reads", cut(rpc.Range), "read incorrect data: the response has 0 keys and a count of 0, but both should be 1"},
-		{"no revision of writes", cut(rpc.Put), "its write returned 0"},
+		{"no revision of writes", cut(rpc.Put), "its write returned revision 0"},
 		{"no count of deletes", cut(rpc.DeleteRange), "0 keys deleted, expected 32"},
 		{"responses for another key", func() func(*rpc.Call) {
 			var last []byte

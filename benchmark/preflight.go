@@ -42,7 +42,7 @@ func (o *observer) preflight(ctx context.Context) error {
 func noEndpointsError(c config.Cluster) error {
 	switch {
 	case c.TargetsFile != "":
-		return fmt.Errorf("no endpoints were found in %s (file)", c.TargetsFile)
+		return fmt.Errorf("no endpoints were found in the targets file %s", c.TargetsFile)
 	case c.DNSSRV != "":
 		return fmt.Errorf("no endpoints were found at %s (dns_srv)", c.DNSSRV)
 	}

@@ -78,9 +78,9 @@ func TestFuseByMetrics(t *testing.T) {
 // and does not mention the quorum.
 func TestNoEndpoints(t *testing.T) {
 	for want, c := range map[string]config.Cluster{
-		"no endpoints were found in t.yml (file)":          {TargetsFile: "t.yml"},
-		"no endpoints were found at example.com (dns_srv)": {DNSSRV: "example.com"},
-		"no endpoints are configured":                      {},
+		"no endpoints were found in the targets file t.yml": {TargetsFile: "t.yml"},
+		"no endpoints were found at example.com (dns_srv)":  {DNSSRV: "example.com"},
+		"no endpoints are configured":                       {},
 	} {
 		cfg := Default()
 		cfg.Cluster, cfg.Engine = c, EngineGRPC

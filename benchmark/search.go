@@ -36,12 +36,12 @@ func (s Search) run(ctx context.Context, c Config) (Report, error) {
 	slo := c.SLO
 	switch {
 	case slo.P99Seconds == 0 && !slo.AskErrorRate:
-		return Report{}, errors.New("a search needs an SLO for the p99 latency or the error rate")
+		return Report{}, errors.New("a rate search needs an SLO for the p99 latency or the error rate")
 	case !(s.From > 0 && s.Most >= s.From), s.Step < time.Second:
-		return Report{}, fmt.Errorf("the first rate (%s) must be above 0 and at most the maximum (%s), and each step (%v) must last at least 1s",
+		return Report{}, fmt.Errorf("the starting rate (%s) must be above 0 and must not exceed the maximum rate (%s), and each step (%v) must last at least 1s",
 			formatSetting(s.From), formatSetting(s.Most), s.Step)
 	case s.From*s.Step.Seconds() < minOpsForP99:
-		return Report{}, fmt.Errorf("the first step (%s operations per second for %v) is too small: a p99 needs %d operations; "+
+		return Report{}, fmt.Errorf("the first step (%s operations per second for %v) is too small: measuring a p99 needs %d operations; "+
 			"increase the starting rate or the step duration", formatSetting(s.From), s.Step, minOpsForP99)
 	}
 

@@ -43,7 +43,7 @@ func TestMistakes(t *testing.T) {
 		{"--endpoints=a:0", 2, "--endpoints: endpoint \"a:0\": port"},
 		{"--endpoints=a:70000", 2, "port \"70000\" is not between 1 and 65535"},
 		{"--endpoints=localhost:2379:1", 2, "--endpoints"},
-		{"--endpoints=ftp://a:1", 2, "scheme \"ftp\" is not supported, use http, https or unix"},
+		{"--endpoints=ftp://a:1", 2, "scheme \"ftp\" is not supported: use http, https or unix"},
 		{"--endpoints=", 2, "--endpoints: no endpoint given"},
 		{"--endpoints=http://root:hunter2@a:1", 2, "endpoints must not contain a user name or password"},
 		{"--dial-timeout=5", 2, "--dial-timeout: \"5\" has no unit (write 5s)"},

@@ -27,7 +27,7 @@ func addToken(app *kingpin.Application) command {
 	return command{name: cmd.FullCommand(), run: func(_ context.Context, stdout, stderr io.Writer) error {
 		secret, line, err := config.NewToken(*name, *groups)
 		if err != nil {
-			return cli.UsageError(errors.New("a name cannot be empty, contain spaces or begin with #, and a group cannot contain spaces or commas"))
+			return cli.UsageError(errors.New("a token name cannot be empty, contain spaces or begin with #, and a group cannot contain spaces or commas"))
 		}
 		if *file == "" {
 			fmt.Fprintf(stderr, "# Add this line to the tokens file (api.auth.tokens_file):\n%s\n", line)

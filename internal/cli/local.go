@@ -29,7 +29,7 @@ func Local(ctx context.Context, file *config.File) (_ *config.File, found string
 // LocalMembers is Local, and also returns a member of each cluster by the cluster's name.
 func LocalMembers(ctx context.Context, file *config.File) (_ *config.File, _ map[string]*host.Member, found string, _ error) {
 	if file.NamesEndpoints() {
-		return nil, nil, "", UsageError(errors.New("--local cannot be combined with endpoints from a flag, a variable or the configuration"))
+		return nil, nil, "", UsageError(errors.New("--local cannot be combined with endpoints from a flag, an environment variable or the configuration"))
 	}
 
 	here := local.Look(ctx)

@@ -108,7 +108,7 @@ func parseEndpoint(e string, secure bool) (string, error) {
 
 	switch {
 	case u.Scheme != "http" && u.Scheme != "https":
-		return "", fmt.Errorf("endpoint %s: scheme %q is not supported, use http, https or unix", Quote(raw), u.Scheme)
+		return "", fmt.Errorf("endpoint %s: scheme %q is not supported: use http, https or unix", Quote(raw), u.Scheme)
 	case host == "":
 		return "", fmt.Errorf("endpoint %s: the host is missing", Quote(raw))
 	case !ok:

@@ -91,7 +91,7 @@ func (h host) mountOf(path string) (mount, error) {
 			return m, nil
 		}
 	}
-	return mount{}, fmt.Errorf("the directory's mount is not listed in %s", h.proc)
+	return mount{}, fmt.Errorf("the directory's mount point is not listed in %s", h.proc)
 }
 
 // disks returns names for what finally stores the data of a mount; none if that is unknown.

@@ -36,7 +36,7 @@ func ParseURL(text string) (URL, error) {
 
 	name, port, err := net.SplitHostPort(u.Host)
 	if err != nil {
-		return URL{}, errors.New("lacks its port, or the brackets around an IPv6 address")
+		return URL{}, errors.New("lacks its port, or lacks the brackets around an IPv6 address")
 	}
 	return URL{Scheme: u.Scheme, Host: name, Port: port}, nil
 }

@@ -75,7 +75,7 @@ func checkTemplateFiles(files []string) error {
 
 		size += info.Size()
 		if size > maxTemplateFiles {
-			return fmt.Errorf("%s: the template files exceed the limit of %d MiB", file, maxTemplateFiles>>20)
+			return fmt.Errorf("%s: the template files exceed the combined limit of %d MiB", file, maxTemplateFiles>>20)
 		}
 	}
 	return nil

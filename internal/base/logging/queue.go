@@ -107,7 +107,7 @@ func (q *Queue) Flush() error {
 	}
 
 	if lost := q.lost + uint64(len(q.lines)); lost > 0 {
-		return fmt.Errorf("%d log lines could not be written, first error: %w", lost, cmp.Or(q.cause, errStalled))
+		return fmt.Errorf("%d log lines could not be written; the first error was: %w", lost, cmp.Or(q.cause, errStalled))
 	}
 	return nil
 }

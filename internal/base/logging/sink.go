@@ -57,7 +57,7 @@ func (s *sink) flush() error {
 	if s.lost == 0 {
 		return nil
 	}
-	return fmt.Errorf("%d log lines could not be written, first error: %w", s.lost, s.first)
+	return fmt.Errorf("%d log lines could not be written; the first error was: %w", s.lost, s.first)
 }
 
 // ownValue makes a value of the line's own pairs printable. Our messages are constant, but

@@ -125,7 +125,7 @@ func (c *censusCommand) countCluster(ctx context.Context, stderr io.Writer) (*ce
 	}
 	cluster.Close()
 	if err := facts.CheckSnapshotSpace(); err != nil {
-		return nil, fmt.Errorf("no snapshot was taken, because it could fill the database: %w. Use an existing backup instead: "+
+		return nil, fmt.Errorf("no snapshot was taken, because the database could reach its quota while one is being taken: %w. Use an existing backup instead: "+
 			"etcd-monitor ctl census FILE. If you have no backup, estimate the prefix sizes with this read-only command: "+
 			"`%s repair nospace --dry-run`", err, c.target.command(cluster.Settings()))
 	}

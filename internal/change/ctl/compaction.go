@@ -42,7 +42,7 @@ func addCompaction(cmd *kingpin.CmdClause, t *target) cli.Action {
 
 		if keep > 0 {
 			if !change.dryRun && !change.yes && !t.canAsk() { // fail before the wait, not after it
-				return cli.UsageError(errors.New("--keep requires --yes if there is no terminal to ask for confirmation"))
+				return cli.UsageError(errors.New("--keep requires --yes if there is no terminal on which to ask for confirmation"))
 			}
 			if change.dryRun {
 				keep = 0

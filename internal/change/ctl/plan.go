@@ -91,7 +91,7 @@ func (f *changeFlags) execute(ctx context.Context, c *ops.Cluster, o ops.Operati
 	ask := p.Allowed() && !f.dryRun && !f.yes
 	if ask && asJSON && f.target.canAsk() { // the plan in JSON comes too late for the question
 		if err := printPlan(stderr, &p); err != nil {
-			return fmt.Errorf("standard error: %w", err)
+			return fmt.Errorf("cannot write to standard error: %w", err)
 		}
 	}
 

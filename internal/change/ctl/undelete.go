@@ -47,7 +47,7 @@ func selectByKey(cmd *kingpin.CmdClause) selection {
 	return func() (undelete.Chooser, error) {
 		switch {
 		case !given && keys.Prefix:
-			return nil, errors.New(`--prefix needs a KEY; "" selects all keys`)
+			return nil, errors.New(`--prefix needs a KEY; use "" to select all keys`)
 		case !given:
 			return nil, nil
 		case keys.Key == "" && !keys.Prefix:

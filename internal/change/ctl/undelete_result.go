@@ -61,7 +61,7 @@ func incomplete(r *ops.KeyResult) error {
 		return fmt.Errorf("the cluster is still missing %s, and perhaps more, because %s",
 			display.Count(len(r.Missing), "deleted key"), r.Uncounted)
 	case r.Uncounted != "":
-		return fmt.Errorf("it is unknown how many keys are still missing, because %s", r.Uncounted)
+		return fmt.Errorf("cannot determine how many keys are still missing, because %s", r.Uncounted)
 	case len(r.Missing) > 0:
 		return fmt.Errorf("the cluster is still missing %s", display.Count(len(r.Missing), "deleted key"))
 	}

@@ -50,7 +50,7 @@ func (c CompactHistory) Plan(f Facts) Plan {
 
 	c.add(&p, &f)
 	if len(p.Steps) == 0 && f.compactable() < f.Revision() {
-		p.refuse(errors.New("the members with the higher revision cannot be compacted further while the revisions differ"))
+		p.refuse(errors.New("the members' revisions differ, so the members that are ahead cannot be compacted further"))
 	}
 	return p
 }
@@ -116,10 +116,11 @@ func (f *Facts) checkWatchers(accepted bool) error {
 	for _, m := range f.healthyVoters() {
 		slow, known := f.Digests[m.ID].Value(cluster.DigestSlowWatchers).Get()
 		if !known {
-			return fmt.Errorf("cannot read the metrics of %s, so it is unknown whether its watchers are behind", m.Label)
+			return fmt.Errorf("cannot read the metrics of %s, so it is unknown whether its watchers are lagging behind", m.Label)
 		}
 		if slow > 0 {
-			return fmt.Errorf("compaction could drop events for %s lagging behind on %s", display.Count(int(slow), "watcher"), m.Label)
+			return fmt.Errorf("found %s lagging behind on %s: a compaction could drop events that have not been delivered yet",
+				display.Count(int(slow), "watcher"), m.Label)
 		}
 	}
 	return nil

@@ -130,7 +130,7 @@ func (f *Facts) reference() (cluster.Fingerprint, error) {
 	case !known:
 		return common, fmt.Errorf("--trust: %s; specify a voting member that is responding", f.uncompared(m))
 	case exists && trusted != common:
-		return common, fmt.Errorf("--trust: a majority of the members has different data from %s. "+
+		return common, fmt.Errorf("--trust: the data on %s does not match the data on a majority of the members. "+
 			"Omit the flag or, if the majority is wrong, restore the cluster from %[1]s: see %s",
 			m.Label, corruptRunbook)
 	}
@@ -200,7 +200,7 @@ func (f *Facts) rightLeader() (sides, error) {
 		// etcdctl sends the request only to the leader, and fails if any of its endpoints is down.
 		way = fmt.Sprintf("transfer leadership to %s with `%s move-leader %s`", s.right[0].Label, f.ctl(endpoint), s.right[0].ID)
 	}
-	return s, fmt.Errorf("%s. It is the leader, so a new member would copy its data: %s, then repeat the command", why, way)
+	return s, fmt.Errorf("%s. That member is the leader, so a new member would copy its data: %s, then repeat the command", why, way)
 }
 
 func (s sides) against(m *cluster.Member) string {
@@ -214,7 +214,7 @@ func (f *Facts) suspect(s sides) error {
 	case len(s.wrong) > 0 && f.checkRemovable(s.wrong[0].ID) == nil:
 		return fmt.Errorf("%s: replace it with %s", s.against(s.wrong[0]), f.replacement(s.wrong[0]))
 	case len(s.wrong) > 0:
-		return fmt.Errorf("%s, but the quorum still needs it. First, %s", s.against(s.wrong[0]), f.describeBlockingVoters())
+		return fmt.Errorf("%s, but the quorum still needs that member. First, %s", s.against(s.wrong[0]), f.describeBlockingVoters())
 	case len(s.unknown) == 0:
 		return nil
 	}
@@ -226,7 +226,7 @@ func (f *Facts) suspect(s sides) error {
 	case unhealthyReason(m) == "":
 		return fmt.Errorf("%s. Fix that error and repeat the command", f.uncompared(m))
 	}
-	return fmt.Errorf("%s. Bring it back and repeat the command, or replace it with %s", f.uncompared(m), f.replacement(m))
+	return fmt.Errorf("%s. Bring that member back and repeat the command, or replace it with %s", f.uncompared(m), f.replacement(m))
 }
 
 // replacement returns the command that replaces a member by one with its name and addresses.
@@ -247,7 +247,7 @@ func (f *Facts) checkDispensable(m *cluster.Member) error {
 		return err
 	}
 	if err := f.suspect(s); err != nil {
-		return fmt.Errorf("it has the right data, even if an alarm names it; %w", err)
+		return fmt.Errorf("it has the right data, even if an alarm was raised for it; %w", err)
 	}
 	if f.corrupt() {
 		return errors.New("all members have the same data, despite the CORRUPT alarm: disarm it with " + f.quoted("repair corrupt"))

@@ -86,7 +86,7 @@ func TestCorruptPlans(t *testing.T) {
 		{"the only voter", RepairCorrupt{}, healthy(1, func(f *Facts) { f.StrayAlarms = []cluster.Alarm{{Type: cluster.Corrupt}} }, hashed("a")), "refused: |--trust=MEMBER"},
 		{"one of two is trusted", RemoveFromCluster{"m2"}, healthy(2, corrupt, trust("m1"), hashed("ab")), "remove_member m2, disarm_corrupt"},
 		{"the quorum needs the corrupt one", RepairCorrupt{}, healthy(3, corrupt, down(2), trust("m1"), hashed("a-b")), "refused: |`ctl member remove m2 --trust=m1`"},
-		{"a minority is trusted", again("m3"), healthy(3, trust("m1"), hashed("baa")), "refused: |a majority of the members has different data from m1"},
+		{"a minority is trusted", again("m3"), healthy(3, trust("m1"), hashed("baa")), "refused: |the data on m1 does not match the data on a majority"},
 		{"a dead member is trusted", RepairCorrupt{}, healthy(3, corrupt, down(2), trust("m2"), hashed("a-b")), "refused: --trust: |it is not responding"},
 
 		{"a running learner is replaced, 3.5", again("m3"), healthy(3, learner(3), release("3.5.35")), "remove_member m3, " + join},

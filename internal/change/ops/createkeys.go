@@ -220,7 +220,7 @@ func (c *Cluster) create(ctx context.Context, batch []keyValue) (revision int64,
 		}
 	}
 	if len(existing) == 0 {
-		return 0, nil, errors.New("inconsistent response from etcd: the transaction failed because a key exists, but none of its keys was found")
+		return 0, nil, errors.New("inconsistent response from etcd: the transaction failed because a key exists, but none of the transaction's keys was found")
 	}
 	return 0, existing, nil
 }

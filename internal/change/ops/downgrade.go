@@ -101,7 +101,7 @@ func (f *Facts) checkDowngrade(to cluster.Release) error {
 	oldest, newest := slices.MinFunc(all, cluster.Release.Compare), slices.MaxFunc(all, cluster.Release.Compare)
 	switch previous := (cluster.Release{newest[0], newest[1] - 1}); {
 	case oldest.Minor() != newest.Minor():
-		return fmt.Errorf("the members run etcd %s to %s: complete the upgrade, "+
+		return fmt.Errorf("the members run different versions (etcd %s to %s): complete the upgrade, "+
 			"or restart the newer members with %s (no downgrade is needed for that)",
 			oldest, newest, minor(oldest))
 	case newest.Compare(cluster.Release{3, 6}) < 0:

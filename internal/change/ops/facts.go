@@ -202,7 +202,7 @@ func (f *Facts) checkCanSpare(id cluster.ID, outage bool) error {
 		return fmt.Errorf("the cluster would lose its quorum without %s: %s", f.LabelOf(id), f.describeUnhealthy(id))
 	}
 	if !outage {
-		return fmt.Errorf("with %s, all clients have to wait while %s is defragmented", display.Count(f.voters(), "voting member"), f.LabelOf(id))
+		return fmt.Errorf("with only %s, all clients have to wait while %s is being defragmented", display.Count(f.voters(), "voting member"), f.LabelOf(id))
 	}
 	if len(f.healthyVoters()) < f.voters() {
 		return errors.New(f.describeUnhealthy(id))

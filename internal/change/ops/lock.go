@@ -145,7 +145,7 @@ func (c *Cluster) unlockKilledUndelete(ctx context.Context, host string) error {
 			continue
 		}
 		if err := c.unlock(ctx, text); err != nil {
-			return fmt.Errorf("release the lock left by a killed undelete: %w", err)
+			return fmt.Errorf("release the lock left by an undelete command that was killed: %w", err)
 		}
 	}
 	return nil

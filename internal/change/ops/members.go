@@ -276,12 +276,12 @@ func (o Promote) Plan(f Facts) Plan {
 
 	err = f.checkPromotable(m.ID)
 	if m.Learner && f.dataDiffer() {
-		err = errors.New("the members have different data or the CORRUPT alarm is active, and a learner's data cannot be compared: remove it with " +
+		err = errors.New("the members have different data or the CORRUPT alarm is active, and a learner's data cannot be compared: remove the learner with " +
 			f.command("remove", reference(m)) + ", and add it again later")
 	}
 	if err == nil && m.Unreached && len(f.healthyVoters()) < cluster.QuorumSize(f.voters()+1) {
 		// On a quiet cluster, etcd takes even a dead learner for one that has caught up.
-		err = errors.New("the quorum would depend on it, and it is unknown whether it runs: add its client URL to the endpoints")
+		err = errors.New("the quorum would depend on it, and it is unknown whether it is running: add its client URL to the endpoints")
 	}
 	if err != nil {
 		p.refuse(fmt.Errorf("%s cannot be promoted: %w", f.describe(m), err))

@@ -175,7 +175,7 @@ func (f *Facts) checkSpace(r RepairNoSpace) error {
 			advice = append(advice, "Not all members report their quota: if you raise it, raise --db-quota-bytes too.")
 		}
 		r.Keep = 0 // Deleted keys are history, too.
-		return finalError{fmt.Errorf("the alarm stays active. %s Then run %s", strings.Join(advice, " "), r.command(f))}
+		return finalError{fmt.Errorf("the NOSPACE alarm stays active. %s Then run %s", strings.Join(advice, " "), r.command(f))}
 	}
 
 	if len(survey.Unknown) > 0 {

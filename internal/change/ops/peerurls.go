@@ -152,8 +152,8 @@ func (f *Facts) checkLoopbackPeers(urls []string, gone cluster.ID) error {
 		if allLoopback(l.ClientURLs) {
 			flags = append(flags, "--listen-client-urls", "--advertise-client-urls")
 		}
-		return fmt.Errorf("%s has the peer URL %s, which other machines cannot reach, so members on them cannot join. "+
-			"Restart it with a reachable address in %s, then run %s",
+		return fmt.Errorf("%s has the peer URL %s, which other machines cannot reach, so members on other machines cannot join. "+
+			"Restart that member with a reachable address in %s, then run %s",
 			f.LabelOf(l.ID), cluster.SafeEndpoint(l.PeerURLs[0]), f.style().Rewrite(display.List(flags)),
 			f.command("update", f.LabelOf(l.ID), "--peer-urls="+scheme+"://ADDRESS:"+port))
 	}

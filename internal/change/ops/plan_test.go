@@ -124,7 +124,7 @@ func TestPlans(t *testing.T) {
 		{"another defragmentation is running", Defragment{}, healthy(3, defragmenting(2)), "refused: m2 is already being defragmented"},
 		{"wrong data", Defragment{}, healthy(3, corrupt), "refused: the CORRUPT alarm is active"},
 		{"no quorum", Defragment{}, healthy(3, func(f *Facts) { f.HasQuorum = cluster.Known(false) }), "refused: the cluster has lost its quorum"},
-		{"a single member", Defragment{}, healthy(1), "refused: with 1 voting member, all clients have to wait while m1 is defragmented"},
+		{"a single member", Defragment{}, healthy(1), "refused: with only 1 voting member, all clients have to wait while m1 is being defragmented"},
 		{"a single member, accepted", Defragment{Outage: true}, healthy(1), "defragment m1"},
 		{"accepting an outage does not help if a member is down", Defragment{Outage: true}, healthy(3, down(2)), "refused: the cluster would lose its quorum without m3"},
 
@@ -136,7 +136,7 @@ func TestPlans(t *testing.T) {
 		{"compaction", CompactHistory{Keep: 1000}, healthy(3), "compact"},
 		{"compaction to a future revision", CompactHistory{UpTo: 50_001}, healthy(3), "refused: cannot compact to a future revision: the cluster is only at revision 50000"},
 		{"compacted already", CompactHistory{Keep: 49_500}, healthy(3), ""},
-		{"watchers are behind", CompactHistory{Keep: 1000}, healthy(3, slowWatcher), "refused: compaction could drop events for 3 watchers lagging behind on m2"},
+		{"watchers are behind", CompactHistory{Keep: 1000}, healthy(3, slowWatcher), "refused: found 3 watchers lagging behind on m2: a compaction could drop events"},
 		{"the state of the watchers is unknown", CompactHistory{}, healthy(3, func(f *Facts) { delete(f.Digests, 3) }), "refused: cannot read the metrics of m3"},
 		{"watchers are ignored", CompactHistory{Behind: true}, healthy(3, slowWatcher), "compact"},
 

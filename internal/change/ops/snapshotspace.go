@@ -37,7 +37,7 @@ func (f *Facts) CheckSnapshotSpace() error {
 			continue
 		}
 		if quota == 0 {
-			return fmt.Errorf("keys and their history already use %s on %s, whose quota is unknown (default: %s): "+
+			return fmt.Errorf("keys and their history already use %s on %s, and that member's quota is unknown (default: %s): "+
 				"set db_quota_bytes in the cluster's configuration",
 				display.Bytes(size), m.Label, display.Bytes(cluster.DefaultQuota))
 		}

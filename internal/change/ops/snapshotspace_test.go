@@ -15,7 +15,7 @@ func TestCopyable(t *testing.T) {
 	for want, f := range map[string]Facts{
 		"":                          healthy(3),
 		"the 220.0 MiB quota on m2": healthy(3, quota(2, 220<<20)),
-		"on m3, whose quota is unknown (default: 2.0 GiB): set db_quota_bytes": healthy(3, func(f *Facts) {
+		"on m3, and that member's quota is unknown (default: 2.0 GiB): set db_quota_bytes": healthy(3, func(f *Facts) {
 			delete(f.Quotas, 3)
 			f.Members[2].Status.DBInUse.V = 1900 << 20
 		}),

@@ -237,7 +237,7 @@ func (c *Cluster) GuardSnapshot(ctx context.Context, f *Facts, take func(context
 		size, known := m.Status.DBSize.Get()
 		quota := int64(cmp.Or(f.Quotas[m.ID].Bytes, cluster.DefaultQuota))
 		if !known || size >= quota {
-			return fmt.Errorf("the snapshot could fill the database: %w", risk)
+			return fmt.Errorf("the database could reach its quota while the snapshot is being taken: %w", risk)
 		}
 		limits[m.ID] = size + (quota-size)/2
 	}

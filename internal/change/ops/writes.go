@@ -109,7 +109,7 @@ func (f *Facts) memberToWatch() (cluster.ID, error) {
 			return m.ID, nil
 		}
 	}
-	return 0, cmp.Or(f.checkOperable(), errors.New("no voting member can be watched: "+f.describeUnhealthy(0)))
+	return 0, cmp.Or(f.checkOperable(), errors.New("no voting member is available to serve the watch: "+f.describeUnhealthy(0)))
 }
 
 // watchError explains why a watch of all keys failed on a member.
@@ -246,7 +246,7 @@ func (w *writeWatcher) deliver(resp *pb.WatchResponse) error {
 		case revision <= w.From: // etcd reads the revision of its first header after it has begun to watch
 			continue
 		case revision > max(w.latest, w.From)+1: // every revision changes a key
-			return fmt.Errorf("%s did not send the changes of revision %d", w.Member, max(w.latest, w.From)+1)
+			return fmt.Errorf("%s did not send the watch events for revision %d", w.Member, max(w.latest, w.From)+1)
 		case w.end.final && revision > w.end.revision:
 			w.To = w.end.revision
 			return nil

@@ -32,7 +32,7 @@ type run struct {
 // Errors of Approve.
 var (
 	ErrNotProposed = errors.New("the policy currently proposes no remedy for this cluster")
-	ErrOnlyPlans   = errors.New("the policy is only allowed to plan: " +
+	ErrOnlyPlans   = errors.New("the policy is only allowed to plan remedies, not to run them: " +
 		"run the proposed command yourself, or change the policy's mode in the remediation configuration")
 	errBusy = errors.New("a remedy is already running on this cluster")
 )
@@ -171,7 +171,7 @@ func resolved(view *fleet.View, p config.Policy) error {
 	after, holds := evaluate(view, p)
 	switch {
 	case cluster.IsTrue(holds) || cluster.IsFalse(view.Verdict.HasQuorum):
-		return fmt.Errorf("the problem remains after all steps: %s", view.Health.Summary())
+		return fmt.Errorf("the problem remains after all steps have run: %s", view.Health.Summary())
 	case !view.Verdict.HasQuorum.OK:
 		return fmt.Errorf("it is unknown whether the steps helped: %s", view.Health.Summary())
 	case !holds.OK:

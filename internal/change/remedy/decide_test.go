@@ -132,7 +132,7 @@ func TestDecide(t *testing.T) {
 		{"there is no space", "nospace", healthy(3, full), "compact, " + whole + ", disarm"},
 		{"no space, and a member is down", "nospace", healthy(3, full, down(3)), " | the cluster would lose its quorum without m2: m3: it is not responding; not every member is healthy: m3: it is not responding; the cluster might not survive the loss of a member"},
 		{"no space is not a matter of fragmentation", "fragmentation", healthy(3, full, fragmented), ""},
-		{"a single member", "nospace", healthy(1, full), " | with 1 voting member, all clients have to wait while m1 is defragmented; the cluster might not survive the loss of a member"},
+		{"a single member", "nospace", healthy(1, full), " | with only 1 voting member, all clients have to wait while m1 is being defragmented; the cluster might not survive the loss of a member"},
 
 		{"little to gain", "fragmentation", healthy(3), ""},
 		{"much to gain", "fragmentation", healthy(3, fragmented), whole},

@@ -88,7 +88,7 @@ func openDatabase(file io.ReaderAt, size int64) (*database, error) {
 // page returns a page with those that it spans, until the next call.
 func (d *database) page(number uint64) ([]byte, error) {
 	if number < 2 || number >= uint64(d.pages) {
-		return nil, fmt.Errorf("%w: it refers to page %d of %d", errDamaged, number, d.pages)
+		return nil, fmt.Errorf("%w: it refers to page %d, which is not a valid data page (the database has %d pages)", errDamaged, number, d.pages)
 	}
 	page, err := d.read(int64(number)*d.pageSize, d.pageSize)
 	if err != nil {

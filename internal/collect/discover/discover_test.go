@@ -241,7 +241,7 @@ func TestDNS(t *testing.T) {
 	}{
 		{"with TLS", records{secure: []string{"E2.example.com.", "e1.example.com."}, plain: []string{"p."}}, false, "https://e1.example.com:2379 https://e2.example.com:2379"},
 		{"without", records{plain: []string{"p."}}, false, "http://p:2379"},
-		{"only without TLS, but TLS is configured", records{plain: []string{"p."}}, true, "no SRV records found for _etcd-client-ssl._tcp.example.com, the name that is required when TLS is configured"},
+		{"only without TLS, but TLS is configured", records{plain: []string{"p."}}, true, "no SRV records found for _etcd-client-ssl._tcp.example.com (this record name is required when TLS is configured)"},
 		{"none", records{}, false, "no SRV records found for _etcd-client-ssl._tcp.example.com or _etcd-client._tcp.example.com"},
 		{"names without records", records{secure: []string{}, plain: []string{}}, false, "no SRV records"},
 		{"no such service", records{secure: []string{"."}, plain: []string{"p."}}, false, "http://p:2379"},

@@ -41,7 +41,7 @@ func (s *Source) records(ctx context.Context) ([]string, error) {
 	case err != nil:
 		return nil, err
 	case len(endpoints) == 0 && s.cluster.TLS.Enabled:
-		return nil, fmt.Errorf("no SRV records found for %s, the name that is required when TLS is configured", name(secure, s.cluster.DNSSRV))
+		return nil, fmt.Errorf("no SRV records found for %s (this record name is required when TLS is configured)", name(secure, s.cluster.DNSSRV))
 	case len(endpoints) == 0:
 		return nil, fmt.Errorf("no SRV records found for %s or %s", name(secure, s.cluster.DNSSRV), name(plain, s.cluster.DNSSRV))
 	case len(endpoints) > maxEndpoints:

@@ -73,7 +73,7 @@ func (c *Conn) Watch(ctx context.Context, prefix string, from Position, handle f
 		case resp.Header.GetClusterId() == 0:
 			return next, ErrNoIdentity
 		case next.Cluster != 0 && resp.Header.GetClusterId() != next.Cluster:
-			return Position{}, fmt.Errorf("%w: it now belongs to another cluster", ErrWatchEnded)
+			return Position{}, fmt.Errorf("%w: the member now belongs to another cluster", ErrWatchEnded)
 		}
 		if resp.Created {
 			unanswered.Stop()

@@ -69,7 +69,8 @@ func (o *Observer) Hashes(ctx context.Context, v cluster.Verdict) ([]cluster.Has
 		h, timedOut, err := o.hash(ctx, t, revision)
 		switch {
 		case errors.Is(err, rpctypes.ErrCompacted) && o.diverged(ctx, v):
-			return nil, fmt.Errorf("the members' revisions differ: %s has already compacted revision %d, which is another member's latest", label[t.Member], revision)
+			return nil, fmt.Errorf("the members' revisions differ: %s has already compacted revision %d, which is another member's latest revision",
+				label[t.Member], revision)
 		case errors.Is(err, rpctypes.ErrCompacted):
 			return hashes, ErrCompacted
 		case err == nil && h.Member == t.Member:

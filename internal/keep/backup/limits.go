@@ -18,10 +18,10 @@ const (
 
 var (
 	errTooLong     = errors.New("the file is damaged: its content is longer than expected")
-	errSearchLimit = fmt.Errorf("%w in its first %d MiB, the search limit for archives: unpack it first",
+	errSearchLimit = fmt.Errorf("%w in its first %d MiB (archives are not searched any further): unpack it first",
 		ErrNoDatabase, maxSearch>>20)
 	errUnpackedLimit = fmt.Errorf("the unpacked data exceeds the size limit (%d GiB, "+
-		"plus %d times the file size for the database): if you trust the file, unpack it first", unpackedBase>>30, maxRatio)
+		"plus an allowance for the database of %d times the packed size): if you trust the file, unpack it first", unpackedBase>>30, maxRatio)
 )
 
 // limits are those of a whole file, because nested archives multiply what each of them may read.

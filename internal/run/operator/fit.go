@@ -23,7 +23,7 @@ const (
 	maxEndpoints = 15_000
 )
 
-var errSecretTooLarge = errors.New("the cluster's Secret is too large: the limit for all Secrets combined is 28 MiB")
+var errSecretTooLarge = errors.New("adding this cluster's Secret would exceed the 28 MiB limit for all Secrets combined")
 
 // size returns the space that the files take in the volume; 0 for nil.
 func (s *secret) size() (size int) {

@@ -163,7 +163,7 @@ var undecidedDrills = []Drill{{
 		spoil(m3, "WRONG")
 		m3.Lead()
 		stop := s.Cluster.Load(s.T, 1, 10)
-		s.Shows(m1.Refused("etcd-monitor ctl member add m4 --peer-urls=http://127.0.0.1:1"), "m3 has different data", "It is the leader")
+		s.Shows(m1.Refused("etcd-monitor ctl member add m4 --peer-urls=http://127.0.0.1:1"), "m3 has different data", "That member is the leader")
 		stop()
 
 		advice := Printed(m1.Diagnose("EtcdDataInconsistent", "--hash"))
@@ -219,7 +219,7 @@ var undecidedDrills = []Drill{{
 		spoil(s.Machine(2), "WRONG")
 		spoil(s.Machine(3), "WRONG")
 		raiseCorrupt(s, m1.ID())
-		s.Shows(m1.Refused("etcd-monitor ctl repair corrupt --trust=m1"), "a majority of the members has different data from m1")
+		s.Shows(m1.Refused("etcd-monitor ctl repair corrupt --trust=m1"), "the data on m1 does not match the data on a majority")
 
 		blocks := s.Blocks(wrongMajority)
 		restoreEverywhere(s, m1.Run(blocks[0]...))
@@ -312,7 +312,7 @@ var guardDrills = []Drill{{
 		promote := func(endpoints []string) string {
 			return m1.Refused("etcd-monitor ctl --endpoints=" + strings.Join(endpoints, ",") + " member promote m4")
 		}
-		s.Shows(promote(s.Cluster.Endpoints()[:3]), "unknown whether it runs")
+		s.Shows(promote(s.Cluster.Endpoints()[:3]), "unknown whether it is running")
 		s.Shows(promote(s.Cluster.Endpoints()), "member remove m4")
 		s.Shows(m1.Refused("etcd-monitor ctl member remove m2"), "member remove m3")
 		replace := "etcd-monitor ctl member replace m3 m3 --peer-urls=" + m3.PeerURL()

@@ -91,7 +91,7 @@ func read(file string, w io.Writer) (Contents, error) {
 			return c, fmt.Errorf("the file was truncated: the last %d bytes of its hash are missing", whole-d.size)
 		}
 		return c, fmt.Errorf("the file has %d extra bytes, possibly a program's text output. "+
-			"If they are at the end, head -c %d extracts the snapshot", d.size-whole, whole)
+			"If they are at the end, use head -c %d to extract the snapshot", d.size-whole, whole)
 	case errors.Is(err, ErrNoHash):
 		c.Copied, err = true, nil
 	case err != nil:

@@ -89,7 +89,7 @@ func Save(ctx context.Context, o Options, file string) (backup.Record, error) {
 			case err != nil:
 				return r, err
 			case r.Revision < s.revision:
-				return r, fmt.Errorf("the backup ends at revision %d, but the member had already confirmed revision %d", r.Revision, s.revision)
+				return r, fmt.Errorf("the backup ends at revision %d, but the member had already reached revision %d before the backup began", r.Revision, s.revision)
 			}
 		}
 
@@ -139,7 +139,7 @@ func (o Options) trySources(ctx context.Context, try func(source) (backup.Record
 
 	for _, s := range found {
 		if one := found[0]; s.status.ClusterID != one.status.ClusterID {
-			return backup.Record{}, fmt.Errorf("the endpoints belong to different clusters: %s to %s, %s to %s",
+			return backup.Record{}, fmt.Errorf("the endpoints belong to different clusters: %s is in cluster %s, but %s is in cluster %s",
 				one.conn.URL, one.status.ClusterID, s.conn.URL, s.status.ClusterID)
 		}
 	}

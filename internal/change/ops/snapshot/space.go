@@ -24,7 +24,7 @@ func checkFreeSpace(dir string, n, minFree int64) error {
 	if space.Free-n >= minFree {
 		return nil
 	}
-	return fmt.Errorf("%w: %s has %s free, %s are needed, and %s must stay free (--min-free) because etcd or others may use the same disk",
+	return fmt.Errorf("%w: %s has %s free, but %s is needed and another %s must stay free (--min-free) because etcd or other programs may use the same disk",
 		syscall.ENOSPC, dir, formatBytes(space.Free), formatBytes(n), formatBytes(minFree))
 }
 

@@ -27,7 +27,7 @@ func pages() observer {
 		case !strings.HasPrefix(rootElement(body), "List"):
 			return errors.New("the response is not a list of objects: check that the endpoint is an S3-compatible store")
 		case seen[token]:
-			return errors.New("cannot finish listing objects, because the object store repeats a continuation token")
+			return errors.New("cannot finish listing objects, because the object store returned the same continuation token twice")
 		case len(seen) == maxPages:
 			return fmt.Errorf("the object listing is longer than %d pages: specify the backup directory itself", maxPages)
 		}

@@ -67,7 +67,7 @@ func (b *Backend) explain(action, name string, err error) error {
 	case r.StatusCode > 0 && r.StatusCode < http.StatusMultipleChoices && !isCode.MatchString(r.Code): // the client has put the status there
 		return fmt.Errorf("%s: %w", at, brokenError{reason: "the object store's response is incomplete or is not valid for S3 (" + r.Code + ")"})
 	case r.Code == "AccessDenied":
-		return fmt.Errorf("%s: the access keys do not allow this: %w", at, fs.ErrPermission)
+		return fmt.Errorf("%s: the access keys do not allow this operation: %w", at, fs.ErrPermission)
 	case explanations[r.Code] != "":
 		return fmt.Errorf("%s: %s (%s)", at, explanations[r.Code], r.Code)
 	case r.StatusCode >= http.StatusInternalServerError || r.StatusCode == http.StatusTooManyRequests: // it says nothing about the object

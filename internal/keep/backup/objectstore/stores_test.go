@@ -228,8 +228,8 @@ func TestListsThatDoNotEnd(t *testing.T) {
 		want   string
 		answer func(n int64) string
 	}{
-		{"repeats a continuation token", func(int64) string { return page("a", "") }},
-		{"repeats a continuation token", func(n int64) string { return page(strconv.FormatInt(n%3, 10), "<Contents><Key>.a</Key></Contents>") }},
+		{"returned the same continuation token twice", func(int64) string { return page("a", "") }},
+		{"returned the same continuation token twice", func(n int64) string { return page(strconv.FormatInt(n%3, 10), "<Contents><Key>.a</Key></Contents>") }},
 		{"is longer than 10000 pages", func(n int64) string { return page(strconv.FormatInt(n, 10), "") }},
 		{"is larger than 16 MiB", func(int64) string { return "<ListBucketResult>" + strings.Repeat(" ", maxResponse) }},
 		{"not a list of objects", func(int64) string { return "<html><body>Log in</body></html>" }},

@@ -162,7 +162,7 @@ func (in *importer) add(l *line) error {
 	case l.ID == "":
 		return fmt.Errorf("the %s has no id", l.Kind)
 	case !json.Valid(l.Body) || string(l.Body) == "null":
-		return fmt.Errorf("the body of the %s is missing, or not JSON", l.Kind)
+		return fmt.Errorf("the body of the %s is missing or is not valid JSON", l.Kind)
 	}
 
 	r := store.Record{Kind: l.Kind, ID: l.ID, Time: l.Time, Cluster: l.Cluster, Subject: l.Subject, Body: l.Body}
@@ -213,7 +213,7 @@ func (in *importer) addValues(l *line) error {
 	}
 
 	if l.Step <= 0 || stepStart(m.at, l.Step) != m.at {
-		return fmt.Errorf("in a row of kind sum, step_seconds (%d) must be positive and the time (%s) must be a multiple of it",
+		return fmt.Errorf("in a row of kind sum, step_seconds (%d) must be positive and the time (%s) must be a multiple of step_seconds",
 			l.Step, l.Time.Format(time.RFC3339))
 	}
 	if len(l.Encoded) == 0 {

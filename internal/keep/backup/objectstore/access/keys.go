@@ -95,7 +95,7 @@ func (k *Keys) obtain(ctx context.Context, client *http.Client, p *profiles) (cr
 		return credentials.Value{}, err
 	}
 	if endpoint.String() != k.endpoint {
-		return credentials.Value{}, fmt.Errorf("the endpoint of the profile %s has changed: the next attempt uses the new one", config.Quote(p.chosen.name))
+		return credentials.Value{}, fmt.Errorf("the endpoint of the profile %s has changed: the next attempt will use the new endpoint", config.Quote(p.chosen.name))
 	}
 
 	obtain, err := p.source()

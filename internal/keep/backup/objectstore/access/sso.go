@@ -19,7 +19,7 @@ import (
 )
 
 // errLogin is the remedy for every login that cannot be used. Only the AWS CLI renews one.
-var errLogin = errors.New("the login is missing or has expired: run aws sso login with this profile")
+var errLogin = errors.New("the SSO login is missing or has expired: run aws sso login with this profile")
 
 // singleSignOn returns the role of a profile in IAM Identity Center, for which the user has
 // logged in with the AWS CLI.
