@@ -18,10 +18,10 @@ import (
 // accessTimeout is the timeout for each request that checkAccess sends.
 const accessTimeout = 2 * time.Second
 
-// checkAccess returns an error if the etcd user lacks write permission for the run's keys. If reads
-// is true, it checks read permission too. The check changes no data, because the range it deletes
-// is still empty. Other errors are ignored here: the run itself waits longer and reports them.
-func (d *driver) checkAccess(ctx context.Context, k keyspace, reads bool) error {
+// checkAccess returns an error if the etcd user lacks write permission for the run's keys. If
+// needsRead is true, it checks read permission too. The check changes no data, because the range it
+// deletes is still empty. Errors other than "permission denied" are left for the run to report.
+func (d *driver) checkAccess(ctx context.Context, k keyspace, needsRead bool) error {
 	endpoint, err := d.observer.endpointFor(0)
 	if err != nil {
 		return nil //nolint:nilerr // see above
@@ -37,14 +37,14 @@ func (d *driver) checkAccess(ctx context.Context, k keyspace, reads bool) error 
 		return err != nil && c.call.Code == codes.PermissionDenied
 	}
 
-	var missing []string
-	if reads && isDenied(rpc.Range, k.rangeAll()) {
-		missing = append(missing, "read")
+	var missingPermissions []string
+	if needsRead && isDenied(rpc.Range, k.rangeAll()) {
+		missingPermissions = append(missingPermissions, "read")
 	}
 	if isDenied(rpc.DeleteRange, &pb.DeleteRangeRequest{Key: []byte(k.prefix), RangeEnd: k.end()}) {
-		missing = append(missing, "write")
+		missingPermissions = append(missingPermissions, "write")
 	}
-	if len(missing) == 0 {
+	if len(missingPermissions) == 0 {
 		return nil
 	}
 
@@ -55,5 +55,5 @@ func (d *driver) checkAccess(ctx context.Context, k keyspace, reads bool) error 
 	prefix := strings.TrimRight(d.c.KeyPrefix, "/") + "/"
 	return fmt.Errorf("permission denied: %s may not %s keys under %q, so nothing was written; choose another --key-prefix, or "+
 		"have root grant access to one of the user's roles: etcdctl role grant-permission ROLE --prefix=true readwrite %s",
-		user, strings.Join(missing, " and "), prefix, display.ShellQuote(prefix))
+		user, strings.Join(missingPermissions, " and "), prefix, display.ShellQuote(prefix))
 }

@@ -10,18 +10,20 @@ import (
 
 // A resource counts as a bottleneck above these thresholds.
 const (
-	diskBusyThreshold = 0.60  // fraction of time spent in WAL fsyncs
-	cpuBusyThreshold  = 0.85  // fraction of the cores available to a process
-	hostBusyThreshold = 0.90  // fraction of this host's cores
-	slowFsync         = 0.010 // seconds; etcd recommends a lower p99
-	slowRoundTrip     = 0.005 // seconds; round trips within one region are faster
+	diskBusyThreshold = 0.60 // fraction of time spent in WAL fsyncs
+	cpuBusyThreshold  = 0.85 // fraction of the cores available to a process
+	hostBusyThreshold = 0.90 // fraction of this host's cores
+	// slowFsync is in seconds. etcd recommends keeping the p99 fsync latency below this value.
+	slowFsync = 0.010
+	// slowRoundTrip is in seconds. Round trips within one region are faster than this.
+	slowRoundTrip = 0.005
 	// minLatencyFraction is the fraction of the request latency that a delay must explain to count as a
 	// bottleneck.
 	minLatencyFraction = 0.25
 )
 
-// These are the minimum sample sizes for identifying a bottleneck. Round-trip samples are scarce,
-// because a member takes only two per peer every 30 seconds.
+// These are the minimum sample sizes for identifying a bottleneck. minRoundTrips is low because a
+// member measures the round-trip time to each peer only twice every 30 seconds.
 const (
 	minOperations = 10
 	minRunSeconds = 0.5
@@ -32,8 +34,9 @@ const (
 // member; rules about the local host ignore the member argument.
 type bottleneckRule struct {
 	resource string
-	// detect returns a description of the evidence, or "" if there is none. The fraction is used for
-	// ranking: it is the resource's utilisation, or its contribution to the latency.
+	// detect describes the evidence for the bottleneck, or returns "" if there is none. It also returns
+	// a fraction by which bottlenecks are ranked: either the resource's utilisation, or the part of the
+	// latency that the resource accounts for.
 	detect     func(Report, MemberReport) (evidence string, fraction float64)
 	exclusions []func(Report, MemberReport) bool // the rule is skipped if any of these returns true
 }
@@ -67,15 +70,15 @@ func bottleneck(r Report) Bottleneck {
 	}
 
 	b := Bottleneck{What: candidates[0].resource}
-	var others []string
+	var otherEvidence []string
 	for _, candidate := range candidates {
 		if candidate.resource == b.What {
 			b.Evidence = append(b.Evidence, candidate.evidence)
 		} else {
-			others = append(others, "also "+candidate.resource+": "+candidate.evidence)
+			otherEvidence = append(otherEvidence, "also "+candidate.resource+": "+candidate.evidence)
 		}
 	}
-	b.Evidence = append(b.Evidence, others...)
+	b.Evidence = append(b.Evidence, otherEvidence...)
 	return b
 }
 
@@ -107,11 +110,11 @@ func bottleneckCandidates(r Report) []bottleneckCandidate {
 // "none" only if etcd kept up with the offered rate; otherwise it is "unknown".
 func explainNoBottleneck(r Report) Bottleneck {
 	b := Bottleneck{What: "unknown", Evidence: []string{"nothing that was measured is at its limit, so more clients or connections may increase the throughput"}}
-	unmeasured := slices.DeleteFunc(slices.Clone(r.Server.Members), func(m MemberReport) bool { return m.CPUCores != nil })
-	if len(unmeasured) == len(r.Server.Members) {
+	membersWithoutMetrics := slices.DeleteFunc(slices.Clone(r.Server.Members), func(m MemberReport) bool { return m.CPUCores != nil })
+	if len(membersWithoutMetrics) == len(r.Server.Members) {
 		b.Evidence = []string{"no member's metrics could be read both before and after the run"}
 	} else {
-		for _, m := range unmeasured {
+		for _, m := range membersWithoutMetrics {
 			b.Evidence = append(b.Evidence, "the metrics of "+m.Member+" could not be read")
 		}
 		if r.keptUp() && r.Operations.ErrorRate() == 0 {
@@ -141,9 +144,9 @@ func diskIsSlow(r Report, m MemberReport) (string, float64) {
 	return fmt.Sprintf("a WAL fsync on %s takes %s on average", m.Member, display.PreciseSeconds(fsync)), fsync / max(write, fsync)
 }
 
-// noWriteWaitedForDisk reports whether the member's disk cannot have delayed any write. This is
-// true in a read-only run, and for a slow follower that is not needed for the quorum and serves no
-// clients.
+// noWriteWaitedForDisk reports whether the member's disk can be ruled out as a cause of write
+// latency. This is the case if the run had no writes, or if even slow writes were faster than the
+// member's average fsync, as happens when a slow follower is not needed for the quorum.
 func noWriteWaitedForDisk(r Report, m MemberReport) bool {
 	slowWrite := r.maxWriteLatency(func(d Distribution) *float64 { return cmp.Or(d.P999, d.Max) })
 	return slowWrite == 0 || slowWrite < valueOrZero(m.FsyncMean)
@@ -229,7 +232,8 @@ func (r Report) maxWriteLatency(statistic func(Distribution) *float64) (highest 
 	return highest
 }
 
-// valueOrZero returns the value, or 0 if it was not measured. A zero never exceeds a threshold.
+// valueOrZero returns *value, or 0 if value is nil, so that a missing measurement never exceeds a
+// threshold.
 func valueOrZero(value *float64) float64 {
 	if value == nil {
 		return 0

@@ -19,14 +19,17 @@ import (
 // not fit. The reservation is released once a polled size is certain to include the write. Failed
 // writes keep their reservation, because etcd may have applied them anyway.
 type quotaBudget struct {
-	maxFraction   float64      // maximum fraction of the quota; 0 for no limit
-	keySpace      int64        // maximum number of different keys that the run writes
-	txnKeys       atomic.Int64 // keys written per transaction in the current phase
-	fragmentation float64      // bytes, see maxFragmentation
+	// maxFraction is the fraction of its quota that a database may fill. Zero disables the limit.
+	maxFraction float64
+	keySpace    int64        // maximum number of different keys that the run writes
+	txnKeys     atomic.Int64 // keys written per transaction in the current phase
+	// fragmentation is the number of bytes set aside for fragmentation. See maxFragmentation.
+	fragmentation float64
 
-	sent, keys   atomic.Int64 // bytes and keys reserved so far
-	acknowledged atomic.Int64 // reserved bytes whose writes succeeded
-	limit        atomic.Int64 // maximum for the reserved bytes plus the cost of deleting the keys
+	reservedBytes, reservedKeys atomic.Int64 // bytes and keys reserved so far
+	acknowledgedBytes           atomic.Int64 // reserved bytes whose writes succeeded
+	// limit caps the sum of the reserved bytes and the bytes needed to delete the keys afterwards.
+	limit atomic.Int64
 
 	mu        sync.Mutex  // guards the fields below
 	checks    []sizeCheck // recent size checks, oldest first
@@ -35,12 +38,12 @@ type quotaBudget struct {
 
 // sizeCheck records the run's progress at the time the database sizes were polled.
 type sizeCheck struct {
-	at           time.Time
-	acknowledged int64  // bytes
-	index        uint64 // the highest raft index of any member, read a moment later
+	at                time.Time
+	acknowledgedBytes int64  // bytes of writes that had succeeded before the poll
+	index             uint64 // highest raft index that any member reported in the poll
 }
 
-// database is what is known about a member's database.
+// database holds the last known size and quota of a member's database.
 type database struct {
 	label         string
 	at            time.Time // when the values below were read
@@ -54,7 +57,8 @@ const (
 	// commitDelay is how long an acknowledged write may take to appear in the database size that Status
 	// reports. etcd commits ten times a second.
 	commitDelay = 500 * time.Millisecond
-	// maxSizeChecks is the number of size checks to keep. It covers a member that lags by a minute.
+	// maxSizeChecks is the number of size checks to keep. At one check per second, this is enough
+	// history for a member that lags by a minute.
 	maxSizeChecks = 60
 )
 
@@ -78,16 +82,16 @@ func newQuotaBudget(c Config) *quotaBudget {
 //
 // A write is charged the smaller of two estimates.
 const (
-	costPerKey  = 128  // the first estimate adds this to twice the request size
-	costOfPage  = 2304 // the second estimate adds this to 1.5 times the request size
-	costRemoval = 128  // deleting a key also creates a revision
+	costPerKey      = 128  // the first estimate adds this to twice the request size
+	costOfPage      = 2304 // the second estimate adds this to 1.5 times the request size
+	costPerDeletion = 128  // deleting a key also creates a revision
 )
 
 // maxFragmentation returns a one-off allowance for fragmentation, in bytes. Each commit copies the
 // last leaf page, which holds up to four values, and leaves a hole at the old location.
 func maxFragmentation(value int) float64 { return 64<<10 + 10*float64(value) }
 
-// cost returns the maximum number of keys and bytes that a call can add to a database.
+// cost returns the maximum number of keys and bytes that an RPC can add to a database.
 func (b *quotaBudget) cost(m rpc.Method, request []byte) (keys, bytes int64) {
 	switch m {
 	case rpc.Put, rpc.LeaseGrant:
@@ -101,31 +105,32 @@ func (b *quotaBudget) cost(m rpc.Method, request []byte) (keys, bytes int64) {
 	return keys, size + min(keys*costPerKey+size, keys*costOfPage+size/2)
 }
 
-// reserve charges a call to the budget and reports whether the call fits. A call that does not fit
-// must not be sent.
+// reserve charges an RPC's worst-case size to the budget. It returns false if the budget is
+// exceeded, in which case the RPC must not be sent.
 func (b *quotaBudget) reserve(m rpc.Method, request []byte) bool {
 	keys, bytes := b.cost(m, request)
 	if keys == 0 || b.maxFraction <= 0 {
 		return true
 	}
-	removal := costRemoval * min(b.keys.Add(keys), b.keySpace)
-	return b.sent.Add(bytes)+removal <= b.limit.Load()
+	deletionBytes := costPerDeletion * min(b.reservedKeys.Add(keys), b.keySpace)
+	return b.reservedBytes.Add(bytes)+deletionBytes <= b.limit.Load()
 }
 
-// acknowledge records that a call succeeded after its space was reserved.
+// acknowledge records the success of an RPC that was previously passed to reserve.
 func (b *quotaBudget) acknowledge(m rpc.Method, request []byte) {
 	if keys, bytes := b.cost(m, request); keys > 0 && b.maxFraction > 0 {
-		b.acknowledged.Add(bytes)
+		b.acknowledgedBytes.Add(bytes)
 	}
 }
 
-// beginCheck starts a check of the sizes. Pass the result to update.
+// beginCheck records the run's progress. Call it just before polling the database sizes, and pass
+// the result to update afterwards.
 func (b *quotaBudget) beginCheck() sizeCheck {
-	return sizeCheck{at: time.Now(), acknowledged: b.acknowledged.Load()}
+	return sizeCheck{at: time.Now(), acknowledgedBytes: b.acknowledgedBytes.Load()}
 }
 
-// update records the sizes found by a check. For members that did not respond,
-// the earlier values stay valid.
+// update stores the polled database sizes and recalculates b.limit. Members that did not respond
+// keep their previous sizes.
 func (b *quotaBudget) update(check sizeCheck, v cluster.Verdict, quotas map[cluster.ID]cluster.Quota) {
 	if b.maxFraction <= 0 {
 		return
@@ -145,10 +150,11 @@ func (b *quotaBudget) update(check sizeCheck, v cluster.Verdict, quotas map[clus
 			continue
 		}
 
-		applied := m.Status.Applied.Or(0) // If it is unknown, none of our writes count as included.
+		// If the applied index is unknown, assume that the member has applied no further writes.
+		appliedIndex := m.Status.Applied.Or(0)
 		b.databases[m.ID] = database{
 			label: m.Label, at: check.at, size: float64(size), quota: quota.Bytes,
-			includedBytes: max(b.databases[m.ID].includedBytes, b.includedBytes(check.at, applied)),
+			includedBytes: max(b.databases[m.ID].includedBytes, b.includedBytes(check.at, appliedIndex)),
 		}
 	}
 
@@ -164,20 +170,21 @@ func (b *quotaBudget) update(check sizeCheck, v cluster.Verdict, quotas map[clus
 	b.limit.Store(limit)
 }
 
-// includedBytes returns how many acknowledged bytes are certain to be counted in a member's
-// database size, given when the size was read and the member's applied index at that time.
-func (b *quotaBudget) includedBytes(at time.Time, applied uint64) int64 {
+// includedBytes returns how many bytes of the run's successful writes are certain to be reflected in
+// a member's database size. The arguments are the time when that size was read and the member's
+// applied index at that time.
+func (b *quotaBudget) includedBytes(at time.Time, appliedIndex uint64) int64 {
 	var bytes int64
 	for _, check := range b.checks {
-		if at.Sub(check.at) >= commitDelay && check.index <= applied {
-			bytes = check.acknowledged
+		if at.Sub(check.at) >= commitDelay && check.index <= appliedIndex {
+			bytes = check.acknowledgedBytes
 		}
 	}
 	return bytes
 }
 
-// limitOf returns how many bytes may be sent in total before a database reaches
-// the maximum fraction of its quota.
+// limitOf returns the total number of bytes that the run may write before database d could fill
+// b.maxFraction of its quota.
 func (b *quotaBudget) limitOf(d database) int64 {
 	headroom := b.maxFraction*d.quota - d.size - b.fragmentation
 	if headroom >= math.MaxInt64/2 {
@@ -186,19 +193,20 @@ func (b *quotaBudget) limitOf(d database) int64 {
 	return d.includedBytes + int64(headroom)
 }
 
-// exhaustedError returns the reason why reserve refused a call.
+// exhaustedError returns the error to report when reserve fails. The error names the member with the
+// least space left.
 func (b *quotaBudget) exhaustedError() error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	var fullest database
+	var fullestDB database
 	for _, d := range b.databases {
-		if fullest.label == "" || b.limitOf(d) < b.limitOf(fullest) {
-			fullest = d
+		if fullestDB.label == "" || b.limitOf(d) < b.limitOf(fullestDB) {
+			fullestDB = d
 		}
 	}
 	return fmt.Errorf("with further writes, the database of member %s could reach %s of its quota of %s (its size was %s when checked %s ago)",
-		fullest.label, formatPercent(100*b.maxFraction), formatMiB(fullest.quota),
-		formatMiB(fullest.size), display.PreciseSeconds(time.Since(fullest.at).Seconds()))
+		fullestDB.label, formatPercent(100*b.maxFraction), formatMiB(fullestDB.quota),
+		formatMiB(fullestDB.size), display.PreciseSeconds(time.Since(fullestDB.at).Seconds()))
 }
 
 func formatMiB(bytes float64) string { return fmt.Sprintf("%.1f MiB", bytes/(1<<20)) }

@@ -20,8 +20,8 @@ import (
 // so it must finish within milliseconds.
 const deleteBatchSize = 500
 
-// clean removes everything that the run wrote, and verifies that it is gone.
-// The error says what is left, and where.
+// clean deletes the run's keys and leases, unless Config.Keep is set, and verifies that the keys are
+// gone. If it fails, the error names the prefix under which keys may remain.
 func (d *driver) clean(ctx context.Context, k keyspace, timeout time.Duration) error {
 	if d.c.Keep {
 		return nil
@@ -46,8 +46,8 @@ func (d *driver) clean(ctx context.Context, k keyspace, timeout time.Duration) e
 	return nil
 }
 
-func (d *driver) cleanOnce(ctx context.Context, k keyspace, first int) error {
-	c, err := d.newCaller(ctx, first)
+func (d *driver) cleanOnce(ctx context.Context, k keyspace, startIndex int) error {
+	c, err := d.newCaller(ctx, startIndex)
 	if err != nil {
 		return err
 	}
@@ -67,22 +67,21 @@ func (d *driver) cleanOnce(ctx context.Context, k keyspace, first int) error {
 		if err != nil {
 			return err
 		}
-		remaining := int64(varintField(response, rangeCountField))
-		if remaining == 0 {
+		remainingKeys := int64(varintField(response, rangeCountField))
+		if remainingKeys == 0 {
 			return nil
 		}
 
-		// Key numbers are ordered like the keys, so a range of numbers is a
-		// range of keys.
-		for from := int64(0); remaining > 0; from += deleteBatchSize {
+		// The number in each key is zero-padded, so consecutively numbered keys can be deleted as one range.
+		for from := int64(0); remainingKeys > 0; from += deleteBatchSize {
 			if ctx.Err() != nil {
-				return fmt.Errorf("%d keys are left: %w", remaining, context.Cause(ctx))
+				return fmt.Errorf("%d keys are left: %w", remainingKeys, context.Cause(ctx))
 			}
 			response, err := c.do(rpc.DeleteRange, &pb.DeleteRangeRequest{Key: k.key(from), RangeEnd: k.rangeEndAt(from + deleteBatchSize)})
 			if err != nil {
 				return err
 			}
-			remaining -= int64(varintField(response, deletedCountField))
+			remainingKeys -= int64(varintField(response, deletedCountField))
 			if from > d.c.maxKeyNumber() {
 				return errors.New("found keys that this run did not write")
 			}
@@ -105,27 +104,29 @@ func (w *worker) revokeLeases(c *caller) error {
 	return nil
 }
 
-// caller makes one call at a time on its own connection, outside of a
-// measurement.
+// caller sends synchronous RPCs over a dedicated connection. It is used for work that is not
+// measured, such as the cleanup.
 type caller struct {
 	conn rpc.Conn
-	stop func() bool // keeps conn from being closed when the context ends
+	// stop unregisters the callback that closes conn when the context is cancelled.
+	stop func() bool
 	// renew logs in again, and reports whether that succeeded.
-	renew func() bool
-	call  rpc.Call
-	done  []*rpc.Call
+	renew          func() bool
+	call           rpc.Call
+	completedCalls []*rpc.Call
 }
 
-// newCaller connects to the first reachable endpoint, starting at index first. Retries should vary
-// that index, because an endpoint may accept connections without answering requests.
-func (d *driver) newCaller(ctx context.Context, first int) (*caller, error) {
+// newCaller tries the endpoints in turn, starting at startIndex, and connects to the first reachable
+// one. Retries should vary startIndex, because an endpoint may accept connections without answering
+// requests.
+func (d *driver) newCaller(ctx context.Context, startIndex int) (*caller, error) {
 	endpoints := d.observer.endpoints(d.c.EndpointMode)
 	if len(endpoints) == 0 {
 		endpoints = d.observer.endpoints(AllEndpoints)
 	}
 	var errs []error
 	for i := range endpoints {
-		c, err := d.dialCaller(ctx, d.engine, endpoints[(first+i)%len(endpoints)], d.c.Timeout)
+		c, err := d.dialCaller(ctx, d.engine, endpoints[(startIndex+i)%len(endpoints)], d.c.Timeout)
 		if err == nil {
 			return c, nil
 		}
@@ -150,8 +151,8 @@ func (d *driver) dialCaller(ctx context.Context, e rpc.Engine, endpoint string, 
 	return &caller{conn: conn, stop: context.AfterFunc(ctx, func() { _ = conn.Close() }), renew: renew}, nil
 }
 
-// do makes a call. If etcd rejects the auth token, do logs in again and retries once. The response
-// is valid until the next call.
+// do sends an RPC and waits for the response. If etcd rejects the auth token, it logs in again and
+// retries once. The returned bytes are valid only until the next RPC.
 func (c *caller) do(method rpc.Method, request proto.Message) ([]byte, error) {
 	response, err := c.doOnce(method, request)
 	if err == nil || c.call.Code == codes.OK || !etcd.LoginRejected(c.call.Message) {

@@ -8,26 +8,32 @@ import (
 
 // Comparison describes how a run differs from an earlier one.
 type Comparison struct {
-	// Figures lists the throughput, p50 and p99 if they could be judged, followed by
-	// the errors and the stalls if they are worse.
+	// Figures lists the changes in throughput, p50 latency and p99 latency, omitting any that had too
+	// little data to evaluate. The error rate and the stalled time are appended only if they regressed.
 	Figures    []FigureChange
 	Difference []string // lists the settings that differ, which may explain the changes
 
-	rows        []FigureChange // all figures, including those that are unknown or not judged
-	environment []string       // other conditions that differ or are unknown, such as the etcd version
+	// rows lists every figure for the text output, including those omitted from Figures.
+	rows []FigureChange
+	// environment lists conditions, such as the etcd version, that differ between the runs or are
+	// unknown.
+	environment []string
 	warnings    []string
-	aborted     bool // a failure ended the second run, but not the first
-	unreliable  bool // a run is incomplete or had many errors
+	// aborted is true if the second run was aborted by a failure and the first run was not.
+	aborted bool
+	// unreliable is true if either run is incomplete or had many errors.
+	unreliable bool
 }
 
-// FigureChange is the relative change of a figure. Values that are unknown or
-// do not apply are NaN.
+// FigureChange describes how one figure, such as the throughput, changed between two runs. Values
+// that are unknown or do not apply are NaN.
 type FigureChange struct {
 	Name          string
-	Before, After float64 // values over each entire run
+	Before, After float64 // overall values in the first and second run
 	Change        float64 // +0.1 is an increase of 10 %
-	Low, High     float64 // range of the change, given the noise
-	Worse         bool    // worse than allowed, and noise does not explain it
+	Low, High     float64 // lower and upper estimate of the change, allowing for noise
+	// Worse is true if the figure regressed by more than the tolerance, even after allowing for noise.
+	Worse bool
 
 	undecided bool // a regression can be neither confirmed nor ruled out
 }
@@ -53,7 +59,7 @@ func Compare(before, after Report, allowed float64) (Comparison, error) {
 	stalls, stalled := compareStalls(before, after, allowed)
 	p := runPair{
 		before: timeSlices(before, before), after: timeSlices(after, before), allowed: allowed, stalled: stalled,
-		short: before.isShort(), contention: max(before.contention(), after.contention()),
+		shortBaseline: before.isShort(), contention: max(before.contention(), after.contention()),
 	}
 
 	x, y := before.Latency, after.Latency
@@ -80,7 +86,8 @@ func Compare(before, after Report, allowed float64) (Comparison, error) {
 	}, nil
 }
 
-// Regressed reports whether a figure is worse, or a failure ended only the second run.
+// Regressed reports whether the second run is worse than the first: either a figure regressed, or
+// only the second run was aborted by a failure.
 func (c Comparison) Regressed() bool {
 	return c.aborted || slices.ContainsFunc(c.Figures, func(f FigureChange) bool { return f.Worse })
 }
@@ -93,7 +100,8 @@ func (c Comparison) Inconclusive() bool {
 
 func endedByFailure(r Report) bool { return r.Stopped != "" && !r.Interrupted }
 
-// newFigureChange returns the change of a figure, without judging it.
+// newFigureChange calculates the relative change from before to after. It does not decide whether
+// the change is a regression.
 func newFigureChange(name string, before, after *float64) FigureChange {
 	unknown := math.NaN()
 	f := FigureChange{Name: name, Before: unknown, After: unknown, Change: unknown, Low: unknown, High: unknown}
@@ -148,8 +156,9 @@ func timeSlices(r, baseline Report) []Point {
 	return points
 }
 
-// finestSlices returns time slices that cover all of r. Their resolution depends on the length of
-// the baseline run, so that a second run is not examined less closely just because it took longer.
+// finestSlices returns time slices that cover the whole of run r. If the baseline run is short, it
+// uses 100 ms slices as far as they were recorded. The baseline determines the resolution so that
+// both runs are examined in the same detail, even if r took longer.
 func finestSlices(r, baseline Report) []Point {
 	if !baseline.isShort() || len(r.Tenths) == 0 {
 		return r.Series
@@ -162,7 +171,7 @@ func finestSlices(r, baseline Report) []Point {
 
 // splitIntoTenths splits longer slices into tenths of a second, so that all slices have the same weight.
 func splitIntoTenths(points []Point) []Point {
-	// Only a very long run or a corrupt report has slices that would need more parts.
+	// Limit the number of parts per slice. Only a very long run or a corrupt report reaches this limit.
 	const maxParts = 100
 
 	var tenths []Point
@@ -175,8 +184,9 @@ func splitIntoTenths(points []Point) []Point {
 	return tenths
 }
 
-// expectsOperations reports whether slice p should contain successful operations: either it
-// contains failed ones, or the baseline r has a throughput too high for p to be empty by chance.
+// expectsOperations reports whether time slice p should contain successful operations. It should if
+// operations failed during p, or if the throughput of the baseline run r is so high that p would not
+// be empty by chance.
 func (r Report) expectsOperations(p Point) bool {
 	return p.Errors > 0 || r.Throughput*p.Seconds >= minOperations
 }

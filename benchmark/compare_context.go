@@ -60,11 +60,12 @@ func environmentChanges(before, after Report) []string {
 	return out
 }
 
-// environmentOf returns the conditions of a run by name. Unknown ones are empty.
+// environmentOf returns the conditions of a run, such as the etcd version, keyed by name. The value
+// of an unknown condition is "".
 func environmentOf(r Report) map[string]string {
 	yesNo := map[bool]string{true: "yes", false: "no"}
 
-	var members, versions, leaders, endpoints, secure []string
+	var members, versions, leaders, endpoints, usesTLS []string
 	for _, m := range r.Server.Members {
 		members = append(members, m.Member)
 		if m.Version != "" {
@@ -76,7 +77,7 @@ func environmentOf(r Report) map[string]string {
 	}
 	for _, e := range r.Endpoints {
 		endpoints = append(endpoints, e.Endpoint)
-		secure = append(secure, yesNo[etcd.Secure(e.Endpoint)])
+		usesTLS = append(usesTLS, yesNo[etcd.Secure(e.Endpoint)])
 	}
 
 	var login, cores string
@@ -94,7 +95,7 @@ func environmentOf(r Report) map[string]string {
 		"etcd version": joinDistinct(versions),
 		"leader":       joinDistinct(leaders),
 		"endpoints":    joinDistinct(endpoints),
-		"TLS":          joinDistinct(secure),
+		"TLS":          joinDistinct(usesTLS),
 		"login":        login,
 		"client cores": cores,
 	}

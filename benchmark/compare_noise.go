@@ -14,15 +14,16 @@ type figureSpec struct {
 	// drift is the assumed relative variation between identical runs. It cannot be measured from only
 	// two runs.
 	drift float64
-	// resolution is how far the worst-case estimate may exceed the allowed regression before the result
-	// is inconclusive.
+	// resolution is a margin on top of the allowed regression. If the worst-case estimate exceeds the
+	// sum of the two, a regression cannot be ruled out.
 	resolution float64
-	// spiky is true if the figure has spikes even in healthy runs. The baseline's spikes then count
-	// towards the noise allowance, although they are capped when its mean is calculated.
+	// spiky is true if the figure has spikes even in healthy runs. For such a figure, the noise is
+	// estimated from the baseline's raw values, before outliers are capped.
 	spiky bool
 }
 
-// In a slice with too few operations for a percentile, the maximum takes its place.
+// These figures are tested for regressions. If a time slice has too few operations to calculate a
+// percentile, its maximum latency is used instead.
 var (
 	throughputFigure = figureSpec{
 		name: "throughput", higherIsBetter: true, drift: 0.05, resolution: 0.15,
@@ -47,7 +48,8 @@ func (f figureSpec) cost(value float64) float64 {
 	return math.Log(value)
 }
 
-// costs returns the cost of each slice that has the figure.
+// costs returns the figure's value in each time slice, converted with f.cost. It skips slices that
+// have no value.
 func (f figureSpec) costs(points []Point) []float64 {
 	costs := sliceValues(points, f.valueAt)
 	for i, v := range costs {
@@ -64,9 +66,9 @@ func (f figureSpec) costs(points []Point) []float64 {
 type runPair struct {
 	before, after []Point
 	allowed       float64
-	stalled       bool    // the second run stalled for longer than chance explains
-	short         bool    // the first run lasted only a few seconds
-	contention    float64 // CPU contention in whichever run had more
+	stalled       bool    // whether the second run stalled significantly more than the first
+	shortBaseline bool    // whether the first run lasted only a few seconds
+	contention    float64 // the higher of the two runs' CPU contention values
 }
 
 // judge decides whether a figure has regressed. The before and after arguments are its overall
@@ -94,46 +96,47 @@ func (p runPair) judge(figure figureSpec, before, after *float64) FigureChange {
 	return f
 }
 
-// addedCost returns a low and a high estimate of how much worse the second run is, on the cost
-// scale. The arguments a and b are the per-slice costs of the two runs. The overall argument is the
-// change in cost between the entire runs, or NaN if unknown.
+// addedCost returns a low and a high estimate of how much worse the second run is, on the
+// logarithmic scale of figureSpec.cost. The arguments a and b hold the cost of each time slice in
+// the first and second run. The overall argument is the change in cost between the runs as a whole,
+// or NaN if that is unknown.
 func (p runPair) addedCost(figure figureSpec, a, b []float64, overall float64) (low, high float64) {
-	uncapped := a
+	uncappedCosts := a
 
 	// Cap the outliers. One brief pause can affect two slices, and a long run contains several pauses.
 	count := min(len(a), len(b))
 	outliers := min(2+count/10, (count-1)/2)
 	a, b = winsorize(a, outliers), winsorize(b, outliers)
 
-	added := mean(b) - mean(a)
+	costIncrease := mean(b) - mean(a)
 	if math.IsNaN(overall) {
-		overall = added
+		overall = costIncrease
 	}
 
-	// The overall change caps the estimate for throughput, but not for latency. In a closed loop,
-	// overall percentiles can improve when a slow period gets even slower, because that period then
-	// contributes fewer operations.
+	// For throughput, the estimate must not exceed the overall change. Latency has no such cap, because
+	// overall percentiles can mislead in a closed loop: the slower a period is, the fewer operations it
+	// contributes, so the percentiles may even improve.
 	if figure.higherIsBetter {
-		added = min(added, overall)
+		costIncrease = min(costIncrease, overall)
 	} else {
-		added = max(added, p.slowPeriodCost(figure))
+		costIncrease = max(costIncrease, p.slowPeriodCost(figure))
 	}
 	if p.stalled {
-		added = max(added, overall)
+		costIncrease = max(costIncrease, overall)
 	}
 
 	noiseAllowance := noise(a)
 	if figure.spiky {
-		noiseAllowance = max(noise(uncapped), spread(uncapped))
+		noiseAllowance = max(noise(uncappedCosts), spread(uncappedCosts))
 	}
 
-	// Allow for drift only in short runs, which underestimate the noise. In longer runs, an assumed
-	// drift must not override the user's tolerance.
-	if p.short {
+	// A short run underestimates the noise, so add the assumed run-to-run variation (figure.drift).
+	// Longer runs do not get this margin, because it would widen the tolerance that the user chose.
+	if p.shortBaseline {
 		noiseAllowance = math.Hypot(noiseAllowance, figure.drift)
 	}
 	uncertainty := math.Hypot(max(noise(a), noise(b)), max(figure.drift, p.contention))
-	return added - noiseAllowance, max(added, overall) + uncertainty
+	return costIncrease - noiseAllowance, max(costIncrease, overall) + uncertainty
 }
 
 // slowPeriodCost compares the slowest few seconds of the second run with the slowest slice of the
@@ -167,7 +170,8 @@ func (r Report) contention() float64 {
 	return max(0, *c.HostBusy-benchmarkCores/float64(c.Cores))
 }
 
-// sliceValues returns a figure for each slice in which operations succeeded.
+// sliceValues applies valueAt to each time slice and returns the positive results. This skips slices
+// in which no operation succeeded.
 func sliceValues(points []Point, valueAt func(Point) float64) []float64 {
 	var out []float64
 	for _, p := range points {
@@ -178,8 +182,8 @@ func sliceValues(points []Point, valueAt func(Point) float64) []float64 {
 	return out
 }
 
-// winsorize returns a copy of costs in which the highest count values are capped at the next
-// highest value.
+// winsorize returns a copy of costs with its outliers capped. The count argument is how many of the
+// highest values are outliers. Each is replaced by the highest remaining value.
 func winsorize(costs []float64, count int) []float64 {
 	limit := slices.Sorted(slices.Values(costs))[len(costs)-1-count]
 	capped := make([]float64, len(costs))
@@ -189,9 +193,9 @@ func winsorize(costs []float64, count int) []float64 {
 	return capped
 }
 
-// noise returns the half-width of the 98 % confidence interval for the difference between two runs
-// with this variability. It uses batch means, because neighbouring slices are correlated and would
-// underestimate the noise.
+// noise estimates how much two runs can differ by chance, given the per-slice costs of one run. The
+// result is the half-width of a 98 % confidence interval. The slices are averaged in batches,
+// because treating neighbouring slices as independent would underestimate the noise.
 func noise(costs []float64) float64 {
 	// This is the 99 % quantile of the t-distribution for five batches. The level is strict because
 	// three figures are tested, and each could give a false positive.
@@ -226,7 +230,7 @@ func mean(x []float64) float64 {
 	return sum / float64(len(x))
 }
 
-// medianOf returns the lower median, or 0 without values.
+// medianOf returns the lower median of x, or 0 if x is empty.
 func medianOf(x []float64) float64 {
 	if len(x) == 0 {
 		return 0

@@ -8,8 +8,9 @@ import (
 )
 
 const (
-	// An operation counts as stalled if it exceeds both minStall seconds and outlierFactor times the
-	// baseline's typical per-slice maximum.
+	// An operation counts as stalled if it takes longer than minStall seconds and is also an outlier. An
+	// outlier takes over outlierFactor times as long as the slowest operation in a typical time slice of
+	// the baseline run.
 	minStall      = 0.05
 	outlierFactor = 3
 
@@ -22,28 +23,29 @@ const (
 // is significant. Percentiles miss stalls in a closed loop, because a stall delays only one
 // operation per client.
 func compareStalls(before, after Report, allowed float64) (f FigureChange, significant bool) {
-	slowest := medianOf(sliceValues(finestSlices(before, before), func(p Point) float64 { return p.Max }))
-	if slowest == 0 {
+	typicalMaxLatency := medianOf(sliceValues(finestSlices(before, before), func(p Point) float64 { return p.Max }))
+	if typicalMaxLatency == 0 {
 		return newFigureChange("stalled", nil, nil), false
 	}
-	limit := max(minStall, outlierFactor*slowest)
+	limit := max(minStall, outlierFactor*typicalMaxLatency)
 
 	a, deviation := stalledFraction(before, before, limit)
 	b, _ := stalledFraction(after, before, limit)
 	f = newFigureChange("stalled", &a, &b)
 
-	long := b > toleratedStallFraction || b*after.Duration > toleratedStallSeconds
-	// The margin is two standard deviations of the difference between two runs like the first.
-	significant = long && b-a > 2*math.Sqrt2*deviation
-	exceeds := b-a > allowed
-	f.Worse = exceeds && significant
-	f.undecided = exceeds && !significant
+	stalledTooLong := b > toleratedStallFraction || b*after.Duration > toleratedStallSeconds
+	// The increase must exceed two standard deviations. The factor of sqrt(2) converts the deviation of
+	// one run into that of the difference between two runs.
+	significant = stalledTooLong && b-a > 2*math.Sqrt2*deviation
+	exceedsTolerance := b-a > allowed
+	f.Worse = exceedsTolerance && significant
+	f.undecided = exceedsTolerance && !significant
 	return f, significant
 }
 
-// stalledFraction returns the fraction of a run that was spent stalled. A stall is an operation, or
-// a period without successes, that lasts longer than limit seconds. The standard deviation assumes
-// that stalls occur at random.
+// stalledFraction returns the fraction of run r that was spent stalled, and the standard deviation
+// of that fraction if stalls occur at random. A run is stalled if one operation takes longer than
+// limit seconds, or if no operation succeeds for that long.
 func stalledFraction(r, baseline Report, limit float64) (fraction, deviation float64) {
 	timedOut := slices.ContainsFunc(r.Errors, func(e ErrorReport) bool { return e.Code == codes.DeadlineExceeded.String() })
 

@@ -21,7 +21,7 @@ func (c Comparison) WriteText(w io.Writer) error {
 		t.line("warning: %s", strings.ReplaceAll(warning, "\n", "\n  "))
 	}
 
-	// A comparison that the caller has built or decoded has only the exported figures.
+	// c.rows is nil if the Comparison was built by hand or decoded from JSON, so fall back to c.Figures.
 	figures := c.rows
 	if figures == nil {
 		figures = c.Figures

@@ -12,9 +12,9 @@ func GRPC() Engine { return EngineGRPC }
 type (
 	// Target is the endpoint and settings of a connection.
 	Target = rpc.Target
-	// Conn is a connection.
+	// Conn is a connection to an etcd endpoint.
 	Conn = rpc.Conn
-	// Call is a call on a connection.
+	// Call is a single RPC, with its request and response.
 	Call = rpc.Call
 	// Method is one of etcd's gRPC methods.
 	Method = rpc.Method

@@ -30,7 +30,7 @@ func Types() []string {
 	return []string{Write, Read, Mixed, Ranges, Delete, Txns, CAS, Lease, Watch}
 }
 
-// Ways to choose keys.
+// Key distributions determine which key each operation uses.
 const (
 	Sequential = "sequential"
 	Uniform    = "uniform"
@@ -39,36 +39,40 @@ const (
 
 // Endpoint modes select the members to connect to.
 const (
-	AllEndpoints = "all"       // spread evenly
-	LeaderOnly   = "leader"    // follows leader changes
-	Followers    = "followers" // all members but the leader
+	AllEndpoints = "all"       // connections are spread evenly over the endpoints
+	LeaderOnly   = "leader"    // connections go to the leader, and move when it changes
+	Followers    = "followers" // connections go to all voting members except the leader
 )
 
 // Config describes a run. Start with Default and set the cluster.
 type Config struct {
 	Cluster config.Cluster
-	Engine  Engine // one of Engines; "" is EngineAuto
+	// Engine is one of the names that Engines returns. The default is EngineAuto.
+	Engine Engine
 	// EngineNote is a note about the engine to include in the report. If it is empty, the report shows
 	// the result of the self-check.
 	EngineNote string
 
 	Type        string
 	Connections int // TCP connections
-	Clients     int // concurrent calls per connection
+	Clients     int // concurrent RPCs per connection
 	KeySize     int // bytes
 	ValueSize   int // bytes
 	KeyPrefix   string
-	// KeySpace is the number of keys that reads and writes choose from. 0 means
-	// one per operation for sequential writes, and 10 000 otherwise.
-	KeySpace     int64
-	Distribution string // key distribution; "" means sequential for writes and uniform otherwise
+	// KeySpace is the number of distinct keys that the workload uses. If it is 0, the number depends on
+	// the workload. Most use 10,000 keys, but sequential writes and deletes use one key per operation if
+	// Ops is set.
+	KeySpace int64
+	// Distribution determines how keys are chosen. The default is Sequential for the write, watch and
+	// delete workloads, and Uniform for the others.
+	Distribution string
 
-	// Ops is the exact number of operations. It is 0 if Duration is set.
+	// Ops is the exact number of operations to run. Set either Ops or Duration, but not both.
 	Ops      int64
 	Duration time.Duration
-	// Rate is the total number of operations per second, on a schedule that
-	// does not wait for etcd. 0 means a closed loop: each client sends its next
-	// request when the last one has finished.
+	// Rate is the number of operations to start per second across all clients, regardless of how fast
+	// etcd responds. If Rate is 0, the run is a closed loop: each client sends its next request as soon
+	// as the previous one has finished.
 	Rate float64
 	// Warmup is how long the workload runs before the measurement starts. Ramp is an additional period
 	// before the warm-up, in which the rate or the number of clients rises from 0.
@@ -82,15 +86,15 @@ type Config struct {
 	Watchers     int     // number of watchers in the watch workload, each with its own stream
 
 	EndpointMode string
-	Timeout      time.Duration // timeout for each call
-	Keep         bool          // do not remove the keys
+	Timeout      time.Duration // timeout for each RPC
+	Keep         bool          // whether to leave the keys in etcd after the run
 	// CleanupTimeout is the timeout for deleting the keys. After an interrupt or a failure, only a
 	// tenth of this time is allowed.
 	CleanupTimeout time.Duration
 	Fuse           Fuse
 
 	SLO SLO
-	// Targets are shown in the report for information only.
+	// Targets are shown in the report for information only. Unlike SLO, they do not affect the outcome.
 	Targets SLO
 	// MaxErrorRate is the fraction of operations that may fail, 0 to 1.
 	MaxErrorRate float64
@@ -104,8 +108,10 @@ type Config struct {
 
 // Fuse lists the conditions that stop a run to protect the cluster.
 type Fuse struct {
-	QuotaShare   float64 // maximum fraction of the database quota in use; 0 for no limit
-	Alarm        bool    // stop if an alarm is raised
+	// QuotaShare is the fraction of its quota that a member's database may fill. Zero disables the
+	// limit.
+	QuotaShare   float64
+	Alarm        bool // stop if an alarm is raised
 	LeaderChange bool
 }
 
@@ -126,8 +132,8 @@ const (
 	runIDLength = 6
 )
 
-// Validate returns everything that is wrong with a configuration. The errors
-// name the fields.
+// Validate checks the configuration and returns all problems joined into one error. Each problem
+// names the invalid setting.
 func (c Config) Validate() error {
 	var errs []error
 	require := func(ok bool, format string, args ...any) {
@@ -190,8 +196,8 @@ func (c Config) Validate() error {
 	return errors.Join(errs...)
 }
 
-// checkKeys checks that a key has enough space for the prefix, the run ID and a
-// number.
+// checkKeys validates c.KeyPrefix, and checks that c.KeySize leaves room for the prefix, the run ID
+// and the key number.
 func (c Config) checkKeys() error {
 	if err := config.CheckPrefix(c.KeyPrefix); err != nil {
 		return fmt.Errorf("key prefix: %q %w", c.KeyPrefix, err)
@@ -209,7 +215,7 @@ func (c Config) prefix(runID string) string {
 	return strings.TrimRight(c.KeyPrefix, "/") + "/" + runID + "/"
 }
 
-// distribution returns how keys are chosen.
+// distribution returns the configured key distribution, or the workload's default.
 func (c Config) distribution() string {
 	switch {
 	case c.Distribution != "":
@@ -220,14 +226,14 @@ func (c Config) distribution() string {
 	return Uniform
 }
 
-// defaultKeySpace is the number of keys unless configured.
+// defaultKeySpace is the number of keys that most workloads use if Config.KeySpace is not set.
 const defaultKeySpace = 10_000
 
-// keyCount returns how many keys there are to choose from.
+// keyCount returns the number of distinct keys available to the workload.
 func (c Config) keyCount() int64 {
 	switch {
 	case c.Type == Delete && c.Ops > 0:
-		return c.Ops // each is deleted once
+		return c.Ops // each operation deletes a different key
 	case c.KeySpace > 0:
 		return c.KeySpace
 	case c.Type == Delete:

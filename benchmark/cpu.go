@@ -44,13 +44,14 @@ func hostTime() (total, idle float64, ok bool) {
 	if len(fields) < 6 || string(fields[0]) != "cpu" {
 		return 0, 0, false
 	}
-	for i, f := range fields[1:min(len(fields), 9)] { // user time already includes guest time
+	// Skip the guest columns at the end of the line, because user time already includes guest time.
+	for i, f := range fields[1:min(len(fields), 9)] {
 		n, err := strconv.ParseFloat(string(f), 64)
 		if err != nil {
 			return 0, 0, false
 		}
 		total += n
-		if i == 3 || i == 4 { // idle, and idle while waiting for a disk
+		if i == 3 || i == 4 { // the idle and iowait columns
 			idle += n
 		}
 	}

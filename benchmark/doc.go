@@ -1,15 +1,15 @@
-// Package benchmark generates load on etcd and measures its latency, without
-// coordinated omission.
+// Package benchmark generates load on etcd and measures its latency. It is a library: it defines no
+// flags, never exits the process and has no global state.
 //
-// It is a library without flags, exits or global state. With a rate, calls are due
-// at fixed times whatever etcd does, and latency counts from when a call was due:
-// if the server stalls for a second, the result shows a second. Percentiles with
-// too few operations are left out. Failures are counted by code and are not part of
-// the latency. Keys that are read were written before the measurement, and
-// everything that was written is removed afterwards.
+// A fixed-rate run avoids coordinated omission. Each operation has a scheduled start time that does
+// not depend on etcd, and its latency is measured from that time. A one-second server stall
+// therefore shows up as one second of latency.
 //
-// The observer first checks whether the cluster can take the load, and monitors it
-// from then on. The driver opens connections, with one worker each, and runs the
-// phases of a workload, in a closed loop or on the schedule of a pacer. Recorders
-// collect the results, and the report sums them up.
+// A percentile is omitted if there are too few samples. Failed operations are counted by error code
+// and excluded from the latency. Any keys that the workload reads are written before the
+// measurement, and by default all of the run's keys are deleted afterwards.
+//
+// Internally, the observer checks that the cluster is safe to benchmark, and monitors it during the
+// run. The driver creates one worker per connection and runs each phase of the workload, either in
+// a closed loop or at a fixed rate. Recorders collect the results, which are combined into a Report.
 package benchmark

@@ -17,26 +17,28 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
 )
 
-// driver opens the connections of a run, keeps them on the right members, and
-// runs the phases of the load.
+// driver generates the load. It opens the connections, replaces them after a failure or a leader
+// change, and runs each phase of the benchmark.
 type driver struct {
-	c          Config
-	engine     rpc.Engine
-	observer   *observer
-	workers    []*worker
-	ctx        context.Context // ends with the run; the cause says why
+	c        Config
+	engine   rpc.Engine
+	observer *observer
+	workers  []*worker
+	// ctx is cancelled when the run ends. context.Cause returns the reason.
+	ctx        context.Context
 	fail       context.CancelCauseFunc
-	running    sync.WaitGroup // tracks the goroutines for connections, logins and the observer
+	goroutines sync.WaitGroup // tracks the goroutines for connections, logins and the observer
 	movedConns atomic.Int64   // connections that were moved to another member
 	lostConns  atomic.Int64   // connections that were lost
 
-	mu          sync.Mutex // guards the fields below
-	recorders   map[recorderKey]*recorder
-	kinds       int  // number of operation kinds in the current phase
-	scheduled   bool // the phase has a rate
-	logins      map[string]*login
-	closed      bool
-	lastLossLog map[string]time.Time // when a lost connection was last seen, by endpoint; used to throttle logging
+	mu        sync.Mutex // guards the fields below
+	recorders map[recorderKey]*recorder
+	kinds     int  // number of operation kinds in the current phase
+	openLoop  bool // whether the current phase runs at a fixed rate
+	logins    map[string]*login
+	closed    bool
+	// lastConnLoss records when each endpoint last lost a connection. It is used to throttle logging.
+	lastConnLoss map[string]time.Time
 }
 
 type recorderKey struct {
@@ -44,12 +46,12 @@ type recorderKey struct {
 	shard    int
 }
 
-// recorderShards is the number of recorders per endpoint. More would cost memory; with
-// fewer, connections would wait for each other.
+// recorderShards is the number of recorders per endpoint. It is a trade-off between memory use and
+// lock contention among connections.
 const recorderShards = 4
 
 func newDriver(ctx context.Context, c Config, e rpc.Engine, o *observer) *driver {
-	d := &driver{c: c, engine: e, observer: o, logins: map[string]*login{}, lastLossLog: map[string]time.Time{}}
+	d := &driver{c: c, engine: e, observer: o, logins: map[string]*login{}, lastConnLoss: map[string]time.Time{}}
 	d.ctx, d.fail = context.WithCancelCause(ctx)
 	for i := range c.Connections {
 		d.workers = append(d.workers, newWorker(d, i, c.Clients))
@@ -70,7 +72,8 @@ func (d *driver) connect(ctx context.Context) error {
 		})
 	}
 	wg.Wait()
-	return cmp.Or(errs...) // one is enough: the others fail for the same reason
+	// Return only the first error, because the connections usually fail for the same reason.
+	return cmp.Or(errs...)
 }
 
 // open connects a worker to the endpoint that is currently assigned to it.
@@ -88,18 +91,18 @@ func (d *driver) open(ctx context.Context, w *worker) error {
 	}
 
 	c := w.attach(endpoint, conn)
-	d.running.Go(c.receive)
+	d.goroutines.Go(c.receive)
 
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.closed {
-		_ = conn.Close() // close has already closed the others
+		_ = conn.Close() // d.close has already run, so it will not close this connection
 	}
 	return nil
 }
 
-// dial logs in if necessary, and connects an engine to an endpoint. timeout
-// applies to each call.
+// dial logs in if necessary and connects to the endpoint using engine e. The timeout applies to each
+// RPC on the new connection.
 func (d *driver) dial(ctx context.Context, e rpc.Engine, endpoint string, inFlight int, timeout time.Duration) (rpc.Conn, error) {
 	token, err := d.login(ctx, endpoint)
 	if err != nil {
@@ -152,16 +155,16 @@ func (d *driver) reconnect(c *connection, reason error) {
 func (d *driver) recordLostConn(endpoint string, reason error) {
 	d.lostConns.Add(1)
 	d.mu.Lock()
-	recent := time.Since(d.lastLossLog[endpoint]) < time.Second
-	d.lastLossLog[endpoint] = time.Now()
+	recent := time.Since(d.lastConnLoss[endpoint]) < time.Second
+	d.lastConnLoss[endpoint] = time.Now()
 	d.mu.Unlock()
 	if !recent {
 		d.c.Logger.Warn("connections lost", "endpoint", endpoint, "err", reason)
 	}
 }
 
-// reconnectTimeout is how long a worker may be without a connection: long enough for an
-// election, if connections follow the leader.
+// reconnectTimeout returns how long a worker may spend trying to reconnect. If the choice of
+// endpoint depends on which member is the leader, the timeout allows for an election.
 func (d *driver) reconnectTimeout() time.Duration {
 	if d.c.EndpointMode == AllEndpoints {
 		return d.c.Cluster.DialTimeout
@@ -169,8 +172,8 @@ func (d *driver) reconnectTimeout() time.Duration {
 	return max(d.c.Cluster.DialTimeout, 10*time.Second)
 }
 
-// followLeader moves the connections that belong on another member after a
-// leader change.
+// followLeader reconnects each worker whose assigned endpoint has changed, as happens after a leader
+// change.
 func (d *driver) followLeader() {
 	for _, w := range d.workers {
 		want, err := d.observer.endpointFor(w.index)
@@ -197,7 +200,7 @@ func (d *driver) recorder(w *worker, endpoint string) *recorder {
 	key := recorderKey{endpoint, w.index / max(1, endpoints) % recorderShards}
 	r := d.recorders[key]
 	if r == nil {
-		r = newRecorder(endpoint, d.kinds, d.scheduled)
+		r = newRecorder(endpoint, d.kinds, d.openLoop)
 		d.recorders[key] = r
 	}
 	return r
@@ -228,19 +231,19 @@ func (d *driver) close() {
 		}
 		w.mu.Unlock()
 	}
-	d.running.Wait()
+	d.goroutines.Wait()
 }
 
-// login holds the token for one endpoint.
+// login holds the auth token for one endpoint.
 type login struct {
 	token        atomic.Pointer[string]
 	renewing     atomic.Bool
 	initialLogin sync.Mutex // held during the first login, so that other connections wait for its token
 }
 
-// login returns the source of tokens for an endpoint, nil if none is needed.
-// All connections to the endpoint share one login, because each costs etcd a
-// tenth of a second of CPU time.
+// login returns a function that provides the endpoint's current auth token, or nil if no credentials
+// are configured. All connections to an endpoint share one token, because each login costs etcd
+// about 100 ms of CPU time.
 func (d *driver) login(ctx context.Context, endpoint string) (func() string, error) {
 	if !d.c.Cluster.Auth.Enabled() {
 		return nil, nil
@@ -273,14 +276,14 @@ func (d *driver) renew(ctx context.Context, endpoint string, l *login) error {
 	return nil
 }
 
-// loginFor returns the login for an endpoint, nil if none was needed.
+// loginFor returns the endpoint's login state, or nil if the driver has not tried to log in there.
 func (d *driver) loginFor(endpoint string) *login {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.logins[endpoint]
 }
 
-// renewLogin logs in again if an operation failed because of its token.
+// renewLogin logs in again in the background if etcd rejected the operation's auth token.
 func (d *driver) renewLogin(endpoint string, o *op) {
 	if !etcd.LoginRejected(o.Message) {
 		return
@@ -289,7 +292,7 @@ func (d *driver) renewLogin(endpoint string, o *op) {
 	if l == nil || !l.renewing.CompareAndSwap(false, true) {
 		return
 	}
-	d.running.Go(func() {
+	d.goroutines.Go(func() {
 		defer l.renewing.Store(false)
 		if err := d.renew(d.ctx, endpoint, l); err != nil {
 			d.c.Logger.Warn("cannot renew the auth token", "endpoint", endpoint, "err", err)

@@ -20,10 +20,10 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
 )
 
-// The engines that send calls to etcd.
+// An engine is the client implementation that sends RPCs to etcd. These are the valid engine names.
 const (
-	EngineAuto = "auto" // h2, after checking that its results match those of grpc
-	EngineH2   = "h2"   // lightweight: uses little CPU in the client
+	EngineAuto = "auto" // uses h2, after verifying its results against grpc-go
+	EngineH2   = "h2"   // a lightweight HTTP/2 client that uses little CPU
 	EngineGRPC = "grpc" // grpc-go, like other etcd clients
 )
 
@@ -32,31 +32,31 @@ func Engines() []string { return []string{EngineAuto, EngineH2, EngineGRPC} }
 
 // selectEngine returns the engine to use and whether it needs a self-check. The choice depends only
 // on the configuration, so that runs with the same settings are comparable.
-func selectEngine(c Config) (e rpc.Engine, check bool) {
+func selectEngine(c Config) (e rpc.Engine, selfCheck bool) {
 	if c.Engine == EngineGRPC {
 		return grpc.Engine{}, false
 	}
 	return h2.Engine{}, c.Engine != EngineH2
 }
 
-// Settings of the engine check.
+// These constants configure the engine self-check. See checkEngine.
 const (
 	selfCheckKeys = 32
-	// selfCheckMaxValueSize is the size of the last value, which needs several HTTP/2
-	// frames. The others are small.
+	// selfCheckMaxValueSize is the size in bytes of the last value that the self-check writes. It is
+	// large enough to span several HTTP/2 frames.
 	selfCheckMaxValueSize = 40_000
-	// selfCheckTimeout limits each call, independently of the load's timeout: a
-	// slow cluster is no reason to reject an engine.
+	// selfCheckTimeout is the timeout for each RPC of the self-check. It is independent of
+	// Config.Timeout, so that an engine is not rejected just because the cluster is slow.
 	selfCheckTimeout = 10 * time.Second
-	// selfCheckAttempts allows for calls that fail temporarily, for example during an election.
+	// selfCheckAttempts is how many times the self-check is tried. RPCs can fail temporarily, for
+	// example during an election.
 	selfCheckAttempts = 3
 )
 
 // checkEngine runs the self-check: it writes, reads and deletes a few keys through the engine and
-// verifies the results, without timing them. It uses grpc-go as a reference, to distinguish engine
-// faults from cluster faults. The wrote result is false if the check failed before writing
-// anything.
-func (d *driver) checkEngine(ctx context.Context, k keyspace) (wrote bool, err error) {
+// verifies the results. It uses grpc-go as a reference, to distinguish engine faults from cluster
+// faults. It returns needsCleanup = true if it may have written any keys.
+func (d *driver) checkEngine(ctx context.Context, k keyspace) (needsCleanup bool, err error) {
 	endpoint, err := d.observer.endpointFor(0)
 	if err != nil {
 		return false, err
@@ -70,7 +70,8 @@ func (d *driver) checkEngine(ctx context.Context, k keyspace) (wrote bool, err e
 	return true, d.compareEngines(ctx, endpoint, k, reference)
 }
 
-// compareEngines repeats the check until it succeeds, or until the cause of its failure is clear.
+// compareEngines runs the self-check up to selfCheckAttempts times. It stops as soon as an attempt
+// succeeds or the cause of the failure is clear.
 func (d *driver) compareEngines(ctx context.Context, endpoint string, k keyspace, reference *caller) error {
 	var checkErr error
 	for range selfCheckAttempts {
@@ -104,10 +105,10 @@ func (d *driver) compareEngines(ctx context.Context, endpoint string, k keyspace
 		d.engine.Name(), endpoint, checkErr, EngineGRPC)
 }
 
-// wrongResponseError means that calls succeeded with a wrong result.
+// wrongResponseError indicates that an RPC reported success but produced an incorrect result.
 type wrongResponseError struct{ error }
 
-// tryEngine makes one attempt at the check.
+// tryEngine runs the engine self-check once.
 func (d *driver) tryEngine(ctx context.Context, endpoint string, k keyspace, reference *caller) error {
 	c, err := d.dialCaller(ctx, d.engine, endpoint, selfCheckTimeout)
 	if err != nil {
@@ -171,7 +172,8 @@ func (d *driver) tryEngine(ctx context.Context, endpoint string, k keyspace, ref
 	return nil
 }
 
-// exchangePaced sends the self-check's calls. If the run is rate-limited, it sends only a few at a time.
+// exchangePaced sends the self-check's RPCs and waits for the responses. If the run is rate-limited,
+// it sends only a few at a time.
 func (d *driver) exchangePaced(ctx context.Context, c *caller, calls []*rpc.Call) error {
 	if d.c.Rate == 0 {
 		return c.exchange(calls)
@@ -189,8 +191,8 @@ func (d *driver) exchangePaced(ctx context.Context, c *caller, calls []*rpc.Call
 	return nil
 }
 
-// compareStored returns how the response to a read differs from what was
-// written. It also checks the revisions that the writes returned.
+// compareStored returns an error unless an encoded Range response contains exactly the expected
+// keys, values and modification revisions.
 func compareStored(response []byte, expected []*mvccpb.KeyValue) error {
 	got := new(pb.RangeResponse)
 	if err := proto.Unmarshal(response, got); err != nil {
@@ -211,8 +213,8 @@ func compareStored(response []byte, expected []*mvccpb.KeyValue) error {
 	return nil
 }
 
-// encode encodes a request of etcd's API. That cannot fail, because it has no
-// strings: keys and values are bytes.
+// encode marshals an etcd request. The error is ignored because only invalid UTF-8 in a string field
+// could cause one, and these requests have no string fields.
 func encode(m proto.Message) []byte {
 	raw, _ := proto.Marshal(m)
 	return raw
@@ -226,21 +228,21 @@ func (c *caller) exchange(calls []*rpc.Call) error {
 	}
 	c.conn.Flush()
 
-	ended := map[int]bool{}
+	completedSlots := map[int]bool{}
 	for n := 0; n < len(calls); {
 		var err error
-		c.done, err = c.conn.Receive(c.done[:0])
+		c.completedCalls, err = c.conn.Receive(c.completedCalls[:0])
 		if err != nil {
 			return err
 		}
-		for _, call := range c.done {
+		for _, call := range c.completedCalls {
 			switch {
 			case call.Code != codes.OK:
 				return errors.New(etcd.Plain(call.Method.Path(), call.Message))
-			case ended[call.Slot]:
+			case completedSlots[call.Slot]:
 				return errors.New("the engine completed the same call twice")
 			}
-			ended[call.Slot] = true
+			completedSlots[call.Slot] = true
 			n++
 		}
 	}

@@ -7,9 +7,8 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-// keyChooser maps the number of an operation to the number of its key. It is a
-// pure function of the seed and the number, so runs with the same seed use the
-// same keys and connections share no state.
+// keyChooser decides which key each operation uses. The choice is calculated from the seed and the
+// operation's index. This makes it repeatable, and lets connections choose keys without locking.
 type keyChooser struct {
 	kind     string
 	keyCount int64
@@ -32,7 +31,7 @@ func (c *keyChooser) key(i int64) int64 {
 		return i % c.keyCount
 	case Zipf:
 		rank := c.zipf.rank(toUnitInterval(splitMix64(c.seed + uint64(i))))
-		// The hot keys are spread over the key space, not next to each other.
+		// Hash the rank to scatter the most popular keys across the key space.
 		return int64(splitMix64(uint64(rank)) % uint64(c.keyCount))
 	}
 	return int64(splitMix64(c.seed+uint64(i)) % uint64(c.keyCount))
@@ -49,11 +48,11 @@ func splitMix64(x uint64) uint64 {
 // toUnitInterval maps x to a number in [0, 1).
 func toUnitInterval(x uint64) float64 { return float64(x>>11) / (1 << 53) }
 
-// zipfExponent is the usual one, from YCSB: of 10 000 keys, the most popular
-// hundred get half of the load.
+// zipfExponent is the skew of the Zipf distribution, as used by the YCSB benchmark. With 10,000
+// keys, the 100 most popular keys receive half of the load.
 const zipfExponent = 0.99
 
-// zipf draws ranks in constant time, with the method from Gray et al., "Quickly
+// zipf samples a Zipf distribution in constant time, using the method from Gray et al., "Quickly
 // generating billion-record synthetic databases".
 type zipf struct {
 	n, alpha, eta, zeta, secondTerm float64
@@ -73,7 +72,8 @@ func newZipf(n int64) zipf {
 	return z
 }
 
-// rank maps a uniform number to a rank, 0 for the most popular key.
+// rank converts u, a uniform random number in [0, 1), to a popularity rank. Rank 0 is the most
+// popular key.
 func (z *zipf) rank(u float64) int64 {
 	switch scaled := u * z.zeta; {
 	case scaled < 1:
@@ -92,8 +92,8 @@ func putDigits(b []byte, n int64) {
 	}
 }
 
-// keyspace generates the keys of a run: a prefix and a number, all of the same
-// length.
+// keyspace generates the keys of a run. Each key is the prefix followed by a zero-padded number, so
+// all keys have the same length.
 type keyspace struct {
 	prefix string
 	digits int
@@ -110,10 +110,10 @@ func (k keyspace) key(n int64) []byte {
 	return b
 }
 
-// end returns the end of the range of all keys.
+// end returns the exclusive range end that covers every key under k.prefix.
 func (k keyspace) end() []byte { return []byte(clientv3.GetPrefixRangeEnd(k.prefix)) }
 
-// rangeAll returns a request that reads all keys.
+// rangeAll returns a request that reads every key under k.prefix.
 func (k keyspace) rangeAll() *pb.RangeRequest {
 	return &pb.RangeRequest{Key: []byte(k.prefix), RangeEnd: k.end()}
 }

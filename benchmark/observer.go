@@ -18,17 +18,19 @@ type observer struct {
 	c      Config
 	source *observe.Observer
 	reader *membermetrics.Reader
-	wake   chan struct{} // triggers an observation
+	wake   chan struct{} // makes monitor poll the cluster immediately
 	budget *quotaBudget
 
-	mu               sync.Mutex       // guards the fields below
-	answers          []cluster.Answer // responses from the last observation
-	initialEndpoints []string         // configured endpoints of the voting members at the start; connections are spread over them
+	mu      sync.Mutex       // guards the fields below
+	answers []cluster.Answer // each endpoint's response to the latest poll
+	// initialEndpoints lists the configured endpoints that belonged to voting members when the run
+	// started. In AllEndpoints mode, the connections are spread over these endpoints.
+	initialEndpoints []string
 	track            cluster.Track
 }
 
-// observeInterval is the pause between two observations during a run. Each
-// takes three cheap calls per member.
+// observeInterval is how often the cluster is polled during a run. Each poll sends three cheap RPCs
+// to every member.
 const observeInterval = time.Second
 
 func newObserver(c Config) (*observer, error) {
@@ -50,15 +52,14 @@ func (o *observer) close() {
 	o.source.Close()
 }
 
-// refreshQuotas starts reading the quotas that members report only in their
-// metrics. It does not wait for the result.
+// refreshQuotas starts a background scrape of the members that report their database quota only as a
+// metric. It does not wait for the result.
 func (o *observer) refreshQuotas(ctx context.Context) {
 	o.reader.FollowMembers(o.c.Cluster, o.source)
 	o.reader.RefreshQuotas(ctx, membermetrics.QuotaMissing(o.source.Members()))
 }
 
-// metrics reads the members' own metrics. Members that do not respond are
-// missing from the result.
+// metrics scrapes each member's metrics. Members that do not respond are omitted from the result.
 func (o *observer) metrics(ctx context.Context) map[cluster.ID]cluster.Digest {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
@@ -78,7 +79,7 @@ func (o *observer) observe(ctx context.Context) cluster.Verdict {
 	return v
 }
 
-// observeSoon triggers an observation without waiting for the next second.
+// observeSoon asks the monitor goroutine to poll the cluster now instead of at its next tick.
 func (o *observer) observeSoon() {
 	select {
 	case o.wake <- struct{}{}:
@@ -92,14 +93,14 @@ func (o *observer) leaderChanges() int {
 	return int(o.track.LeaderChanges)
 }
 
-// endpoints returns the endpoints that connections may go to, in a stable
-// order.
+// endpoints returns the sorted list of endpoints to use in the given endpoint mode.
 func (o *observer) endpoints(mode string) []string {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 
 	if mode == AllEndpoints && o.initialEndpoints != nil {
-		return o.initialEndpoints // if a member fails, the others do not get its load
+		// Keep the list fixed, so that a failed member's load does not shift to the other members.
+		return o.initialEndpoints
 	}
 
 	leader := o.track.Leader().Leader
@@ -122,7 +123,7 @@ func (o *observer) endpoints(mode string) []string {
 		endpoints = pick(false) // fall back to the advertised client URLs
 	}
 	if mode == LeaderOnly && len(endpoints) > 1 {
-		endpoints = endpoints[:1] // several endpoints lead to the same leader
+		endpoints = endpoints[:1] // all of these endpoints belong to the leader, so one is enough
 	}
 	return endpoints
 }

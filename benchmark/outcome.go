@@ -7,7 +7,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 )
 
-// Outcome is how a run ended. The exit code, the reports and the pushed metrics all follow from it.
+// Outcome describes how a run ended. It determines the exit code, and appears in the report and the
+// pushed metrics.
 type Outcome string
 
 // The outcomes of a run.

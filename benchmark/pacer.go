@@ -5,23 +5,24 @@ import (
 	"time"
 )
 
-// pacer is a schedule: it defines when each operation is due, however slow etcd is.
+// pacer calculates when each operation of a fixed-rate run is due to start. The schedule does not
+// depend on how fast etcd responds.
 type pacer struct {
 	rate float64 // operations per second
-	ramp float64 // seconds in which the rate rises from 0 to rate
+	ramp float64 // duration of the ramp-up from zero to the full rate, in seconds
 }
 
 // due returns when operation i should start, in nanoseconds since the start of
 // the phase.
 func (p *pacer) due(i int64) int64 {
-	rampOps := p.rate * p.ramp / 2 // operations
+	rampOps := p.rate * p.ramp / 2 // number of operations that are due during the ramp-up
 	if n := float64(i); n < rampOps {
 		return int64(math.Sqrt(2*n*p.ramp/p.rate) * 1e9)
 	}
 	return int64((p.ramp + (float64(i)-rampOps)/p.rate) * 1e9)
 }
 
-// count returns how many operations are due before t has passed.
+// count returns the number of operations that are due between the start of the phase and time t.
 func (p *pacer) count(t time.Duration) int64 {
 	s := t.Seconds()
 	if s < p.ramp {
@@ -30,10 +31,9 @@ func (p *pacer) count(t time.Duration) int64 {
 	return int64(math.Ceil(p.rate * (s - p.ramp/2)))
 }
 
-// startOperations starts the operations of a phase until no more may start.
-// With a schedule, each one starts when it is due, on any connection with free
-// capacity. If there is none, the workers start overdue operations themselves
-// as responses arrive.
+// startOperations generates the load for phase p. In a fixed-rate phase, it starts each operation at
+// its scheduled time on any worker with spare capacity. If all workers are busy, they start the
+// overdue operations themselves as responses arrive.
 func (d *driver) startOperations(p *phase, sleep func(time.Duration)) {
 	if p.pacer == nil {
 		d.startClients(p, sleep)
@@ -77,9 +77,9 @@ func (d *driver) startOperations(p *phase, sleep func(time.Duration)) {
 	}
 }
 
-// startClients starts the first operation of each client of a closed loop: all
-// at once, or one after the other in a ramp. From then on, each response starts
-// the next operation.
+// startClients starts each client's first operation in a closed-loop phase. The clients start
+// together, or are staggered over p.ramp if it is set. From then on, each response triggers the
+// client's next operation.
 func (d *driver) startClients(p *phase, sleep func(time.Duration)) {
 	total := d.c.Connections * d.c.Clients
 	for i := range total {

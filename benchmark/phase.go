@@ -10,9 +10,8 @@ import (
 	"time"
 )
 
-// phase is one part of the load: writing the keys, the warm-up, or the
-// measurement. Operations are numbered from 0. Connections share only the
-// counter for the next number.
+// phase is one stage of a benchmark: populating the keys, warming up or measuring. Its operations
+// are numbered from 0, and workers claim them by incrementing a shared counter.
 type phase struct {
 	work   workload
 	pacer  *pacer // nil for a closed loop
@@ -20,8 +19,8 @@ type phase struct {
 	record bool
 	start  time.Time
 
-	next  atomic.Int64 // number of the next operation
-	limit atomic.Int64 // operations that may start
+	next  atomic.Int64 // index of the next operation to start
+	limit atomic.Int64 // maximum number of operations to start
 	ended atomic.Int64
 	once  sync.Once
 	done  chan struct{} // closed when all operations have ended and no more may start
@@ -39,8 +38,9 @@ func newPhase(work workload, ops int64) *phase {
 // since returns the time since the start of the phase, in nanoseconds.
 func (p *phase) since(t time.Time) int64 { return int64(t.Sub(p.start)) }
 
-// claim takes the next operation if it is due, and returns when it was due. In
-// a closed loop, an operation is always due.
+// claim reserves the next operation for the caller, and returns its index and scheduled start time.
+// It returns ok = false if no operations are left or the next one is not due yet. In a closed loop,
+// operations are due immediately.
 func (p *phase) claim(now int64) (index, due int64, ok bool) {
 	if p.pacer == nil {
 		index = p.next.Add(1) - 1
@@ -76,10 +76,10 @@ func (p *phase) stop() {
 	p.closeIfDone()
 }
 
-// started returns how many operations were started. Valid after stop.
+// started returns the number of operations that were started. Call it only after p.stop.
 func (p *phase) started() int64 { return min(p.limit.Load(), p.next.Load()) }
 
-// end counts operations that have ended.
+// end records that n more operations have finished, and closes p.done if they were the last.
 func (p *phase) end(n int) {
 	p.ended.Add(int64(n))
 	p.closeIfDone()
@@ -95,15 +95,15 @@ func (p *phase) closeIfDone() {
 type phaseResult struct {
 	startTime time.Time
 	duration  time.Duration
-	cpu       time.Duration // CPU time used by this process; 0 if unknown
+	cpu       time.Duration // CPU time used by this process, or 0 if unknown
 	hostBusy  *float64      // fraction of this host's CPU in use
-	started   int64         // operations
+	started   int64         // number of operations started
 	ended     int64
 	neverSent int64 // operations that were due but not sent before the phase ended
 
-	undelivered    int64 // events that never reached a watcher
-	points, tenths []Point
-	recorders      []*recorder
+	undeliveredEvents int64 // events that never reached a watcher
+	points, tenths    []Point
+	recorders         []*recorder
 }
 
 // succeeded returns the number of successful operations.
@@ -134,7 +134,7 @@ func (d *driver) runPhase(p *phase, limit time.Duration) (phaseResult, error) {
 	}
 
 	d.mu.Lock()
-	d.recorders, d.kinds, d.scheduled = map[recorderKey]*recorder{}, len(p.work.kinds()), p.pacer != nil
+	d.recorders, d.kinds, d.openLoop = map[recorderKey]*recorder{}, len(p.work.kinds()), p.pacer != nil
 	d.mu.Unlock()
 
 	cpu := startCPUMeter()
@@ -166,7 +166,8 @@ func (d *driver) runPhase(p *phase, limit time.Duration) (phaseResult, error) {
 	return result, err
 }
 
-// await waits for the end of a phase and of the operations in flight.
+// await waits until phase p completes, its time limit expires or the run is cancelled. It then waits
+// for the operations that are still in flight.
 func (d *driver) await(p *phase, limit time.Duration) error {
 	var deadline <-chan time.Time
 	if limit > 0 {

@@ -32,10 +32,12 @@ type Preparation struct {
 	Seconds float64 `json:"seconds"`
 }
 
-// preparationRate returns the requests per second at which a rate-limited run is prepared.
+// preparationRate returns the request rate, per second, for the self-check and for populating the
+// keys. It applies only if the run is rate-limited.
 func (c Config) preparationRate() float64 { return max(c.Rate, minPreparationRate) }
 
-// batchSize returns how many keys one request of a paced preparation writes.
+// batchSize returns the number of keys to write per request when populating the keys for a
+// rate-limited run.
 func (c Config) batchSize() int64 {
 	keysThatFit := int64(maxBatchBytes / (c.KeySize + c.ValueSize + putOverhead))
 	return max(1, min(keysThatFit, maxBatchKeys, c.keyCount()))
@@ -93,7 +95,8 @@ func (r *run) populatePaced() error {
 	return r.writeBatches(size, pending)
 }
 
-// writeBatches writes the batches that begin with the given keys.
+// writeBatches writes batches of consecutive keys, and retries the batches that fail. Each element
+// of pending is the number of a batch's first key.
 func (r *run) writeBatches(size int64, pending []int64) (err error) {
 	for attempt := 0; attempt < populateAttempts && len(pending) > 0; attempt++ {
 		pending, err = r.tryBatches(size, pending)
@@ -101,7 +104,8 @@ func (r *run) writeBatches(size int64, pending []int64) (err error) {
 	return err
 }
 
-// tryBatches sends each batch once, and returns those that can be tried again.
+// tryBatches sends each batch once, and returns the first key number of every batch that failed. If
+// the run has ended, it returns no batches, so that none is retried.
 func (r *run) tryBatches(size int64, firstKeys []int64) (failed []int64, err error) {
 	budget := r.observer.budget
 	previousSize := budget.txnKeys.Swap(size)
@@ -144,7 +148,7 @@ func (r *run) runWrites(p *phase) error {
 type batchWrites struct {
 	keys        keyspace
 	value       []byte
-	size, total int64 // keys per batch, and in total
+	size, total int64 // number of keys per batch, and across all batches
 
 	firstKeys []int64 // first key of each batch
 	succeeded []bool  // whether each batch has been written

@@ -116,7 +116,7 @@ func (f Fuse) check(v cluster.Verdict, quotas map[cluster.ID]cluster.Quota) erro
 	return nil
 }
 
-// fuseError is the error of a run that was stopped to protect the cluster.
+// fuseError indicates that the run was stopped because it reached a safety limit in Config.Fuse.
 type fuseError struct{ error }
 
 func (e fuseError) Error() string { return "stopped to protect the cluster: " + e.error.Error() }
@@ -135,17 +135,18 @@ func membersWithUnknownQuota(v cluster.Verdict, quotas map[cluster.ID]cluster.Qu
 	return labels
 }
 
-// quotaTimeout is how long a run waits for quotas that are read from metrics.
+// quotaTimeout is how long the preflight check waits for database quotas to be scraped from the
+// members' metrics.
 const quotaTimeout = 2 * time.Second
 
-// awaitQuotas waits for the quotas that members report only in their metrics.
-// The last observation has started to read them.
+// awaitQuotas waits up to quotaTimeout until the database quota of every responding member is known.
+// Some members report their quota only as a metric, which o.observe has already started to scrape.
 func (o *observer) awaitQuotas(ctx context.Context, v cluster.Verdict) {
 	ctx, cancel := context.WithTimeout(ctx, quotaTimeout)
 	defer cancel()
 	unknown := func() bool { return len(membersWithUnknownQuota(v, o.reader.Quotas(v.Members, 0))) > 0 }
 	if len(o.c.Cluster.MetricsURLs) > 0 && unknown() {
-		o.metrics(ctx) // finds out which member each URL belongs to
+		o.metrics(ctx) // a scrape identifies the member behind each metrics URL
 		o.refreshQuotas(ctx)
 	}
 	for ctx.Err() == nil && unknown() {

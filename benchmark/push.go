@@ -19,7 +19,8 @@ type Gateway struct {
 	Username, PasswordFile    string
 	CAFile, CertFile, KeyFile string
 	InsecureSkipVerify        bool
-	Timeout                   time.Duration // per push; 10 s if it is not positive
+	// Timeout is the timeout for each push. If it is zero or negative, the default of 10s is used.
+	Timeout time.Duration
 	// Interval is the expected time between runs, or 0 if they are not scheduled. An alert uses it to
 	// detect missing runs.
 	Interval time.Duration
@@ -60,8 +61,8 @@ func (g Gateway) Push(ctx context.Context, r Report, success bool) error {
 		results, err := g.replacementMetrics(ctx, r, metrics)
 		metrics = results
 
-		// Push the results even if the previous ones could not be read. In that case, a failed run adds to
-		// the group instead of replacing it, which preserves the time of the last success.
+		// Push the results even if the previous metrics could not be read from the Pushgateway. If the run
+		// also failed, use Add instead of Replace, so that the last-success timestamp is not lost.
 		if err == nil || r.Outcome.Successful() {
 			send = gateway.Replace
 		}
@@ -89,13 +90,13 @@ func (r Report) pushedOutcome(success bool) Outcome {
 	return outcome
 }
 
-// replacementMetrics returns the group's new content after a complete run: the outcome, the results
-// and any metrics carried over from earlier runs. On error, it still returns the outcome and the
-// results.
+// replacementMetrics returns the metrics that replace the Pushgateway group after a complete run:
+// the outcome, the results and any metrics carried over from earlier runs. If the earlier metrics
+// cannot be read, it returns the outcome and the results along with the error.
 func (g Gateway) replacementMetrics(ctx context.Context, r Report, outcome []metric) ([]metric, error) {
 	metrics := slices.Concat(outcome, resultMetrics(r))
-	judged := r.Outcome == OutcomePassed || r.Outcome == OutcomeMissed
-	if judged && g.Interval > 0 {
+	conclusive := r.Outcome == OutcomePassed || r.Outcome == OutcomeMissed
+	if conclusive && g.Interval > 0 {
 		return metrics, nil
 	}
 
@@ -109,7 +110,7 @@ func (g Gateway) replacementMetrics(ctx context.Context, r Report, outcome []met
 	// resolve too early.
 	stillMissed := map[string]bool{}
 	for _, s := range previous[sloMetMetric] {
-		stillMissed[s.Labels["slo"]] = !judged && s.Value == 0
+		stillMissed[s.Labels["slo"]] = !conclusive && s.Value == 0
 	}
 
 	for _, m := range metrics {
@@ -124,18 +125,20 @@ func (g Gateway) replacementMetrics(ctx context.Context, r Report, outcome []met
 	return metrics, nil
 }
 
-// Destination returns the URL and the labels that the results of a cluster and type are pushed to.
+// Destination returns the Pushgateway URL and grouping labels for the given cluster and benchmark
+// type.
 func (g Gateway) Destination(cluster, kind string) string {
 	return g.pushgateway().Destination(pushgateway.Group{Cluster: cluster, Type: kind})
 }
 
-// PushOther replaces a cluster's metrics that are not benchmark results. Use a separate job for them.
+// PushOther pushes metrics other than benchmark results, replacing those previously pushed for the
+// cluster. Set g.Job to a different job from the one used for benchmarks.
 func (g Gateway) PushOther(ctx context.Context, cluster string, metrics prometheus.Gatherer) error {
 	return g.pushgateway().Replace(ctx, pushgateway.Group{Cluster: cluster}, metrics)
 }
 
-// Delete removes the results of a cluster and type, which would otherwise stay
-// forever.
+// Delete removes the results for the given cluster and benchmark type from the Pushgateway, which
+// never expires metrics by itself.
 func (g Gateway) Delete(ctx context.Context, cluster, kind string) error {
 	return g.pushgateway().Delete(ctx, pushgateway.Group{Cluster: cluster, Type: kind})
 }
@@ -152,32 +155,33 @@ func (g Gateway) pushgateway() pushgateway.Gateway {
 // only the last run.
 type metric struct {
 	name, help string
-	label      string // "" for none
-	values     valuesByLabel
+	// label is the name of the metric's only label. It is empty if the metric has no label.
+	label  string
+	values valuesByLabel
 }
 
-// valuesByLabel holds the values of a metric by the value of its label. Missing
-// measurements are left out.
+// valuesByLabel maps each label value of a metric to its sample value. Values that were not measured
+// are omitted.
 type valuesByLabel map[string]float64
 
 // outcomeMetrics returns the metrics that are pushed for every run.
 func outcomeMetrics(outcome Outcome, at time.Time, interval time.Duration) []metric {
-	ended := singleValue(float64(at.UnixMilli()) / 1000)
-	succeeded := valuesByLabel{}
+	endTime := singleValue(float64(at.UnixMilli()) / 1000)
+	lastSuccessTime := valuesByLabel{}
 	if outcome.Successful() {
-		succeeded = ended
+		lastSuccessTime = endTime
 	}
 
-	planned := valuesByLabel{}
+	expectedInterval := valuesByLabel{}
 	if interval > 0 {
-		planned = singleValue(interval.Seconds())
+		expectedInterval = singleValue(interval.Seconds())
 	}
 	return []metric{
 		{name: "etcd_monitor_benchmark_last_run_success", help: "Whether the last run was successful.", values: singleValue(toFloat(outcome.Successful()))},
-		{name: "etcd_monitor_benchmark_last_run_timestamp_seconds", help: "When the last run ended.", values: ended},
+		{name: "etcd_monitor_benchmark_last_run_timestamp_seconds", help: "When the last run ended.", values: endTime},
 		{name: "etcd_monitor_benchmark_last_run_outcome", help: "How the last run ended.", label: "result", values: valuesByLabel{string(outcome): 1}},
-		{name: lastSuccessMetric, help: "When the last successful run ended.", values: succeeded},
-		{name: intervalMetric, help: "Planned interval between runs.", values: planned},
+		{name: lastSuccessMetric, help: "When the last successful run ended.", values: lastSuccessTime},
+		{name: intervalMetric, help: "Planned interval between runs.", values: expectedInterval},
 	}
 }
 

@@ -9,21 +9,22 @@ import (
 	"github.com/HdrHistogram/hdrhistogram-go"
 )
 
-// Latencies are recorded in units of 100 ns, up to an hour, with three
-// significant digits. Longer ones count as an hour; the largest value is also
-// kept exactly.
+// Latencies are recorded in units of 100 ns, with three significant digits. A latency above one hour
+// is recorded as one hour, but the exact maximum is tracked separately.
 const (
-	latencyUnit  = 100 * time.Nanosecond
-	maxLatency   = int64(time.Hour / latencyUnit)
-	fineDigits   = 3
-	coarseDigits = 2 // saves memory in the many time slices
+	latencyUnit = 100 * time.Nanosecond
+	maxLatency  = int64(time.Hour / latencyUnit)
+	fineDigits  = 3
+	// coarseDigits is a lower precision that saves memory. It is used for time slices and start delays.
+	coarseDigits = 2
 )
 
-// histogram is a distribution of latencies, of bounded size.
+// histogram records a latency distribution in a fixed amount of memory.
 type histogram struct {
-	hist     *hdrhistogram.Histogram
-	sum      float64       // seconds
-	min, max time.Duration // exact; undefined if empty
+	hist *hdrhistogram.Histogram
+	sum  float64 // seconds
+	// min and max are the exact extremes. They are meaningless while the histogram is empty.
+	min, max time.Duration
 	buckets  [len(latencyBuckets)]int64
 }
 
@@ -74,30 +75,36 @@ type failureKey struct {
 	code string
 }
 
-// wrongAnswerCode is the code of operations that got a wrong response from etcd.
+// wrongAnswerCode is reported in place of a gRPC error code if an RPC succeeded but its response was
+// incorrect.
 const wrongAnswerCode = "WrongAnswer"
 
-// failureCount counts identical failures; text is the message of the first one.
+// failureCount counts the failures that share a failureKey, and keeps the first one's error message.
 type failureCount struct {
 	count int64
 	text  string
 }
 
-// recorder records the operations of connections to one endpoint. An endpoint
-// has several recorders, so that connections do not wait for the same lock.
+// recorder collects the latencies and failures of operations sent to one endpoint. Each endpoint has
+// several recorders to reduce lock contention.
 type recorder struct {
 	endpoint string
 
-	mu         sync.Mutex   // guards the fields below
-	latency    []*histogram // by kind; from the time an operation was due
-	service    []*histogram // by kind; from the time it started. Nil in a closed loop, where both are the same
-	startDelay *histogram   // time between due and start; also nil in a closed loop
+	mu sync.Mutex // guards the fields below
+	// latency has one histogram per operation kind, measured from each operation's scheduled start.
+	latency []*histogram
+	// service is like latency, but measured from each operation's actual start. It is nil in a closed
+	// loop, which has no schedule.
+	service []*histogram
+	// startDelay records how long after its scheduled time each operation started. It is nil in a closed
+	// loop.
+	startDelay *histogram
 	failures   map[failureKey]*failureCount
 	slice      *timeSlice
 	spare      *timeSlice
 }
 
-// timeSlice holds the results of a tenth of a second.
+// timeSlice accumulates the latencies and the failure count for a short interval of a run.
 type timeSlice struct {
 	latency *histogram
 	failed  int64
@@ -105,7 +112,7 @@ type timeSlice struct {
 
 func newTimeSlice() *timeSlice { return &timeSlice{latency: newHistogram(coarseDigits)} }
 
-// moveTo adds the results to another slice, and empties s.
+// moveTo merges s into the other time slice, and then resets s.
 func (s *timeSlice) moveTo(other *timeSlice) {
 	other.latency.merge(s.latency)
 	other.failed += s.failed
@@ -149,15 +156,14 @@ func (r *recorder) recordFailure(kind int, code, text string) {
 	f.count++
 }
 
-// takeSlice moves the results recorded since the last call into the given slice. It swaps in the
-// spare slice first, so that connections are not blocked during the merge. It must not be called
-// concurrently.
+// takeSlice drains the recorder's current time slice into the given one. It swaps in r.spare first,
+// so that connections can keep recording during the merge. It must not be called concurrently.
 func (r *recorder) takeSlice(into *timeSlice) {
 	r.mu.Lock()
-	taken := r.slice
-	r.slice, r.spare = r.spare, taken
+	filledSlice := r.slice
+	r.slice, r.spare = r.spare, filledSlice
 	r.mu.Unlock()
-	taken.moveTo(into)
+	filledSlice.moveTo(into)
 }
 
 // Point holds the results of a time slice of a run. An operation belongs to the
@@ -172,46 +178,51 @@ type Point struct {
 	Max     float64  `json:"max_seconds"`
 }
 
-// Progress is the progress of a run.
+// Progress is a status update that is passed to the Config.Progress callback during a run.
 type Progress struct {
-	Phase   string // populate, warm up, measure, clean up
+	Phase   string // "populate", "warm up", "measure" or "clean up"
 	Elapsed time.Duration
-	Done    int64   // finished operations
-	Total   int64   // total operations; 0 if the run ends after a certain time
-	Left    float64 // estimated seconds; negative if unknown
-	Rate    float64 // successful operations per second, in the last second
-	P99     float64 // seconds, in the last second; NaN with too few operations
-	Errors  int64   // failed operations so far
+	Done    int64 // finished operations
+	// Total is the number of operations planned. It is 0 if the run is limited by duration instead.
+	Total int64
+	// Left is the estimated time remaining, in seconds. It is negative if there is no estimate.
+	Left float64
+	// Rate is the number of successful operations per second since the previous update.
+	Rate float64
+	// P99 is the p99 latency since the previous update, in seconds. It is NaN if there were too few
+	// operations.
+	P99    float64
+	Errors int64 // failed operations so far
 }
 
 const (
 	sliceDuration = 100 * time.Millisecond
-	// maxPoints limits the length of a series. When it is full, pairs of points
-	// are merged.
+	// maxPoints is the maximum number of data points in a time series. When a series reaches this
+	// length, adjacent points are merged in pairs.
 	maxPoints = 3600
 )
 
-// series collects one point per second. For the first ten seconds it also
-// collects one per tenth of a second, to compare short runs.
+// series builds the report's time series, with one data point per second. For the first ten seconds,
+// it also records a point every 100 ms, so that short runs have enough data to be compared.
 type series struct {
 	driver          *driver
 	phase           *phase
-	second          *timeSlice // results for the point that is being collected
-	began           time.Time
+	pendingResults  *timeSlice // results that will form the next data point
+	startTime       time.Time
 	points          []Point
 	tenths          []Point
-	secondsPerPoint int // seconds per point
+	secondsPerPoint int // doubles each time the series is downsampled
 	errors          int64
 }
 
 func newSeries(d *driver, p *phase) *series {
-	return &series{driver: d, phase: p, second: newTimeSlice(), began: p.start, secondsPerPoint: 1}
+	return &series{driver: d, phase: p, pendingResults: newTimeSlice(), startTime: p.start, secondsPerPoint: 1}
 }
 
 func (s *series) collect(stopped <-chan struct{}) {
 	tick := time.Tick(sliceDuration)
 	tenth := newTimeSlice()
-	last := s.began
+	last := s.startTime
 
 	for n, end := 1, false; !end; n++ {
 		select {
@@ -228,7 +239,7 @@ func (s *series) collect(stopped <-chan struct{}) {
 			s.tenths = append(s.tenths, s.point(tenth, last, now))
 		}
 		s.errors += tenth.failed
-		tenth.moveTo(s.second)
+		tenth.moveTo(s.pendingResults)
 		last = now
 
 		if n%(10*s.secondsPerPoint) == 0 || end {
@@ -237,12 +248,13 @@ func (s *series) collect(stopped <-chan struct{}) {
 	}
 }
 
-// appendPoint completes a point and reports the progress.
+// appendPoint turns the accumulated results into a data point, appends it to s.points and reports
+// the run's progress.
 func (s *series) appendPoint(now time.Time) {
-	pt := s.point(s.second, s.began, now)
-	s.second.latency.reset()
-	s.second.failed = 0
-	s.began = now
+	pt := s.point(s.pendingResults, s.startTime, now)
+	s.pendingResults.latency.reset()
+	s.pendingResults.failed = 0
+	s.startTime = now
 	s.points = append(s.points, pt)
 	if len(s.points) == maxPoints {
 		s.downsample()
@@ -250,16 +262,16 @@ func (s *series) appendPoint(now time.Time) {
 	s.driver.c.progress(s.progress(pt, now))
 }
 
-func (s *series) point(from *timeSlice, began, ended time.Time) Point {
+func (s *series) point(from *timeSlice, startTime, ended time.Time) Point {
 	return Point{
-		At: began.Sub(s.phase.start).Seconds(), Seconds: ended.Sub(began).Seconds(),
+		At: startTime.Sub(s.phase.start).Seconds(), Seconds: ended.Sub(startTime).Seconds(),
 		Ops: from.latency.count(), Errors: from.failed,
 		P50: from.latency.quantile(0.5), P99: from.latency.quantile(0.99), Max: from.latency.max.Seconds(),
 	}
 }
 
-// downsample merges pairs of points. Percentiles cannot be merged, so the worse one
-// is kept.
+// downsample halves the length of the series by merging adjacent data points. Percentiles cannot be
+// merged, so it keeps the higher value of each pair.
 func (s *series) downsample() {
 	for i := range len(s.points) / 2 {
 		a, b := s.points[2*i], s.points[2*i+1]
@@ -299,8 +311,8 @@ func (s *series) progress(last Point, now time.Time) Progress {
 	return p
 }
 
-// quantile returns the q-quantile of the latencies in seconds. It is nil with too
-// few latencies: at least one must be above the quantile, and a median needs ten.
+// quantile returns the q-quantile of the latencies, in seconds. It returns nil if there are too few
+// samples. The minimum is 10 or 1/(1-q), whichever is greater, so a p99 needs 100 samples.
 func (h *histogram) quantile(q float64) *float64 {
 	n := float64(h.count())
 	if n < 10 || n*(1-q) < 1-1e-9 {

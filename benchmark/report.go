@@ -13,8 +13,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
 )
 
-// Schema identifies the JSON format of reports. A change that existing readers
-// would misunderstand gets the next number.
+// Schema identifies the JSON format of reports. Its version number is incremented whenever the
+// format changes incompatibly.
 const Schema = "etcd-monitor.benchmark/1"
 
 // Report is the result of a run. Times are in seconds. Values that could not be
@@ -28,7 +28,8 @@ type Report struct {
 	Started  time.Time `json:"started"`
 	Duration float64   `json:"duration_seconds"` // excludes preparation, warm-up and cleanup
 	Settings Settings  `json:"settings"`
-	// Preparation is zero if the workload needs no keys, and in reports of version 1.3.0 and earlier.
+	// Preparation describes the keys written before the measurement. It is zero if the workload needs no
+	// existing keys, or if the report was written by version 1.3.0 or earlier.
 	Preparation Preparation `json:"preparation,omitzero"`
 
 	Outcome Outcome `json:"outcome,omitempty"` // empty in reports of version 1.2.0 and earlier
@@ -38,10 +39,11 @@ type Report struct {
 	Stopped     string `json:"stopped,omitempty"` // why the run ended early
 	Leftover    string `json:"leftover,omitempty"`
 
-	Operations Operations   `json:"operations"`
-	Throughput float64      `json:"throughput_ops_per_second"` // successful operations
-	Schedule   *Schedule    `json:"schedule"`                  // null in a closed loop
-	Latency    Distribution `json:"latency"`                   // successful operations, measured from when each was due
+	Operations Operations `json:"operations"`
+	Throughput float64    `json:"throughput_ops_per_second"` // counts only successful operations
+	Schedule   *Schedule  `json:"schedule"`                  // null in a closed loop
+	// Latency covers successful operations only. It is measured from each operation's scheduled start.
+	Latency Distribution `json:"latency"`
 	// Service is the latency measured from when each operation actually started, rather than when it
 	// was due. It is null in a closed loop, where the two are the same.
 	Service   *Distribution    `json:"service_time"`
@@ -53,7 +55,8 @@ type Report struct {
 	// rather than writes.
 	Deliveries *Deliveries `json:"deliveries,omitempty"`
 	Series     []Point     `json:"series"`
-	Tenths     []Point     `json:"series_tenths"` // for the first ten seconds
+	// Tenths is like Series, but has one data point per 100 ms and covers only the first ten seconds.
+	Tenths []Point `json:"series_tenths"`
 
 	Server     ServerReport `json:"server"`
 	Bottleneck Bottleneck   `json:"bottleneck"`
@@ -70,7 +73,8 @@ func ReadReport(from io.Reader) (Report, error) {
 		return r, fmt.Errorf("not a JSON benchmark report: %w", err)
 	}
 
-	// Text may follow, if standard error went to the same file.
+	// Reject a second report, but tolerate other trailing text: standard error may have been redirected
+	// to the same file.
 	var second Report
 	if decoder.Decode(&second) == nil && second.Schema != "" {
 		return r, errors.New("found more than one report; save each in a separate file")
@@ -144,17 +148,17 @@ type Operations struct {
 	NeverSent int64 `json:"never_sent"`
 }
 
-// Total returns how many operations ended.
+// Total returns the number of finished operations, whether they succeeded or failed.
 func (o Operations) Total() int64 { return o.Succeeded + o.Failed }
 
-// ErrorRate returns the fraction of operations that failed or were never sent; 0
-// without operations.
+// ErrorRate returns the fraction of operations that failed or were never sent. It returns 0 if there
+// were no operations.
 func (o Operations) ErrorRate() float64 {
-	bad := o.Failed + o.NeverSent
-	if bad == 0 {
+	unsuccessfulOps := o.Failed + o.NeverSent
+	if unsuccessfulOps == 0 {
 		return 0
 	}
-	return float64(bad) / float64(bad+o.Succeeded)
+	return float64(unsuccessfulOps) / float64(unsuccessfulOps+o.Succeeded)
 }
 
 // Schedule describes how well etcd kept up with the offered rate.
@@ -164,7 +168,7 @@ type Schedule struct {
 	Slip     Distribution `json:"slip"`                    // how late operations started
 }
 
-// Distribution is the distribution of a duration.
+// Distribution summarises a set of durations, such as request latencies.
 type Distribution struct {
 	Count   int64    `json:"count"`
 	Min     *float64 `json:"min_seconds"`
@@ -183,7 +187,8 @@ type Bucket struct {
 	Count int64  `json:"count"`
 }
 
-// latencyBuckets are the buckets with their upper bounds. The last one has none.
+// latencyBuckets defines the buckets of the report's latency histogram. The last bucket has no upper
+// bound.
 var latencyBuckets = [...]struct {
 	name       string
 	upperBound time.Duration
@@ -233,7 +238,7 @@ type EndpointReport struct {
 	Latency    Distribution `json:"latency"`
 }
 
-// ErrorReport describes identical failures.
+// ErrorReport summarises the failures that have the same operation kind and error code.
 type ErrorReport struct {
 	Kind  string `json:"kind"`
 	Code  string `json:"code"` // gRPC code, or WrongAnswer
@@ -272,11 +277,11 @@ type ServerReport struct {
 	Members       []MemberReport `json:"members"`
 	LeaderChanges int            `json:"leader_changes"` // observed during the run
 	Reconnects    int            `json:"reconnects"`     // connections lost and reopened
-	Moves         int            `json:"moves"`          // connections that followed the leader
+	Moves         int            `json:"moves"`          // connections moved after a leader change
 	Client        ClientReport   `json:"client"`
 }
 
-// ClientReport is about the process that generated the load.
+// ClientReport describes the process that generated the load.
 type ClientReport struct {
 	CPUSeconds *float64 `json:"cpu_seconds"`
 	CPUPerOp   *float64 `json:"cpu_seconds_per_operation"`
@@ -284,39 +289,42 @@ type ClientReport struct {
 	// HostBusy is the fraction of this host's CPU in use, by any process.
 	HostBusy *float64 `json:"host_busy_ratio"`
 	SameHost bool     `json:"same_host"`
-	// Login is whether a password or a token was used. It is nil in reports up to 1.2.0.
+	// Login is true if the client authenticated with a password or a token. It is nil in reports written
+	// by version 1.2.0 or earlier.
 	Login *bool `json:"login,omitempty"`
 }
 
 // MemberReport describes one member during the measurement. Values that the
 // member does not report are null.
 type MemberReport struct {
-	Member         string   `json:"member"`
-	Leader         bool     `json:"leader"` // whether it was the leader at the end of the run
-	FsyncP99       *float64 `json:"wal_fsync_p99_seconds"`
-	FsyncBusy      *float64 `json:"wal_fsync_busy_ratio"` // fraction of the time
-	FsyncMean      *float64 `json:"wal_fsync_mean_seconds"`
-	CommitP99      *float64 `json:"backend_commit_p99_seconds"`
-	PeerP99        *float64 `json:"peer_round_trip_p99_seconds"` // round trip to the slowest peer
-	PeerP25        *float64 `json:"peer_round_trip_p25_seconds"` // low enough to exclude probes that open a connection
-	CPUCores       *float64 `json:"cpu_cores"`                   // average number of cores in use
-	CPULimit       *float64 `json:"cpu_limit_cores"`             // cores available to the member
+	Member    string   `json:"member"`
+	Leader    bool     `json:"leader"` // whether it was the leader at the end of the run
+	FsyncP99  *float64 `json:"wal_fsync_p99_seconds"`
+	FsyncBusy *float64 `json:"wal_fsync_busy_ratio"` // fraction of time spent in WAL fsyncs
+	FsyncMean *float64 `json:"wal_fsync_mean_seconds"`
+	CommitP99 *float64 `json:"backend_commit_p99_seconds"`
+	PeerP99   *float64 `json:"peer_round_trip_p99_seconds"` // round trip to the slowest peer
+	// PeerP25 is the 25th percentile of the peer round-trip time. A low percentile is used because some
+	// of etcd's probes also include the time to open a connection.
+	PeerP25        *float64 `json:"peer_round_trip_p25_seconds"`
+	CPUCores       *float64 `json:"cpu_cores"`       // average number of cores in use
+	CPULimit       *float64 `json:"cpu_limit_cores"` // cores available to the member
 	Committed      *float64 `json:"proposals_committed"`
 	FailedProposal *float64 `json:"proposals_failed"`
 	SlowApplies    *float64 `json:"slow_applies"`
 	DBSizeBytes    *int64   `json:"db_size_bytes"` // size at the end of the run
-	// Version is the version of etcd at the end, or empty if it is unknown.
+	// Version is the member's etcd version at the end of the run. It is empty if unknown.
 	Version string `json:"version,omitempty"`
 }
 
-// totals is the sum of all recorders of a phase.
+// totals holds the combined results from all of a phase's recorders.
 type totals struct {
 	kinds                      []kind
 	total, service, startDelay *histogram
 	byKind                     []*histogram
 	byEndpoint                 map[string]*histogram
 	failures                   map[failureKey]*failureCount
-	failedByEndpoint           map[string]int64 // by endpoint
+	failedByEndpoint           map[string]int64 // number of failed operations per endpoint
 	succeeded                  int64
 }
 
@@ -334,8 +342,8 @@ func newTotals(kinds []kind, recorders []*recorder) *totals {
 	return t
 }
 
-// add adds a recorder. It takes the lock, because operations may still end
-// after a run was cut short.
+// add merges a recorder's results into t. It locks the recorder, because operations may still be
+// finishing if the run was cut short.
 func (t *totals) add(r *recorder) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -402,7 +410,7 @@ func (r *run) report(result phaseResult) Report {
 		rep.Conflicts = new(w.conflicts.Load())
 	case *watchedWrites:
 		rep.Deliveries = &Deliveries{
-			Received: w.received.Load(), Overtaken: w.expired.Load(), Missing: result.undelivered,
+			Received: w.receivedEvents.Load(), Overtaken: w.lateEvents.Load(), Missing: result.undeliveredEvents,
 		}
 	}
 	return rep

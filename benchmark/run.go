@@ -26,20 +26,21 @@ type run struct {
 	seed       uint64
 	work       workload
 
-	watchers *watchers // for the watch benchmark, otherwise nil
+	watchers *watchers // set only in the watch benchmark
 }
 
 // Run runs a benchmark and deletes its keys afterwards. On error, the report contains any partial
 // results; its Schema is empty if there are none. Cancelling ctx stops the run cleanly and marks it
 // as interrupted.
 func Run(ctx context.Context, c Config) (Report, error) {
-	e, check := selectEngine(c)
-	report, err := execute(ctx, c, e, check)
+	e, selfCheck := selectEngine(c)
+	report, err := execute(ctx, c, e, selfCheck)
 	return report.Conclude(ctx, err), err
 }
 
-// execute runs a benchmark with the given engine. If check is true, it runs the self-check first.
-func execute(ctx context.Context, c Config, e rpc.Engine, check bool) (Report, error) {
+// execute runs a benchmark with the given engine. If selfCheck is true, it first verifies the engine
+// with checkEngine.
+func execute(ctx context.Context, c Config, e rpc.Engine, selfCheck bool) (Report, error) {
 	c.Logger = cmp.Or(c.Logger, slog.New(slog.DiscardHandler))
 	if err := c.Validate(); err != nil {
 		return Report{}, err
@@ -58,18 +59,18 @@ func execute(ctx context.Context, c Config, e rpc.Engine, check bool) (Report, e
 	defer r.close()
 	id := runID()
 	r.keys, r.seed = newKeyspace(c, id), splitMix64(uint64(time.Now().UnixNano()))
-	// The self-check and the clean-up read keys, whatever the workload does.
-	if err := r.checkAccess(r.ctx, r.keys, check || !c.Keep); err != nil {
+	// Even a write-only workload needs read permission if the self-check or the cleanup will run.
+	if err := r.checkAccess(r.ctx, r.keys, selfCheck || !c.Keep); err != nil {
 		return Report{}, err
 	}
 
-	if check {
-		wrote, err := r.checkEngine(r.ctx, r.keys)
+	if selfCheck {
+		needsCleanup, err := r.checkEngine(r.ctx, r.keys)
 		switch {
-		case err != nil && !wrote:
+		case err != nil && !needsCleanup:
 			return Report{}, err
 		case err != nil:
-			r.engine = grpc.Engine{} // do not trust the other engine with the cleanup
+			r.engine = grpc.Engine{} // clean up with grpc-go, because the selected engine may be faulty
 			cleanErr := r.clean(context.WithoutCancel(ctx), r.keys, c.CleanupTimeout/10)
 			return Report{}, errors.Join(err, cleanErr)
 		}
@@ -81,7 +82,7 @@ func execute(ctx context.Context, c Config, e rpc.Engine, check bool) (Report, e
 	}
 
 	monitorCtx, stopMonitor := context.WithCancel(r.ctx)
-	r.running.Go(func() { o.monitor(monitorCtx, r.driver) })
+	r.goroutines.Go(func() { o.monitor(monitorCtx, r.driver) })
 	report, err := r.measure()
 	stopMonitor()
 	report.Interrupted = ctx.Err() != nil && report.Schema != ""
@@ -111,10 +112,10 @@ func runID() string {
 	return hex.EncodeToString(b)
 }
 
-// measure writes the keys, warms up and measures.
+// measure populates the keys, runs the warm-up and the measurement, and builds the report.
 func (r *run) measure() (Report, error) {
 	r.work = newWorkload(r.c, r.keys, r.seed)
-	prepared, err := r.populate()
+	preparation, err := r.populate()
 	if err != nil {
 		return Report{}, err
 	}
@@ -142,7 +143,7 @@ func (r *run) measure() (Report, error) {
 	v := r.observer.observe(ctx)
 
 	report := r.report(result)
-	report.Preparation = prepared
+	report.Preparation = preparation
 	report.Server = r.serverReport(newMemberReports(before, after, v), result)
 	report.Bottleneck = bottleneck(report)
 	report.SLOs = r.c.SLO.evaluate(report, r.c.Targets)
@@ -167,7 +168,7 @@ func (r *run) serverReport(members []MemberReport, result phaseResult) ServerRep
 	return s
 }
 
-// warmUp runs the load before the measurement.
+// warmUp runs the workload for the ramp-up and warm-up periods, and discards the results.
 func (r *run) warmUp() error {
 	total := r.c.Ramp + r.c.Warmup
 	if total == 0 {
@@ -192,7 +193,7 @@ func (r *run) warmUp() error {
 	return nil
 }
 
-// load runs the measurement itself.
+// load runs the measured phase of the benchmark.
 func (r *run) load() (phaseResult, error) {
 	p := newPhase(r.work, cmp.Or(r.c.Ops, unlimited))
 	p.record = true
@@ -206,17 +207,17 @@ func (r *run) load() (phaseResult, error) {
 	if r.c.Type == Delete {
 		p.limit.Store(min(p.limit.Load(), r.c.keyCount()))
 	}
-	planned := p.limit.Load()
+	plannedOps := p.limit.Load()
 	if w, ok := r.work.(*watchedWrites); ok {
 		w.measuredPhase.Store(p)
 	}
 
 	result, err := r.runPhase(p, r.c.Duration)
 	if r.watchers != nil && err == nil {
-		result.undelivered = r.watchers.drain(result.succeeded(), r.c.Timeout)
+		result.undeliveredEvents = r.watchers.drain(result.succeeded(), r.c.Timeout)
 	}
 	if p.pacer != nil && err == nil {
-		result.neverSent = planned - result.started
+		result.neverSent = plannedOps - result.started
 	}
 	return result, err
 }

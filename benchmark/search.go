@@ -16,17 +16,17 @@ type Search struct {
 // minOpsForP99 is the number of operations needed for a 99th percentile.
 const minOpsForP99 = 100
 
-// minAchievedFraction is the fraction of a rate that must be achieved. It is below 1
-// because a run ends with its last response, slightly after its last second.
+// minAchievedFraction is the fraction of the offered rate that a search step must achieve. It is
+// below 1 because the measured duration includes the wait for the last responses.
 const minAchievedFraction = 0.95
 
 // searchPrecision ends a search once the lowest failing rate is within this fraction of the highest
 // passing rate.
 const searchPrecision = 0.1
 
-// FindRate searches for the highest rate at which the run meets its SLO,
-// including the error rate. The report is that of the best rate, or of the
-// lowest if none is good enough. It lists all rates that were tried.
+// FindRate searches for the highest rate at which the benchmark meets its SLO and stays within the
+// allowed error rate. It returns the report for that rate, or for the starting rate if no rate
+// passed. Report.Search lists all the rates that were tried.
 func FindRate(ctx context.Context, c Config, s Search) (Report, error) {
 	report, err := s.run(ctx, c)
 	return report.Conclude(ctx, err), err
@@ -46,7 +46,7 @@ func (s Search) run(ctx context.Context, c Config) (Report, error) {
 	}
 
 	c.Ops, c.Duration = 0, s.Step
-	// With a throughput target, every low rate would fail.
+	// Ignore the throughput targets, because every rate below them would fail.
 	c.SLO.ReadThroughput, c.SLO.WriteThroughput = 0, 0
 
 	var steps []SearchStep

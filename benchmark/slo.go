@@ -6,19 +6,19 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// SLO has the targets of a run. A value of 0 means no target.
+// SLO holds the performance targets for a run. A throughput or latency target of 0 is not checked.
 type SLO struct {
 	ReadThroughput  float64 // minimum successful reads per second
 	WriteThroughput float64 // minimum successful writes per second
 	P99Seconds      float64 // maximum p99 latency
-	// ErrorRate is the fraction of operations that may fail. It is a target only
-	// when AskErrorRate is set, because 0 is a target too.
+	// ErrorRate is the fraction of operations that may fail. Zero is a valid target, so ErrorRate is
+	// checked only if AskErrorRate is true.
 	ErrorRate    float64
 	AskErrorRate bool
 }
 
-// SeedSLO returns the targets from the documentation. They are meant for a
-// cluster on dedicated machines, not for a laptop.
+// SeedSLO returns the documented default targets. They are meant for a cluster on dedicated
+// machines, not for a laptop.
 func SeedSLO() SLO {
 	return SLO{ReadThroughput: 40_000, WriteThroughput: 20_000, P99Seconds: 0.1}
 }
@@ -82,28 +82,29 @@ func (r Report) meets(s SLOResult) bool {
 		return true
 	}
 
-	// The measured throughput includes the wait for the last replies, so it stays just below the rate.
+	// Measured throughput falls just short of the offered rate, because the duration includes the wait
+	// for the last responses. If etcd kept up, compare the target with the rate that it served instead.
 	return r.keptUp() && r.servedRate(s.Name == "read_throughput") >= s.Target*(1-epsilon)
 }
 
-// keptUp reports whether etcd kept up with the offered rate. Every run overruns its schedule
-// slightly while it waits for the last responses. If the overrun clearly exceeds the latency in the
-// first half of the run, a backlog has built up.
+// keptUp reports whether etcd kept up with the offered rate. Every run ends slightly late, because
+// it waits for the last responses. If that delay is clearly longer than requests took in the first
+// half of the run, a backlog had built up and etcd did not keep up.
 func (r Report) keptUp() bool {
 	const briefPause = 0.1 // seconds
 	if r.Schedule == nil || r.Operations.NeverSent > 0 {
 		return false
 	}
 
-	slowest := sliceValues(finestSlices(r, r), func(p Point) float64 { return p.Max })
-	allowedOverrun := medianOf(slowest[:(len(slowest)+1)/2]) + briefPause
+	maxLatencies := sliceValues(finestSlices(r, r), func(p Point) float64 { return p.Max })
+	allowedOverrun := medianOf(maxLatencies[:(len(maxLatencies)+1)/2]) + briefPause
 	if r.Service != nil {
-		// Tighten the allowance, or a backlog in a very short run could be mistaken for a brief pause.
+		// Cap allowedOverrun, so that a backlog in a very short run is not mistaken for a brief pause.
 		allowedOverrun = min(allowedOverrun, valueOrZero(r.Service.Max)+r.Duration/100)
 	}
 
-	scheduled := r.Duration * r.Schedule.Achieved / r.Schedule.Offered
-	return r.Duration-scheduled <= allowedOverrun
+	scheduledSeconds := r.Duration * r.Schedule.Achieved / r.Schedule.Offered
+	return r.Duration-scheduledSeconds <= allowedOverrun
 }
 
 // servedRate returns the offered read or write rate, reduced by the fraction that failed.

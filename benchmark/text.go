@@ -41,14 +41,15 @@ func (r Report) WriteText(w io.Writer) error {
 	return t.Flush()
 }
 
-// textWriter writes lines and tables until the first error, which Flush returns.
+// textWriter writes lines and tables. After a write error, it discards further output, and Flush
+// returns the error.
 type textWriter struct{ *bufio.Writer }
 
 func (t *textWriter) line(format string, args ...any) {
 	fmt.Fprintf(t, strings.TrimRight(format, " ")+"\n", args...)
 }
 
-// table prints columns below their headings.
+// table prints the rows in aligned columns. The headings must be separated by tabs.
 func (t *textWriter) table(headings string, rows [][]string) {
 	t.line("")
 	tw := &strings.Builder{}
@@ -121,12 +122,12 @@ func (t *textWriter) counts(r Report) {
 	}
 }
 
-// orDash prints a value, and a dash if it is unknown.
-func orDash[T any](v *T, print func(T) string) string {
+// orDash formats *v, or returns "-" if v is nil.
+func orDash[T any](v *T, format func(T) string) string {
 	if v == nil {
 		return "-"
 	}
-	return print(*v)
+	return format(*v)
 }
 
 func secondsOrDash(s *float64) string { return orDash(s, display.PreciseSeconds) }
@@ -205,7 +206,7 @@ func (t *textWriter) server(r Report) {
 	t.line("  bottleneck: %s: %s", r.Bottleneck.What, strings.Join(r.Bottleneck.Evidence, "; "))
 }
 
-// formatUpperBound prints the upper bound of a bucket.
+// formatUpperBound formats a histogram bucket's upper bound, given in seconds, with a "<=" prefix.
 func formatUpperBound(s *float64) string {
 	return orDash(s, func(s float64) string { return "<= " + display.PreciseSeconds(s) })
 }
@@ -249,7 +250,8 @@ func (t *textWriter) slos(r Report) {
 	}
 	t.line("")
 	for _, s := range r.SLOs {
-		// With a rate, the throughput is what the user chose, not what etcd can do.
+		// In a fixed-rate run, throughput reflects the chosen rate rather than etcd's capacity, so omit
+		// throughput targets that are only informational.
 		limitedByRate := r.Schedule != nil && strings.HasSuffix(s.Name, "_throughput")
 		if s.Asked || !limitedByRate {
 			t.line("  SLO %s: %s", s.Name, r.sloVerdict(s))
@@ -257,7 +259,7 @@ func (t *textWriter) slos(r Report) {
 	}
 }
 
-// sloVerdict returns whether a target was met, and why.
+// sloVerdict returns the text that explains whether a target was met.
 func (r Report) sloVerdict(s SLOResult) string {
 	switch {
 	case r.tooFewSamples(s):

@@ -8,9 +8,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// preciseTimer sleeps with an accuracy of tens of microseconds. If the process
-// is otherwise idle, the runtime's own timers are accurate only to a
-// millisecond, which is as long as a small call takes.
+// preciseTimer sleeps with an accuracy of tens of microseconds. Go's timers are too coarse for
+// pacing: in an idle process they can be a millisecond late, and a small RPC takes only about that
+// long.
 type preciseTimer struct {
 	file *os.File
 	fd   int
@@ -30,7 +30,7 @@ func (t *preciseTimer) sleep(d time.Duration) {
 		return
 	}
 	var expirations [8]byte
-	_, _ = t.file.Read(expirations[:]) // parks the goroutine in the poller
+	_, _ = t.file.Read(expirations[:]) // blocks this goroutine until the timer fires
 }
 
 func (t *preciseTimer) close() { _ = t.file.Close() }

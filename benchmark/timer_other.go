@@ -4,7 +4,7 @@ package benchmark
 
 import "time"
 
-// preciseTimer is as accurate as the runtime's timers.
+// preciseTimer falls back to time.Sleep on systems other than Linux.
 type preciseTimer struct{}
 
 func newPreciseTimer() (*preciseTimer, error) { return &preciseTimer{}, nil }

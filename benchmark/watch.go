@@ -22,26 +22,28 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
 )
 
-// watchedWrites writes keys whose values contain the number of the operation.
-// Watchers use it to look up when the write was due.
+// watchedWrites is the workload of the watch benchmark. Each write stores its operation number in
+// the value. A watcher that receives the event uses this number to look up the write's scheduled
+// time.
 type watchedWrites struct {
 	*singleCall
-	opNumberOffset int                   // position of the number in the message
+	opNumberOffset int                   // byte offset of the operation number in the encoded request
 	measuredPhase  atomic.Pointer[phase] // nil until the measurement starts
-	recent         [recentWrites]struct {
+	dueTimes       [recentWrites]struct {
 		index, due atomic.Int64
 	}
-	received, expired atomic.Int64
+	receivedEvents, lateEvents atomic.Int64
 }
 
-// recentWrites is the number of writes whose due times are remembered. Latency cannot be measured
-// for a watcher that lags further behind. It is a power of two.
+// recentWrites is the size of the ring buffer that holds the scheduled time of each write. If a
+// watcher lags by more than this many writes, its latency cannot be measured.
 const recentWrites = 1 << 16
 
 // opNumberSize is the size in bytes of the operation number stored in each value.
 const opNumberSize = 8
 
-// warmupBit marks the writes of a warm-up.
+// warmupBit is set in the operation number of warm-up writes, so that watchers can ignore their
+// events.
 const warmupBit = uint64(1) << 63
 
 func (b *workloadBuilder) watchedWrites() *watchedWrites {
@@ -57,16 +59,17 @@ func (w *watchedWrites) begin(o *op) {
 	w.singleCall.begin(o)
 	number := uint64(o.index)
 	if w.measuredPhase.Load() != nil {
-		r := &w.recent[o.index%recentWrites]
+		r := &w.dueTimes[o.index%recentWrites]
 		r.due.Store(o.due)
-		r.index.Store(o.index + 1) // 0 means none
+		r.index.Store(o.index + 1) // add 1, because 0 marks an unused entry
 	} else {
 		number |= warmupBit
 	}
 	binary.BigEndian.PutUint64(o.Request[w.opNumberOffset:], number)
 }
 
-// watchers receive the writes, each on its own stream.
+// watchers manages the streams of the watch benchmark. Each stream receives an event for every
+// write.
 type watchers struct {
 	driver *driver
 	work   *watchedWrites
@@ -164,7 +167,8 @@ func (ws *watchers) dial(endpoint string) (*grpc.ClientConn, error) {
 	return grpc.NewClient("passthrough:///"+u.Host, options...)
 }
 
-// receive records when each write of the measurement arrives.
+// receive reads events from a watch stream until the stream ends. During the measurement, it records
+// each event's delivery latency.
 func (ws *watchers) receive(ctx context.Context, stream pb.Watch_WatchClient, w *worker, endpoint string) {
 	for {
 		response, err := stream.Recv()
@@ -193,7 +197,7 @@ func (ws *watchers) receive(ctx context.Context, stream pb.Watch_WatchClient, w 
 	}
 }
 
-// recordEvent records one event. The caller holds the recorder's lock.
+// recordEvent records the delivery latency of one watch event. The caller must hold r.mu.
 func (w *watchedWrites) recordEvent(r *recorder, p *phase, value []byte, now time.Time) {
 	if len(value) < opNumberSize {
 		return
@@ -202,22 +206,22 @@ func (w *watchedWrites) recordEvent(r *recorder, p *phase, value []byte, now tim
 	if number&warmupBit != 0 {
 		return
 	}
-	w.received.Add(1)
-	recent := &w.recent[number%recentWrites]
-	if recent.index.Load() != int64(number)+1 {
-		w.expired.Add(1)
+	w.receivedEvents.Add(1)
+	entry := &w.dueTimes[number%recentWrites]
+	if entry.index.Load() != int64(number)+1 {
+		w.lateEvents.Add(1)
 		return
 	}
-	r.latency[1].add(time.Duration(p.since(now) - recent.due.Load()))
+	r.latency[1].add(time.Duration(p.since(now) - entry.due.Load()))
 }
 
-// drain waits until every write has reached every watcher, for at most limit,
-// and returns how many events are missing.
+// drain waits until every watcher has received an event for every write, or until the time limit
+// expires. It returns the number of events that are still missing.
 func (ws *watchers) drain(writeCount int64, limit time.Duration) (missing int64) {
 	want := writeCount * int64(ws.driver.c.Watchers)
 	end := time.Now().Add(limit)
 	for {
-		missing = want - ws.work.received.Load()
+		missing = want - ws.work.receivedEvents.Load()
 		if missing <= 0 || time.Now().After(end) || ws.driver.ended() {
 			return max(0, missing)
 		}

@@ -9,49 +9,54 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/benchmark/rpc"
 )
 
-// worker keeps one of the configured connections busy. The connection may be lost
-// and replaced, or moved to a new leader. The worker owns its concurrent
-// operations.
+// worker runs concurrent operations over one connection. It outlives that connection, which is
+// replaced if it is lost or has to move to another member.
 type worker struct {
 	driver *driver
 	index  int
 
-	mu        sync.Mutex // guards the fields below, and Send and Flush of the connection
+	// mu guards the fields below. It must also be held when calling the connection's Send and Flush
+	// methods.
+	mu        sync.Mutex
 	ops       []op
-	free      []int       // unused ops
-	unsent    []int       // ops whose call never reached etcd; the next connection sends them
-	conn      *connection // nil without a connection
-	phase     *phase      // the current or most recent phase
-	unflushed bool        // conn has unflushed calls
+	freeSlots []int // indexes of the unused entries in ops
+	// unsentSlots holds the indexes of the ops whose RPC never reached etcd. These RPCs are resent on
+	// the next connection.
+	unsentSlots []int
+	conn        *connection // nil while the worker is disconnected
+	phase       *phase      // the current or most recent phase
+	needsFlush  bool        // whether conn has buffered RPCs
 }
 
-// connection is one connection of a worker, from dialling until it is closed.
+// connection wraps an rpc.Conn with the state that its worker tracks for it.
 type connection struct {
 	rpc.Conn
 
 	worker   *worker
 	endpoint string
-	inFlight int       // guarded by worker.mu
-	recorder *recorder // for the current phase; nil before the first phase; guarded by worker.mu
+	inFlight int // guarded by worker.mu
+	// recorder collects the results of the current phase, and is nil until the first phase starts. It is
+	// guarded by worker.mu.
+	recorder *recorder
 }
 
 func newWorker(d *driver, index, ops int) *worker {
 	w := &worker{driver: d, index: index, ops: make([]op, ops)}
 	for i := range w.ops {
 		w.ops[i].Slot = i
-		w.free = append(w.free, i)
+		w.freeSlots = append(w.freeSlots, i)
 	}
 	return w
 }
 
-// current returns the connection; nil without one.
+// current returns the worker's connection, or nil if the worker is disconnected.
 func (w *worker) current() *connection {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.conn
 }
 
-// enterPhase makes the worker take part in a phase. The previous phase has ended.
+// enterPhase prepares the worker for phase p. The previous phase must have ended.
 func (w *worker) enterPhase(p *phase) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -69,8 +74,8 @@ func (w *worker) enterPhase(p *phase) {
 	}
 }
 
-// startNext starts the next operation if one is due and the worker has capacity
-// for it, and reports whether it did. The caller flushes.
+// startNext starts the next operation if one is due and the worker has spare capacity. It reports
+// whether an operation was started. The caller must call w.flush afterwards.
 func (w *worker) startNext() bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -81,20 +86,20 @@ func (w *worker) startNext() bool {
 }
 
 func (w *worker) startNextLocked(p *phase, now int64) bool {
-	if len(w.free) == 0 {
+	if len(w.freeSlots) == 0 {
 		return false
 	}
 	index, due, ok := p.claim(now)
 	if !ok {
 		return false
 	}
-	slot := w.free[len(w.free)-1]
-	w.free = w.free[:len(w.free)-1]
+	slot := w.freeSlots[len(w.freeSlots)-1]
+	w.freeSlots = w.freeSlots[:len(w.freeSlots)-1]
 	o := &w.ops[slot]
 	o.index, o.due, o.started, o.step, o.kind = index, due, now, 0, 0
 	p.work.begin(o)
 	if !w.reserveQuota(o) {
-		w.free = append(w.free, slot)
+		w.freeSlots = append(w.freeSlots, slot)
 		p.end(1)
 		return false
 	}
@@ -102,8 +107,9 @@ func (w *worker) startNextLocked(p *phase, now int64) bool {
 	return true
 }
 
-// reserveQuota reserves database space for an operation's next call. If the call might not fit,
-// reserveQuota stops the run and returns false, and the operation is not recorded.
+// reserveQuota reserves database space for an operation's next RPC. If the RPC could exceed the
+// quota budget, reserveQuota stops the run and returns false. The operation then counts as neither a
+// success nor a failure.
 func (w *worker) reserveQuota(o *op) bool {
 	budget := w.driver.observer.budget
 	if fits := budget.reserve(o.Method, o.Request); fits {
@@ -113,11 +119,11 @@ func (w *worker) reserveQuota(o *op) bool {
 	return false
 }
 
-// send sends a call on the current connection. The caller holds the lock.
+// send queues the operation's RPC on the current connection. The caller must hold w.mu.
 func (w *worker) send(o *op) {
 	w.conn.inFlight++
 	w.conn.Send(&o.Call)
-	w.unflushed = true
+	w.needsFlush = true
 }
 
 func (w *worker) flush() {
@@ -127,10 +133,10 @@ func (w *worker) flush() {
 }
 
 func (w *worker) flushLocked() {
-	if w.unflushed && w.conn != nil {
+	if w.needsFlush && w.conn != nil {
 		w.conn.Flush()
 	}
-	w.unflushed = false
+	w.needsFlush = false
 }
 
 // receive handles the responses on the connection until it ends.
@@ -151,36 +157,37 @@ func (c *connection) receive() {
 	}
 }
 
-// detach removes a lost connection from the worker, and reports whether all of
-// its calls have ended.
+// detach removes the lost connection c from the worker. It returns true if c has no RPCs left in
+// flight.
 func (w *worker) detach(c *connection) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.conn == c {
-		w.flushLocked() // ends the calls that were sent and not flushed
+		w.flushLocked() // flushing a lost connection makes its buffered RPCs fail
 		w.conn = nil
 	}
 	return c.inFlight == 0
 }
 
-// complete records the calls that ended, and starts the operations that are
-// due.
+// complete records the results of finished RPCs, and then starts any operations that are due.
 func (w *worker) complete(c *connection, done []*rpc.Call) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	p := w.phase
 
-	ended := 0
+	finishedOps := 0
 	c.recorder.mu.Lock()
 	for _, call := range done {
 		if w.completeOne(p, c, &w.ops[call.Slot]) {
-			ended++
+			finishedOps++
 		}
 	}
 	c.recorder.mu.Unlock()
 
 	if c != w.conn {
-		c.Flush() // an operation with several calls ends on the connection it started on
+		// The worker has stopped using c for new operations, but unfinished ones may have queued follow-up
+		// RPCs on it.
+		c.Flush()
 		if c.inFlight == 0 {
 			_ = c.Close()
 		}
@@ -193,13 +200,13 @@ func (w *worker) complete(c *connection, done []*rpc.Call) {
 		w.flushLocked()
 	}
 
-	if ended > 0 {
-		p.end(ended)
+	if finishedOps > 0 {
+		p.end(finishedOps)
 	}
 }
 
-// completeOne handles a call that ended, and reports whether its operation is
-// complete.
+// completeOne handles one finished RPC. It returns true if the whole operation is finished, and
+// false if the operation needs a follow-up RPC or has to be resent.
 func (w *worker) completeOne(p *phase, c *connection, o *op) bool {
 	c.inFlight--
 	switch {
@@ -213,7 +220,7 @@ func (w *worker) completeOne(p *phase, c *connection, o *op) bool {
 			o.step++
 			c.inFlight++
 			c.Send(&o.Call)
-			w.unflushed = w.unflushed || c == w.conn
+			w.needsFlush = w.needsFlush || c == w.conn
 			return false
 		}
 
@@ -223,17 +230,17 @@ func (w *worker) completeOne(p *phase, c *connection, o *op) bool {
 			c.recorder.recordFailure(o.kind, wrongAnswerCode, problem)
 		}
 	case o.Unsent && w.conn != nil && w.conn != c:
-		w.send(o) // the caller flushes
+		w.send(o) // w.complete flushes the connection afterwards
 		return false
 	case o.Unsent:
-		w.unsent = append(w.unsent, o.Slot)
+		w.unsentSlots = append(w.unsentSlots, o.Slot)
 		return false
 	default:
 		c.recorder.recordFailure(o.kind, o.Code.String(), o.Message)
 		w.driver.renewLogin(c.endpoint, o)
 	}
 
-	w.free = append(w.free, o.Slot)
+	w.freeSlots = append(w.freeSlots, o.Slot)
 	return true
 }
 
@@ -247,10 +254,10 @@ func (w *worker) attach(endpoint string, conn rpc.Conn) *connection {
 	w.conn = c
 	if w.phase != nil {
 		c.recorder = w.driver.recorder(w, endpoint)
-		for _, slot := range w.unsent {
+		for _, slot := range w.unsentSlots {
 			w.send(&w.ops[slot])
 		}
-		w.unsent = w.unsent[:0]
+		w.unsentSlots = w.unsentSlots[:0]
 		now := w.phase.since(time.Now())
 		for w.startNextLocked(w.phase, now) {
 		}

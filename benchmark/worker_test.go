@@ -27,7 +27,7 @@ func TestUnsent(t *testing.T) {
 		d := &driver{observer: &observer{initialEndpoints: []string{"a"}}, recorders: map[recorderKey]*recorder{}, kinds: 1}
 		w := newWorker(d, 0, 1)
 		w.phase = newPhase(&singleCall{}, 1)
-		w.free = nil
+		w.freeSlots = nil
 		o := &w.ops[0]
 		first, second := &recordingConn{}, &recordingConn{}
 		c := w.attach("a", first)

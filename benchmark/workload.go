@@ -13,44 +13,46 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/benchmark/rpc"
 )
 
-// op is an operation in flight, with its current call.
+// op is an operation in flight. An operation consists of one or more RPCs, and the embedded Call is
+// the current one.
 type op struct {
 	rpc.Call
 
-	index   int64 // number of the operation in its phase
+	index   int64 // sequence number within the phase
 	kind    int   // index into the workload's kinds
-	step    int   // number of earlier calls of this operation
-	due     int64 // when it was due; nanoseconds since the start of the phase
-	started int64 // when it started; nanoseconds since the start of the phase
+	step    int   // number of RPCs that this operation has already completed
+	due     int64 // scheduled start time, in nanoseconds since the phase began
+	started int64 // actual start time, in nanoseconds since the phase began
 
-	messages [][]byte // this op's own copies of the workload's templates
-	lease    int64    // granted but not yet revoked
+	messages [][]byte // private copies of the workload's request templates
+	lease    int64    // ID of the lease that still has to be revoked, if any
 }
 
 // kind is a type of operation within a workload.
 type kind struct {
 	name string
-	read bool // counts as a read for the SLO, otherwise as a write
+	// read is true if this kind counts towards the read throughput SLO rather than the write throughput
+	// SLO.
+	read bool
 	// derived is true for a side effect of an operation, such as the watch event that follows a write.
 	// If a workload has a derived kind, the run reports that kind's latency as the overall latency.
 	derived bool
 }
 
-// workload creates operations. Its methods are called from many goroutines,
-// each with its own ops.
+// workload builds the requests of a benchmark and checks the responses. Its methods are called
+// concurrently, but never for the same op.
 type workload interface {
 	// kinds returns the types of operations; op.kind is an index into them.
 	kinds() []kind
 	templates() []template
-	// begin prepares the first call of operation o.index.
+	// begin sets the method and request for the operation's first RPC.
 	begin(o *op)
 	// end checks a response. It returns more = true if it has prepared a follow-up call for the same
 	// operation. If the response is wrong, problem describes why.
 	end(o *op) (more bool, problem string)
 }
 
-// singleCall is a workload whose operations are one call each, from one
-// template.
+// singleCall is a workload in which each operation is a single RPC, built from a request template.
 type singleCall struct {
 	kind    kind
 	request template
@@ -134,7 +136,7 @@ func checkKeyCount(response []byte, want int64) string {
 func (b *workloadBuilder) ranges() *singleCall {
 	size := b.c.RangeSize
 	chooser := b.chooser
-	chooser.keyCount -= size - 1 // so that every range is full
+	chooser.keyCount -= size - 1 // keeps ranges from extending past the last key
 	return &singleCall{
 		kind: kind{name: "range", read: true}, chooser: chooser,
 		request: b.template(rpc.Range, 2, &pb.RangeRequest{
@@ -151,7 +153,7 @@ func (b *workloadBuilder) ranges() *singleCall {
 
 func (b *workloadBuilder) deletes() *singleCall {
 	chooser := b.chooser
-	chooser.kind = Sequential // each key once
+	chooser.kind = Sequential // so that no key is deleted twice
 	return &singleCall{
 		kind: kind{name: "delete"}, chooser: chooser,
 		request: b.template(rpc.DeleteRange, 1, &pb.DeleteRangeRequest{Key: b.placeholder(0)}),
@@ -164,11 +166,11 @@ func (b *workloadBuilder) deletes() *singleCall {
 	}
 }
 
-// txns returns transactions that compare one key and write several.
+// txns returns a workload of transactions that each compare one key and write Config.TxnOps keys.
 func (b *workloadBuilder) txns() *singleCall {
 	n := b.c.TxnOps
-	// Every key has a version of at least 0, so the comparison is evaluated and
-	// always true.
+	// The condition "version > -1" holds for every key. It makes etcd evaluate a comparison without ever
+	// failing the transaction.
 	txn := &pb.TxnRequest{Compare: []*pb.Compare{{
 		Key: b.placeholder(0), Target: pb.Compare_VERSION, Result: pb.Compare_GREATER,
 		TargetUnion: &pb.Compare_Version{Version: -1},
@@ -199,10 +201,10 @@ func (b *workloadBuilder) txns() *singleCall {
 	}
 }
 
-// mixed either reads or writes. The choice depends only on the number of the
-// operation, so runs with the same number of operations have the same reads.
+// mixed is a workload of reads and writes. Whether an operation is a read or a write is calculated
+// from the seed and the operation's index, so the mix does not depend on timing.
 type mixed struct {
-	parts [2]*singleCall // by kind: read, write
+	parts [2]*singleCall // the read workload, then the write workload
 	ratio float64
 	seed  uint64
 }
@@ -223,7 +225,7 @@ func (m *mixed) end(o *op) (bool, string) { return m.parts[o.kind].end(o) }
 // cas is the compare-and-swap workload. Each operation reads a key, then writes it on condition
 // that it has not changed, and retries on conflict.
 type cas struct {
-	*singleCall // the read
+	*singleCall // performs the initial read
 	k           keyspace
 	value       []byte
 	conflicts   atomic.Int64
@@ -263,8 +265,8 @@ func (c *cas) end(o *op) (bool, string) {
 	return true, ""
 }
 
-// swap returns a transaction that writes the key unless it has changed since
-// the revision; if it has, it reads the key.
+// swap returns a transaction that writes the key if its ModRevision still equals revision.
+// Otherwise, the transaction reads the key again.
 func (c *cas) swap(key []byte, revision int64) *pb.TxnRequest {
 	return &pb.TxnRequest{
 		Compare: []*pb.Compare{{
@@ -275,10 +277,11 @@ func (c *cas) swap(key []byte, revision int64) *pb.TxnRequest {
 	}
 }
 
-// leases grants and revokes leases in turn, so each client has at most one.
+// leases is a workload in which each client alternates between granting a lease and revoking it.
 type leases struct{}
 
-// leaseTTL is how long leases stay if a run is killed, in seconds.
+// leaseTTL is the TTL of the benchmark's leases, in seconds. It limits how long they remain if the
+// process is killed.
 const leaseTTL = 60
 
 func (leases) kinds() []kind         { return []kind{{name: "grant"}, {name: "revoke"}} }
@@ -305,8 +308,8 @@ func (leases) end(o *op) (bool, string) {
 	return false, ""
 }
 
-// template is a request that is encoded only once. Only the numbers in its keys
-// change from call to call.
+// template is a pre-encoded request. Each RPC overwrites only the digits of the keys, which avoids
+// encoding the request again.
 type template struct {
 	method  rpc.Method
 	bytes   []byte
@@ -327,10 +330,10 @@ func (b *workloadBuilder) template(method rpc.Method, keys int, request proto.Me
 	return t
 }
 
-// set overwrites the placeholder at index key with key number n. The message must be a copy of the
-// template.
-func (t *template) set(message []byte, key int, n int64) {
-	putDigits(message[t.offsets[key]:t.offsets[key]+t.digits], n)
+// set writes key number n into message, which must be a copy of t.bytes. keyIndex selects which of
+// the request's keys to overwrite.
+func (t *template) set(message []byte, keyIndex int, n int64) {
+	putDigits(message[t.offsets[keyIndex]:t.offsets[keyIndex]+t.digits], n)
 }
 
 // randomValue returns a value that cannot be compressed.
@@ -342,8 +345,8 @@ func randomValue(size int, seed uint64) []byte {
 	return b
 }
 
-// varintField returns the number in field num of an encoded message, 0 if the field
-// is missing.
+// varintField returns the value of varint field num in an encoded protobuf message, or 0 if the
+// field is missing.
 func varintField(message []byte, num protowire.Number) uint64 {
 	for len(message) > 0 {
 		n, kind, size := protowire.ConsumeTag(message)
