@@ -31,8 +31,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 )
 
-// maxBatchInterval is the longest a batch waits for the previous one, measured from when that batch
-// started. A cluster would not start an overlapping round any sooner.
+// maxBatchInterval is the longest that a batch of scrapes waits for the previous batch, measured from the
+// previous batch's start. A shorter wait would not help, because overlapping rounds of requests to a
+// cluster do not start any more often than this.
 const maxBatchInterval = 250 * time.Millisecond
 
 // batcher answers concurrent scrapes in batches. It is safe for concurrent use.
@@ -42,27 +43,28 @@ type batcher struct {
 	encodeSlot chan struct{} // semaphore that lets only one batch encode at a time
 
 	mu        sync.Mutex          // guards the fields below
-	open      map[batchKey]*batch // batches that have not begun
+	open      map[batchKey]*batch // batches that new scrapes can still join
 	lastStart time.Time           // when the latest batch began
 	lastDone  <-chan struct{}     // closed when the latest batch finishes; nil before the first batch
 }
 
-// batchKey is what the scrapes of a batch have in common.
+// batchKey determines which scrapes can share a batch.
 type batchKey struct {
 	format expfmt.Format
-	// timeoutClass groups timeouts that are within about 10 % of each other. Scrapes with similar
-	// timeouts can then share a batch, while a short timeout cannot cut a much longer scrape short.
+	// timeoutClass groups scrape timeouts that are within about 10% of each other. A batch uses the earliest
+	// deadline of its scrapes, so scrapes with very different timeouts must not share one.
 	timeoutClass int
 }
 
-// batch is one observation of the clusters and its response.
+// batch is a group of scrapes that share one observation of the clusters and one encoded response.
 type batch struct {
 	key    batchKey
 	cancel context.CancelFunc
 
 	// These are guarded by batcher.mu.
-	scrapes  int       // number of scrapes still waiting
-	deadline time.Time // earliest deadline of any scrape; fixed once the batch begins
+	scrapes int // number of scrapes still waiting
+	// deadline is the earliest deadline among the scrapes. It does not change once the batch has begun.
+	deadline time.Time
 
 	done       chan struct{} // closed when the fields below are final
 	observedAt time.Time     // when the observation ended, capped at the deadline
@@ -73,8 +75,8 @@ func newBatcher(source func(context.Context) []fleet.View, encode func([]fleet.V
 	return &batcher{source: source, encode: encode, encodeSlot: make(chan struct{}, 1), open: map[batchKey]*batch{}}
 }
 
-// do joins the next batch and waits for it to finish. The batch stops querying etcd by the
-// deadline. If ctx ends first, do returns nil.
+// do adds a scrape to the next batch and waits for that batch to finish. The batch stops querying etcd by
+// the deadline. The result is nil if ctx is cancelled first.
 func (b *batcher) do(ctx context.Context, format expfmt.Format, timeout time.Duration, deadline time.Time) *batch {
 	bt := b.join(ctx, format, timeout, deadline)
 	select {
@@ -86,7 +88,7 @@ func (b *batcher) do(ctx context.Context, format expfmt.Format, timeout time.Dur
 	}
 }
 
-// join adds a scrape to the open batch, which it creates if there is none.
+// join adds a scrape to a batch that has not begun yet, creating the batch if necessary.
 func (b *batcher) join(ctx context.Context, format expfmt.Format, timeout time.Duration, deadline time.Time) *batch {
 	key := batchKey{format: format, timeoutClass: int(8 * math.Log2(float64(timeout)))}
 
@@ -107,7 +109,8 @@ func (b *batcher) join(ctx context.Context, format expfmt.Format, timeout time.D
 	return bt
 }
 
-// leave removes a scrape whose client has disconnected. The last one cancels the batch.
+// leave removes a scrape from its batch after the client has disconnected. It cancels the batch if no
+// scrapes remain.
 func (b *batcher) leave(bt *batch) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -150,7 +153,7 @@ func (b *batcher) run(ctx context.Context, bt *batch, timeout time.Duration) {
 	}
 }
 
-// awaitTurn returns when a batch may begin, which is at once if no other one is running.
+// awaitTurn blocks until a new batch may begin. It returns immediately if no other batch is running.
 func (b *batcher) awaitTurn(ctx context.Context, timeout time.Duration) {
 	b.mu.Lock()
 	lastStart, lastDone := b.lastStart, b.lastDone
@@ -159,8 +162,8 @@ func (b *batcher) awaitTurn(ctx context.Context, timeout time.Duration) {
 		return
 	}
 
-	// Wait briefly for the previous batch. If members hang, batches overlap, and this delay limits
-	// their number: about forty per key for timeouts of up to 10 s.
+	// Wait briefly for the previous batch. If members hang, batches start to overlap. For scrape timeouts of up
+	// to 10s, this delay allows about 40 concurrent batches per batchKey.
 	select {
 	case <-lastDone:
 	case <-time.After(time.Until(lastStart.Add(min(timeout/40, maxBatchInterval)))):
@@ -178,7 +181,7 @@ func (b *batcher) awaitTurn(ctx context.Context, timeout time.Duration) {
 	}
 }
 
-// begin closes a batch to further scrapes, and returns its deadline.
+// begin stops further scrapes from joining the batch and returns the batch's deadline.
 func (b *batcher) begin(bt *batch) time.Time {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -8,11 +8,11 @@ var blindSpot = gauge("etcd_monitor_cluster_blind_spot",
 	"cluster", "subject", "member", "reason")
 
 func collectBlindSpots(s *sink, view *fleet.View) {
-	added := map[[3]string]bool{} // several blind spots may have identical labels
+	seenLabels := map[[3]string]bool{} // several blind spots may have identical labels
 	for _, b := range view.BlindSpots {
 		labels := [3]string{string(b.Subject), b.Member, string(b.Reason)}
-		if !added[labels] {
-			added[labels] = true
+		if !seenLabels[labels] {
+			seenLabels[labels] = true
 			s.add(blindSpot, 1, labels[:]...)
 		}
 	}

@@ -23,23 +23,25 @@ type (
 	Certificate = cluster.Certificate
 	// Digest is a selection of one member's own metrics.
 	Digest = fleet.Digest
-	// Discovery is the last lookup of the endpoints.
+	// Discovery is the result of the most recent endpoint discovery.
 	Discovery = fleet.Discovery
-	// HashReport is the last comparison of the members' data.
+	// HashReport is the result of the most recent comparison of the members' data hashes.
 	HashReport = fleet.HashReport
-	// Latency summarizes one member's probes of one kind.
+	// Latency summarises the probe latencies for one operation on one member.
 	Latency = fleet.Latency
-	// Quota is the limit of a member's database.
+	// Quota is the size limit of a member's database.
 	Quota = cluster.Quota
-	// Rejected counts impossible values that a member returned.
+	// Rejected counts the invalid values that were ignored in a member's responses.
 	Rejected = store.Rejected
 )
 
-// Compressed is a response that is compressed if the client accepts that.
+// Compressed is an http.ResponseWriter that compresses the response if the client supports compression.
 type Compressed struct {
 	http.ResponseWriter
-	request     *http.Request
-	body        io.WriteCloser // nil until the header is written, or if the response is not compressed
+	request *http.Request
+	// body is the compressor. It is nil until the header is written, and stays nil for an uncompressed
+	// response.
+	body        io.WriteCloser
 	wroteHeader bool
 }
 
@@ -72,7 +74,7 @@ func (c *Compressed) Write(b []byte) (int, error) {
 	return c.body.Write(b)
 }
 
-// Close ends the response. Errors of the connection are ignored.
+// Close flushes and closes the compressor. It ignores write errors.
 func (c *Compressed) Close() {
 	if c.body != nil {
 		_ = c.body.Close()

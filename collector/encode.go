@@ -23,8 +23,8 @@ import (
 	"github.com/prometheus/common/expfmt"
 )
 
-// textFormat reports whether a format is one of the two text formats that
-// Prometheus reads, and whether it is OpenMetrics.
+// textFormat classifies an exposition format. The first result is true for both the classic Prometheus text
+// format and OpenMetrics before version 2. The second is true only for the latter.
 func textFormat(format expfmt.Format) (text, openMetrics bool) {
 	openMetrics = format.FormatType() == expfmt.TypeOpenMetrics && !strings.HasPrefix(format.Version(), "2")
 	return openMetrics || format.FormatType() == expfmt.TypeTextPlain, openMetrics
@@ -50,9 +50,9 @@ func (f *family) header(openMetrics bool) []byte {
 	return []byte("# HELP " + name + " " + help.Replace(f.help) + "\n# TYPE " + name + " " + kind + "\n")
 }
 
-// encoder writes series in a compact form, which unpack expands to the same bytes that expfmt would
-// write. This is faster because most lines of a histogram differ in only two numbers, and a
-// thousand members produce 160,000 lines.
+// encoder writes series in a compact intermediate form called packed text. The unpack function expands it
+// to exactly what expfmt would write. Packing saves time because the lines of a histogram are nearly
+// identical, and a thousand members produce 160,000 lines.
 //
 // Each series must have at least one label. Quoted names, timestamps and exemplars are not supported.
 type encoder struct {
@@ -63,7 +63,7 @@ type encoder struct {
 // These bytes are markers in packed text. Neither occurs in valid UTF-8.
 const (
 	labelsPlaceholder = 0xFE // replaced by the labels of the current series
-	labelsLineMarker  = 0xFD // this line holds the labels of the next series
+	labelsLineMarker  = 0xFD // starts a line that holds the labels for the following samples
 )
 
 // unpack expands packed series and appends the text to dst. Packed text omits the metric name and
@@ -106,7 +106,8 @@ func (e *encoder) series(m *dto.Metric) {
 	}
 }
 
-// labels writes a series' label line. It omits the closing brace, so that le or quantile can be appended.
+// labels writes the line that holds a series' labels. It omits the closing brace, so that an "le" or
+// "quantile" label can be appended.
 func (e *encoder) labels(pairs []*dto.LabelPair) {
 	e.buf = append(e.buf, labelsLineMarker)
 	separator := byte('{')
@@ -130,7 +131,7 @@ func (e *encoder) line(suffix string) {
 	e.buf = append(append(e.buf, suffix...), labelsPlaceholder, '}', ' ')
 }
 
-// lineWithLabel is line with an additional label.
+// lineWithLabel is like e.line, but adds one numeric label, such as "le" or "quantile".
 func (e *encoder) lineWithLabel(suffix, label string, value float64) {
 	e.buf = append(append(e.buf, suffix...), labelsPlaceholder, ',')
 	e.buf = append(append(e.buf, label...), `="`...)
@@ -154,8 +155,7 @@ func (e *encoder) count(n uint64) {
 	e.integer(n)
 }
 
-// integer ends a line with an integer. The older text format writes it like any
-// other number.
+// integer writes n and a newline. In the classic text format, n is formatted as a float.
 func (e *encoder) integer(n uint64) {
 	if e.openMetrics {
 		e.buf = strconv.AppendUint(e.buf, n, 10)
@@ -168,7 +168,7 @@ func (e *encoder) integer(n uint64) {
 // float writes the shortest form of a number. OpenMetrics requires a decimal
 // point in whole numbers.
 func (e *encoder) float(v float64) {
-	const exponentThreshold = 1e6 // larger numbers have an exponent
+	const exponentThreshold = 1e6 // Values from here upwards use scientific notation.
 	switch {
 	case math.IsInf(v, 1):
 		e.buf = append(e.buf, "+Inf"...)

@@ -33,17 +33,16 @@ var selfFamilies = slices.Concat([]*family{reloadSuccessful, reloadSuccessTime, 
 
 // Options configures an Exporter.
 type Options struct {
-	// Collectors switches collectors on or off by name. Others keep their
-	// default.
+	// Collectors enables or disables collectors by name. A collector that is not listed keeps its default.
 	Collectors map[string]bool
-	Probes     *Probes // nil for none
+	Probes     *Probes // latency probe results (optional)
 	Logger     *slog.Logger
 	// Site sets the name of the cluster label and the extra labels to put on every series. The zero
 	// value uses the defaults.
 	Site promql.Site
 }
 
-// Exporter turns views into metric families. It is safe for concurrent use.
+// Exporter converts cluster snapshots (fleet.View) into metric families. It is safe for concurrent use.
 type Exporter struct {
 	collectors   []collectorSpec
 	site         promql.Site
@@ -53,9 +52,11 @@ type Exporter struct {
 
 	reloadOK, reloadTime prometheus.Gauge
 	notifications        *Notifications
-	probesEnabled        atomic.Bool  // whether the probes collector is on
-	lastClusterSize      atomic.Int64 // encoded size of the most recent cluster, used to size buffers
-	lags                 lagTracker   // how long recent scrapes took to build their response
+	probesEnabled        atomic.Bool // whether the probes collector is on
+	// lastClusterSize is the size in bytes of the series encoded for the previous cluster. It is used to
+	// preallocate the next buffer.
+	lastClusterSize atomic.Int64
+	lags            lagTracker // how long recent scrapes took to build their response
 }
 
 // New returns an Exporter. It fails if Collectors names an unknown collector.
@@ -109,9 +110,8 @@ func (e *Exporter) isEnabled(name string) bool {
 	return slices.ContainsFunc(e.collectors, func(c collectorSpec) bool { return c.name == name })
 }
 
-// Gather returns the families for the views and for the exporter itself,
-// ordered by name. If some of them cannot be gathered, it returns the others
-// and an error.
+// Gather returns the metric families for the given clusters and for the exporter itself, sorted by name. If
+// some families cannot be gathered, it returns the rest along with an error.
 func (e *Exporter) Gather(views []fleet.View) ([]*dto.MetricFamily, error) {
 	self, err := e.gatherSelf(views)
 	families := append(e.gatherClusters(views), self...)
@@ -128,7 +128,7 @@ func (e *Exporter) gatherClusters(views []fleet.View) []*dto.MetricFamily {
 	return s.sortedFamilies()
 }
 
-// collectCluster adds the series of one cluster.
+// collectCluster runs the enabled collectors for one cluster and adds their series to the sink.
 func (e *Exporter) collectCluster(s *sink, v *fleet.View) {
 	s.cluster = newClusterLabels(e.site, v.Verdict.Cluster, v.Labels)
 	s.proseEnabled, s.probes = e.isEnabled(proseCollectorName), e.probes
@@ -146,9 +146,8 @@ func (e *Exporter) collectCluster(s *sink, v *fleet.View) {
 	}
 }
 
-// collect runs one collector. After a panic, the collector keeps the series it
-// has already added, and the others are not affected. The stack trace goes to
-// the log.
+// collect runs one collector and converts a panic into an error with a stack trace, so that the other
+// collectors still run. Series added before the panic are kept.
 func collect(c collectorSpec, s *sink, v *fleet.View) (err error) {
 	defer func() {
 		if p := recover(); p != nil {

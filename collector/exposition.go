@@ -17,11 +17,11 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 )
 
-// exposition is the response to one or more scrapes. It is encoded once, and
-// compressed once for each compression that a scrape asks for.
+// exposition is a response body that one or more scrapes share. The metrics are encoded only once, and the
+// body is cached for each Content-Encoding that is requested.
 type exposition struct {
 	families  []encodedFamily // ordered by name
-	eofMarker []byte          // end marker of OpenMetrics
+	eofMarker []byte          // the "# EOF" line that ends an OpenMetrics response
 
 	mu    sync.Mutex        // guards texts, and is held while compressing
 	texts map[string][]byte // response bodies by content encoding
@@ -29,17 +29,20 @@ type exposition struct {
 
 // encodedFamily is a metric family in its wire format.
 type encodedFamily struct {
-	name   string
-	plain  []byte   // the whole family, or only its header if packed is set
-	packed [][]byte // its series, with one part per cluster; see unpack
+	name string
+	// plain holds the whole encoded family. If the packed field is set, it holds only the HELP and TYPE lines.
+	plain []byte
+	// packed holds the family's series in compact form, with one element per cluster. See unpack.
+	packed [][]byte
 }
 
-// buildExposition encodes the views. If includeSelf is true, it adds the exporter's own metrics.
+// buildExposition encodes the clusters' metrics. If includeSelf is true, it adds the exporter's own
+// metrics.
 func (e *Exporter) buildExposition(views []fleet.View, includeSelf bool, format expfmt.Format, log *slog.Logger) *exposition {
 	var self []*dto.MetricFamily
 	var wg sync.WaitGroup
 	if includeSelf {
-		wg.Go(func() { // reading process metrics takes a while
+		wg.Go(func() { // Run concurrently, because reading process metrics is slow.
 			var err error
 			if self, err = e.gatherSelf(views); err != nil {
 				log.Error("cannot gather some of the exporter's own metrics", "err", err)
@@ -88,7 +91,8 @@ func untypeClashingCounters(families []*dto.MetricFamily) {
 	}
 }
 
-// encodeFamilies encodes whole families. If one fails, the others are not affected.
+// encodeFamilies encodes metric families using expfmt. If a family cannot be encoded, it logs the error and
+// continues.
 func encodeFamilies(families []*dto.MetricFamily, format expfmt.Format, log *slog.Logger) []encodedFamily {
 	var buf bytes.Buffer
 	enc := expfmt.NewEncoder(&buf, format)
@@ -112,16 +116,16 @@ func encodeFamilies(families []*dto.MetricFamily, format expfmt.Format, log *slo
 // followed by encodeFamilies, but each core processes one cluster at a time. This avoids holding
 // all series in memory, where they would take three times as much space as their text.
 func (e *Exporter) encodeText(views []fleet.View, openMetrics bool) []encodedFamily {
-	ordered := make([]*fleet.View, len(views))
+	sortedViews := make([]*fleet.View, len(views))
 	for i := range views {
-		ordered[i] = &views[i]
+		sortedViews[i] = &views[i]
 	}
-	slices.SortFunc(ordered, func(a, b *fleet.View) int {
+	slices.SortFunc(sortedViews, func(a, b *fleet.View) int {
 		return cmp.Compare(toValidUTF8(a.Verdict.Cluster), toValidUTF8(b.Verdict.Cluster))
 	})
 
 	info := clusterInfoFamily(views, e.site.Keep)
-	chunks := slices.Collect(slices.Chunk(ordered, max(minChunkSize, len(ordered)/runtime.GOMAXPROCS(0)+1)))
+	chunks := slices.Collect(slices.Chunk(sortedViews, max(minChunkSize, len(sortedViews)/runtime.GOMAXPROCS(0)+1)))
 	texts := make([]map[*family][][]byte, len(chunks))
 	var wg sync.WaitGroup
 	for i, chunk := range chunks {
@@ -153,8 +157,8 @@ func (e *Exporter) encodeChunk(views []*fleet.View, info *family, openMetrics bo
 	texts := map[*family][][]byte{}
 	for _, v := range views {
 		e.collectCluster(s, v)
-		last := e.lastClusterSize.Load() // assume that this cluster is about as large as the previous one
-		enc.buf = make([]byte, 0, last+last/16)
+		lastSize := e.lastClusterSize.Load() // assume that this cluster is about as large as the previous one
+		enc.buf = make([]byte, 0, lastSize+lastSize/16)
 		for f, mf := range s.families {
 			if len(mf.Metric) == 0 {
 				continue
@@ -172,19 +176,19 @@ func (e *Exporter) encodeChunk(views []*fleet.View, info *family, openMetrics bo
 	return texts
 }
 
-// filter returns the exposition limited to the families with these names. Without
-// names, it returns x.
+// filter returns an exposition that contains only the named metric families. It returns x unchanged if no
+// names are given.
 func (x *exposition) filter(names []string) *exposition {
 	if len(names) == 0 {
 		return x
 	}
-	kept := &exposition{eofMarker: x.eofMarker}
+	filtered := &exposition{eofMarker: x.eofMarker}
 	for _, f := range x.families {
 		if slices.Contains(names, f.name) {
-			kept.families = append(kept.families, f)
+			filtered.families = append(filtered.families, f)
 		}
 	}
-	return kept
+	return filtered
 }
 
 // text returns the response body in the given content encoding; "" means uncompressed. The result

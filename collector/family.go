@@ -8,7 +8,8 @@ import (
 type family struct {
 	name, help string
 	kind       dto.MetricType
-	labels     []string // the first is cluster, unless the metric is about the exporter
+	// labels lists the label names. The first is "cluster", except in metrics about the exporter itself.
+	labels []string
 }
 
 func gauge(name, help string, labels ...string) *family {

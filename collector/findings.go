@@ -7,7 +7,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 )
 
-// The check's ID goes in the code label, because users may already have configured a label named id.
+// The label for the check's ID is named "code", because users may already have configured a label named
+// "id".
 var finding = gauge("etcd_monitor_cluster_finding",
 	"1 while a check is reporting a finding. The code label is the check's ID. "+
 		"The member label is empty unless the finding concerns a single member. "+
@@ -35,26 +36,27 @@ const (
 )
 
 func collectFindings(s *sink, view *fleet.View) {
-	added := map[[3]string]bool{} // Several certificates may expire, and a release may have several bugs.
+	// Skip duplicates. Findings can have identical labels, for example if several certificates are expiring.
+	seenLabels := map[[3]string]bool{}
 	for i := range view.Health.Findings {
 		f := &view.Health.Findings[i]
 		labels := [3]string{string(f.ID), f.Member, string(f.Severity)}
-		if f.Ended.IsZero() && !added[labels] {
-			added[labels] = true
+		if f.Ended.IsZero() && !seenLabels[labels] {
+			seenLabels[labels] = true
 			s.add(finding, 1, labels[:]...)
 		}
 	}
 }
 
 func collectFindingRanks(s *sink, view *fleet.View) {
-	ranked := make([][3]string, 0, maxRankedFindings)
+	rankedKeys := make([][3]string, 0, maxRankedFindings)
 	for i := range view.Health.Findings {
 		f := &view.Health.Findings[i]
 		key := [3]string{string(f.ID), f.Holder(), string(f.Severity)}
-		if !f.Ended.IsZero() || len(ranked) == maxRankedFindings || slices.Contains(ranked, key) {
+		if !f.Ended.IsZero() || len(rankedKeys) == maxRankedFindings || slices.Contains(rankedKeys, key) {
 			continue
 		}
-		ranked = append(ranked, key)
+		rankedKeys = append(rankedKeys, key)
 
 		status := "fault"
 		if f.Remark {
@@ -67,21 +69,22 @@ func collectFindingRanks(s *sink, view *fleet.View) {
 		if s.proseEnabled {
 			reason = f.Words()
 		}
-		s.add(findingRank, float64(len(ranked)), string(f.ID), f.Holder(), string(f.Severity), status, string(f.ExplainedBy), reason)
+		s.add(findingRank, float64(len(rankedKeys)), string(f.ID), f.Holder(), string(f.Severity), status, string(f.ExplainedBy), reason)
 	}
 }
 
-// collectCauses exports the likely cause of each alert. The value is a weight that lets the rules
-// choose between exporters. The exporter that reaches more members wins, because the other may have
-// a connectivity problem itself. In a tie, the deeper cause wins.
+// collectCauses exports the likely cause of each alert. If several exporters monitor the cluster, the
+// alerting rules use the cause with the highest sample value. That value favours the exporter that reaches
+// the most members, because the others may have connectivity problems themselves. In a tie, it favours the
+// explanation that is closer to the root cause.
 func collectCauses(s *sink, view *fleet.View) {
 	weight := 1.0
 	for i := range view.Verdict.Members {
 		weight += 2 * boolToFloat(cluster.IsTrue(view.Verdict.Members[i].Up))
 	}
 
-	all := view.Explanations()
-	for _, e := range all[:min(len(all), maxCauses)] {
+	explanations := view.Explanations()
+	for _, e := range explanations[:min(len(explanations), maxCauses)] {
 		s.add(alertCause, weight+boolToFloat(e.Deeper), e.Kind, e.Member, e.Subject, string(e.Cause), e.Text)
 	}
 }

@@ -23,28 +23,26 @@ const (
 	defaultTimeout = 10 * time.Second
 )
 
-// HandlerOptions are the options of a handler for scrapes.
+// HandlerOptions configures the HTTP handler that serves scrapes.
 type HandlerOptions struct {
-	// Source observes the clusters. It must return when ctx ends, with the
-	// results it has by then.
+	// Source queries the clusters. When ctx is done, it must return whatever results it has so far.
 	Source func(ctx context.Context) []fleet.View
-	// Target is the name of the only cluster to show, without the exporter's
-	// own metrics; "" means all clusters and the exporter.
+	// Target is the cluster's name if the handler serves a single cluster. Setting it omits the exporter's own
+	// metrics. Leave it empty to serve all clusters.
 	Target string
-	// Cap returns the maximum duration of a scrape, 0 for no limit. It may be
-	// nil.
+	// Cap returns an upper limit for the scrape timeout. There is no limit if Cap is nil or returns 0.
 	Cap func() time.Duration
-	// Coding returns how to compress the response to r: the name of the
-	// compression and its writer, or "" for none. If it is nil, clients that
-	// accept gzip get it.
+	// Coding chooses the compression for a response. It returns the Content-Encoding name and a function that
+	// creates the compressor. An empty name disables compression. If Coding is nil, gzip is used for clients
+	// that accept it.
 	Coding func(r *http.Request) (name string, compress func(io.Writer) io.WriteCloser)
 	Logger *slog.Logger
 }
 
-// Handler responds to scrapes with the results of Source, within Prometheus' timeout,
-// and with status 200 whatever the state of etcd is. Concurrent scrapes share one response (see
-// batch.go). It is completed in memory before any of it is sent, so a slow client
-// does not delay others.
+// Handler returns an HTTP handler that serves metrics for the clusters from o.Source. It responds within
+// the scrape timeout and returns status 200 even if etcd is down. Concurrent scrapes share one response
+// (see batch.go). The response is built in memory before it is sent, so a slow client does not delay
+// others.
 func (e *Exporter) Handler(o HandlerOptions) http.Handler {
 	log := cmp.Or(o.Logger, e.log)
 	limit := o.Cap

@@ -13,16 +13,16 @@ import (
 // clusterLabels holds the labels that every series of a cluster carries. Families always declare
 // the first label as "cluster", even if the user has configured another name.
 type clusterLabels struct {
-	name *dto.LabelPair
-	kept []*dto.LabelPair
+	name        *dto.LabelPair
+	extraLabels []*dto.LabelPair
 }
 
 func newClusterLabels(site promql.Site, cluster string, labels map[string]string) clusterLabels {
-	id := clusterLabels{name: labelPair(site.Label(), cluster)}
+	pairs := clusterLabels{name: labelPair(site.Label(), cluster)}
 	for name, value := range site.Kept(labels) {
-		id.kept = append(id.kept, labelPair(name, value))
+		pairs.extraLabels = append(pairs.extraLabels, labelPair(name, value))
 	}
-	return id
+	return pairs
 }
 
 func labelPair(name, value string) *dto.LabelPair {
@@ -49,8 +49,8 @@ func (e *Exporter) gatherSelf(views []fleet.View) ([]*dto.MetricFamily, error) {
 				continue
 			}
 			cluster := m.Label[i].GetValue()
-			id := newClusterLabels(e.site, cluster, labels[cluster])
-			m.Label = slices.Concat([]*dto.LabelPair{id.name}, m.Label[:i], m.Label[i+1:], id.kept)
+			pairs := newClusterLabels(e.site, cluster, labels[cluster])
+			m.Label = slices.Concat([]*dto.LabelPair{pairs.name}, m.Label[:i], m.Label[i+1:], pairs.extraLabels)
 		}
 	}
 	return families, err
@@ -62,15 +62,17 @@ var clusterInfo = gauge("etcd_monitor_cluster_info",
 	"Always 1, with the labels configured for the cluster, for use in joins. Every cluster has every label, empty if not configured. Absent if no cluster has labels.",
 	"cluster")
 
-// clusterInfoFamily returns the info metric with the label names of these clusters, or nil if they
-// have no labels. It omits the labels in keep, because the sink adds those to every series.
+// clusterInfoFamily declares etcd_monitor_cluster_info with all the label names configured for the
+// clusters. It returns nil if there are none. Labels listed in the keep argument are omitted, because the
+// sink adds them to every series.
 func clusterInfoFamily(views []fleet.View, keep []string) *family {
 	names := map[string]bool{}
 	for i := range views {
 		for name := range views[i].Labels {
 			names[name] = true
 		}
-		for _, name := range views[i].LabelNames { // a scrape may show only one cluster
+		// Include the other clusters' label names, even if this scrape covers only one cluster.
+		for _, name := range views[i].LabelNames {
 			names[name] = true
 		}
 	}

@@ -3,7 +3,8 @@ package collector
 var logDropped = counter("etcd_monitor_log_dropped_lines_total",
 	"Log lines lost because the reader of the log had stalled or the write failed.")
 
-// ShowLog adds the counter of lost log lines, unless lost is nil. Call it at most once.
+// ShowLog registers the counter for lost log lines. It does nothing if the argument is nil. Call it at most
+// once.
 func (e *Exporter) ShowLog(lost func() uint64) {
 	if lost == nil {
 		return

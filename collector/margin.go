@@ -6,10 +6,11 @@ import (
 )
 
 const (
-	// timeoutMargin is the part of the timeout reserved for evaluating and
-	// encoding the results, and for the network.
+	// timeoutMargin is the part of the scrape timeout reserved for evaluating the results and for encoding and
+	// sending the response.
 	timeoutMargin = 250 * time.Millisecond
-	// lagWindow is how long a slow scrape continues to increase the margin of later scrapes.
+	// lagWindow is how long a slow response is remembered. During that time, scrapes reserve more of their
+	// timeout for building the response.
 	lagWindow = 5 * time.Minute
 )
 
@@ -24,26 +25,26 @@ func responseMargin(timeout, lag time.Duration) time.Duration {
 // lagTracker remembers the longest recent lag, which is the time from the end of an observation
 // until the response is ready. It is safe for concurrent use.
 type lagTracker struct {
-	mu    sync.Mutex // guards the fields below
-	worst time.Duration
-	at    time.Time // when worst was measured
+	mu         sync.Mutex // guards the fields below
+	worstLag   time.Duration
+	recordedAt time.Time // when the worst lag was recorded
 }
 
-// add records how long a scrape took after its observation.
+// add records how long a scrape took to build its response after querying etcd.
 func (l *lagTracker) add(lag time.Duration, now time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if lag >= l.worst || now.Sub(l.at) > lagWindow {
-		l.worst, l.at = lag, now
+	if lag >= l.worstLag || now.Sub(l.recordedAt) > lagWindow {
+		l.worstLag, l.recordedAt = lag, now
 	}
 }
 
-// recent returns the longest lag, 0 if there was no scrape for a while.
+// recent returns the longest recorded lag, or 0 if that measurement is older than lagWindow.
 func (l *lagTracker) recent(now time.Time) time.Duration {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if now.Sub(l.at) > lagWindow {
+	if now.Sub(l.recordedAt) > lagWindow {
 		return 0
 	}
-	return l.worst
+	return l.worstLag
 }

@@ -21,7 +21,7 @@ type Notifications struct {
 	omitted          prometheus.Counter
 }
 
-// newNotifications registers counters that start at 0.
+// newNotifications registers the notification counters and initialises every series to 0.
 func newNotifications(r prometheus.Registerer) *Notifications {
 	n := &Notifications{
 		requests: prometheus.NewCounterVec(prometheus.CounterOpts{Name: notificationsTotal.name, Help: notificationsTotal.help}, notificationsTotal.labels),
@@ -38,7 +38,7 @@ func newNotifications(r prometheus.Registerer) *Notifications {
 	return n
 }
 
-// Notification counts a request by its result.
+// Notification counts one webhook request from Alertmanager with the given result.
 func (n *Notifications) Notification(result string) { n.requests.WithLabelValues(result).Inc() }
 
 // Alert counts an alert that was accepted.

@@ -48,7 +48,8 @@ func collectProbes(s *sink, view *fleet.View) {
 		return
 	}
 
-	// Library users that build their own views without a Probes supply the sum and count in the view.
+	// Options.Probes is not set, so take the sum and count from the view. This supports programs that import
+	// this package and build their own views.
 	for _, l := range view.Latency {
 		s.summary(probeLatency, uint64(l.Count), l.Sum, l.Quantiles, l.Member, l.Op)
 	}
@@ -56,28 +57,27 @@ func collectProbes(s *sink, view *fleet.View) {
 
 var _ fleet.Sink = (*Probes)(nil)
 
-// Probes holds the histograms and counters of the latency probes of all
-// clusters. The fleet reports the results to it. It is safe for concurrent use.
+// Probes holds the latency probe histograms and counters for all clusters. It receives probe results
+// through the fleet.Sink interface and is safe for concurrent use.
 type Probes struct {
 	mu       sync.Mutex                          // guards the fields below
 	clusters map[string]map[probeKey]*probeStats // by cluster name
 }
 
-// probeKey identifies one type of probe through one member of a cluster.
+// probeKey identifies a probe by its member and operation.
 type probeKey struct{ member, op string }
 
-// probeStats holds the results of the probes of one kind.
+// probeStats holds the probe results for one member and operation.
 type probeStats struct {
 	latency, wait prometheus.Histogram // nil before the first response or timeout
 	errors        map[cluster.Reason]uint64
 }
 
-// NewProbes returns Probes without samples.
+// NewProbes returns an empty Probes.
 func NewProbes() *Probes { return &Probes{clusters: map[string]map[probeKey]*probeStats{}} }
 
-// probeStats returns the results of one kind of probe. It is nil if a label is not
-// valid UTF-8, which cannot happen with labels that were sanitized. The caller
-// holds the lock.
+// probeStats returns the statistics for a member and operation, creating them if necessary. It returns nil
+// if an argument is not valid UTF-8, which cannot happen with sanitised labels. The caller must hold p.mu.
 func (p *Probes) probeStats(clusterName, member, op string) *probeStats {
 	k := probeKey{member, op}
 	if stats := p.clusters[clusterName][k]; stats != nil {
@@ -99,8 +99,8 @@ func (s *probeStats) observeWait(waited time.Duration) {
 	if s.latency == nil {
 		s.latency = newLatencyHistogram(probeDuration, probeBuckets)
 		s.wait = newLatencyHistogram(probeWait, nil)
-		// Start the most likely error at 0: rate() does not see an increase
-		// from a missing series.
+		// Initialise the counter for timeouts, the most likely error. If the series did not start at 0, rate()
+		// would miss the first timeout.
 		s.errors[cluster.ReasonTimeout] += 0
 	}
 	s.wait.Observe(waited.Seconds())
@@ -142,7 +142,7 @@ func (p *Probes) ForgetCluster(clusterName string) {
 	delete(p.clusters, clusterName)
 }
 
-// Forget drops the series of a member that is gone.
+// Forget deletes the series of a member that has left the cluster.
 func (p *Probes) Forget(clusterName, member string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -177,7 +177,7 @@ func (p *Probes) collect(s *sink, clusterName string, windows []fleet.Latency) {
 	}
 }
 
-// quantilesIn returns the quantiles of this kind of probe, or nil if it has no window.
+// quantilesIn returns the latency quantiles for k's member and operation, or nil if no entry matches.
 func (k probeKey) quantilesIn(windows []fleet.Latency) map[float64]float64 {
 	for _, w := range windows {
 		if w.Member == k.member && w.Op == k.op {

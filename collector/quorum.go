@@ -28,7 +28,7 @@ var (
 			"and until every voting member has been reached at least once.", "cluster")
 	learners = gauge("etcd_monitor_cluster_learners",
 		"Learners in the member list. They do not vote.", "cluster")
-	unstarted = gauge("etcd_monitor_cluster_unstarted",
+	unstartedMembers = gauge("etcd_monitor_cluster_unstarted",
 		"Members that were added but have never started. Voting members among them still increase the quorum size.", "cluster")
 	membershipStale = gauge("etcd_monitor_cluster_membership_stale",
 		"Whether the member list may be outdated, because no quorum has confirmed it.", "cluster")
@@ -44,7 +44,7 @@ var (
 
 var quorumFamilies = []*family{
 	clusterUp, hasQuorum, quorumUnknown, voters, votersUp, votersConfirmed, quorumSize,
-	failureTolerance, learners, unstarted, membershipStale, clusterIDs, splitBrain, membersTruncated,
+	failureTolerance, learners, unstartedMembers, membershipStale, clusterIDs, splitBrain, membersTruncated,
 }
 
 func collectQuorum(s *sink, view *fleet.View) {
@@ -64,7 +64,7 @@ func collectQuorum(s *sink, view *fleet.View) {
 	addOptionalNumber(s, quorumSize, v.QuorumSize)
 	addOptionalNumber(s, failureTolerance, v.FailureTolerance)
 	addOptionalNumber(s, learners, v.Learners)
-	addOptionalNumber(s, unstarted, v.Unstarted)
+	addOptionalNumber(s, unstartedMembers, v.Unstarted)
 	addOptionalBool(s, membershipStale, v.MembershipStale)
 
 	if len(v.ClusterIDs) > 0 {

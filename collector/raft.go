@@ -40,14 +40,14 @@ func collectRaft(s *sink, view *fleet.View) {
 	collectRevisionChecks(s, view)
 }
 
-// collectCompactRevisions prefers the revisions in the digest, which are newer
-// than those of the last hash comparison.
+// collectCompactRevisions exports each member's compaction revision. It prefers the value from the member's
+// own metrics, which is more recent, and falls back to the last hash comparison.
 func collectCompactRevisions(s *sink, view *fleet.View) {
-	known := map[string]bool{}
+	exportedMembers := map[string]bool{}
 	for i := range view.Digests {
 		for _, v := range view.Digests[i].Values {
 			if v.Name == cluster.DigestCompactRevision {
-				known[view.Digests[i].Member] = true
+				exportedMembers[view.Digests[i].Member] = true
 				s.add(compactRevision, v.Value, view.Digests[i].Member)
 			}
 		}
@@ -56,7 +56,7 @@ func collectCompactRevisions(s *sink, view *fleet.View) {
 		return
 	}
 	for _, h := range view.Hash.Hashes {
-		if !known[h.Label] {
+		if !exportedMembers[h.Label] {
 			s.add(compactRevision, float64(h.CompactRevision), h.Label)
 		}
 	}

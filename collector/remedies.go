@@ -25,11 +25,11 @@ type Remedy struct {
 	Held            bool // the proposed remedy is blocked
 	Failed          bool // the last attempt failed
 	Idle            bool // the policy proposes no remedy
-	// Results counts the remedies of this process by result.
+	// Results counts the remedies that this process has run, keyed by result.
 	Results map[string]int
 }
 
-// ShowRemedies adds the metrics of remediation. Call it at most once.
+// ShowRemedies registers the remediation metrics. Call it at most once.
 func (e *Exporter) ShowRemedies(list func() []Remedy) {
 	e.selfRegistry.MustRegister(&selfCollector{[]*family{remedyProposed, remedyFailed, remediesTotal}, func(add addFunc) {
 		for _, r := range list() {

@@ -42,8 +42,8 @@ func collectScrape(s *sink, view *fleet.View) {
 	collectFindingRanks(s, view)
 }
 
-// collectRejectedResponses adds a counter for each field of each member, starting at 0:
-// rate() does not see an increase from a missing series.
+// collectRejectedResponses exports the number of invalid values received, per member and response field. It
+// includes counters that are still 0, because rate() would otherwise miss the first increase.
 func collectRejectedResponses(s *sink, view *fleet.View) {
 	type key struct{ member, field string }
 	counts := make(map[key]uint64, len(view.Rejected))

@@ -13,19 +13,19 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// sink collects the series of a scrape. It is the last safeguard, because a
-// single invalid series would make Prometheus reject the whole scrape. It drops
-// NaN values, repairs labels that are too long or not valid UTF-8, and keeps
-// only one of several series with equal labels.
+// sink accumulates and sanitises the series for a scrape. A single invalid series would make Prometheus
+// reject the whole scrape, so the sink drops NaN values and duplicate series, and repairs labels that are
+// too long or not valid UTF-8.
 type sink struct {
-	families     map[*family]*dto.MetricFamily
-	cluster      clusterLabels // labels for the cluster that is being collected
-	info         *family       // family with the labels of the clusters; nil if there are none
-	proseEnabled bool          // whether to export labels with human-readable text
-	probes       *Probes       // nil for none
+	families map[*family]*dto.MetricFamily
+	cluster  clusterLabels // labels for the cluster that is being collected
+	// info is the etcd_monitor_cluster_info family. It is nil if no cluster has labels configured.
+	info         *family
+	proseEnabled bool    // whether to export labels with human-readable text
+	probes       *Probes // latency probe results (optional)
 
-	// A scrape of a hundred members has thousands of series, each with many
-	// small parts. They are allocated in blocks.
+	// A scrape of a hundred members produces thousands of series, each made of many small objects. These slabs
+	// allocate the objects in bulk.
 	series     slab[series]
 	pairs      slab[dto.LabelPair]
 	labels     slab[*dto.LabelPair]
@@ -78,14 +78,14 @@ func (s *sink) summary(f *family, count uint64, sum float64, quantiles map[float
 	s.put(f, &dto.Metric{Summary: d}, labels)
 }
 
-// addOptionalNumber adds a value that may be unknown.
+// addOptionalNumber adds a sample if v is known.
 func addOptionalNumber[T int | int64 | uint64 | float64](s *sink, f *family, v cluster.Opt[T], labels ...string) {
 	if value, known := v.Get(); known {
 		s.add(f, float64(value), labels...)
 	}
 }
 
-// addOptionalBool adds a boolean value that may be unknown.
+// addOptionalBool adds a sample with the value 0 or 1 if v is known.
 func addOptionalBool(s *sink, f *family, v cluster.Opt[bool], labels ...string) {
 	if value, known := v.Get(); known {
 		s.add(f, boolToFloat(value), labels...)
@@ -102,9 +102,9 @@ func (s *sink) put(f *family, m *dto.Metric, labels []string) {
 	if len(labels) != n-1 {
 		panic(fmt.Sprintf("%s: %d label values for %d labels: %q for %q", f.name, len(labels), n-1, labels, f.labels[1:]))
 	}
-	m.Label = s.labels.take(n + len(s.cluster.kept))
+	m.Label = s.labels.take(n + len(s.cluster.extraLabels))
 	m.Label[0] = s.cluster.name
-	copy(m.Label[n:], s.cluster.kept)
+	copy(m.Label[n:], s.cluster.extraLabels)
 	pairs, values := s.pairs.take(n-1), s.values.take(n-1)
 	for i := range pairs {
 		values[i] = toValidUTF8(labels[i])
@@ -117,7 +117,7 @@ func (s *sink) put(f *family, m *dto.Metric, labels []string) {
 	mf.Metric = append(mf.Metric, m)
 }
 
-// toValidUTF8 replaces invalid UTF-8. Nearly all strings stay the same.
+// toValidUTF8 replaces invalid byte sequences with the Unicode replacement character.
 func toValidUTF8(s string) string { return strings.ToValidUTF8(s, "\uFFFD") }
 
 // sortedFamilies returns the families with their series, ordered by name and labels.
@@ -155,7 +155,7 @@ func (s *sink) reset() {
 func compareLabels(a, b *dto.Metric) int {
 	for i, l := range a.Label[:min(len(a.Label), len(b.Label))] {
 		if l == b.Label[i] {
-			continue // same pointer: the same cluster
+			continue // Series from the same cluster share this label pointer.
 		}
 		if c := strings.Compare(*l.Value, *b.Label[i].Value); c != 0 {
 			return c
@@ -168,7 +168,7 @@ func sortFamilies(fs []*dto.MetricFamily) {
 	slices.SortFunc(fs, func(a, b *dto.MetricFamily) int { return cmp.Compare(a.GetName(), b.GetName()) })
 }
 
-// slab allocates zero values from one block of memory.
+// slab is an allocator that hands out zeroed slices from a larger block of memory.
 type slab[T any] struct {
 	block []T
 	used  int
@@ -198,6 +198,6 @@ func boolToFloat(b bool) float64 {
 	return 0
 }
 
-// unixSeconds converts a time to seconds. It also works for certificates that never
-// expire (year 9999), unlike UnixNano, which ends in 2262.
+// unixSeconds converts t to Unix time in seconds. It avoids UnixNano, which overflows in 2262, because
+// certificates that never expire use the year 9999.
 func unixSeconds(t time.Time) float64 { return float64(t.Unix()) + float64(t.Nanosecond())/1e9 }

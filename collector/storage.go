@@ -30,7 +30,7 @@ var (
 func (e *Exporter) ShowStorage(stats func() store.Stats) {
 	e.selfRegistry.MustRegister(&selfCollector{storageFamilies, func(add addFunc) {
 		s := stats()
-		if s.Up || s.Errors > 0 { // otherwise nothing has been written yet
+		if s.Up || s.Errors > 0 { // The state is unknown until the first write attempt.
 			add(storageUp, boolToFloat(s.Up))
 		}
 		for kind, n := range s.Written {
@@ -50,8 +50,8 @@ func (e *Exporter) ShowStorage(stats func() store.Stats) {
 	}})
 }
 
-// selfCollector collects metrics about the exporter itself, all at once, so that they are
-// consistent.
+// selfCollector is a prometheus.Collector for a group of the exporter's own metrics. It reads them in a
+// single callback, so that their values are consistent with each other.
 type selfCollector struct {
 	families []*family
 	collect  func(add addFunc)

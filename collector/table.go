@@ -120,8 +120,7 @@ func enabledCollectors(overrides map[string]bool) ([]collectorSpec, error) {
 	return specs, nil
 }
 
-// Names returns the names of all metrics, whether their collectors are on or
-// not.
+// Names returns the names of all metrics, including those of disabled collectors.
 func Names() []string {
 	families := slices.Clone(selfFamilies)
 	for _, c := range collectorTable {

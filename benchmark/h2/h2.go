@@ -3,5 +3,5 @@ package h2
 
 import "github.com/etcd-monitor/etcd-monitor/benchmark/rpc/h2"
 
-// Engine dials connections of package rpc/h2. The zero value is ready to use.
+// Engine is an alias for the Engine in package rpc/h2. The zero value is ready to use.
 type Engine = h2.Engine

@@ -19,15 +19,17 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 )
 
-// Plan has the settings and interval of scheduled benchmarks. They write to etcd, so the
-// default is to run none.
+// Plan holds the settings for scheduled benchmarks. Benchmarks write to etcd, so none are scheduled by
+// default.
 type Plan struct {
-	Interval time.Duration    // from the end of one run to the start of the next; 0 for never
-	Config   benchmark.Config // without the cluster
-	Gateway  benchmark.Gateway
+	// Interval is the time from the end of one run to the start of the next. Zero disables the schedule.
+	Interval time.Duration
+	// Config holds the benchmark settings. The Runner fills in Config.Cluster for each run.
+	Config  benchmark.Config
+	Gateway benchmark.Gateway
 }
 
-// Validate returns an error if the plan has an interval and is invalid.
+// Validate checks the plan's benchmark settings. It returns nil if the schedule is disabled.
 func (p Plan) Validate() error {
 	if p.Interval <= 0 {
 		return nil
@@ -38,25 +40,29 @@ func (p Plan) Validate() error {
 	return nil
 }
 
-// ErrRunning is the error for a second concurrent run on a cluster.
+// ErrRunning is returned by Start if a benchmark is already running on the cluster.
 var ErrRunning = errors.New("a benchmark is already running on this cluster")
 
 // Run is a benchmark that is running or has ended.
 type Run struct {
-	ID       string            `json:"id"`
-	Cluster  string            `json:"cluster"`
-	Type     string            `json:"type"`
-	State    string            `json:"state"`             // running, finished, failed, cancelled
-	Outcome  benchmark.Outcome `json:"outcome,omitempty"` // empty while running, and for runs stored by version 1.2.0 or earlier
-	By       string            `json:"by"`                // who started it: schedule, or the name of the user
-	Started  time.Time         `json:"started"`
-	Ended    *time.Time        `json:"ended"`
-	Progress *Progress         `json:"progress"` // null until first reported, and after the end
+	ID      string `json:"id"`
+	Cluster string `json:"cluster"`
+	Type    string `json:"type"`
+	State   string `json:"state"` // running, finished, failed, cancelled
+	// Outcome is empty while the run is in progress. It is also empty in runs stored by version 1.2.0 or
+	// earlier.
+	Outcome benchmark.Outcome `json:"outcome,omitempty"`
+	// By is the name of the user who started the run, or "schedule" for a scheduled run.
+	By      string     `json:"by"`
+	Started time.Time  `json:"started"`
+	Ended   *time.Time `json:"ended"`
+	// Progress is nil before the first progress update and after the run has ended.
+	Progress *Progress         `json:"progress"`
 	Error    string            `json:"error"`
-	Report   *benchmark.Report `json:"report"` // null until there is one
+	Report   *benchmark.Report `json:"report"` // nil until the run has produced a report
 }
 
-// Progress is the progress of a run.
+// Progress describes how far a running benchmark has got.
 type Progress struct {
 	Phase      string   `json:"phase"`
 	Elapsed    float64  `json:"elapsed_seconds"`
@@ -67,30 +73,30 @@ type Progress struct {
 	Errors     int64    `json:"errors"`
 }
 
-// Kept is how many completed runs are kept.
+// Kept is the number of runs that a Runner keeps in memory. Runs in progress are never evicted.
 const Kept = 50
 
-// Runner runs benchmarks, on a schedule and on request. Each cluster has only one at a time,
-// because concurrent benchmarks would influence each other.
+// Runner runs benchmarks on a schedule and on request. It allows only one benchmark per cluster at a time,
+// because concurrent benchmarks would skew each other's results.
 type Runner struct {
 	log      *slog.Logger
 	events   *store.Events
-	clusters func() []config.Cluster // as currently configured
+	clusters func() []config.Cluster // returns the currently configured clusters
 	run      func(context.Context, benchmark.Config) (benchmark.Report, error)
 
 	baseCtx context.Context // parent context of all runs
 	cancel  context.CancelFunc
 	running sync.WaitGroup // tracks the runs in progress
 
-	mu      sync.Mutex   // guards the fields below
-	keeper  store.Keeper // stores the results; may be nil
-	stopped bool
-	plan    Plan
-	changed chan struct{} // closed and replaced when the interval changes
-	runs    []*job        // oldest first
+	mu              sync.Mutex   // guards the fields below
+	keeper          store.Keeper // persists finished runs (optional)
+	stopped         bool
+	plan            Plan
+	intervalChanged chan struct{} // closed and replaced when the interval changes
+	runs            []*job        // oldest first
 }
 
-// job is a run and the means to cancel and await it.
+// job wraps a Run with a function that cancels it and a channel that is closed when it ends.
 type job struct {
 	Run // guarded by Runner.mu
 
@@ -98,10 +104,10 @@ type job struct {
 	ended  chan struct{}
 }
 
-// New returns a Runner. clusters returns the currently configured clusters. events may be
-// nil.
+// New returns a Runner. The clusters function must return the currently configured clusters. The events
+// argument may be nil.
 func New(log *slog.Logger, events *store.Events, clusters func() []config.Cluster) *Runner {
-	b := &Runner{log: log, events: events, clusters: clusters, run: benchmark.Run, changed: make(chan struct{})}
+	b := &Runner{log: log, events: events, clusters: clusters, run: benchmark.Run, intervalChanged: make(chan struct{})}
 	b.baseCtx, b.cancel = context.WithCancel(context.Background())
 	return b
 }
@@ -111,8 +117,8 @@ func (b *Runner) Follow(plan Plan) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if plan.Interval != b.plan.Interval {
-		close(b.changed)
-		b.changed = make(chan struct{})
+		close(b.intervalChanged)
+		b.intervalChanged = make(chan struct{})
 	}
 	b.plan = plan
 }
@@ -120,24 +126,24 @@ func (b *Runner) Follow(plan Plan) {
 func (b *Runner) currentPlan() (Plan, <-chan struct{}) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return b.plan, b.changed
+	return b.plan, b.intervalChanged
 }
 
-// Keep runs scheduled benchmarks until ctx ends. Then it cancels all runs, and waits until
-// they have cleaned up. The first run starts after one interval, so that a process that
-// restarts repeatedly does not load etcd each time.
+// Keep runs scheduled benchmarks until ctx is cancelled. It then cancels all runs and waits for them to
+// clean up. The first run is delayed by one interval, so that a crash-looping process does not put load on
+// etcd at every restart.
 func (b *Runner) Keep(ctx context.Context) {
 	defer b.stop()
 	defer context.AfterFunc(ctx, b.cancel)()
 	for ctx.Err() == nil {
-		plan, changed := b.currentPlan()
+		plan, intervalChanged := b.currentPlan()
 		var due <-chan time.Time
 		if plan.Interval > 0 {
 			due = time.After(plan.Interval)
 		}
 		select {
 		case <-ctx.Done():
-		case <-changed:
+		case <-intervalChanged:
 		case <-due:
 			for _, c := range b.clusters() {
 				plan, _ = b.currentPlan()
@@ -173,17 +179,19 @@ func (b *Runner) runScheduled(ctx context.Context, plan Plan, c config.Cluster) 
 		return
 	}
 
-	var report benchmark.Report // pushed even if there is no result
-	done := b.snapshot(r)
-	if done.Report != nil {
-		report = *done.Report
+	// If the run produced no report, push an empty one that carries the outcome.
+	var report benchmark.Report
+	finishedRun := b.snapshot(r)
+	if finishedRun.Report != nil {
+		report = *finishedRun.Report
 	}
 	report.Cluster, report.Type = c.Name, cfg.Type
-	report.Outcome = done.Outcome
+	report.Outcome = finishedRun.Outcome
 	g := plan.Gateway
 	g.Interval = plan.Interval
-	g.Naming = g.Naming.For(c) // A reload may have removed the cluster, with its labels.
-	if err := g.Push(context.WithoutCancel(ctx), report, done.Outcome.Successful()); err != nil {
+	// Take the labels from c, because a reload may have removed the cluster from the configuration.
+	g.Naming = g.Naming.For(c)
+	if err := g.Push(context.WithoutCancel(ctx), report, finishedRun.Outcome.Successful()); err != nil {
 		b.log.Warn("cannot push benchmark results", "cluster", c.Name, "err", err)
 		return
 	}
@@ -301,13 +309,13 @@ func (b *Runner) end(r *job, report benchmark.Report) {
 	if b.keeper == nil {
 		return
 	}
-	// Encoding cannot fail, because the API encodes the same value.
+	// NewRecord is not expected to fail, because the API encodes the same Run as JSON.
 	if record, err := store.NewRecord(store.BenchmarkKind, r.ID, r.Started, r.Cluster, r.Type, r.Run); err == nil {
 		b.keeper.Keep(record)
 	}
 }
 
-// KeepIn stores the results of future runs in k.
+// KeepIn sets the store to which the results of future runs are saved.
 func (b *Runner) KeepIn(k store.Keeper) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -396,8 +404,7 @@ func (b *Runner) Cancel(id string) bool {
 	return true
 }
 
-// Ended returns a channel that is closed when the run has ended; nil if there is no such
-// run.
+// Ended returns a channel that is closed when the run ends. It returns nil if the ID is unknown.
 func (b *Runner) Ended(id string) <-chan struct{} {
 	if r := b.find(id); r != nil {
 		return r.ended

@@ -1,5 +1,5 @@
-// Package rpc is the interface between a benchmark and the engines that send
-// its calls to etcd.
+// Package rpc defines the interface between a benchmark and the client implementations (engines) that send
+// RPCs to etcd.
 package rpc
 
 import (
@@ -11,65 +11,62 @@ import (
 	"google.golang.org/grpc/codes"
 )
 
-// Engine opens connections for calls to etcd. Engines differ in how much CPU a
-// call costs the client, not in what etcd receives.
+// Engine is a gRPC client implementation. All engines send the same requests to etcd, but they differ in
+// how much CPU time they need.
 type Engine interface {
-	// Name is the name of the engine in reports.
+	// Name returns the engine's name as shown in reports.
 	Name() string
-	// Dial opens one TCP connection to the endpoint in the target, never shared
-	// with others. The connection is ready for use when Dial returns, including
-	// TLS and HTTP/2 settings. ctx applies only to Dial.
+	// Dial opens a dedicated TCP connection to t.Endpoint. It returns once the TLS and HTTP/2 handshakes are
+	// complete. Cancelling ctx after that does not affect the connection.
 	Dial(ctx context.Context, t Target) (Conn, error)
 }
 
-// Target is the endpoint of a connection, with the settings for all its calls.
+// Target specifies the endpoint to connect to and the settings for all RPCs on the connection.
 type Target struct {
-	Endpoint string      // canonical URL, https for TLS
-	TLS      *tls.Config // for https; the engine adds the protocols to negotiate
-	// Token returns the auth token to send with a call, or "" for none. It may be nil. It is called
-	// whenever a call is flushed, so that a renewed token takes effect immediately. It must neither
-	// block nor allocate.
+	// Endpoint is the server's canonical URL. Its scheme is https if the server uses TLS.
+	Endpoint string
+	// TLS is the configuration for https endpoints. The engine sets the ALPN protocols itself.
+	TLS *tls.Config
+	// Token is an optional function that returns the auth token, or "" if there is no token. It is called for
+	// every RPC, so that a renewed token takes effect immediately. It must not block or allocate.
 	Token func() string
-	// Timeout applies to each call and starts when the call is flushed. A call that times out is
-	// cancelled and ends with DeadlineExceeded. Detection may be up to a tenth of the timeout late.
+	// Timeout limits each RPC, starting from when the RPC is flushed. An RPC that times out is cancelled and
+	// fails with DeadlineExceeded. An engine may overshoot the timeout by up to 10%.
 	Timeout time.Duration
 	// InFlight is the maximum number of concurrent calls.
 	InFlight int
-	// Dial opens the connection to a host and port; nil means TCP.
+	// Dial opens a connection to a host:port address. If it is nil, a standard TCP dialer is used.
 	Dial func(ctx context.Context, address string) (net.Conn, error)
 }
 
-// MaxResponse is the largest response that engines accept. A call that gets a
-// larger one ends with ResourceExhausted.
+// MaxResponse is the maximum response size in bytes. An RPC with a larger response fails with
+// ResourceExhausted.
 const MaxResponse = 64 << 20
 
-// Conn is one connection with many calls in flight.
+// Conn is a single connection that carries many concurrent RPCs.
 //
 // Only one goroutine at a time may call Send and Flush, and only one may call Receive. Sending and
 // receiving may run concurrently and do not block each other. Close may be called from any
 // goroutine, and unblocks Receive.
 type Conn interface {
-	// Send queues a call for the next Flush. From then until Receive returns
-	// it, the call and everything it refers to belong to the connection.
+	// Send queues an RPC for the next Flush. The caller must not touch c or its buffers until Receive has
+	// returned c.
 	Send(c *Call)
-	// Flush writes the queued calls, in as few writes as possible. It does not
-	// wait for the peer: data held back by flow control or a full socket are
-	// sent later, as soon as possible.
+	// Flush sends the queued RPCs in as few writes as possible. It does not wait for the peer. If flow control
+	// or a full socket buffer holds data back, that data is sent as soon as possible afterwards.
 	Flush()
-	// Receive waits until calls have ended and appends them to done. Every call
-	// that was sent ends exactly once. If the connection is lost, or the server
-	// is shutting down, the remaining calls end with Unavailable, and so do
-	// calls that are sent later. When all of them have been returned, Receive
-	// returns the reason as an error, from then on every time.
+	// Receive waits for at least one RPC to finish and appends the finished RPCs to the done slice. Each RPC is
+	// returned exactly once. If the connection is lost or the server is shutting down, all outstanding and
+	// future RPCs fail with Unavailable. Once they have all been returned, Receive keeps returning the error
+	// that ended the connection.
 	Receive(done []*Call) ([]*Call, error)
 	// Close closes the connection and ends its remaining calls.
 	Close() error
 }
 
-// Call is one unary call. The caller fills it in, and can reuse it when it has
-// ended.
+// Call holds the request and result of one unary RPC. It can be reused once Receive has returned it.
 type Call struct {
-	Slot    int // for the caller; engines do not touch it
+	Slot    int // reserved for the caller and ignored by engines
 	Method  Method
 	Request []byte // the encoded message, without gRPC's prefix
 
@@ -79,7 +76,7 @@ type Call struct {
 	// It is valid only if Code is OK.
 	Response []byte
 	Code     codes.Code
-	Message  string    // error message from the server or the engine, unless Code is OK
+	Message  string    // error message from the server or the engine if the RPC failed
 	Ended    time.Time // when the response was read
 	// Unsent is true if the connection is closing and the server has definitely not processed this
 	// call, so the call can safely be retried on another connection. It is never true for a call that
@@ -87,10 +84,10 @@ type Call struct {
 	Unsent bool
 }
 
-// Method is a gRPC method of etcd.
+// Method identifies one of etcd's gRPC methods.
 type Method uint8
 
-// The methods that benchmarks call.
+// These are the gRPC methods used by benchmarks.
 const (
 	Put Method = iota
 	Range

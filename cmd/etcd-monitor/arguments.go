@@ -14,7 +14,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 )
 
-// maxArgumentFiles limits the @files in a command line, so that a file cannot include itself for ever.
+// maxArgumentFiles limits how many @file arguments are expanded. It stops the infinite loop caused by a
+// file that includes itself.
 const maxArgumentFiles = 1000
 
 // argScanner finds the command in a command line. kingpin accepts a flag only after the command that
@@ -110,7 +111,8 @@ func (s *argScanner) scanCommand() bool {
 	return true
 }
 
-// scanFlag consumes the next flag and its value if a command name may follow, and reports whether it did.
+// scanFlag consumes the next flag and its value, and reports whether it did. It consumes nothing if the
+// current command has no subcommands.
 func (s *argScanner) scanFlag() bool {
 	if len(s.rest) == 0 || len(s.subcommands()) == 0 {
 		return false
@@ -152,8 +154,8 @@ func findFlag(flags []*kingpin.FlagModel, name string) *kingpin.FlagModel {
 	return nil
 }
 
-// forKingpin returns the flag's arguments. It rewrites --name=true and --name=false, which etcdctl
-// accepts for a boolean flag, to --name and --no-name.
+// forKingpin returns the flag's arguments in kingpin's syntax. For a boolean flag, etcdctl's --name=true
+// becomes --name, and --name=false becomes --no-name.
 func (f flagArg) forKingpin() []string {
 	if f.model == nil || !f.model.IsBoolFlag() {
 		return f.args
@@ -183,7 +185,7 @@ func (s *argScanner) ctlArgs() ([]string, error) {
 			return nil, fmt.Errorf("ctl does not accept %s: use --user with ETCDCTL_PASSWORD, or use --config.file", f.name)
 		case model == nil:
 			return nil, fmt.Errorf("%s is not a global flag of ctl: remove it, or put it after the subcommand that accepts it", f.name)
-		case f.args[0] == "--no-"+model.Name: // etcdctl does not support this spelling.
+		case f.args[0] == "--no-"+model.Name: // etcdctl does not support the --no- prefix.
 			line = append(line, "--"+model.Name+"=false")
 		default:
 			line = append(line, f.args...)
@@ -226,8 +228,8 @@ func (s *argScanner) expandFirst(ctx context.Context, args []string) ([]string, 
 	return args, nil
 }
 
-// subcommandError returns an error that lists a group's subcommands if the command line was rejected
-// because the subcommand is missing or unknown. Otherwise it returns nil.
+// subcommandError explains a parse failure caused by a missing or unknown subcommand. The error lists the
+// valid subcommands. For any other failure, it returns nil.
 func (s *argScanner) subcommandError() error {
 	hasDefault := slices.ContainsFunc(s.subcommands(), func(c *kingpin.CmdModel) bool { return c.Default })
 	hasUnknownFlag := slices.ContainsFunc(s.flags, func(f flagArg) bool { return f.model == nil })

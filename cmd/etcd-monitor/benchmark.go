@@ -17,9 +17,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// Exit codes of a benchmark, in addition to the common ones.
+// These exit codes are specific to the benchmark command.
 const (
-	exitSLOMissed     = 3 // an SLO was missed, or a result got worse
+	exitSLOMissed     = 3 // an SLO was missed, or a comparison found a regression
 	exitTooManyErrors = 4 // too many operations failed
 	exitNotPushed     = 5 // the results could not be pushed, and --push-required was given
 )
@@ -28,12 +28,12 @@ type benchmarkFlags struct {
 	settings  *settings
 	overrides []*override
 	cluster   string
-	engine    string // "" means auto
+	engine    string // chosen automatically if empty
 	format    string
 	output    string
 	quiet     bool
 	push      pushFlags
-	find      findFlags
+	find      rateSearchFlags
 }
 
 func newBenchmarkFlags(cmd *kingpin.CmdClause) *benchmarkFlags {
@@ -52,7 +52,8 @@ func newBenchmarkFlags(cmd *kingpin.CmdClause) *benchmarkFlags {
 	return f
 }
 
-// addBenchmark adds the benchmark command, with one subcommand per workload plus run, disk and compare.
+// addBenchmark adds the benchmark command. It has a subcommand for each workload, as well as the "run",
+// "disk" and "compare" subcommands.
 func addBenchmark(app *kingpin.Application) []command {
 	cmd := app.Command("benchmark", "Run a benchmark against etcd. "+
 		"The benchmark writes keys under a dedicated prefix and deletes them afterwards.")

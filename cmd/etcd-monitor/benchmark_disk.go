@@ -15,7 +15,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/diskbench"
 )
 
-// diskFlagExceptions exempts the flags that the disk benchmark uses from the "has no effect" warning.
+// diskFlagExceptions lists the flags that apply to the disk benchmark. Any other flag causes a "has no
+// effect" warning.
 const diskFlagExceptions = "!force !disk-name !duration !timeout !slo-p99-ms !format !output !quiet " +
 	"!pushgateway.* !prometheus.* !push-required !config.file !cluster !cluster.name"
 

@@ -14,7 +14,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// override is a flag that overrides the configuration of a benchmark, if it is given.
+// override is a flag that takes precedence over a benchmark setting in the configuration file.
 type override struct {
 	cli.TextFlag
 
@@ -22,7 +22,8 @@ type override struct {
 	apply func(*benchmark.Config) error
 }
 
-// addOverride adds a flag. When the override is applied, parse converts the flag's value and set stores it.
+// addOverride registers a flag that overrides a benchmark setting. The parse function converts the flag's
+// value, and the set function stores the result in the configuration.
 func addOverride[T any](cmd *kingpin.CmdClause, name, help string, parse func(string) (T, error), set func(*benchmark.Config, T)) *override {
 	o := &override{name: name}
 	_, o.IsSwitch = any(new(T)).(*bool)
@@ -37,7 +38,7 @@ func addOverride[T any](cmd *kingpin.CmdClause, name, help string, parse func(st
 	return o
 }
 
-// addOverrides adds the flags in the order of the help text.
+// addOverrides registers the flags that override benchmark settings. They appear in the help in this order.
 func addOverrides(cmd *kingpin.CmdClause) []*override {
 	type config = benchmark.Config
 	return []*override{
@@ -103,7 +104,7 @@ func addOverrides(cmd *kingpin.CmdClause) []*override {
 	}
 }
 
-// applyOverrides applies the flags that were given to c.
+// applyOverrides updates c with the flags that the user has set.
 func applyOverrides(all []*override, c *benchmark.Config) error {
 	for _, o := range all {
 		if !o.Given {
@@ -166,14 +167,14 @@ func parseCount(s string) (int64, error) {
 // parseString accepts any string. benchmark.Config.Validate checks the value later.
 func parseString(s string) (string, error) { return s, nil }
 
-// findFlags configure the search for the highest rate.
-type findFlags struct {
+// rateSearchFlags configures --find-rate, which searches for the highest request rate that meets the SLOs.
+type rateSearchFlags struct {
 	benchmark.Search
 
 	on bool
 }
 
-func (f *findFlags) add(cmd *kingpin.CmdClause) {
+func (f *rateSearchFlags) add(cmd *kingpin.CmdClause) {
 	cmd.Flag("find-rate", "Search for the highest rate that meets the SLOs. Requires --slo-p99-ms or --slo-error-rate.").NoEnvar().BoolVar(&f.on)
 	cli.SetFlag(cmd, &f.From, "find-from", "500", "Rate to start the search at, in operations per second.", cli.Number).NoEnvar()
 	cli.SetFlag(cmd, &f.Most, "find-most", "200000", "Maximum rate to try.", cli.Number).NoEnvar()

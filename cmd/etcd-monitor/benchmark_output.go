@@ -23,7 +23,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// pushFlags configure where results are pushed to. They override the configuration.
+// pushFlags holds the Pushgateway flags, which override the configuration file.
 type pushFlags struct {
 	config.Pushgateway
 
@@ -49,8 +49,8 @@ func (f *pushFlags) add(cmd *kingpin.CmdClause) {
 		"By default, a failed push only causes a warning.").NoEnvar().BoolVar(&f.required)
 }
 
-// parseGatewayURL checks the URL of the Pushgateway. It rejects credentials in the URL, because
-// URLs are displayed.
+// parseGatewayURL validates the Pushgateway URL. It rejects embedded credentials, because the URL is
+// printed in messages.
 func parseGatewayURL(s string) (string, error) {
 	if s == "" {
 		return "", nil
@@ -66,8 +66,8 @@ func parseGatewayURL(s string) (string, error) {
 	return s, nil
 }
 
-// gateway combines the flags with the configuration. Configured credentials are only used for
-// the configured URL.
+// gateway merges the Pushgateway flags with the configuration file. The file's credentials are not used if
+// --pushgateway.url specifies a different URL.
 func (f *pushFlags) gateway(file *config.File) benchmark.Gateway {
 	p, configured := f.Pushgateway, file.Benchmark().Pushgateway
 	if p.URL == "" || p.URL == configured.URL {
@@ -196,40 +196,40 @@ func (p *progress) clear() {
 func addCompare(benchmarkCmd *kingpin.CmdClause, in *cli.Input) command {
 	cmd := benchmarkCmd.Command("compare", "Compare two results that were measured with the same settings. The exit code is 3 if the second is worse.")
 
-	var before, after string
-	var allowed float64
+	var beforeFile, afterFile string
+	var maxRegression float64
 	var allowDifferences bool
-	cmd.Arg("BEFORE", "Result file written by --output.").Required().StringVar(&before)
-	cmd.Arg("AFTER", "Result file to compare with the first one.").Required().StringVar(&after)
-	cli.SetFlag(cmd, &allowed, "allowed", "0.05", "Maximum allowed regression in each value, as a fraction.", cli.Number).NoEnvar()
+	cmd.Arg("BEFORE", "Result file written by --output.").Required().StringVar(&beforeFile)
+	cmd.Arg("AFTER", "Result file to compare with the first one.").Required().StringVar(&afterFile)
+	cli.SetFlag(cmd, &maxRegression, "allowed", "0.05", "Maximum allowed regression in each value, as a fraction.", cli.Number).NoEnvar()
 	cmd.Flag("allow-differences", "Compare the results even if they were measured with different settings.").NoEnvar().BoolVar(&allowDifferences)
 
 	return command{name: cmd.FullCommand(), run: func(ctx context.Context, stdout, stderr io.Writer) error {
 		in.Warn(stderr, cli.NoEffect{When: true, Flags: "* !allowed !allow-differences", Why: "compare only reads two files and prints text"})
 
-		a, err := textfile.Await(ctx, func() (benchmark.Report, error) { return readReport(before) })
+		a, err := textfile.Await(ctx, func() (benchmark.Report, error) { return readReport(beforeFile) })
 		if err != nil {
 			return err
 		}
-		b, err := textfile.Await(ctx, func() (benchmark.Report, error) { return readReport(after) })
+		b, err := textfile.Await(ctx, func() (benchmark.Report, error) { return readReport(afterFile) })
 		if err != nil {
 			return err
 		}
 
-		c, err := benchmark.Compare(a, b, allowed)
+		c, err := benchmark.Compare(a, b, maxRegression)
 		if err != nil {
 			return err
 		}
 		if len(c.Difference) > 0 && !allowDifferences {
 			return fmt.Errorf("%s and %s were measured with different settings (use --allow-differences to compare them anyway):\n  %s",
-				before, after, strings.Join(c.Difference, "\n  "))
+				beforeFile, afterFile, strings.Join(c.Difference, "\n  "))
 		}
 
 		if err := c.WriteText(stdout); err != nil {
 			return err
 		}
 		if c.Regressed() {
-			return cli.ExitError(exitSLOMissed, fmt.Errorf("%s is worse than %s", after, before))
+			return cli.ExitError(exitSLOMissed, fmt.Errorf("%s is worse than %s", afterFile, beforeFile))
 		}
 		return nil
 	}}

@@ -24,7 +24,7 @@ func addCheck(app *kingpin.Application) []command {
 	return []command{addCheckConfig(check), addCheckRules(check), addCheckAlertmanager(check), addCheckPrometheus(check)}
 }
 
-// checkConfig validates a configuration exactly as serve does.
+// checkConfig implements "check config", which validates a configuration exactly as the serve command does.
 type checkConfig struct {
 	serve       *serveFlags
 	file        string

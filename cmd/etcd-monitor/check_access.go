@@ -81,7 +81,8 @@ func clustersOf(b *config.Binding) string {
 	return strings.Join(list, ", ")
 }
 
-// writableClusters returns the clusters covered by a binding that have operations credentials.
+// writableClusters returns the names of the clusters that the role binding covers, omitting those without
+// operations credentials.
 func writableClusters(f *config.File, b *config.Binding) []string {
 	var names []string
 	for _, c := range f.Clusters() {

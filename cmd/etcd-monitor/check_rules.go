@@ -35,7 +35,8 @@ func addCheckAlertmanager(check *kingpin.CmdClause) command {
 	})
 }
 
-// fileCheckCommand returns a command that runs check on each file argument and reports all failures.
+// fileCheckCommand returns a command that calls the check function for each file argument and reports all
+// failures.
 func fileCheckCommand(cmd *kingpin.CmdClause, check func(file string, stdout io.Writer) error) command {
 	files := cmd.Arg("FILE", "Files to check.").Required().Strings()
 	return command{name: cmd.FullCommand(), run: func(ctx context.Context, stdout, _ io.Writer) error {
@@ -52,7 +53,7 @@ func fileCheckCommand(cmd *kingpin.CmdClause, check func(file string, stdout io.
 	}}
 }
 
-// isMetric reports whether the exporter, a benchmark or a census has a metric with that name.
+// isMetric reports whether name is a metric produced by the exporter, a benchmark or a keyspace census.
 func isMetric(name string) bool {
 	return slices.Contains(collector.Names(), name) || slices.Contains(benchmark.MetricNames(), name) || slices.Contains(census.MetricNames(), name)
 }

@@ -7,30 +7,30 @@ import (
 	"github.com/alecthomas/kingpin/v2"
 )
 
-// complete returns the commands or flags that the shell can offer for the last word of args,
-// the arguments after --completion-bash. It returns nothing where a value is expected: the
-// shell then completes file names.
+// complete returns the shell completions for the last word in args, which holds the arguments after
+// --completion-bash. Only commands and flags are offered. If there are no completions, the shell falls back
+// to file names.
 //
-// kingpin's own completion leaves out the flags of parent commands, and all commands next to
-// a default command.
+// kingpin's built-in completion is not used, because it omits inherited flags and the siblings of a default
+// command.
 func complete(app *kingpin.Application, args []string) []string {
-	last := ""
+	lastWord := ""
 	if len(args) > 0 {
-		args, last = args[:len(args)-1], args[len(args)-1]
+		args, lastWord = args[:len(args)-1], args[len(args)-1]
 	}
 
 	model := app.Model()
-	commands, flags, selected := model.Commands, slices.Clone(model.Flags), false
+	commands, flags, commandFound := model.Commands, slices.Clone(model.Flags), false
 	for _, word := range args {
 		i := slices.IndexFunc(commands, func(c *kingpin.CmdModel) bool { return c.Name == word })
 		if i >= 0 {
-			selected = true
+			commandFound = true
 			flags = append(flags, commands[i].Flags...)
 			commands = commands[i].Commands
 		}
 	}
 
-	if !selected {
+	if !commandFound {
 		for _, c := range commands {
 			if c.Default {
 				flags = append(flags, c.Flags...)
@@ -39,7 +39,7 @@ func complete(app *kingpin.Application, args []string) []string {
 	}
 
 	var words []string
-	if strings.HasPrefix(last, "-") {
+	if strings.HasPrefix(lastWord, "-") {
 		for _, f := range flags {
 			if !f.Hidden {
 				words = append(words, "--"+f.Name)

@@ -28,7 +28,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/show/diagnose"
 )
 
-// Exit codes of a diagnosis, in addition to the common ones.
+// These exit codes report the health that a diagnosis found.
 const (
 	exitDegraded      = 3
 	exitUnhealthy     = 4
@@ -45,14 +45,14 @@ var healthExitCodes = []struct {
 	{state: cluster.Degraded, code: exitDegraded},
 }
 
-// diagnoseFlags are the flags of diagnose.
+// diagnoseFlags holds the flags of the diagnose command.
 type diagnoseFlags struct {
 	settings *settings
 	cluster  string
 	format   string
 	hash     bool
 	duration time.Duration
-	logs     []string
+	logFiles []string
 }
 
 func addDiagnose(a *kingpin.Application) command {
@@ -68,7 +68,7 @@ func addDiagnose(a *kingpin.Application) command {
 		"while doing so.").NoEnvar().BoolVar(&f.hash)
 	cli.SetFlag(cmd, &f.duration, "duration", "5s", "How long to observe the clusters.", cli.Duration(2*time.Second)).NoEnvar()
 	cmd.Flag("log", "Use a member's log as additional evidence, in any format that the explain command accepts; - for standard input. "+
-		"Can be repeated. A log can reveal a cause but never changes the reported health.").PlaceHolder("FILE").NoEnvar().StringsVar(&f.logs)
+		"Can be repeated. A log can reveal a cause but never changes the reported health.").PlaceHolder("FILE").NoEnvar().StringsVar(&f.logFiles)
 	return command{name: cmd.FullCommand(), run: f.run}
 }
 
@@ -87,8 +87,8 @@ func (f *diagnoseFlags) run(ctx context.Context, stdout, stderr io.Writer) error
 
 	observedSince := time.Now()
 
-	// With this interval, the members' metrics are read three times, and the last read starts well before the
-	// observation ends.
+	// Poll at two fifths of --duration. The members' metrics are then read three times, and the last read
+	// starts well before the observation ends.
 	monitor, err := startFleet(ctx, file, f.cluster, f.duration*2/5, hosts)
 	if err != nil {
 		return err
@@ -111,25 +111,25 @@ func (f *diagnoseFlags) run(ctx context.Context, stdout, stderr io.Writer) error
 	return healthError(reports)
 }
 
-// finalRoundTimeout limits the final round of requests. It allows for the five seconds that confirming a lost
-// quorum can take.
+// finalRoundTimeout limits the last round of requests to the members. It must be longer than five seconds,
+// because confirming a lost quorum can take that long.
 const finalRoundTimeout = 9 * time.Second
 
-// observe monitors the clusters for --duration and returns the reports. It returns after a single round if no
-// member is running on this host and the host checks already explain why.
+// observe monitors the clusters for --duration and returns the reports. It returns early if no member is
+// running on this host and the host checks already explain why.
 func (f *diagnoseFlags) observe(ctx context.Context, r reporter) ([]diagnose.Report, error) {
-	round := func() []diagnose.Report {
+	collectReports := func() []diagnose.Report {
 		roundCtx, cancel := context.WithTimeout(ctx, finalRoundTimeout)
 		defer cancel()
 		return r.reports(ctx, r.monitor.Views(roundCtx))
 	}
 
-	idle := r.hosts != nil && !f.hash
+	allStopped := r.hosts != nil && !f.hash
 	for _, c := range r.monitor.Configs() {
-		idle = idle && r.hosts[c.Name].noMemberRunning()
+		allStopped = allStopped && r.hosts[c.Name].noMemberRunning()
 	}
-	if idle {
-		if reports := round(); !slices.ContainsFunc(reports, func(r diagnose.Report) bool { return !r.SettledByHost() }) {
+	if allStopped {
+		if reports := collectReports(); !slices.ContainsFunc(reports, func(r diagnose.Report) bool { return !r.SettledByHost() }) {
 			return reports, nil
 		}
 	}
@@ -140,25 +140,26 @@ func (f *diagnoseFlags) observe(ctx context.Context, r reporter) ([]diagnose.Rep
 	if !background.Sleep(ctx, f.duration) {
 		return nil, cli.Interrupted(ctx, errors.New("interrupted"))
 	}
-	return round(), nil
+	return collectReports(), nil
 }
 
 // readLogs reads the files given with --log. It runs before the observation, so that bad input fails early and
 // no log line is newer than the members' responses.
 func (f *diagnoseFlags) readLogs(ctx context.Context, file *config.File, stderr io.Writer) (check.Logs, error) {
-	if len(f.logs) == 0 {
+	if len(f.logFiles) == 0 {
 		return check.Logs{}, nil
 	}
 	if _, err := cli.SelectCluster(app.SettingsOf(file, nil).Clusters, f.cluster); err != nil {
 		return check.Logs{}, cli.UsageError(fmt.Errorf("--log requires a single cluster: %w", err))
 	}
 
-	report, err := readLogs(ctx, logs.New(time.Now()), f.logs, stderr)
+	report, err := readLogs(ctx, logs.New(time.Now()), f.logFiles, stderr)
 	return report.Evidence, err
 }
 
-// ctlPrefix returns the start of a ctl command line for the cluster. Unless flags override the connection, it
-// refers to the configuration file, which may contain operations credentials.
+// ctlPrefix returns "etcd-monitor ctl" with the flags needed to reach the cluster, for use in suggested
+// commands. It prefers --config.file, because the file may contain operations credentials. If there is no
+// file or flags override its connection settings, it uses connection flags instead.
 func (s *settings) ctlPrefix(c config.Cluster) string {
 	if s.file == "" || s.overridesConnection() {
 		return c.Ctl()
@@ -166,7 +167,7 @@ func (s *settings) ctlPrefix(c config.Cluster) string {
 	return ctl.CommandLine(s.file, c)
 }
 
-// unusedThresholds returns the threshold flags that have no effect on diagnose and top.
+// unusedThresholds returns the threshold flags that have no effect on the diagnose and top commands.
 func unusedThresholds() []cli.NoEffect {
 	return []cli.NoEffect{
 		{When: true, Flags: strings.Join(config.RuleFlags(), " "), Why: "only the alerting rules use this threshold, so set it on the serve command"},
@@ -253,12 +254,14 @@ type reporter struct {
 	monitor       *fleet.Fleet
 	settings      *settings
 	logEvidence   check.Logs
-	observedSince time.Time                // when we started sending requests
-	hosts         map[string]*localCluster // by cluster name; nil if the host was not inspected
-	hashErrors    map[string]string        // by cluster name; nil without --hash
+	observedSince time.Time // when we started sending requests
+	// hosts maps each cluster name to what was found on this host. It is nil if the host was not inspected.
+	hosts map[string]*localCluster
+	// hashErrors maps a cluster name to the error from its hash comparison. It is nil unless --hash was given.
+	hashErrors map[string]string
 }
 
-// reports creates a report for each View.
+// reports builds a diagnostic report for each cluster in views.
 func (r reporter) reports(ctx context.Context, views []fleet.View) []diagnose.Report {
 	configs := map[string]config.Cluster{}
 	for _, c := range r.monitor.Configs() {

@@ -24,23 +24,23 @@ var buildVariable = regexp.MustCompile(`^ETCD_MONITOR_(TOOLS|SOAK|CENSUS_MIB|SEE
 
 // unknownVariables returns a warning for each ETCD_MONITOR_ variable that no command uses.
 func unknownVariables(environ []string) []config.Warning {
-	var known []string
+	var knownNames []string
 	var warnings []config.Warning
 	for _, v := range environ {
 		name, value, _ := strings.Cut(v, "=")
 		if !strings.HasPrefix(name, "ETCD_MONITOR_") || value == "" || serviceLink.MatchString(v) || buildVariable.MatchString(v) {
 			continue
 		}
-		if known == nil {
-			known = knownVariables()
+		if knownNames == nil {
+			knownNames = knownVariables()
 		}
-		if slices.Contains(known, name) {
+		if slices.Contains(knownNames, name) {
 			continue
 		}
 
 		reason := "no command uses this variable"
-		if best := config.Nearest(name, known); best != "" {
-			reason += " (did you mean " + best + "?)"
+		if suggestion := config.Nearest(name, knownNames); suggestion != "" {
+			reason += " (did you mean " + suggestion + "?)"
 		}
 		warnings = append(warnings, cli.NoEffectWarning(config.Origin{Source: config.Environment, Name: name}, reason))
 	}

@@ -20,7 +20,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/show/explain"
 )
 
-// explainFlags are the flags and arguments of explain.
+// explainFlags holds the flags and arguments of the explain command.
 type explainFlags struct {
 	files    []string
 	format   string
@@ -97,8 +97,8 @@ func (f *explainFlags) read(ctx context.Context, stderr io.Writer) (logs.Report,
 func readLogs(ctx context.Context, analysis *logs.Analysis, names []string, stderr io.Writer) (logs.Report, error) {
 	// The analysis uses a bounded amount of memory, but the default GC setting would let the heap grow to twice
 	// that size.
-	previous := debug.SetGCPercent(30)
-	defer debug.SetGCPercent(previous)
+	previousGCPercent := debug.SetGCPercent(30)
+	defer debug.SetGCPercent(previousGCPercent)
 
 	total, err := sizeOfLogs(names)
 	if err != nil {
@@ -125,7 +125,7 @@ func isStandardInput(name string) bool { return name == "-" || name == "" }
 // front, because reading the logs can take a long time.
 func sizeOfLogs(names []string) (int64, error) {
 	var total int64
-	var seen []os.FileInfo
+	var seenFiles []os.FileInfo
 	sizeKnown := true
 	for _, name := range names {
 		info, err := os.Stat(name)
@@ -140,12 +140,12 @@ func sizeOfLogs(names []string) (int64, error) {
 			return 0, fmt.Errorf("%s is a directory: specify the log files in it", name)
 		}
 
-		for _, other := range seen {
+		for _, other := range seenFiles {
 			if os.SameFile(info, other) {
 				return 0, cli.UsageError(fmt.Errorf("%s is specified twice: remove the duplicate so that its lines are counted only once", name))
 			}
 		}
-		seen = append(seen, info)
+		seenFiles = append(seenFiles, info)
 		total, sizeKnown = total+info.Size(), sizeKnown && info.Mode().IsRegular()
 	}
 

@@ -18,7 +18,8 @@ func forwardGRPCLog() {
 	severity := strings.ToLower(os.Getenv("GRPC_GO_LOG_SEVERITY_LEVEL"))
 	verbosity, _ := strconv.Atoi(os.Getenv("GRPC_GO_LOG_VERBOSITY_LEVEL")) // As in gRPC, an invalid value means 0.
 
-	// gRPC also sends each writer all messages of higher severity, so only one writer is set.
+	// Set only one writer to avoid duplicates. gRPC copies each message to the writers for all lower
+	// severities.
 	infos, warnings, errs := io.Discard, io.Discard, io.Discard
 	switch {
 	case severity == "info", os.Getenv("ETCD_CLIENT_DEBUG") != "":

@@ -18,11 +18,15 @@ import (
 type localCluster struct {
 	*host.Host
 
-	discovered    bool   // the endpoints come from a local member's settings instead of the default
-	ctl           string // the start of suggested ctl commands; see ctlFor
-	localCtlWorks bool   // ctl --local would select the member at the default endpoint
-	logs          check.Logs
-	inspected     []*host.Member // the members that collectEvidence has already processed
+	// discovered is true if the endpoints were read from a local member's settings. It is false if the default
+	// endpoint is used.
+	discovered bool
+	// ctl is the prefix for the ctl commands that a report suggests. See ctlFor.
+	ctl string
+	// localCtlWorks is true if "ctl --local" would select the member that listens on the default endpoint.
+	localCtlWorks    bool
+	logs             check.Logs
+	inspectedMembers []*host.Member // the members that collectEvidence has already processed
 }
 
 const localCtl = "etcd-monitor ctl --local"
@@ -47,7 +51,8 @@ func (s *settings) discoverLocalClusters(ctx context.Context, file *config.File)
 
 		h := &localCluster{Host: defaultHost, ctl: s.ctlPrefix(base)}
 		if defaultMember != nil { // Use the member's certificates, because its peers may require TLS.
-			// A suggested command cannot use files inside a container, which only this process has open.
+			// Leave certificates inside a container out of suggested commands, because their paths are valid only in
+			// this process.
 			if base = defaultMember.WithTLS(base); !defaultMember.InContainer {
 				h.ctl = s.ctlPrefix(base)
 			}
@@ -98,8 +103,8 @@ func (h *localCluster) vantage() cluster.Vantage {
 // to another user.
 func (h *localCluster) unverified() bool { return h.Members[0].Foreign || h.Members[0].InContainer }
 
-// ctlFor returns the start of a ctl command line for the cluster, or "" if the usual connection flags should
-// be used.
+// ctlFor returns the prefix for the ctl commands that a report suggests. It returns "" if they should use
+// the usual connection flags.
 func (h *localCluster) ctlFor(v *cluster.Verdict) string {
 	// Recovering from a lost quorum requires the member's systemd unit and file paths, which ctl only gets with
 	// --local.
@@ -133,8 +138,8 @@ func (h *localCluster) noMemberRunning() bool {
 	return !slices.ContainsFunc(h.Members, func(m *host.Member) bool { return m.Process != nil })
 }
 
-// siteOrDetected returns the configured site if its platform is known. Otherwise it falls back to the site of
-// a trusted local member.
+// siteOrDetected returns the deployment details used to tailor suggested commands. If the configuration
+// does not specify a platform, it uses the details detected for a trusted local member.
 func (h *localCluster) siteOrDetected(configured platform.Site) platform.Site {
 	for _, m := range h.Members {
 		if !configured.Known() && m.Site.Known() && !m.Foreign {

@@ -27,14 +27,14 @@ func (h *localCluster) collectEvidence(ctx context.Context, view *fleet.View, ob
 	}
 
 	for i, m := range h.Members {
-		if slices.Contains(h.inspected, m) {
+		if slices.Contains(h.inspectedMembers, m) {
 			continue
 		}
 
-		observed := memberByLabel(v, m.Name())
-		serving := observed != nil && (cluster.IsTrue(observed.Confirmed) || (observed.Learner && cluster.IsTrue(observed.Up)))
+		observedMember := memberByLabel(v, m.Name())
+		serving := observedMember != nil && (cluster.IsTrue(observedMember.Confirmed) || (observedMember.Learner && cluster.IsTrue(observedMember.Up)))
 		m = local.Again(ctx, h.Host, m) // The member may have crashed or restarted during the observation.
-		h.Members[i], h.inspected = m, append(h.inspected, m)
+		h.Members[i], h.inspectedMembers = m, append(h.inspectedMembers, m)
 		if len(v.List) == 0 {
 			local.ReadMemberList(ctx, m)
 		}
@@ -90,8 +90,9 @@ func (h *localCluster) addLogOf(ctx context.Context, m *host.Member, process *lo
 	m.Version = cmp.Or(m.Version, h.logs.Members[len(h.logs.Members)-1].Version)
 }
 
-// addContainers matches containers to members that are down. A container matches if its log identifies the
-// member, or if the cluster is down and this host has no other candidate.
+// addContainers works out which local containers belong to members that are down. It identifies the member
+// from the container's log. Failing that, it assumes that the container is a member if the cluster is down
+// and no other member is running or expected to run on this host.
 func (h *localCluster) addContainers(ctx context.Context, v *cluster.Verdict, withLogs bool) {
 	noOtherCandidate := !v.Up && !slices.ContainsFunc(h.Members, func(m *host.Member) bool { return m.Process != nil || m.Wanted })
 	h.Containers = slices.Clone(h.Containers)
@@ -115,15 +116,16 @@ func (h *localCluster) addContainers(ctx context.Context, v *cluster.Verdict, wi
 	}
 }
 
-// addForcedStarts adds evidence that a serving member removed its peers by starting with --force-new-cluster.
-// That start may be far back in the log.
+// addForcedStarts searches a running member's log for a start with --force-new-cluster that removed its
+// peers. It reads further back than usual, because the member may have started long ago.
 func (h *localCluster) addForcedStarts(ctx context.Context, m *host.Member) {
 	amount := local.LastStart
 	if m.Forced != nil {
 		amount = local.Recent
 	}
 
-	report, _ := analyseMemberLogs(ctx, logs.New(time.Now()), amount, m) // The flag is reported even if the log cannot be read.
+	// Ignore the error, because --force-new-cluster is reported even if the log cannot be read.
+	report, _ := analyseMemberLogs(ctx, logs.New(time.Now()), amount, m)
 	if forced := report.Evidence.ForcedStarts(m.Forced != nil); len(forced.Findings) > 0 {
 		h.logs = h.logs.WithOwn(forced, m.Name())
 	}

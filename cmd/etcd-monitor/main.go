@@ -124,7 +124,8 @@ func dispatch(ctx context.Context, args []string, stdout, stderr io.Writer, unkn
 	case err != nil:
 		return cli.Fail(stderr, cli.UsageError(err))
 	case len(args) > 0 && args[0] == "ctl":
-		(&cli.Input{AsComments: true}).Print(stderr, unknownVars) // The output of some commands is piped to a shell.
+		// Print the warnings as shell comments, because the output of some ctl commands is piped to a shell.
+		(&cli.Input{AsComments: true}).Print(stderr, unknownVars)
 		return ctl.Run(ctx, args[1:], stdout, stderr)
 	}
 
@@ -165,8 +166,8 @@ func newApp(stdout, stderr io.Writer) (*kingpin.Application, []command) {
 	return app, commands
 }
 
-// addCtl adds ctl to the program's help. Kingpin does not parse its arguments,
-// because most of them are for etcdctl.
+// addCtl registers the ctl command only so that it appears in the help. Its arguments bypass kingpin,
+// because most of them are meant for etcdctl.
 func addCtl(app *kingpin.Application) {
 	cmd := app.Command("ctl", "Run any etcdctl command against a configured cluster, with safer versions of the risky ones.")
 	cmd.Arg("command", "The command; etcd-monitor ctl --help lists them all.").Strings()

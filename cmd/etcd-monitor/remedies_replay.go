@@ -88,7 +88,7 @@ func (r *replayFlags) run(ctx context.Context, h *sql.History, c *config.File, s
 
 	s, clusters := app.SettingsOf(c, nil).Remedies, c.Clusters()
 	s.Enabled, s.File = true, r.settings.file
-	untested := unusedPolicyErrors(s.Remediation, clusters)
+	untestedErrors := unusedPolicyErrors(s.Remediation, clusters)
 	for _, view := range monitor.Views(viewCtx) {
 		i := slices.IndexFunc(clusters, func(c config.Cluster) bool { return c.Name == view.Verdict.Cluster })
 		replay := remedy.Replay{Settings: s, Now: view}
@@ -98,11 +98,11 @@ func (r *replayFlags) run(ctx context.Context, h *sql.History, c *config.File, s
 		if _, err := io.WriteString(stdout, r.summary(&replay)); err != nil {
 			return err
 		}
-		untested = append(untested, untestedPolicyErrors(&replay)...)
+		untestedErrors = append(untestedErrors, untestedPolicyErrors(&replay)...)
 	}
 
-	if len(untested) > 0 {
-		return cli.ExitError(exitUntested, errors.New(strings.Join(untested, "\n")))
+	if len(untestedErrors) > 0 {
+		return cli.ExitError(exitUntested, errors.New(strings.Join(untestedErrors, "\n")))
 	}
 	return nil
 }

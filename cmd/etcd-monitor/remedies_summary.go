@@ -42,8 +42,8 @@ func (r *replayFlags) summary(replay *remedy.Replay) string {
 	return b.String()
 }
 
-// summaryHeadline returns the part of the summary's first line that precedes the word "history". It reports "0
-// proposals" only if every policy was tested.
+// summaryHeadline returns the phrase that opens the summary, such as "2 proposals in 60 points of". The
+// caller appends "history". It reports zero proposals only if every policy was tested.
 func summaryHeadline(replay *remedy.Replay) string {
 	proposals, tested, policies := 0, 0, replay.Coverage()
 	for _, c := range policies {

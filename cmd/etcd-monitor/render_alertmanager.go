@@ -141,8 +141,8 @@ func unroutedSeverities(c *config.File) []string {
 	return unrouted
 }
 
-// exporterURL is where Prometheus and Alertmanager can reach us. It is a guess if api.external_url is
-// not set.
+// exporterURL returns the URL at which Prometheus and Alertmanager can reach etcd-monitor. If
+// api.external_url is not set, it guesses the URL from the listen address.
 func exporterURL(c *config.File) (*url.URL, error) {
 	if u := c.ExternalURL(); u != nil {
 		return u, nil

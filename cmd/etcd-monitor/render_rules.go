@@ -35,7 +35,8 @@ func addRuleFlags(cmd *kingpin.CmdClause, runbooks *string) ruleFlags {
 	return f
 }
 
-// options combines the flags with the configuration, which was read from path.
+// options builds the rule options from the flags and the configuration. The path argument names the
+// configuration file.
 func (f ruleFlags) options(c *config.File, path string) (rules.Options, error) {
 	quotas, err := rules.ParseQuotas(*f.quotas)
 	if err != nil {
@@ -64,7 +65,7 @@ func (f ruleFlags) options(c *config.File, path string) (rules.Options, error) {
 	return o, nil
 }
 
-// ruleSetCommand returns a command that prints one rule set, rendered by format.
+// ruleSetCommand returns a command that renders one rule set with the format function and prints it.
 func ruleSetCommand(cmd *kingpin.CmdClause, runbooks *string, format func(string, rules.Options) ([]byte, error)) command {
 	flags, s := addRuleFlags(cmd, runbooks), addOfflineSettings(cmd, "prometheus", "api.external_url")
 	name := cmd.Arg("NAME", "Rule set: exporter uses etcd-monitor's metrics, native uses only etcd's own metrics, "+

@@ -33,8 +33,8 @@ type serveFlags struct {
 	settings         *settings
 	pollInterval     time.Duration // 0 disables polling
 	web              *web.FlagConfig
-	listenAddressSet bool             // --web.listen-address was given, even if with its default value
-	collectors       map[string]*bool // collectors without a configuration key
+	listenAddressSet bool             // --web.listen-address was set explicitly
+	collectors       map[string]*bool // flags for the collectors that cannot be toggled in the configuration file
 	benchmark        bool             // run the configured benchmark instead of serving
 }
 
@@ -67,8 +67,10 @@ func (f *serveFlags) run(ctx context.Context, stdout, stderr io.Writer) error {
 	unknownVars := unknownVariables(os.Environ())
 	if f.benchmark {
 		f.settings.Print(stderr, unknownVars)
-		const unused = "* !run-benchmark !local !config.file !benchmark-type !benchmark-ops !prometheus.cluster-label !prometheus.keep-labels !"
-		f.settings.Warn(stderr, cli.NoEffect{When: true, Flags: unused + strings.Join(clusterFlags(), " !"), Why: "--run-benchmark does not start the server"})
+		const unusedFlags = "* !run-benchmark !local !config.file !benchmark-type !benchmark-ops !prometheus.cluster-label !prometheus.keep-labels !"
+		f.settings.Warn(stderr, cli.NoEffect{
+			When: true, Flags: unusedFlags + strings.Join(clusterFlags(), " !"), Why: "--run-benchmark does not start the server",
+		})
 		return (&benchmarkFlags{settings: f.settings, format: "text"}).run(ctx, "", stdout, stderr)
 	}
 
@@ -86,7 +88,7 @@ func (f *serveFlags) run(ctx context.Context, stdout, stderr io.Writer) error {
 	}
 
 	if ownsProcess {
-		saveMemory(ctx, c.File.API().Pprof)
+		reduceMemoryUse(ctx, c.File.API().Pprof)
 	}
 
 	settings := c.File.Logging()
@@ -136,7 +138,7 @@ func (f *serveFlags) serve(ctx context.Context, c app.Configuration, log *server
 	return nil
 }
 
-// runWithReload runs the app and reloads the configuration on every signal.
+// runWithReload runs the app and reloads the configuration on every SIGHUP.
 func runWithReload(ctx context.Context, a *app.App, log *slog.Logger, hangups <-chan os.Signal) error {
 	ctx, cancel := context.WithCancel(ctx)
 	var background sync.WaitGroup
@@ -189,7 +191,8 @@ func (f *serveFlags) noEffectWarnings(c *config.File) []config.Warning {
 		cli.NoEffect{When: systemd, Flags: "web.listen-address api-host api-port", Why: "--web.systemd-socket overrides it"},
 		cli.NoEffect{When: !c.Benchmark().Enabled && !c.API().Admin, Flags: "benchmark-type benchmark-ops", Why: "it needs --run-benchmark, --benchmark-enabled or --web.enable-admin-api"},
 		cli.NoEffect{When: !c.Dashboards(), Flags: "prometheus.etcd-selector", Why: "features.grafana_dashboards is false"},
-		// The excluded flags either affect the status page and the API too, or are checked as configuration keys.
+		// The flags marked with ! are exempt from this warning. Either they also affect the status page and the
+		// API, or the config package already checks them.
 		cli.NoEffect{When: !c.Export(), Flags: "collector.* !collector.digest !collector.hash* !collector.probes !collector.timeout", Why: "features.prometheus_export is false"},
 	)
 
@@ -220,7 +223,7 @@ func (f *serveFlags) collectorSwitches() map[string]bool {
 	return on
 }
 
-// options converts the configuration and the remaining flags to the options of the app.
+// options builds the app.Options from the configuration and the serve flags.
 func (f *serveFlags) options(ctx context.Context, configuration app.Configuration) (app.Options, error) {
 	c := configuration.File
 	addresses, err := f.listenAddresses(c)
@@ -251,8 +254,8 @@ func (f *serveFlags) options(ctx context.Context, configuration app.Configuratio
 	return o, nil
 }
 
-// listenAddresses combines the two ways to set the listen address. The command line overrides
-// the file.
+// listenAddresses returns the addresses to listen on. The --web.listen-address flag overrides api.host and
+// api.port in the configuration file.
 func (f *serveFlags) listenAddresses(c *config.File) ([]string, error) {
 	addresses := *f.web.WebListenAddresses
 	api, source := c.ListenAddress()

@@ -22,7 +22,7 @@ const exitTimeout = 2 * time.Second
 type serverLog struct {
 	*slog.Logger
 
-	audit   *slog.Logger // shares the output, but never drops lines
+	audit   *slog.Logger // writes to the same output as Logger, but never drops lines
 	level   slog.LevelVar
 	queue   *logging.Queue
 	closers []func() error // called after the last line has been written

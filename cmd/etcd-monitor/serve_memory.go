@@ -16,8 +16,8 @@ import (
 const (
 	// These are the two GOGC values that tuneGC switches between.
 	defaultGCPercent, lowGCPercent = 100, 55
-	// smallHeap is the live heap size, in bytes, up to which more frequent garbage collection is cheap.
-	smallHeap = 8 << 20
+	// smallHeapBytes is the largest live heap, in bytes, for which frequent garbage collection is still cheap.
+	smallHeapBytes = 8 << 20
 	// maxIdleAllocation is how many bytes the exporter may allocate per heapInterval and still count as idle. It
 	// is enough for a few scrapes.
 	maxIdleAllocation = 8 << 20
@@ -29,9 +29,11 @@ const (
 // commands in one process.
 var ownsProcess bool
 
-// saveMemory tunes the runtime to reduce a small exporter's memory use until ctx is cancelled.
-func saveMemory(ctx context.Context, servesProfiles bool) {
-	twwidth.SetCacheCapacity(0) // The library allocates its cache on import, but only ctl prints tables.
+// reduceMemoryUse tunes the Go runtime to use less memory while the heap is small. GC tuning stops when ctx is
+// cancelled.
+func reduceMemoryUse(ctx context.Context, servesProfiles bool) {
+	// Free the cache that the table library allocates at startup. Only the ctl command uses that library.
+	twwidth.SetCacheCapacity(0)
 	if !servesProfiles {
 		runtime.MemProfileRate = 0
 	}
@@ -41,8 +43,8 @@ func saveMemory(ctx context.Context, servesProfiles bool) {
 
 // heapUsage is a sample of heap statistics, in bytes.
 type heapUsage struct {
-	live      uint64 // at the last collection
-	allocated uint64 // since the process started
+	live      uint64 // live heap after the last garbage collection
+	allocated uint64 // total allocations since the process started
 }
 
 func readHeap() heapUsage {
@@ -61,7 +63,8 @@ func tuneGC(ctx context.Context, read func() heapUsage, setPercent func(int) int
 	current, before := defaultGCPercent, read()
 	for ctx.Err() == nil {
 		now := read()
-		if wanted := gcPercent(before, now); wanted != current { // Each change stops the world.
+		// Set the percentage only if it has changed, because doing so causes a stop-the-world pause.
+		if wanted := gcPercent(before, now); wanted != current {
 			setPercent(wanted)
 			current = wanted
 		}
@@ -75,7 +78,7 @@ func tuneGC(ctx context.Context, read func() heapUsage, setPercent func(int) int
 // collections then cost little CPU time. Otherwise it returns Go's default.
 func gcPercent(before, now heapUsage) int {
 	idle := now.allocated-before.allocated <= maxIdleAllocation
-	if idle && now.live <= smallHeap {
+	if idle && now.live <= smallHeapBytes {
 		return lowGCPercent
 	}
 	return defaultGCPercent

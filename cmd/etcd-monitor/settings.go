@@ -34,7 +34,7 @@ type settings struct {
 // labelKeys are the configuration keys that control the labels on series and alerts.
 var labelKeys = []string{"prometheus.cluster_label", "prometheus.keep_labels"}
 
-// ruleKeys are the keys that only change rendered rules.
+// ruleKeys are the configuration keys that affect only the generated Prometheus rules.
 var ruleKeys = []string{"prometheus.helper_alerts", "prometheus.native_limits"}
 
 // addSettings adds --config.file to a command, along with the flags for the given configuration sections or
@@ -111,7 +111,8 @@ func (s *settings) lookupFlagEnv(name string) (string, bool) {
 // clusterSections are the configuration sections that define clusters.
 var clusterSections = []string{"etcd", "clusters"}
 
-// loadAndWarn loads the configuration and warns about settings in the given sections that have no effect.
+// loadAndWarn loads the configuration. It prints a warning if a setting in one of the given sections has no
+// effect.
 func (s *settings) loadAndWarn(ctx context.Context, stderr io.Writer, sections ...string) (*config.File, error) {
 	file, _, err := s.load(ctx, config.Load)
 	if err != nil {

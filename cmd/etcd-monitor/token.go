@@ -39,8 +39,8 @@ func addToken(app *kingpin.Application) command {
 	}}
 }
 
-// appendToken appends a token to a file, which is created if it does not exist. Concurrent readers
-// see either the whole line or nothing of it.
+// appendToken appends a line to the tokens file, creating the file if necessary. Concurrent readers never
+// see a partial line.
 func appendToken(name, line string) error {
 	text, err := textfile.ReadRegular(name, config.MaxFile)
 	if err != nil && !errors.Is(err, os.ErrNotExist) {

@@ -29,8 +29,8 @@ func addTop(a *kingpin.Application) command {
 			return err
 		}
 
-		// The host is inspected only once, so its findings would go stale on screen. Use it only to find out how to
-		// connect.
+		// Inspect the host only to find out how to connect. Findings about the host are not displayed, because they
+		// would never be refreshed.
 		file, hosts := s.discoverLocalClusters(ctx, file)
 		for _, h := range hosts {
 			if len(h.Members) == 0 && h.noMemberRunning() {

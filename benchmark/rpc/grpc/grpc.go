@@ -1,5 +1,5 @@
-// Package grpc is the benchmark engine that uses grpc-go, like other etcd
-// clients. It uses several times as much CPU as etcd spends on a read.
+// Package grpc is a benchmark engine built on grpc-go, the library that other etcd clients use. With this
+// engine, a read costs the client several times as much CPU time as it costs etcd.
 package grpc
 
 import (
@@ -26,7 +26,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/benchmark/rpc/internal/socket"
 )
 
-// Engine dials connections of this package. The zero value is ready to use.
+// Engine implements rpc.Engine using grpc-go. The zero value is ready to use.
 type Engine struct{}
 
 var _ rpc.Engine = Engine{}
@@ -34,25 +34,26 @@ var _ rpc.Engine = Engine{}
 // Name implements rpc.Engine.
 func (Engine) Name() string { return "grpc" }
 
-// conn makes the calls with one goroutine per concurrent call.
+// conn implements rpc.Conn. It uses one worker goroutine for each concurrent RPC.
 type conn struct {
 	conn    *grpc.ClientConn
-	ctx     context.Context // ends with Close
+	ctx     context.Context // cancelled by Close
 	cancel  context.CancelFunc
 	timeout time.Duration
-	token   func() string // may be nil
+	token   func() string // returns the auth token (optional)
 
-	queued []*rpc.Call // calls waiting for Flush
-	calls  chan *rpc.Call
-	ended  chan *rpc.Call
-	lost   chan struct{} // closed when the connection is lost
+	queuedCalls []*rpc.Call // calls waiting for Flush
+	calls       chan *rpc.Call
+	endedCalls  chan *rpc.Call
+	lost        chan struct{} // closed when the connection is lost
 
-	running sync.WaitGroup // workers and awaitDisconnect; Close waits for them
+	// goroutines tracks the worker and awaitDisconnect goroutines, so that Close can wait for them.
+	goroutines sync.WaitGroup
 
-	mu          sync.Mutex // guards the fields below
-	reason      error      // why the connection was lost
-	outstanding int        // calls that Receive has not returned yet
-	workers     int
+	mu               sync.Mutex // guards the fields below
+	reason           error      // why the connection was lost
+	outstandingCalls int        // number of flushed RPCs that Receive has not returned yet
+	workerCount      int
 }
 
 var errConnectionLost = errors.New("the connection was lost")
@@ -60,7 +61,7 @@ var errConnectionLost = errors.New("the connection was lost")
 // Dial implements rpc.Engine.
 func (Engine) Dial(ctx context.Context, t rpc.Target) (rpc.Conn, error) {
 	c := &conn{
-		timeout: t.Timeout, token: t.Token, calls: make(chan *rpc.Call, t.InFlight), ended: make(chan *rpc.Call, t.InFlight),
+		timeout: t.Timeout, token: t.Token, calls: make(chan *rpc.Call, t.InFlight), endedCalls: make(chan *rpc.Call, t.InFlight),
 		lost: make(chan struct{}),
 	}
 	u, err := url.Parse(t.Endpoint)
@@ -90,12 +91,12 @@ func (Engine) Dial(ctx context.Context, t rpc.Target) (rpc.Conn, error) {
 	}
 
 	c.ctx, c.cancel = context.WithCancel(context.Background())
-	c.running.Go(c.awaitDisconnect)
+	c.goroutines.Go(c.awaitDisconnect)
 	return c, nil
 }
 
-// awaitDisconnect waits until the connection is lost. There is no reconnect: grpc-go
-// would do it silently, and hide the gap.
+// awaitDisconnect waits for the connection to drop and marks it as lost. Reconnecting is deliberately
+// disabled, because grpc-go would reconnect silently and hide the outage from the benchmark.
 func (c *conn) awaitDisconnect() {
 	c.conn.WaitForStateChange(c.ctx, connectivity.Ready)
 	c.markLost(errConnectionLost)
@@ -111,40 +112,42 @@ func (c *conn) markLost(reason error) {
 }
 
 // Send implements rpc.Conn.
-func (c *conn) Send(call *rpc.Call) { c.queued = append(c.queued, call) }
+func (c *conn) Send(call *rpc.Call) { c.queuedCalls = append(c.queuedCalls, call) }
 
 // Flush implements rpc.Conn.
 func (c *conn) Flush() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.outstanding += len(c.queued)
-	for _, call := range c.queued {
+	c.outstandingCalls += len(c.queuedCalls)
+	for _, call := range c.queuedCalls {
 		if c.reason != nil {
 			c.failUnsent(call)
 			continue
 		}
-		if c.workers < c.outstanding && c.workers < cap(c.calls) {
-			c.workers++
-			c.running.Go(c.work)
+		if c.workerCount < c.outstandingCalls && c.workerCount < cap(c.calls) {
+			c.workerCount++
+			c.goroutines.Go(c.work)
 		}
-		c.calls <- call // never blocks: it has capacity for InFlight calls
+		// This send never blocks, because the channel's capacity is Target.InFlight.
+		c.calls <- call
 	}
-	c.queued = c.queued[:0]
+	c.queuedCalls = c.queuedCalls[:0]
 }
 
 // failUnsent ends a call that was never sent. The caller holds the lock.
 func (c *conn) failUnsent(call *rpc.Call) {
 	call.Code, call.Message, call.Unsent, call.Ended = codes.Unavailable, c.reason.Error(), true, time.Now()
-	c.ended <- call
+	c.endedCalls <- call
 }
 
-// work makes calls until the connection is lost.
+// work performs the RPCs from c.calls until the connection is lost, and then fails any that are still
+// queued.
 func (c *conn) work() {
 	for {
 		select {
 		case call := <-c.calls:
 			c.call(call)
-			c.ended <- call
+			c.endedCalls <- call
 		case <-c.lost:
 			c.mu.Lock()
 			defer c.mu.Unlock()
@@ -181,27 +184,27 @@ func (c *conn) Receive(done []*rpc.Call) ([]*rpc.Call, error) {
 	lost := c.lost
 	for {
 		select {
-		case call := <-c.ended:
+		case call := <-c.endedCalls:
 			return c.collectEnded(done, call), nil
 		case <-lost:
 			if remaining, reason := c.pending(); remaining == 0 {
 				return done, reason
 			}
-			lost = nil // wait for the remaining calls
+			lost = nil // Disable this case and wait for the remaining RPCs.
 		}
 	}
 }
 
-// collectEnded adds the first call, and those that have ended in the meantime.
+// collectEnded appends the given RPC to the done slice, followed by any others that have already finished.
 func (c *conn) collectEnded(done []*rpc.Call, first *rpc.Call) []*rpc.Call {
 	initialLen := len(done)
 	done = append(done, first)
-	for len(c.ended) > 0 { // cannot block, because Receive is the only reader
-		done = append(done, <-c.ended)
+	for len(c.endedCalls) > 0 { // cannot block, because Receive is the only reader
+		done = append(done, <-c.endedCalls)
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.outstanding -= len(done) - initialLen
+	c.outstandingCalls -= len(done) - initialLen
 	return done
 }
 
@@ -210,20 +213,20 @@ func (c *conn) collectEnded(done []*rpc.Call, first *rpc.Call) []*rpc.Call {
 func (c *conn) pending() (remaining int, reason error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.outstanding, c.reason
+	return c.outstandingCalls, c.reason
 }
 
 // Close implements rpc.Conn.
 func (c *conn) Close() error {
-	c.markLost(net.ErrClosed) // no worker starts after this
+	c.markLost(net.ErrClosed) // This stops Flush from starting new workers.
 	c.cancel()
 	err := c.conn.Close()
-	c.running.Wait()
+	c.goroutines.Wait()
 	return err
 }
 
-// singleDialer dials once and keeps the reason for a failure, because the error
-// text of grpc-go varies from run to run.
+// singleDialer allows only one connection attempt. It records the underlying error, because the error
+// message that grpc-go reports varies from run to run.
 type singleDialer struct {
 	target rpc.Target
 
@@ -253,7 +256,7 @@ func (d *singleDialer) record(err error) {
 	}
 }
 
-// failure returns the reason why there is no connection.
+// failure returns an error that explains why the connection attempt failed.
 func (d *singleDialer) failure(ctx context.Context) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -266,7 +269,7 @@ func (d *singleDialer) failure(ctx context.Context) error {
 	return errors.New("the server closed the connection before the HTTP/2 handshake completed")
 }
 
-// recordingCredentials tells the dialer why a handshake failed.
+// recordingCredentials wraps TLS credentials to record handshake errors in the dialer.
 type recordingCredentials struct {
 	credentials.TransportCredentials
 	dialer *singleDialer
@@ -282,8 +285,8 @@ func (c *recordingCredentials) Clone() credentials.TransportCredentials {
 	return &recordingCredentials{c.TransportCredentials.Clone(), c.dialer}
 }
 
-// bytesCodec passes encoded messages through, as *[]byte. It copies them, because
-// grpc-go may use a request for longer than the call lasts.
+// bytesCodec is a gRPC codec for messages that are already encoded and have the type *[]byte. It copies the
+// bytes, because grpc-go may still be using a request buffer after the RPC has returned.
 type bytesCodec struct{}
 
 var _ encoding.CodecV2 = bytesCodec{}

@@ -13,46 +13,54 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/benchmark/rpc"
 )
 
-// conn is one HTTP/2 connection. The sender, the receiver and the goroutine that
-// writes a backlog share the fields below mu. None of them holds the lock while
-// it blocks.
+// conn is one HTTP/2 connection. Three goroutines use it: the caller of Flush, the caller of Receive, and
+// the socket's background writer. None of them holds mu while blocked on I/O.
 type conn struct {
-	net       net.Conn // either sock itself, or a TLS connection layered on records
+	// net is the TLS connection if TLS is enabled. Otherwise it is the same as sock.
+	net       net.Conn
 	sock      *socket
 	records   *tlsRecordReader // nil without TLS
 	timeout   time.Duration
 	tick      time.Duration // interval between deadline checks
 	keepalive Engine        // ping settings, with defaults applied
 
-	unflushed []*rpc.Call // calls waiting for Flush; used only by the sender
-	buf       []byte      // read buffer holding bufLen bytes; used only by the receiver
-	bufLen    int
+	// unflushedCalls holds the RPCs that are waiting for Flush. Only the sending goroutine uses it.
+	unflushedCalls []*rpc.Call
+	// buf is the read buffer. Its first bufLen bytes are valid. Only the receiving goroutine uses it.
+	buf    []byte
+	bufLen int
 
 	mu           sync.Mutex // guards the fields below
 	out          []byte     // frames for the next write
-	spareBuf     []byte     // swapped with out during a write
+	spareBuf     []byte     // replaces c.out while a write is in progress
 	writing      bool       // a write is in progress
 	framer       *http2.Framer
 	encoder      encoder
 	decoder      decoder
 	peer         settings
 	window       int64  // flow-control window for sending
-	unacked      uint32 // bytes received since the last window update
-	flushNeeded  bool   // out has frames that the peer may be waiting for
-	pendingAcks  int    // bytes of PING and SETTINGS acks queued since the backlog was last empty
-	streams      map[uint32]*stream
-	nextStreamID int64     // stream ID of the next call
-	queue        []*stream // streams waiting to open, because of the peer's stream limit or a backlog
-	blocked      []*stream // open streams that are blocked by flow control
-	free         []*stream
-	ended        []*rpc.Call
-	gotSettings  bool  // the peer's settings have arrived
-	draining     error // why no more calls are accepted; those in flight may finish
-	err          error // why the connection has ended
-	health       health
+	unackedBytes uint32 // bytes received since the last window update
+	flushNeeded  bool   // c.out contains frames that the peer may be waiting for
+	// pendingAckBytes is the total size of the PING and SETTINGS acknowledgements that have been queued since the
+	// socket's write buffer was last empty.
+	pendingAckBytes int
+	streams         map[uint32]*stream
+	nextStreamID    int64 // stream ID of the next call
+	// queue holds the streams that cannot be opened yet, because the peer's stream limit has been reached or
+	// too much data is waiting to be written.
+	queue          []*stream
+	blockedStreams []*stream // open streams that are blocked by flow control
+	freeStreams    []*stream
+	endedCalls     []*rpc.Call
+	gotSettings    bool // the peer's settings have arrived
+	// drainReason is non-nil once the connection has stopped accepting new RPCs, and gives the reason. RPCs that
+	// are already in flight may still finish.
+	drainReason error
+	err         error // why the connection has ended
+	health      health
 }
 
-// maxStreamID is the highest stream ID.
+// maxStreamID is the highest stream ID that HTTP/2 allows.
 const maxStreamID = 1<<31 - 1
 
 // aLongTimeAgo is a deadline in the past. It interrupts a blocked read.
@@ -65,7 +73,7 @@ var (
 
 func newConn(sock *socket, u *url.URL, t rpc.Target, e Engine) *conn {
 	c := &conn{
-		net: sock, sock: sock, timeout: t.Timeout, tick: tickFor(t.Timeout), keepalive: e.withDefaults(),
+		net: sock, sock: sock, timeout: t.Timeout, tick: tickInterval(t.Timeout), keepalive: e.withDefaults(),
 		buf:  make([]byte, readBufferSize),
 		peer: defaultSettings, window: initialWindow, nextStreamID: 1,
 		streams: make(map[uint32]*stream, t.InFlight),
@@ -77,7 +85,8 @@ func newConn(sock *socket, u *url.URL, t rpc.Target, e Engine) *conn {
 	return c
 }
 
-// appender makes the framer append to out. Only rare frames use the framer.
+// appender is an io.Writer that appends the framer's output to c.out. The framer is used only for control
+// frames. HEADERS and DATA frames are encoded by hand for speed.
 type appender struct{ c *conn }
 
 func (a appender) Write(p []byte) (int, error) {
@@ -86,32 +95,32 @@ func (a appender) Write(p []byte) (int, error) {
 }
 
 // Send implements rpc.Conn.
-func (c *conn) Send(call *rpc.Call) { c.unflushed = append(c.unflushed, call) }
+func (c *conn) Send(call *rpc.Call) { c.unflushedCalls = append(c.unflushedCalls, call) }
 
 // Flush implements rpc.Conn.
 func (c *conn) Flush() {
 	now := time.Now()
 
 	c.mu.Lock()
-	before := len(c.ended)
-	for _, call := range c.unflushed {
+	before := len(c.endedCalls)
+	for _, call := range c.unflushedCalls {
 		call.Code, call.Message, call.Unsent = codes.OK, "", false
 		call.Response = call.Response[:0]
 		c.start(call, now)
 	}
-	clear(c.unflushed)
-	c.unflushed = c.unflushed[:0]
+	clear(c.unflushedCalls)
+	c.unflushedCalls = c.unflushedCalls[:0]
 
 	c.flush()
-	wake := len(c.ended) > before
+	wake := len(c.endedCalls) > before
 	c.mu.Unlock()
 	if wake {
 		_ = c.net.SetReadDeadline(aLongTimeAgo)
 	}
 }
 
-// flush writes the frames in out. The caller holds the lock, which is released
-// during the write.
+// flush writes the frames in c.out to the connection. The caller must hold c.mu, which is released during
+// the write.
 func (c *conn) flush() {
 	for len(c.out) > 0 && !c.writing && c.err == nil {
 		p := c.out
@@ -123,7 +132,7 @@ func (c *conn) flush() {
 		if err != nil {
 			c.closeWithError(socketError(err))
 		}
-		if len(c.queue) > 0 || len(c.blocked) > 0 {
+		if len(c.queue) > 0 || len(c.blockedStreams) > 0 {
 			c.resumeStreams()
 		}
 	}
@@ -146,13 +155,14 @@ func (c *conn) drained(err error) {
 func (c *conn) Receive(done []*rpc.Call) ([]*rpc.Call, error) {
 	for {
 		c.mu.Lock()
-		if len(c.ended)+len(c.streams) == 0 {
-			c.flush() // send control frames that were deferred until the next call
+		if len(c.endedCalls)+len(c.streams) == 0 {
+			// The connection is idle, so send any control frames that were waiting to be batched with the next RPC.
+			c.flush()
 		}
-		if n := len(c.ended); n > 0 {
-			done = append(done, c.ended...)
-			clear(c.ended)
-			c.ended = c.ended[:0]
+		if n := len(c.endedCalls); n > 0 {
+			done = append(done, c.endedCalls...)
+			clear(c.endedCalls)
+			c.endedCalls = c.endedCalls[:0]
 			c.mu.Unlock()
 			return done, nil
 		}
@@ -178,8 +188,8 @@ func (c *conn) Close() error {
 	return nil
 }
 
-// closeWithError ends the connection and its remaining calls. Only the first reason is kept.
-// The caller holds the lock.
+// closeWithError closes the connection and fails its remaining RPCs. It does nothing if the connection is
+// already closed. The caller must hold c.mu.
 func (c *conn) closeWithError(reason error) {
 	if c.err != nil {
 		return
@@ -193,6 +203,6 @@ func (c *conn) closeWithError(reason error) {
 		c.deliver(s, outcome{code: codes.Unavailable, message: reason.Error()}, now)
 	}
 	clear(c.streams)
-	c.queue, c.blocked, c.out, c.spareBuf = nil, nil, nil, nil
+	c.queue, c.blockedStreams, c.out, c.spareBuf = nil, nil, nil, nil
 	_ = c.net.Close()
 }

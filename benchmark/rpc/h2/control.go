@@ -22,8 +22,9 @@ var defaultSettings = settings{maxStreams: math.MaxUint32, window: initialWindow
 
 const (
 	maxWindow = 1<<31 - 1
-	// maxPendingAcks is the maximum size in bytes of the PING and SETTINGS acks that a peer may leave unread.
-	maxPendingAcks = 64 << 10
+	// maxPendingAckBytes limits how many bytes of PING and SETTINGS acknowledgements are buffered for a peer that
+	// has stopped reading.
+	maxPendingAckBytes = 64 << 10
 )
 
 func (c *conn) onSettings(h http2.FrameHeader, p []byte) error {
@@ -47,7 +48,7 @@ func (c *conn) onSettings(h http2.FrameHeader, p []byte) error {
 
 	c.gotSettings = true
 	_ = c.framer.WriteSettingsAck()
-	c.pendingAcks += frameHeaderLen
+	c.pendingAckBytes += frameHeaderLen
 	return nil
 }
 
@@ -90,10 +91,11 @@ func (c *conn) onPing(h http2.FrameHeader, p []byte) error {
 	case len(p) != 8:
 		return connError(errFrameSize, "PING frame has an invalid length of %d bytes", len(p))
 	case h.Flags&http2.FlagPingAck != 0:
-		return nil // any frame shows that the peer is alive
+		// A ping acknowledgement needs no handling, because any incoming data counts as a sign of life.
+		return nil
 	}
 	_ = c.framer.WritePing(true, [8]byte(p))
-	c.pendingAcks += frameHeaderLen + 8
+	c.pendingAckBytes += frameHeaderLen + 8
 	return nil
 }
 
@@ -132,11 +134,12 @@ func (c *conn) onReset(h http2.FrameHeader, p []byte, now time.Time) error {
 
 	o := outcomeOfReset(http2.ErrCode(binary.BigEndian.Uint32(p)))
 	switch {
-	case o.unsent && c.draining == nil && !s.retried:
+	case o.unsent && c.drainReason == nil && !s.retried:
 		c.retry(s)
 		return nil
-	case o.unsent && c.draining == nil:
-		o.unsent = false // otherwise the caller would repeat it forever
+	case o.unsent && c.drainReason == nil:
+		// The stream has been refused twice. Report an ordinary failure, or the caller would retry the RPC forever.
+		o.unsent = false
 	}
 	c.end(s, o, now, true)
 	return nil
@@ -146,10 +149,10 @@ func (c *conn) onReset(h http2.FrameHeader, p []byte, now time.Time) error {
 // still closing earlier ones, for example after timeouts.
 func (c *conn) retry(s *stream) {
 	delete(c.streams, s.id)
-	c.blocked = slices.DeleteFunc(c.blocked, func(b *stream) bool { return b == s })
+	c.blockedStreams = slices.DeleteFunc(c.blockedStreams, func(b *stream) bool { return b == s })
 	s.call.Response = s.call.Response[:0]
 	*s = stream{call: s.call, flushedAt: s.flushedAt, retried: true}
-	c.queue = append(c.queue, s) // flushPending sends it
+	c.queue = append(c.queue, s) // flushPending will reopen the stream.
 }
 
 func (c *conn) onGoAway(h http2.FrameHeader, p []byte, now time.Time) error {
@@ -168,11 +171,11 @@ func (c *conn) onGoAway(h http2.FrameHeader, p []byte, now time.Time) error {
 	return nil
 }
 
-// startDraining stops accepting calls. It fails queued calls and streams above lastStreamID, which
-// the peer has not processed, and lets the remaining streams finish.
+// startDraining stops the connection from accepting new RPCs. It fails the RPCs that the peer has not
+// processed: those still queued and those with a stream ID above lastStreamID. The others may finish.
 func (c *conn) startDraining(reason error, lastStreamID uint32, now time.Time) {
-	if c.draining == nil {
-		c.draining = reason
+	if c.drainReason == nil {
+		c.drainReason = reason
 	}
 	o := outcome{code: codes.Unavailable, message: reason.Error(), unsent: true}
 	queue := c.queue
@@ -186,6 +189,6 @@ func (c *conn) startDraining(reason error, lastStreamID uint32, now time.Time) {
 		}
 	}
 	if len(c.streams) == 0 {
-		c.closeWithError(c.draining)
+		c.closeWithError(c.drainReason)
 	}
 }

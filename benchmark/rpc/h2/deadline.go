@@ -10,24 +10,24 @@ import (
 	"google.golang.org/grpc/codes"
 )
 
-// Deadlines and the health of the connection are checked at each tick. The
-// interval is a sixteenth of the timeout, within these bounds.
+// minTick and maxTick bound the interval at which RPC deadlines and connection health are checked. Within
+// these bounds, the interval is one sixteenth of the RPC timeout.
 const (
 	minTick = time.Millisecond
 	maxTick = 250 * time.Millisecond
 )
 
-func tickFor(timeout time.Duration) time.Duration {
+func tickInterval(timeout time.Duration) time.Duration {
 	if timeout <= 0 {
 		return maxTick
 	}
 	return min(max(timeout/16, minTick), maxTick)
 }
 
-// resetReadDeadline sets the read deadline to the next tick.
+// resetReadDeadline makes a blocked read return after c.tick, so that RPC timeouts are checked regularly.
 func (c *conn) resetReadDeadline(now time.Time) error { return c.net.SetReadDeadline(now.Add(c.tick)) }
 
-// onTick ends calls that have timed out. The caller holds the lock.
+// onTick fails RPCs that have timed out and checks the connection's health. The caller must hold c.mu.
 func (c *conn) onTick(now time.Time) {
 	for _, s := range c.streams {
 		if c.timedOut(s, now) {
@@ -47,7 +47,7 @@ func (c *conn) onTick(now time.Time) {
 	c.flushNeeded = true
 	c.flushPending()
 	if c.err == nil {
-		_ = c.resetReadDeadline(now) // the next read returns the error
+		_ = c.resetReadDeadline(now) // If this fails, the next read will fail too.
 	}
 }
 
@@ -60,34 +60,36 @@ func (c *conn) timeoutOutcome() outcome {
 	return outcome{code: codes.DeadlineExceeded, message: fmt.Sprintf("no response within %v", c.timeout)}
 }
 
-// health helps to detect a peer that has disappeared without closing the connection.
+// health holds the keepalive state used to detect a peer that has disappeared without closing the
+// connection.
 type health struct {
-	gotData  bool // a read has returned data since the last check
-	since    time.Time
-	pingSent time.Time // when a ping was sent, zero if none is pending
+	gotData     bool // a read has returned data since the last check
+	silentSince time.Time
+	// pingSent is when the outstanding ping was sent. It is zero if no ping is outstanding.
+	pingSent time.Time
 }
 
 var errPingTimeout = errors.New("the server is not responding to pings")
 
-// withDefaults replaces zero values by defaults.
+// withDefaults returns a copy of e with defaults for the fields that are not set.
 func (e Engine) withDefaults() Engine {
 	e.PingAfter = cmp.Or(e.PingAfter, 10*time.Second)
 	e.PingTimeout = cmp.Or(e.PingTimeout, 5*time.Second)
 	return e
 }
 
-// checkHealth pings a peer that sends nothing although calls are in flight, and
-// ends the connection if there is no response.
+// checkHealth sends a ping if RPCs are in flight and the peer has been silent for too long. It closes the
+// connection if the ping times out.
 func (c *conn) checkHealth(now time.Time) {
 	h := &c.health
 	switch {
 	case h.gotData, len(c.streams) == 0:
-		*h = health{since: now}
+		*h = health{silentSince: now}
 	case !h.pingSent.IsZero():
 		if now.Sub(h.pingSent) >= c.keepalive.PingTimeout {
 			c.closeWithError(errPingTimeout)
 		}
-	case now.Sub(h.since) >= c.keepalive.PingAfter:
+	case now.Sub(h.silentSince) >= c.keepalive.PingAfter:
 		_ = c.framer.WritePing(false, [8]byte{'a', 'l', 'i', 'v', 'e', '?'})
 		h.pingSent = now
 	}

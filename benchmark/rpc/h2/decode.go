@@ -6,9 +6,9 @@ import (
 	"golang.org/x/net/http2/hpack"
 )
 
-// maxHeaders limits the size of a header list, both encoded and decoded. Only long error messages
-// come close to the limit.
-const maxHeaders = 64 << 10
+// maxHeaderBytes is the maximum size of a response's headers, both before and after HPACK decoding. Only long
+// error messages come close to this limit.
+const maxHeaderBytes = 64 << 10
 
 // headers are the response headers that we use.
 type headers struct {
@@ -16,18 +16,18 @@ type headers struct {
 	size                                         uint32
 }
 
-// decoder decodes header blocks. A block that consists of references to the HPACK
-// table keeps its meaning until the table changes. Nearly all responses have the
-// same headers and trailers, so the last two blocks are cached.
+// decoder decodes HPACK header blocks. Nearly all responses have the same headers and trailers, so it
+// caches the last two blocks. A block is cached only if it consists entirely of references to the HPACK
+// table, and it stays valid until that table changes.
 type decoder struct {
 	hpack    *hpack.Decoder
 	list     headers // headers decoded from the current block
 	cache    [2]cachedBlock
 	nextSlot int // index of the cache entry to replace next
 
-	partial    []byte // incomplete header block that continues in the next frame
-	stream     uint32 // stream ID of the incomplete block, or 0
-	endsStream bool   // whether the incomplete block ends its stream
+	partialBlock []byte // incomplete header block that continues in the next frame
+	stream       uint32 // stream ID of the incomplete block, or 0
+	endsStream   bool   // whether the incomplete block ends its stream
 }
 
 type cachedBlock struct {
@@ -35,7 +35,7 @@ type cachedBlock struct {
 	list  headers
 }
 
-// maxCachedBlock is the maximum length of a cached block.
+// maxCachedBlock is the size in bytes of the largest header block that is cached.
 const maxCachedBlock = 32
 
 func (d *decoder) init() {
@@ -52,10 +52,10 @@ func (d *decoder) init() {
 			d.list.grpcMessage = f.Value
 		}
 	})
-	d.hpack.SetMaxStringLength(maxHeaders)
+	d.hpack.SetMaxStringLength(maxHeaderBytes)
 }
 
-// decode decodes a complete block. The result is valid until the next call.
+// decode decodes a complete header block. The result is valid until decode is called again.
 func (d *decoder) decode(block []byte) (*headers, error) {
 	for i := range d.cache {
 		if k := &d.cache[i]; len(block) > 0 && bytes.Equal(k.block, block) {
@@ -70,7 +70,7 @@ func (d *decoder) decode(block []byte) (*headers, error) {
 	if err := d.hpack.Close(); err != nil {
 		return nil, connError(errCompression, "cannot decode the header block: %v", err)
 	}
-	if d.list.size > maxHeaders {
+	if d.list.size > maxHeaderBytes {
 		return nil, connError(errEnhanceYourCalm, "headers of %d bytes exceed the size limit", d.list.size)
 	}
 
@@ -78,7 +78,8 @@ func (d *decoder) decode(block []byte) (*headers, error) {
 	return &d.list, nil
 }
 
-// updateCache caches a block, or clears the cache if the block has changed the table.
+// updateCache caches a decoded header block. If the block may have modified the HPACK table, it clears the
+// cache instead.
 func (d *decoder) updateCache(block []byte) {
 	switch {
 	case !onlyIndexed(block):

@@ -1,16 +1,14 @@
-// Package h2 is a benchmark engine with its own implementation of gRPC over HTTP/2.
-// Calls cost the client a fraction of the CPU time that they cost with a gRPC library.
+// Package h2 is a benchmark engine that implements gRPC over HTTP/2 directly. It needs much less client CPU
+// time per RPC than a general-purpose gRPC library.
 //
-// Why it is fast: a connection has no goroutine of its own. The caller of Flush
-// writes, and the caller of Receive reads. All calls of a Flush are sent in one write,
-// and all responses from one read are returned together. The header block of a method
-// has only a dozen bytes and is encoded once, because after the first call all of its
-// fields are in the HPACK table. Frames are parsed in place in the read buffer.
-// Responses to the peer's pings and settings are sent with the next calls. In steady
-// state, a call allocates nothing.
+// Several things make it fast. A connection has no permanent goroutines: Flush and Receive do their I/O on
+// the caller's goroutine. Flush sends all queued RPCs in one write, and Receive returns all the responses
+// from one read together. After a method's first RPC, its headers are in the HPACK table, so the header
+// block shrinks to about a dozen bytes and is cached. Frames are parsed in place in the read buffer. PING
+// and SETTINGS acknowledgements are batched with the next RPCs. In steady state, an RPC allocates no
+// memory.
 //
-// It does not hide problems. A lost connection is not reopened, its calls end with
-// Unavailable, and no call is processed twice. A peer that violates limits, flow
-// control or the order of frames loses the connection. If a peer does not read, calls
-// wait, but memory usage does not grow.
+// The engine does not hide problems. If a connection is lost, it is not reopened and its RPCs fail with
+// Unavailable. No RPC is processed twice. The connection is closed if the peer violates size limits, flow
+// control or frame ordering. If the peer stops reading, RPCs wait, but memory usage does not grow.
 package h2

@@ -11,19 +11,19 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/benchmark/rpc"
 )
 
-// encoder encodes the header blocks of calls. The first call of a method adds its
-// fields to the peer's HPACK table. From then on, the block consists of a few
-// references, which stay the same until the table changes.
+// encoder encodes request headers. The first RPC for a method adds its header fields to the peer's HPACK
+// table. Later RPCs send only references to that table, so their header block is cached until the table
+// changes.
 type encoder struct {
 	scheme, authority, timeout string
 	token                      func() string
 
 	hpack  *hpack.Encoder
 	buf    bytes.Buffer
-	blocks []block // by method
+	blocks []block // cached header blocks, indexed by rpc.Method
 }
 
-// block is a header block that does not change the table.
+// block is a cached header block, together with the auth token that it was encoded for.
 type block struct {
 	bytes []byte // nil if not cached
 	token string
@@ -35,7 +35,7 @@ func (e *encoder) init(u *url.URL, t rpc.Target) {
 	e.blocks = make([]block, len(rpc.Methods()))
 }
 
-// block returns the header block for the next call.
+// block returns the encoded headers for an RPC to method m.
 func (e *encoder) block(m rpc.Method) []byte {
 	token := ""
 	if e.token != nil {
@@ -62,30 +62,33 @@ func (e *encoder) block(m rpc.Method) []byte {
 	}
 
 	if !onlyIndexed(e.buf.Bytes()) {
-		clear(e.blocks) // the table has changed, and with it the meaning of references
+		// The HPACK table has changed, so the references in the cached blocks are no longer valid.
+		clear(e.blocks)
 		return e.buf.Bytes()
 	}
 	*b = block{bytes.Clone(e.buf.Bytes()), token}
 	return b.bytes
 }
 
-// field encodes a field. Writing to the buffer cannot fail.
+// field appends a header field to e.buf. The error is ignored, because writing to a bytes.Buffer cannot
+// fail.
 func (e *encoder) field(name, value string) {
 	_ = e.hpack.WriteField(hpack.HeaderField{Name: name, Value: value})
 }
 
-// setMaxTableSize sets the maximum size of the peer's table. The next block announces it.
+// setMaxTableSize applies the peer's limit on the HPACK table size. Any resulting size change is signalled
+// in the next header block.
 func (e *encoder) setMaxTableSize(size uint32) {
 	e.hpack.SetMaxDynamicTableSizeLimit(size)
 	clear(e.blocks)
 }
 
-// onlyIndexed reports whether a header block consists only of references to the
-// table, so that it does not change it.
+// onlyIndexed reports whether a header block consists only of references to the HPACK table. Such a block
+// does not modify the table.
 func onlyIndexed(block []byte) bool {
 	for i := 0; i < len(block); i++ {
 		switch {
-		case block[i]&0x80 == 0: // a literal, or a change of the table's size
+		case block[i]&0x80 == 0: // a literal header field or a table size update
 			return false
 		case block[i]&0x7f == 0x7f: // the index continues in the following bytes
 			for i++; i < len(block) && block[i]&0x80 != 0; i++ {
@@ -95,8 +98,8 @@ func onlyIndexed(block []byte) bool {
 	return true
 }
 
-// grpcTimeout formats a timeout for gRPC: at most eight digits and a unit,
-// rounded up; "" for none.
+// grpcTimeout formats d for the grpc-timeout header, which allows at most eight digits and a unit. It
+// rounds up if necessary, and returns "" if d is not positive.
 func grpcTimeout(d time.Duration) string {
 	if d <= 0 {
 		return ""

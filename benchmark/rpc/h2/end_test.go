@@ -89,7 +89,7 @@ func TestReceiveIsWoken(t *testing.T) {
 		etcdtest.Eventually(t, 10*time.Second, "GOAWAY", func() bool {
 			c.mu.Lock()
 			defer c.mu.Unlock()
-			return c.draining != nil
+			return c.drainReason != nil
 		})
 		etcdtest.OK(t, c.net.SetReadDeadline(time.Time{})) // no ticks
 		c.Send(call())
@@ -215,8 +215,8 @@ func TestDeadlineOfWaitingCalls(t *testing.T) {
 			}
 			c.mu.Lock()
 			defer c.mu.Unlock()
-			if len(c.streams)+len(c.queue)+len(c.blocked) > 0 || len(c.free) > 5 {
-				t.Errorf("left: %d streams, %d queued, %d blocked, %d free", len(c.streams), len(c.queue), len(c.blocked), len(c.free))
+			if len(c.streams)+len(c.queue)+len(c.blockedStreams) > 0 || len(c.freeStreams) > 5 {
+				t.Errorf("left: %d streams, %d queued, %d blocked, %d free", len(c.streams), len(c.queue), len(c.blockedStreams), len(c.freeStreams))
 			}
 		})
 	}

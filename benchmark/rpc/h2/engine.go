@@ -15,12 +15,12 @@ import (
 	sockets "github.com/etcd-monitor/etcd-monitor/benchmark/rpc/internal/socket"
 )
 
-// Engine dials connections of this package. The zero value is ready to use.
+// Engine implements rpc.Engine using a minimal HTTP/2 client. The zero value is ready to use.
 type Engine struct {
-	// PingAfter is how long to wait before pinging a silent peer while calls are in flight. The default
-	// is 10 s. etcd closes connections that ping more than once every 5 s.
+	// PingAfter is how long to wait before pinging a silent peer while RPCs are in flight. The default is 10s.
+	// Note that etcd disconnects clients that ping more often than every 5s.
 	PingAfter time.Duration
-	// PingTimeout is how long the response to a ping may take; 5 s if 0.
+	// PingTimeout is how long to wait for the response to a ping. The default is 5s.
 	PingTimeout time.Duration
 }
 
@@ -77,8 +77,8 @@ func (c *conn) handshakeTLS(ctx context.Context, u *url.URL, config *tls.Config)
 	return nil
 }
 
-// handshakeHTTP2 starts HTTP/2 and waits for the peer's settings, which are needed for the
-// first call.
+// handshakeHTTP2 sends the HTTP/2 client preface and waits for the peer's SETTINGS frame, which is needed
+// before the first RPC can be sent.
 func (c *conn) handshakeHTTP2(ctx context.Context) error {
 	stop := context.AfterFunc(ctx, func() { _ = c.net.SetReadDeadline(aLongTimeAgo) })
 	defer stop()
@@ -88,7 +88,7 @@ func (c *conn) handshakeHTTP2(ctx context.Context) error {
 	_ = c.framer.WriteSettings(
 		http2.Setting{ID: http2.SettingEnablePush, Val: 0},
 		http2.Setting{ID: http2.SettingInitialWindowSize, Val: streamWindow},
-		http2.Setting{ID: http2.SettingMaxHeaderListSize, Val: maxHeaders},
+		http2.Setting{ID: http2.SettingMaxHeaderListSize, Val: maxHeaderBytes},
 	)
 	_ = c.framer.WriteWindowUpdate(0, connWindow-initialWindow)
 	c.flush()

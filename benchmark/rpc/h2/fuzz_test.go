@@ -137,8 +137,8 @@ func FuzzPeer(f *testing.F) {
 		if len(ended) != 3 || ended[0]+ended[1]+ended[2] != 3 {
 			t.Errorf("calls ended: %v", ended)
 		}
-		if bytes > len(data) || len(c.streams)+len(c.queue)+len(c.blocked) > 0 {
-			t.Errorf("%d bytes of responses, left: %d streams, %d queued, %d blocked", bytes, len(c.streams), len(c.queue), len(c.blocked))
+		if bytes > len(data) || len(c.streams)+len(c.queue)+len(c.blockedStreams) > 0 {
+			t.Errorf("%d bytes of responses, left: %d streams, %d queued, %d blocked", bytes, len(c.streams), len(c.queue), len(c.blockedStreams))
 		}
 		if errors.Is(c.err, errServerClosed) {
 			if err := bad(data); err != nil {

@@ -207,7 +207,7 @@ func TestGRPCGracefulStop(t *testing.T) {
 	etcdtest.Eventually(t, time.Minute, "GOAWAY", func() bool {
 		c.mu.Lock()
 		defer c.mu.Unlock()
-		return c.draining != nil
+		return c.drainReason != nil
 	})
 	close(release)
 	for _, got := range <-received {

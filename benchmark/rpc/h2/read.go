@@ -16,7 +16,7 @@ const (
 	maxFrameSize   = 16 << 10 // HTTP/2's default
 	readBufferSize = 64 << 10 // space for several frames
 
-	// maxDeferredBytes is how many bytes may wait to be sent with the next calls.
+	// maxDeferredBytes limits how many bytes of control frames are held back to be batched with the next RPCs.
 	maxDeferredBytes = 4 << 10
 )
 
@@ -49,7 +49,7 @@ func socketError(err error) error {
 	return fmt.Errorf("connection lost: %w", err)
 }
 
-// read waits for data or the next tick, and handles it.
+// read waits for data and processes the frames that arrive. If the read deadline expires, it calls onTick.
 func (c *conn) read() {
 	n, err := c.receive()
 	now := time.Now()
@@ -76,7 +76,7 @@ func (c *conn) read() {
 	}
 }
 
-// receive waits for data and adds it to buf.
+// receive waits for data and appends it to c.buf.
 func (c *conn) receive() (n int, err error) {
 	for {
 		k, err := c.net.Read(c.buf[c.bufLen:])
@@ -88,30 +88,31 @@ func (c *conn) receive() (n int, err error) {
 	}
 }
 
-// flushPending sends frames that the peer may be waiting for. Responses to pings and
-// settings can wait for the next calls, which usually follow soon. If there are
-// none, Receive sends them.
+// flushPending sends any frames that the peer may be waiting for. PING and SETTINGS acknowledgements are
+// held back and batched with the next RPCs, which usually follow soon. If the connection goes idle instead,
+// Receive sends the acknowledgements.
 func (c *conn) flushPending() {
-	if len(c.queue) > 0 || len(c.blocked) > 0 {
+	if len(c.queue) > 0 || len(c.blockedStreams) > 0 {
 		c.resumeStreams()
 		c.flushNeeded = true
 	}
-	if !c.flushNeeded && len(c.streams)+len(c.ended) > 0 && len(c.out) < maxDeferredBytes {
+	if !c.flushNeeded && len(c.streams)+len(c.endedCalls) > 0 && len(c.out) < maxDeferredBytes {
 		return
 	}
 	c.flushNeeded = false
 	c.flush()
-	if c.pendingAcks == 0 {
+	if c.pendingAckBytes == 0 {
 		return
 	}
 	if c.sock.backlog() == 0 {
-		c.pendingAcks = 0
-	} else if c.pendingAcks > maxPendingAcks {
+		c.pendingAckBytes = 0
+	} else if c.pendingAckBytes > maxPendingAckBytes {
 		c.abort(connError(errEnhanceYourCalm, "too many PING and SETTINGS acknowledgements are unread"))
 	}
 }
 
-// abort ends the connection and tells the peer why.
+// abort closes the connection. If err is a protocol violation, it first sends a GOAWAY frame with the error
+// code.
 func (c *conn) abort(err error) {
 	if f, ok := errors.AsType[*connectionError](err); ok && c.err == nil {
 		_ = c.framer.WriteGoAway(0, f.code, nil)
@@ -120,7 +121,7 @@ func (c *conn) abort(err error) {
 	c.closeWithError(err)
 }
 
-// consume handles the complete frames at the start of p, and returns their length.
+// consume processes the complete frames at the start of p and returns the number of bytes consumed.
 func (c *conn) consume(p []byte, now time.Time) (used int, err error) {
 	if !c.gotSettings && len(p) > 3 && (http2.FrameType(p[3]) != http2.FrameSettings || p[0] != 0) {
 		return 0, fmt.Errorf("the server does not speak HTTP/2: it responded with %.16q", p)
@@ -181,7 +182,7 @@ func (c *conn) onFrame(h http2.FrameHeader, p []byte, now time.Time) error {
 	return nil // unknown frames must be ignored
 }
 
-// checkFixedFrame checks a frame that belongs to a stream and has a fixed length.
+// checkFixedFrame returns an error unless the frame has a stream ID and the given length.
 func checkFixedFrame(h http2.FrameHeader, length uint32) error {
 	switch {
 	case h.StreamID == 0:
@@ -194,7 +195,7 @@ func checkFixedFrame(h http2.FrameHeader, length uint32) error {
 
 // unpad removes the padding from a payload.
 func unpad(h http2.FrameHeader, p []byte) ([]byte, error) {
-	if h.Flags&http2.FlagDataPadded == 0 { // the flag of HEADERS is the same
+	if h.Flags&http2.FlagDataPadded == 0 { // DATA and HEADERS frames use the same bit for the PADDED flag.
 		return p, nil
 	}
 	if len(p) == 0 || int(p[0]) > len(p)-1 {

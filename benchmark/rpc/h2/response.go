@@ -13,8 +13,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/benchmark/rpc"
 )
 
-// Flow-control windows that we grant to the peer, and renew early. Data is
-// consumed immediately, so they need not limit anything.
+// These are the flow-control windows for incoming data. Responses are consumed immediately and need no
+// back-pressure, so the windows are large and are replenished when half used.
 const (
 	initialWindow = 1<<16 - 1 // HTTP/2's default
 	streamWindow  = 1 << 20
@@ -23,14 +23,15 @@ const (
 
 // complete reports whether the whole response message has arrived.
 func (s *stream) complete() bool {
-	return s.received >= prefixLen && s.received-prefixLen == s.length()
+	return s.receivedBytes >= prefixLen && s.receivedBytes-prefixLen == s.length()
 }
 
-// length returns the length of the response message. Its prefix must have arrived.
+// length returns the length of the response message. Call it only after the whole gRPC prefix has been
+// received.
 func (s *stream) length() int { return int(binary.BigEndian.Uint32(s.prefix[1:])) }
 
-// streamOf returns the stream of a frame, nil if it has ended. It fails if the
-// stream was never opened.
+// streamOf returns the stream that a frame belongs to, or nil if that stream has ended. It returns an error
+// if the stream was never opened.
 func (c *conn) streamOf(h http2.FrameHeader) (*stream, error) {
 	s := c.streams[h.StreamID]
 	if s == nil && (h.StreamID%2 == 0 || int64(h.StreamID) >= c.nextStreamID) {
@@ -55,7 +56,7 @@ func (c *conn) onHeaders(h http2.FrameHeader, p []byte, now time.Time) error {
 	endsStream := h.Flags&http2.FlagHeadersEndStream != 0
 	if h.Flags&http2.FlagHeadersEndHeaders == 0 {
 		d := &c.decoder
-		d.partial, d.stream, d.endsStream = append(d.partial[:0], p...), h.StreamID, endsStream
+		d.partialBlock, d.stream, d.endsStream = append(d.partialBlock[:0], p...), h.StreamID, endsStream
 		if h.StreamID == 0 {
 			return connError(errProtocol, "HEADERS frame without a stream ID")
 		}
@@ -69,22 +70,23 @@ func (c *conn) onContinuation(h http2.FrameHeader, p []byte, now time.Time) erro
 	switch {
 	case d.stream == 0:
 		return connError(errProtocol, "CONTINUATION frame without a preceding HEADERS frame")
-	case len(d.partial)+len(p) > maxHeaders:
-		return connError(errEnhanceYourCalm, "headers exceed the limit of %d bytes", maxHeaders)
+	case len(d.partialBlock)+len(p) > maxHeaderBytes:
+		return connError(errEnhanceYourCalm, "headers exceed the limit of %d bytes", maxHeaderBytes)
 	case len(p) == 0 && h.Flags&http2.FlagContinuationEndHeaders == 0:
 		return connError(errEnhanceYourCalm, "empty CONTINUATION frame")
 	}
-	d.partial = append(d.partial, p...)
+	d.partialBlock = append(d.partialBlock, p...)
 	if h.Flags&http2.FlagContinuationEndHeaders == 0 {
 		return nil
 	}
 	d.stream = 0
-	return c.onBlock(h, d.partial, d.endsStream, now)
+	return c.onBlock(h, d.partialBlock, d.endsStream, now)
 }
 
 // onBlock handles a complete header block: the headers or the trailers of a response.
 func (c *conn) onBlock(h http2.FrameHeader, block []byte, endsStream bool, now time.Time) error {
-	list, err := c.decoder.decode(block) // also for ended streams, because it may change the HPACK table
+	// Decode the block even if its stream has ended, because it may update the HPACK table.
+	list, err := c.decoder.decode(block)
 	if err != nil {
 		return err
 	}
@@ -96,9 +98,9 @@ func (c *conn) onBlock(h http2.FrameHeader, block []byte, endsStream bool, now t
 		c.end(s, outcomeOfTrailers(list, s.complete()), now, true)
 	case s.gotHeaders:
 		c.end(s, outcome{code: codes.Internal, message: "the server sent headers in the middle of a response"}, now, false)
-	case strings.HasPrefix(list.status, "1"): // informational; the final headers follow
+	case strings.HasPrefix(list.status, "1"): // Skip a 1xx response and wait for the final headers.
 	case list.status != "200" || !isGRPC(list.contentType):
-		c.end(s, notGRPC(list), now, false)
+		c.end(s, nonGRPCOutcome(list), now, false)
 	default:
 		s.gotHeaders = true
 	}
@@ -111,10 +113,10 @@ func (c *conn) onData(h http2.FrameHeader, p []byte, now time.Time) error {
 		return err
 	}
 
-	c.unacked += h.Length
-	if c.unacked >= connWindow/2 {
-		_ = c.framer.WriteWindowUpdate(0, c.unacked)
-		c.unacked, c.flushNeeded = 0, true
+	c.unackedBytes += h.Length
+	if c.unackedBytes >= connWindow/2 {
+		_ = c.framer.WriteWindowUpdate(0, c.unackedBytes)
+		c.unackedBytes, c.flushNeeded = 0, true
 	}
 
 	s, err := c.streamOf(h)
@@ -122,16 +124,16 @@ func (c *conn) onData(h http2.FrameHeader, p []byte, now time.Time) error {
 		return err
 	}
 
-	s.unacked += h.Length
+	s.unackedBytes += h.Length
 	o := s.appendData(p)
 	switch {
 	case o.code != codes.OK:
 		c.end(s, o, now, h.Flags&http2.FlagDataEndStream != 0)
 	case h.Flags&http2.FlagDataEndStream != 0:
 		c.end(s, outcomeOfTrailers(&headers{}, false), now, true)
-	case s.unacked >= streamWindow/2:
-		_ = c.framer.WriteWindowUpdate(s.id, s.unacked)
-		s.unacked, c.flushNeeded = 0, true
+	case s.unackedBytes >= streamWindow/2:
+		_ = c.framer.WriteWindowUpdate(s.id, s.unackedBytes)
+		s.unackedBytes, c.flushNeeded = 0, true
 	}
 	return nil
 }
@@ -142,11 +144,11 @@ func (s *stream) appendData(p []byte) outcome {
 		return outcome{code: codes.Internal, message: "the server sent data before headers"}
 	}
 
-	if s.received < prefixLen {
-		n := copy(s.prefix[s.received:], p)
-		s.received += n
+	if s.receivedBytes < prefixLen {
+		n := copy(s.prefix[s.receivedBytes:], p)
+		s.receivedBytes += n
 		p = p[n:]
-		if s.received < prefixLen {
+		if s.receivedBytes < prefixLen {
 			return outcome{}
 		}
 		switch {
@@ -155,14 +157,14 @@ func (s *stream) appendData(p []byte) outcome {
 		case s.length() > rpc.MaxResponse:
 			return outcome{code: codes.ResourceExhausted, message: fmt.Sprintf("the response is larger than %d bytes", rpc.MaxResponse)}
 		}
-		// Do not allocate the announced length: it may be wrong.
+		// Limit the initial allocation, because the length in the prefix may be wrong.
 		s.call.Response = slices.Grow(s.call.Response, min(s.length(), maxFrameSize))
 	}
 
-	if s.received-prefixLen+len(p) > s.length() {
+	if s.receivedBytes-prefixLen+len(p) > s.length() {
 		return outcome{code: codes.Internal, message: "the server sent more than one message"}
 	}
 	s.call.Response = append(s.call.Response, p...)
-	s.received += len(p)
+	s.receivedBytes += len(p)
 	return outcome{}
 }

@@ -9,23 +9,27 @@ import (
 	sockets "github.com/etcd-monitor/etcd-monitor/benchmark/rpc/internal/socket"
 )
 
-// socket is a TCP connection whose Write never blocks. Data that the kernel does
-// not accept immediately is buffered, and written by a temporary goroutine. A TLS
-// connection on top of it does not block either.
+// socket is a TCP connection whose Write never blocks. If the kernel does not accept all the data
+// immediately, the rest is buffered and written by a temporary goroutine. Writes to a TLS connection
+// layered on the socket therefore do not block either.
 type socket struct {
 	net.Conn
-	raw      syscall.RawConn // if nil, the goroutine writes everything
+	// raw is used for non-blocking writes. If it is nil, all writes go through the drain goroutine.
+	raw      syscall.RawConn
 	rawWrite func(fd uintptr) bool
 	drainer  sync.WaitGroup
-	flushing atomic.Bool // whether the goroutine is running; changed only with the lock held
+	// flushing is true while the drain goroutine is running. It is modified only with mu held.
+	flushing atomic.Bool
 
-	mu      sync.Mutex  // guards the fields below
-	drained func(error) // called when all buffered data was written, or with the error
-	p       []byte      // input to rawWrite, which stores the number of bytes written in n
-	n       int
-	pending []byte // buffered data
-	writing int    // bytes that the goroutine is writing
-	err     error
+	mu sync.Mutex // guards the fields below
+	// drained is called when the buffered data has been written or a write has failed.
+	drained func(error)
+	// p and n are the argument and result of rawWrite: the data to write and the number of bytes written.
+	p            []byte
+	n            int
+	pendingData  []byte // buffered data
+	writingBytes int    // number of bytes that the drain goroutine is currently writing
+	err          error
 }
 
 func newSocket(c net.Conn) *socket {
@@ -52,7 +56,7 @@ func (s *socket) Write(p []byte) (int, error) {
 		n = s.tryWrite(p)
 	}
 	if n < len(p) && s.err == nil {
-		s.pending = append(s.pending, p[n:]...)
+		s.pendingData = append(s.pendingData, p[n:]...)
 		if s.flushing.CompareAndSwap(false, true) {
 			s.drainer.Go(s.drain)
 		}
@@ -80,10 +84,10 @@ func (s *socket) drain() {
 	var spare []byte
 	for {
 		s.mu.Lock()
-		p := s.pending
-		s.pending, s.writing = spare[:0], len(p)
+		p := s.pendingData
+		s.pendingData, s.writingBytes = spare[:0], len(p)
 		if len(p) == 0 || s.err != nil {
-			s.pending, s.writing = nil, 0
+			s.pendingData, s.writingBytes = nil, 0
 			s.flushing.Store(false)
 			drained, err := s.drained, s.err
 			s.mu.Unlock()
@@ -102,7 +106,7 @@ func (s *socket) drain() {
 	}
 }
 
-// Close implements net.Conn. No goroutine starts after it.
+// Close implements net.Conn. It also prevents later writes from starting a drain goroutine.
 func (s *socket) Close() error {
 	s.mu.Lock()
 	if s.err == nil {
@@ -112,7 +116,7 @@ func (s *socket) Close() error {
 	return s.Conn.Close()
 }
 
-// onDrained sets the function to call after a backlog was written.
+// onDrained sets the function to call once all buffered data has been written.
 func (s *socket) onDrained(f func(error)) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -122,9 +126,9 @@ func (s *socket) onDrained(f func(error)) {
 // backlog returns how many bytes the kernel has not accepted yet.
 func (s *socket) backlog() int {
 	if !s.flushing.Load() {
-		return 0 // without the lock, because this runs for each call
+		return 0 // Avoid taking the lock, because backlog is called for every RPC.
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return len(s.pending) + s.writing
+	return len(s.pendingData) + s.writingBytes
 }

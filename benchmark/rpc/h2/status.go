@@ -10,11 +10,11 @@ import (
 	"google.golang.org/grpc/codes"
 )
 
-// outcomeOfTrailers returns the outcome of a call from the trailers of its response.
+// outcomeOfTrailers converts a response's trailers to the outcome of the RPC.
 func outcomeOfTrailers(h *headers, complete bool) outcome {
 	if h.grpcStatus == "" {
 		if h.status != "" && h.status != "200" {
-			return notGRPC(h)
+			return nonGRPCOutcome(h)
 		}
 		return outcome{code: codes.Internal, message: "the server ended the call without a status"}
 	}
@@ -30,9 +30,9 @@ func outcomeOfTrailers(h *headers, complete bool) outcome {
 	return outcome{}
 }
 
-// notGRPC returns the outcome for an HTTP response that is not gRPC, with the
-// code that gRPC assigns to the HTTP status.
-func notGRPC(h *headers) outcome {
+// nonGRPCOutcome returns the outcome for a plain HTTP response. It uses gRPC's standard mapping from HTTP status
+// codes to gRPC codes.
+func nonGRPCOutcome(h *headers) outcome {
 	code := codes.Unknown
 	switch n, _ := strconv.Atoi(h.status); n {
 	case http.StatusBadRequest:
@@ -49,13 +49,13 @@ func notGRPC(h *headers) outcome {
 	return outcome{code: code, message: fmt.Sprintf("not a gRPC server: HTTP status %q, content type %q", h.status, h.contentType)}
 }
 
-// isGRPC reports whether a content type is gRPC, with any encoding.
+// isGRPC reports whether contentType is application/grpc or a variant such as application/grpc+proto.
 func isGRPC(contentType string) bool {
 	rest, ok := strings.CutPrefix(contentType, "application/grpc")
 	return ok && (rest == "" || rest[0] == '+' || rest[0] == ';')
 }
 
-// outcomeOfReset returns the outcome of a call whose stream the peer has reset.
+// outcomeOfReset converts the error code in an RST_STREAM frame to the outcome of the RPC.
 func outcomeOfReset(code http2.ErrCode) outcome {
 	o := outcome{code: codes.Internal, message: "the server reset the stream: " + code.String()}
 	switch code {
@@ -71,7 +71,7 @@ func outcomeOfReset(code http2.ErrCode) outcome {
 	return o
 }
 
-// percentDecode decodes a gRPC message. Invalid escapes are left unchanged.
+// percentDecode decodes the value of the grpc-message header. Invalid escapes are left unchanged.
 func percentDecode(s string) string {
 	i := strings.IndexByte(s, '%')
 	if i < 0 {

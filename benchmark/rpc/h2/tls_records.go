@@ -8,7 +8,7 @@ import "encoding/binary"
 type tlsRecordReader struct {
 	*socket
 	buf        []byte
-	start, end int // the part of buf that was not returned yet
+	start, end int // buf[start:end] holds the unread data
 	remaining  int // remaining bytes of the current record
 }
 

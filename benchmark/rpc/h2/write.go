@@ -6,7 +6,7 @@ import (
 	"golang.org/x/net/http2"
 )
 
-// maxBacklog is how many unsent bytes are buffered before further calls are queued.
+// maxBacklog is the limit on buffered outgoing bytes. Above this limit, new RPCs have to wait in the queue.
 const maxBacklog = 1 << 20
 
 func appendFrameHeader(b []byte, length int, t http2.FrameType, flags http2.Flags, id uint32) []byte {
@@ -14,8 +14,8 @@ func appendFrameHeader(b []byte, length int, t http2.FrameType, flags http2.Flag
 	return binary.BigEndian.AppendUint32(b, id)
 }
 
-// sendHeaders appends the stream's headers, in more than one frame only if they
-// do not fit into one.
+// sendHeaders appends the request headers to c.out. It adds CONTINUATION frames if the headers do not fit
+// in one frame.
 func (c *conn) sendHeaders(s *stream) {
 	block := c.encoder.block(s.call.Method)
 	t := http2.FrameHeaders
@@ -34,7 +34,7 @@ func (c *conn) sendHeaders(s *stream) {
 	}
 }
 
-// sendMessage appends as much of the stream's message as the windows allow.
+// sendMessage appends DATA frames to c.out for as much of the request as flow control allows.
 func (c *conn) sendMessage(s *stream) {
 	request := s.call.Request
 	for s.unsent() > 0 {
@@ -51,19 +51,19 @@ func (c *conn) sendMessage(s *stream) {
 		s.window -= int64(n)
 		c.window -= int64(n)
 
-		if s.sent < prefixLen {
-			var prefix [prefixLen]byte // no compression
+		if s.sentBytes < prefixLen {
+			var prefix [prefixLen]byte // The first byte stays 0, which means uncompressed.
 			binary.BigEndian.PutUint32(prefix[1:], uint32(len(request)))
-			k := min(prefixLen-s.sent, n)
-			c.out = append(c.out, prefix[s.sent:s.sent+k]...)
-			s.sent += k
+			k := min(prefixLen-s.sentBytes, n)
+			c.out = append(c.out, prefix[s.sentBytes:s.sentBytes+k]...)
+			s.sentBytes += k
 			n -= k
 		}
 
-		from := s.sent - prefixLen
+		from := s.sentBytes - prefixLen
 		if n > 0 {
 			c.out = append(c.out, request[from:from+n]...)
-			s.sent += n
+			s.sentBytes += n
 		}
 	}
 }

@@ -44,10 +44,13 @@ type directConn struct {
 type halfConn struct {
 	name    string
 	syscall func(fd int, p []byte) (int, error)
-	await   func(try func(fd uintptr) bool) error // repeats try whenever the socket is ready
-	try     func(fd uintptr) bool                 // the call method, bound once to avoid allocations
+	// await calls the given function each time the socket is ready, until the function returns true.
+	await func(try func(fd uintptr) bool) error
+	// try caches the method value for halfConn.call, to avoid an allocation on every read or write.
+	try func(fd uintptr) bool
 
-	mu  sync.Mutex // held by a Read or Write; guards the argument and the results of call
+	// mu is held throughout a Read or Write. It guards the system call's buffer and results below.
+	mu  sync.Mutex
 	p   []byte
 	n   int
 	err error
@@ -61,7 +64,8 @@ func (h *halfConn) call(fd uintptr) bool {
 	return !errors.Is(h.err, syscall.EAGAIN)
 }
 
-// transfer reads or writes some of p, which is not empty. The caller holds h.mu.
+// transfer performs one read or write, which may be partial. The buffer must not be empty, and the caller
+// must hold h.mu.
 func (d *directConn) transfer(h *halfConn, p []byte) (int, error) {
 	h.p = p
 	err := h.await(h.try)

@@ -4,6 +4,6 @@ package socket
 
 import "syscall"
 
-// Use the standard wrappers here. Raw system calls are supported only on Linux, and they would hide
-// the ordering between a write and its read from the race detector.
+// This build uses the standard system call wrappers. Raw system calls are supported only on Linux, and they
+// prevent the race detector from seeing that a write happens before the corresponding read.
 var read, write = syscall.Read, syscall.Write
