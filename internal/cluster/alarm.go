@@ -5,7 +5,8 @@ import "slices"
 // Alarm is an active etcd alarm. It affects the whole cluster, regardless of which member raised
 // it.
 type Alarm struct {
-	Member ID     // may be NoMember, a learner, or a member that was removed
+	// Member raised the alarm. It may be NoMember, a learner, or a member that has been removed.
+	Member ID
 	Type   string // NoSpace, Corrupt, or a type added by a later etcd
 }
 

@@ -12,10 +12,13 @@ import (
 // the missing information, that is reported separately.
 type BlindSpot struct {
 	Subject Subject
-	Member  string // the affected member's label; empty if unknown or not applicable
-	Where   string // the URL, file or key prefix that was tried; may be empty; untrusted input
-	Reason  Reason // one of Reasons or of BlindSpotReasons
-	Err     string // the original error text; may be empty; untrusted input
+	// Member is the label of the affected member. It is empty if no specific member is known.
+	Member string
+	// Where is the URL, file or key prefix that was tried, if any. It is untrusted input.
+	Where  string
+	Reason Reason // one of Reasons or of BlindSpotReasons
+	// Err is the original error text, if any. It is untrusted input.
+	Err string
 }
 
 // Subject names the thing that could not be checked. Subjects are used as metric label values, so
@@ -114,7 +117,8 @@ var subjectTexts = map[Subject]blindSpotText{
 	},
 }
 
-// reasonTexts takes precedence over subjectTexts.
+// reasonTexts describes blind spots by their reason. An entry here overrides the more general
+// description in subjectTexts.
 var reasonTexts = map[Reason]blindSpotText{
 	ReasonProxy: {
 		text:   "A proxy is responding, such as etcd's grpc-proxy or a load balancer, so members behind it can fail unnoticed.",
@@ -214,7 +218,7 @@ func BlindSpotSummary(spots []BlindSpot) string {
 	return " Not fully checked: " + strings.Join(names, "; ") + "."
 }
 
-// NoIdentity is the text of the Failure for a response that names no cluster or member.
+// NoIdentity is the Failure.Text used when a response has no cluster ID or member ID.
 const NoIdentity = "the response has no cluster or member ID"
 
 // emulatesEtcd reports whether the server implements etcd's API without being etcd, as kine does.

@@ -10,12 +10,16 @@ type Certificate struct {
 	Kind     string // server, server_chain, peer, peer_chain, client, ca
 	Subject  string
 	NotAfter time.Time
-	KeyID    string // the first bytes of the key ID in hexadecimal; may be empty
+	// KeyID holds the first bytes of the key ID in hexadecimal. It may be empty.
+	KeyID string
 
 	// The remaining fields are set only for server and peer certificates.
-	Names                        string // the subject alternative names, formatted for display
-	MissingName                  string // the host that we dialled, if the certificate is not valid for it
-	NotForServers, NotForClients bool   // the extended key usage does not allow this role
+	Names string // the subject alternative names, formatted for display
+	// MissingName is the host that we dialled. It is set only if the certificate does not cover it.
+	MissingName string
+	// These are true if the extended key usage rules out server or client authentication,
+	// respectively.
+	NotForServers, NotForClients bool
 	Issuer, IssuerKeyID          string // taken from the last certificate in the chain
 	SelfSigned                   bool
 	// Trusted is true if a CA in our CA file issued the certificate, and Foreign is true if none did.

@@ -6,9 +6,9 @@ import (
 )
 
 const (
-	// maxCompactionAge is how long a cluster may go without a compaction, unless its usual interval
-	// calls for more. Kubernetes API servers compact every five minutes (--etcd-compaction-interval),
-	// but the first compaction after they have all restarted comes only after ten.
+	// maxCompactionAge is how long a cluster may go without a compaction. Clusters that normally
+	// compact infrequently get a higher limit. Kubernetes API servers compact every five minutes
+	// (--etcd-compaction-interval), but wait ten minutes after they have all restarted.
 	maxCompactionAge = 20 * time.Minute
 	// It takes minCompactionSamples compactions to estimate their interval. Until then, the more
 	// generous fallbackCompactionAge applies, because the cluster may rely on etcd's
@@ -19,14 +19,17 @@ const (
 
 // Compaction summarises a cluster's compaction activity, according to the members' metrics.
 type Compaction struct {
-	Last     time.Time     // the latest compaction on any member; zero if none since startup
-	Started  time.Time     // the start time of the longest-running member
-	Requests float64       // Compact requests from clients since the members started
-	Interval time.Duration // average time between the requests; 0 if there were none
+	// Last is the time of the latest compaction on any member. It is zero if there has been none
+	// since the members started.
+	Last     time.Time
+	Started  time.Time // the start time of the longest-running member
+	Requests float64   // Compact requests from clients since the members started
+	// Interval is the average time between Compact requests, or 0 if there were none.
+	Interval time.Duration
 }
 
-// CompactionOf derives the compaction activity from the members' digests. The result is unknown
-// before etcd 3.5.
+// CompactionOf derives the compaction activity from the members' metrics. The result is unknown for
+// etcd versions before 3.5.
 func CompactionOf(digests []Digest) Opt[Compaction] {
 	var c Compaction
 	reported := false

@@ -9,7 +9,7 @@ import (
 // etcd-monitor's names without the prefix, such as "proposals_pending". Digests are fetched
 // independently of rounds, so each has its own timestamp.
 type Digest struct {
-	At         time.Time // when it was requested
+	At         time.Time // when the metrics were requested
 	Values     []DigestValue
 	Histograms []DigestHistogram
 	// Truncated is true if series were dropped because the member exposes too many.
@@ -37,14 +37,15 @@ type DigestValue struct {
 
 // DigestHistogram is one classic histogram, with cumulative buckets.
 type DigestHistogram struct {
-	Name    string
-	Labels  []string
-	Buckets []DigestBucket // ascending; the +Inf bucket is Count
+	Name   string
+	Labels []string
+	// Buckets is sorted by upper bound. It omits the +Inf bucket, whose value is Count.
+	Buckets []DigestBucket
 	Count   uint64
 	Sum     float64
 }
 
-// DigestBucket counts the observations of at most Upper seconds.
+// DigestBucket is a histogram bucket. It counts the observations that took Upper seconds or less.
 type DigestBucket struct {
 	Upper float64
 	Count uint64
@@ -107,7 +108,8 @@ func (d Digest) HistogramIncrease(since Digest, name string) DigestIncrease {
 	return increase
 }
 
-// add adds the growth of one series. All series of one name have the same buckets.
+// add adds the increase of one histogram series to i. It assumes that all series of a metric have
+// the same buckets.
 func (i *DigestIncrease) add(before, after DigestHistogram) {
 	if i.Buckets == nil {
 		for _, b := range after.Buckets {

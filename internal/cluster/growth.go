@@ -8,8 +8,9 @@ import (
 
 // SizePoint is the size of one member's database at one time, in bytes.
 type SizePoint struct {
-	At    time.Time
-	Size  int64 // allocated; only a defragmentation or a restore shrinks it
+	At time.Time
+	// Size is the allocated size, which shrinks only after a defragmentation or a restore.
+	Size  int64
 	InUse int64
 }
 
@@ -18,7 +19,9 @@ type Growth struct {
 	Size  float64
 	InUse float64
 	Over  time.Duration // the period from which Size was calculated
-	Burst bool          // the growth was confined to part of that period and is not periodic
+	// Burst is true if the database grew during only part of the period, and not in a regular
+	// pattern.
+	Burst bool
 }
 
 const (
@@ -26,7 +29,7 @@ const (
 	GrowthMinSpan = time.Minute
 	// growthWindow is the period over which the current growth rate is measured.
 	growthWindow = 2 * time.Minute
-	// growthMinPoints is the number of points needed to distinguish a trend from a single jump.
+	// growthMinPoints is the number of size samples needed to distinguish a trend from a single jump.
 	growthMinPoints = 3
 	// baselineCycles is the number of past steps or compaction cycles used to compute the typical
 	// rate.

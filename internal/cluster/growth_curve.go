@@ -29,7 +29,7 @@ func (c curve) duration() time.Duration { return c.end() - c.start() }
 func (c curve) delta() float64          { return c[len(c)-1].bytes - c[0].bytes }
 func (c curve) rate() float64           { return c.delta() / c.duration().Seconds() }
 
-// rise is how far the curve rises above its first point.
+// peakRise returns the difference in bytes between the curve's highest point and its first point.
 func (c curve) peakRise() (rise float64) {
 	for _, p := range c {
 		rise = max(rise, p.bytes-c[0].bytes)
@@ -79,9 +79,9 @@ func (c curve) steps() (steps []curve) {
 	return steps
 }
 
-// cycles splits the curve into segments that run from the end of one compaction to the end of the
-// next. A drop counts as a compaction if it undoes more than a quarter of the preceding rise.
-// Smaller drops are ordinary page churn.
+// compactionCycles splits the curve into segments that run from the end of one compaction to the
+// end of the next. A drop in size counts as a compaction if it undoes more than a quarter of the
+// preceding rise. Smaller drops are ordinary page churn.
 func (c curve) compactionCycles() (cycles []curve) {
 	trough, peak := 0, c[0].bytes
 	for i := 1; i < len(c)-1; i++ {

@@ -2,11 +2,12 @@ package cluster
 
 // Hash is the hash of a member's keyspace, as HashKV returns it.
 type Hash struct {
-	Member          ID
-	Label           string
-	Hash            uint32
-	Revision        int64 // keys up to this revision were hashed
-	CompactRevision int64 // hashes are comparable only if this matches too
+	Member   ID
+	Label    string
+	Hash     uint32
+	Revision int64 // keys up to this revision were hashed
+	// Two hashes are comparable only if they have the same Revision and the same CompactRevision.
+	CompactRevision int64
 }
 
 // CountComparable returns the size of the largest group of hashes that share a revision and a compact

@@ -6,13 +6,14 @@ import "math"
 // fewer, so the functions in this file estimate latency from small samples.
 const minP99Samples = 100
 
-// FewSince returns the observations since an earlier reading, but only if there are too few for
-// QuantileBetween. Otherwise it returns the zero value.
-func (h DigestHistogram) FewSince(before DigestHistogram) (few DigestIncrease) {
+// FewSince returns the observations added to the histogram since the earlier snapshot, provided
+// that there are fewer than minP99Samples. Otherwise it returns the zero value, and the caller can
+// use QuantileBetween instead.
+func (h DigestHistogram) FewSince(before DigestHistogram) (increase DigestIncrease) {
 	if h.Count > before.Count && h.Count < before.Count+minP99Samples {
-		few.add(before, h)
+		increase.add(before, h)
 	}
-	return few
+	return increase
 }
 
 // MeanSince returns the mean of the observations since an earlier reading, or 0 if there are none.
@@ -39,16 +40,16 @@ func (i DigestIncrease) Above(limit float64) int {
 // subtracts them from the sum. This is far more precise than the bucket bounds, and also works for
 // the +Inf bucket.
 func (i DigestIncrease) Longest() float64 {
-	rest, lower, below := i.Sum, 0.0, uint64(0)
+	remainingSum, lower, countBelow := i.Sum, 0.0, uint64(0)
 	for _, b := range i.Buckets {
-		n := float64(b.Count - min(below, b.Count))
+		n := float64(b.Count - min(countBelow, b.Count))
 		if b.Count >= i.Count {
-			return min(max(rest/max(n, 1), lower), b.Upper)
+			return min(max(remainingSum/max(n, 1), lower), b.Upper)
 		}
-		rest -= n * (lower + b.Upper) / 2
-		lower, below = b.Upper, b.Count
+		remainingSum -= n * (lower + b.Upper) / 2
+		lower, countBelow = b.Upper, b.Count
 	}
-	return max(rest/max(float64(i.Count-below), 1), lower)
+	return max(remainingSum/max(float64(i.Count-countBelow), 1), lower)
 }
 
 // firstSyncBucket is the first bucket bound of etcd's disk sync histograms, in seconds. The bounds
@@ -79,25 +80,25 @@ func QuantileFloor(q float64, i DigestIncrease) Opt[float64] {
 	rank := uint64(math.Ceil(q * float64(i.Count)))
 
 	var lower, upper, highestSum float64
-	var below, counted uint64
+	var countBelow, counted uint64
 	for _, b := range i.Buckets {
 		highestSum += float64(b.Count-min(counted, b.Count)) * b.Upper
 		counted = b.Count
 
 		if b.Count < rank {
-			lower, below = b.Upper, b.Count
+			lower, countBelow = b.Upper, b.Count
 		} else if upper == 0 {
 			upper = b.Upper
 		}
 	}
 
-	// An observation beyond the last bucket could account for any part of the sum.
+	// Observations in the +Inf bucket can be arbitrarily large, so the sum cannot improve the bound.
 	if counted < i.Count {
 		return Known(lower)
 	}
 
 	slack := max(highestSum-i.Sum, 0)
-	return Known(max(upper-slack/float64(rank-below), lower))
+	return Known(max(upper-slack/float64(rank-countBelow), lower))
 }
 
 // IncreaseBetween returns the observations between two readings of a histogram, or none if it was reset.

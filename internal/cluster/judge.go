@@ -16,7 +16,8 @@ func Judge(o Observation) Verdict {
 
 	v := Verdict{
 		Cluster: o.Cluster, Start: o.Start, Took: o.End.Sub(o.Start),
-		Up:          len(ids) > 0 || slices.ContainsFunc(o.Answers, Answer.Answered) || clientCertRejected(o.Answers), // a rejected request returns no ID
+		// Rejected requests return no cluster ID, but they still show that etcd is up.
+		Up:          len(ids) > 0 || slices.ContainsFunc(o.Answers, Answer.Answered) || clientCertRejected(o.Answers),
 		ClusterIDs:  ids,
 		MainCluster: main,
 		List:        list.Members,
@@ -43,17 +44,17 @@ func Judge(o Observation) Verdict {
 // have other TLS errors. A rejection shows that the member is running. It also shows that the
 // server's certificate is valid, because otherwise we would have aborted the handshake first.
 func clientCertRejected(answers []Answer) bool {
-	balance := 0
+	netRejections := 0
 	for _, a := range answers {
 		switch f := a.StatusFailure; {
 		case f == nil:
 		case f.Reason == ReasonTLSClientCertRejected:
-			balance++
+			netRejections++
 		case f.Reason.Down(), f.Reason.TLS():
-			balance--
+			netRejections--
 		}
 	}
-	return balance > 0
+	return netRejections > 0
 }
 
 // memberOf builds a Member with the fields that depend only on that member's responses.
@@ -148,7 +149,8 @@ func (v *Verdict) countMembers(r roster, list chosenList) {
 		v.VotersUp = Known(up)
 	}
 
-	// If the quorum is unknown, the reads may have failed because of our own network.
+	// Leave these counts unknown if the quorum is unknown, because the reads may have failed due to a
+	// network problem on our side.
 	if confirmedKnown && v.HasQuorum.OK {
 		v.VotersConfirmed = Known(confirmed)
 		tolerance := confirmed - QuorumSize(voters)
@@ -200,28 +202,28 @@ func (v *Verdict) computeLags() {
 }
 
 // collectAlarms records the active alarms. Every member reports all of the cluster's alarms, even
-// without a quorum, but a partitioned member does not learn that an alarm was disarmed. Unconfirmed
-// members are therefore used only if no member is confirmed.
+// without a quorum, but a partitioned member does not learn that an alarm was disarmed. If any
+// members served a linearizable read, we therefore use only their reports.
 func (v *Verdict) collectAlarms(answers []Answer) {
 	if !slices.ContainsFunc(answers, v.hasMainClusterStatus) {
 		return
 	}
 
-	raised := map[Alarm]bool{}
+	activeAlarms := map[Alarm]bool{}
 	anyConfirmed := slices.ContainsFunc(answers, func(a Answer) bool { return v.hasMainClusterStatus(a) && a.confirmed() })
 	for _, a := range answers {
 		if !v.hasMainClusterStatus(a) || anyConfirmed && !a.confirmed() {
 			continue
 		}
 		for _, alarm := range a.Status.Alarms {
-			raised[alarm] = true
+			activeAlarms[alarm] = true
 		}
 	}
 
 	for i := range v.Members {
 		v.Members[i].Alarms = map[string]bool{NoSpace: false, Corrupt: false}
 	}
-	for a := range raised {
+	for a := range activeAlarms {
 		stray := true
 		for _, m := range v.Members {
 			if m.ID == a.Member {

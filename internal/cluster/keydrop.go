@@ -9,8 +9,8 @@ import (
 )
 
 const (
-	// keyDropWindow is the period within which deletions add up to a single drop. Kubernetes takes
-	// minutes to empty a namespace.
+	// keyDropWindow is the period over which key deletions are counted as a single drop in the key
+	// count. It is long because Kubernetes takes minutes to empty a namespace.
 	keyDropWindow = 5 * time.Minute
 	// keyBaselineWindow is the period whose lowest key count serves as the baseline. Keys that are
 	// created and deleted within an hour, such as benchmark keys or a burst of Kubernetes Events,
@@ -18,8 +18,8 @@ const (
 	keyBaselineWindow = time.Hour + 2*keyDropWindow
 	// keyDropSettleTime is how long the key count must stop falling before a drop is considered over.
 	keyDropSettleTime = time.Minute
-	// KeyDropRetention is how long a drop is reported after its lowest point. The alerting rule
-	// extends this to an hour.
+	// KeyDropRetention is how long a drop is still reported after the key count reached its minimum.
+	// The alerting rule extends this to an hour.
 	KeyDropRetention = 15 * time.Minute
 )
 
@@ -36,7 +36,7 @@ type KeyReading struct {
 
 	Member    ID
 	Cluster   ID
-	Started   Opt[float64] // when its process started, in Unix seconds
+	Started   Opt[float64] // the member's process start time, in Unix seconds
 	Confirmed bool         // the member served a linearizable read in the last round, so it is up to date
 }
 
@@ -58,7 +58,7 @@ func KeyReadingOf(m *Member, d Digest) (KeyReading, bool) {
 
 // KeyDropLimits are the thresholds for reporting a drop in the key count. A drop must reach both.
 type KeyDropLimits struct {
-	Fraction float64 // relative to the lowest recent key count
+	Fraction float64 // the fraction of keys lost, relative to the lowest recent key count
 	Keys     float64
 }
 
@@ -106,14 +106,18 @@ type KeyHistory struct {
 	// lastRestart holds the counts from just before and after the last full cluster restart.
 	lastRestart KeyDrop
 
-	// recent holds the counts within the last keyDropWindow, plus the count just before it.
+	// recent holds the key counts from the last keyDropWindow, plus the last count before that
+	// window.
 	recent []KeyCount
 	// minima is a monotonic queue over the older counts: each entry is lower than all later ones. The
 	// first entry is therefore the minimum, which is the baseline.
 	minima []KeyCount
 
-	drop     KeyDrop  // the latest drop; zero if there was none
-	reported KeyCount // the count when the drop was first reported; zero once the drop is over
+	// drop is the latest drop in the key count, or the zero value if there has been none.
+	drop KeyDrop
+	// reported is the key count at the time the current drop was first reported. It is reset when the
+	// drop ends.
+	reported KeyCount
 }
 
 // Record adds the members' latest readings and returns a drop if there is one to report. A drop is
@@ -121,8 +125,8 @@ type KeyHistory struct {
 // ends.
 func (h *KeyHistory) Record(readings []KeyReading, limits KeyDropLimits) (KeyDrop, bool) {
 	readings = h.takeNewReadings(readings)
-	continuous := slices.DeleteFunc(slices.Clone(readings), func(r KeyReading) bool { return !h.keptRunning(r) })
-	if len(continuous) == 0 {
+	readingsWithoutRestart := slices.DeleteFunc(slices.Clone(readings), func(r KeyReading) bool { return !h.keptRunning(r) })
+	if len(readingsWithoutRestart) == 0 {
 		return h.recordRestart(readings, limits)
 	}
 
@@ -130,7 +134,7 @@ func (h *KeyHistory) Record(readings []KeyReading, limits KeyDropLimits) (KeyDro
 		h.running[r.Member] = r
 	}
 
-	current := newestCount(continuous)
+	current := newestCount(readingsWithoutRestart)
 	if current.Revision < h.recent[len(h.recent)-1].Revision { // All readings came from lagging members.
 		return KeyDrop{}, false
 	}
@@ -161,8 +165,9 @@ func (h *KeyHistory) Retain(members map[ID]string) {
 	maps.DeleteFunc(h.running, func(id ID, _ KeyReading) bool { return members[id] == "" })
 }
 
-// fresh returns the readings that have not been seen before and marks them as seen.
-func (h *KeyHistory) takeNewReadings(readings []KeyReading) (fresh []KeyReading) {
+// takeNewReadings returns the key counts that have not been processed yet and marks them as
+// processed.
+func (h *KeyHistory) takeNewReadings(readings []KeyReading) (newReadings []KeyReading) {
 	if h.readAt == nil {
 		h.readAt = map[ID]time.Time{}
 	}
@@ -170,10 +175,10 @@ func (h *KeyHistory) takeNewReadings(readings []KeyReading) (fresh []KeyReading)
 	for _, r := range readings {
 		if r.At.After(h.readAt[r.Member]) {
 			h.readAt[r.Member] = r.At
-			fresh = append(fresh, r)
+			newReadings = append(newReadings, r)
 		}
 	}
-	return fresh
+	return newReadings
 }
 
 // keptRunning reports whether the member has not restarted since its last reading.
@@ -229,18 +234,19 @@ func newestCount(readings []KeyReading) KeyCount {
 	}).KeyCount
 }
 
-// add appends a count, moves older counts into the baseline and discards expired ones.
+// add appends a key count to h.recent, moves older counts to h.minima and discards expired ones.
 func (h *KeyHistory) add(current KeyCount) {
 	h.recent = append(h.recent, current)
 	h.advanceBaseline(current.At.Add(-keyDropWindow))
 
 	h.minima = slices.DeleteFunc(h.minima, func(c KeyCount) bool { return current.At.Sub(c.At) > keyBaselineWindow })
-	if len(h.minima) == 0 { // there is nothing to compare with
+	// There is no baseline to compare with, so start a new one from the current key count.
+	if len(h.minima) == 0 {
 		h.recent, h.minima = []KeyCount{current}, []KeyCount{current}
 	}
 }
 
-// advanceBaseline moves the counts taken up to the given time into the baseline.
+// advanceBaseline moves the key counts taken up to the given time from h.recent to h.minima.
 func (h *KeyHistory) advanceBaseline(until time.Time) {
 	for len(h.recent) > 1 && !h.recent[1].At.After(until) {
 		h.recent = h.recent[1:]
@@ -249,8 +255,8 @@ func (h *KeyHistory) advanceBaseline(until time.Time) {
 	}
 }
 
-// detectDrop compares the current count with the baseline, and starts a drop if it reaches the
-// limits.
+// detectDrop compares the current key count with the baseline. If the decrease reaches the limits,
+// it records and returns a new drop.
 func (h *KeyHistory) detectDrop(current KeyCount, limits KeyDropLimits) (KeyDrop, bool) {
 	baseline := h.minima[0].Keys
 	if !limits.reached(baseline, current.Keys) {

@@ -17,8 +17,9 @@ const (
 	maxEndpointLen = 280
 )
 
-// MaxLabelValue is the maximum length of a label value that we compose, in bytes. Many sites set
-// label_value_length_limit to 200, and a single longer value then fails the whole scrape.
+// MaxLabelValue is the maximum length, in bytes, of a label value that etcd-monitor generates. Many
+// Prometheus setups set label_value_length_limit to 200, and a single longer value then fails the
+// whole scrape.
 const MaxLabelValue = 190
 
 // FitLabel shortens valid UTF-8 to MaxLabelValue bytes. A shortened value ends with a checksum,
@@ -65,22 +66,22 @@ func truncate(s string, n int) string {
 // name, or its ID if it has no name. A duplicate name gets the ID as a suffix. Listed members are
 // labelled first, so a replacement takes over the name of a removed member.
 func assignLabels(members []Member, names map[ID]string) []Member {
-	taken := map[string]bool{}
+	usedLabels := map[string]bool{}
 	for _, listed := range []bool{true, false} {
 		for i := range members {
 			if m := &members[i]; m.Listed == listed {
-				m.Label = uniqueLabel(SafeLabel(names[m.ID]), m.ID.String(), taken)
-				taken[m.Label] = true
+				m.Label = uniqueLabel(SafeLabel(names[m.ID]), m.ID.String(), usedLabels)
+				usedLabels[m.Label] = true
 			}
 		}
 	}
 	return members
 }
 
-func uniqueLabel(name, id string, taken map[string]bool) string {
+func uniqueLabel(name, id string, usedLabels map[string]bool) string {
 	name = cmp.Or(name, id)
 	candidate := name
-	for n := 1; taken[candidate]; n++ {
+	for n := 1; usedLabels[candidate]; n++ {
 		suffix := "-" + id[:min(len(id), 8)]
 		if n > 1 {
 			suffix += fmt.Sprintf("-%d", n)
@@ -97,11 +98,11 @@ func (v *Verdict) StrayLabel(member ID) string {
 		return ""
 	}
 
-	taken := make(map[string]bool, len(v.Members))
+	usedLabels := make(map[string]bool, len(v.Members))
 	for i := range v.Members {
-		taken[v.Members[i].Label] = true
+		usedLabels[v.Members[i].Label] = true
 	}
-	return uniqueLabel(member.String(), member.String(), taken)
+	return uniqueLabel(member.String(), member.String(), usedLabels)
 }
 
 // Member returns the member with that ID, or nil.

@@ -7,7 +7,8 @@ type Disk struct {
 	BackendCommit, BackendCommitP95 Opt[float64] // commit to the database file
 	// Unlike the percentiles, the means are exact. They are 0 if there are no samples.
 	WALFsyncMean, BackendCommitMean float64
-	// The floors are lower bounds for the 99th percentiles. They are unknown if there are no samples.
+	// These fields are lower bounds for the 99th percentiles. They are unknown if there are no
+	// samples.
 	WALFsyncFloor, BackendCommitFloor Opt[float64]
 }
 
@@ -17,5 +18,6 @@ type Rate struct {
 	// version is "unknown" if clients do not send one, and "other" if it is not an etcd version.
 	Name      string
 	PerSecond float64
-	Failed    float64 // server errors per second; always 0 if Name is a version
+	// Failed is the number of server errors per second. It is always 0 if Name is a client version.
+	Failed float64
 }

@@ -18,8 +18,8 @@ type Identity struct {
 	Member  ID
 }
 
-// Claim is a claim to leadership: the leader and its term. If Leader is 0, there is
-// no claim.
+// Claim names the leader and the raft term that a member reports. Leader is 0 if no leader is
+// reported.
 type Claim struct {
 	Leader ID
 	Term   uint64
@@ -42,7 +42,7 @@ type PeerPort struct {
 type ListedMember struct {
 	ID         ID
 	Name       string
-	ClientURLs []string // at most 8 of them are kept
+	ClientURLs []string // truncated to 8 URLs
 	PeerURLs   []string
 	IsLearner  bool
 }

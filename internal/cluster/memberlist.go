@@ -18,9 +18,9 @@ func (l chosenList) dropped() int {
 	return l.DroppedVoters + l.DroppedLearners
 }
 
-// excludes reports whether the list shows that id is not a member. An unconfirmed list is accepted
-// too, because it is all we have without a quorum. Ignoring it would make a removed member appear
-// to be down.
+// excludes reports whether the member list shows that id is not a member. It also trusts a list
+// from a member without a quorum, because no better list is available during an outage. Otherwise,
+// a removed member would appear to be down.
 func (l chosenList) excludes(id ID) bool {
 	return l.ok && l.dropped() == 0 && !l.Contains(id)
 }
@@ -75,8 +75,8 @@ func (a Answer) unattributable(l chosenList) bool {
 	return a.Balanced || a.Scattered || !l.ok && slices.Contains(l.anonymousEndpoints, a.Endpoint)
 }
 
-// progressOf returns whether the member was confirmed at any endpoint, and the highest applied
-// index that it reported.
+// progressOf returns whether the member served a linearizable read at any endpoint, and the highest
+// applied index that it reported.
 func progressOf(answers []Answer, id Identity) (confirmed bool, applied uint64) {
 	for _, a := range answers {
 		if a.Identity() != id {

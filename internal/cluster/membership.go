@@ -32,7 +32,8 @@ func (v Verdict) Membership() Membership {
 // does not count either, because the member may have moved.
 func (m Membership) Covers(id ID) bool { return slices.Contains(m.covered, id) }
 
-// Lost reports whether the member has direct configured endpoints, but all of them are down.
+// Lost reports whether all configured endpoints that lead directly to the member are down. It
+// returns false if there are no such endpoints.
 func (m Membership) Lost(id ID) bool {
 	return slices.Contains(m.configured, id) && !m.Covers(id)
 }

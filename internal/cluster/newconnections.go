@@ -11,7 +11,7 @@ type NewConnections = map[ID]*EndpointFailure
 // them and all other voters are down or refuse them too. Otherwise it is unknown. Learners are
 // ignored, because clients cannot write through them.
 func AcceptsConnections(v *Verdict, connections NewConnections) Opt[bool] {
-	refusing, unavailable := 0, 0
+	refusingVoters, unavailableVoters := 0, 0
 	for i := range v.Members {
 		m := &v.Members[i]
 		if !m.Listed || m.Learner {
@@ -23,13 +23,13 @@ func AcceptsConnections(v *Verdict, connections NewConnections) Opt[bool] {
 		case known && failure == nil:
 			return Known(true)
 		case known:
-			refusing++
+			refusingVoters++
 		case IsFalse(m.Up), !m.Started, HandshakeFails(m):
-			unavailable++
+			unavailableVoters++
 		}
 	}
 
-	if refusing > 0 && v.Voters == Known(refusing+unavailable) {
+	if refusingVoters > 0 && v.Voters == Known(refusingVoters+unavailableVoters) {
 		return Known(false)
 	}
 	return Opt[bool]{}

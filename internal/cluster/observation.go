@@ -7,14 +7,16 @@ import "time"
 // slow network would look like a lost quorum.
 const MinReadWait = 2 * time.Second
 
-// Observation holds the results of one round. It is immutable.
+// Observation holds the raw results of one round of requests to all endpoints. It is immutable.
 type Observation struct {
 	Cluster string    // the configured name
 	Start   time.Time // when the first request was sent
 	End     time.Time // when the last request was answered or timed out
-	Answers []Answer  // one per endpoint queried, in a stable order: configured, then discovered
-	// Second holds the answers of the second pass, which queries the endpoints named by
-	// EndpointsToRecheck again after the first pass has ended. Nil if none was needed.
+	// Answers has one entry per endpoint. Configured endpoints come before discovered ones, and the
+	// order is stable.
+	Answers []Answer
+	// Second holds the responses from a second pass over the endpoints that EndpointsToRecheck
+	// returned. It is nil unless the first pass suggested a split brain.
 	Second []Answer
 	Lists  []MemberList // the member lists fetched in this round
 	// Remembered is the last confirmed member list from an earlier round. It is used only to identify
@@ -37,8 +39,8 @@ type Answer struct {
 	// Last is the member that last responded at this endpoint. It is zero if no member has responded
 	// yet or the endpoint is load-balanced.
 	Last Identity
-	// Former is the cluster that responded here before Last.Cluster. It is 0 if the cluster has never
-	// changed.
+	// Former is the ID of the cluster that responded at this endpoint before Last.Cluster did. It is
+	// 0 if the cluster has never changed.
 	Former ID
 	// Reached is true if the Wanted member has responded before, at any of its advertised URLs.
 	Reached bool
@@ -55,13 +57,13 @@ type Answer struct {
 	// slow rather than down.
 	Alive bool
 	Read  Read
-	// ListFailure is why the member list could not be fetched from this endpoint; nil if
-	// that succeeded or was not tried.
+	// ListFailure is the error from the MemberList RPC. It is nil if the RPC succeeded or was not
+	// sent to this endpoint.
 	ListFailure *Failure
 }
 
-// Identity returns the member that responded; zero if none did. If Status is forbidden,
-// it comes from the header of a successful read.
+// Identity returns the member that responded, or the zero value if none did. If there is no Status
+// response, the identity is taken from the read's response header.
 func (a Answer) Identity() Identity {
 	if a.Status == nil {
 		return a.Read.From
@@ -77,8 +79,8 @@ func (a Answer) Answered() bool {
 	return a.StatusFailure != nil && a.StatusFailure.Reason.isAuthError()
 }
 
-// minStatusWait is how long a Status request must have waited before a timeout counts against the
-// member. A healthy member responds in milliseconds.
+// minStatusWait is how long a Status RPC must have been pending before its timeout is taken to mean
+// that the member is down. A healthy member responds in milliseconds.
 const minStatusWait = 250 * time.Millisecond
 
 // deadlineTooShort reports whether the member had too little time to return its Status.
@@ -101,8 +103,8 @@ func (a Answer) confirmed() bool {
 	return a.Read.Confirmed() && (a.Read.From == Identity{} || a.Read.From == a.Identity())
 }
 
-// Claim is the leadership that the answer confirms: the member's own view of the
-// leader, backed by a linearizable read.
+// Claim returns the leader and term that the member reported. It returns false unless the member
+// has a leader and also served a linearizable read.
 func (a Answer) Claim() (Claim, bool) {
 	if a.Status == nil || !a.confirmed() || a.Status.Leader == 0 {
 		return Claim{}, false
@@ -110,16 +112,18 @@ func (a Answer) Claim() (Claim, bool) {
 	return Claim{a.Status.Leader, a.Status.Term}, true
 }
 
-// Failure is why a call failed.
+// Failure describes why a request failed.
 type Failure struct {
 	Reason Reason
-	Text   string        // human-readable; untrusted input
-	After  time.Duration // how long the call ran before it failed
+	// Text is the error message. It is untrusted input.
+	Text  string
+	After time.Duration // how long the call ran before it failed
 	// Login is set if etcd has rejected the call without having checked our password.
 	Login MissingLogin
 }
 
-// MissingLogin says why a call had no token, although a password is configured.
+// MissingLogin is the reason why an RPC was sent without an auth token even though a password is
+// configured.
 type MissingLogin int
 
 // The reasons for a missing login. The zero value means that etcd checked our credentials, if we
@@ -134,8 +138,9 @@ const (
 type Status struct {
 	ClusterID, MemberID ID
 	Version             string
-	StorageVersion      string // 3.6 and later, else empty
-	Leader              ID     // the member's view; 0 for none
+	StorageVersion      string // empty before etcd 3.6
+	// Leader is the leader according to this member, or 0 if it has no leader.
+	Leader ID
 	// Term is the term of the last applied entry, not the term of the raft
 	// node: a new leader reports the old one until it has applied an entry.
 	Term             uint64
@@ -147,10 +152,11 @@ type Status struct {
 	Quota            Opt[float64]
 	Alarms           []Alarm
 	IsLearner        bool
-	DowngradeEnabled Opt[bool] // 3.6 and later
-	DowngradeTarget  string    // such as 3.5.0; empty if no downgrade is enabled
-	Rejected         []string  // fields with an impossible value
-	Took             time.Duration
+	DowngradeEnabled Opt[bool] // unknown before etcd 3.6
+	// DowngradeTarget is a version such as 3.5.0. It is empty unless a downgrade is enabled.
+	DowngradeTarget string
+	Rejected        []string // fields with an impossible value
+	Took            time.Duration
 }
 
 // ReadOutcome is how a linearizable read ended.
@@ -158,19 +164,22 @@ type ReadOutcome int
 
 // The possible outcomes of a linearizable read.
 const (
-	ReadNotSent       ReadOutcome = iota
-	ReadServed                    // answered, which proves a quorum
-	ReadDenied                    // PermissionDenied, which etcd checks after ReadIndex, so it proves a quorum too
-	ReadNotApplicable             // rejected by a learner
+	ReadNotSent ReadOutcome = iota
+	ReadServed              // answered, which proves a quorum
+	// ReadDenied means that etcd returned PermissionDenied. This also proves a quorum, because etcd
+	// checks permissions only after ReadIndex has succeeded.
+	ReadDenied
+	ReadNotApplicable // rejected by a learner
 	ReadFailed
 )
 
 // Read is the outcome of a linearizable Range of one key.
 type Read struct {
-	Outcome  ReadOutcome
-	Failure  Failure    // if Outcome is ReadFailed
-	From     Identity   // header.cluster_id and member_id, zero if the answer had no header
-	Term     uint64     // header.raft_term, 0 if the answer had no header
+	Outcome ReadOutcome
+	Failure Failure // set only if Outcome is ReadFailed
+	// From and Term are taken from the response header. They are zero if there was no header.
+	From     Identity
+	Term     uint64     // header.raft_term
 	Revision Opt[int64] // header.revision
 	// LoginUnused is true if credentials are configured but the read was served without them.
 	LoginUnused bool
@@ -180,7 +189,7 @@ type Read struct {
 // Confirmed reports whether the read proves a quorum.
 func (r Read) Confirmed() bool { return r.Outcome == ReadServed || r.Outcome == ReadDenied }
 
-// suggestsQuorumLoss reports whether the read is evidence against a quorum.
+// suggestsQuorumLoss reports whether the read failed in a way that suggests the quorum is lost.
 func (r Read) suggestsQuorumLoss() bool {
 	return r.Outcome == ReadFailed && r.Failure.Reason.suggestsQuorumLoss() && !r.deadlineTooShort()
 }

@@ -11,18 +11,18 @@ package cluster
 // A member that is merely slow keeps its leader and term. A partitioned leader steps down within an
 // election timeout, so a leader that does not step down has a stalled disk instead.
 func (v *Verdict) detectPartitions(r roster) {
-	responding, unconfirmed := 0, 0
+	respondingVoters, unconfirmedVoters := 0, 0
 	for _, e := range r.entries {
 		if !e.voter || e.best.Status == nil || e.cloneIndex > 0 {
 			continue
 		}
-		responding++
+		respondingVoters++
 		if confirmed, _ := e.confirmed(); IsFalse(confirmed) {
-			unconfirmed++
+			unconfirmedVoters++
 		}
 	}
 
-	needed, neededKnown := v.QuorumSize.Get()
+	quorumSize, quorumSizeKnown := v.QuorumSize.Get()
 	for i, e := range r.entries {
 		st := e.best.Status
 		confirmed, _ := e.confirmed()
@@ -32,12 +32,12 @@ func (v *Verdict) detectPartitions(r roster) {
 		switch p := &v.Members[i].Partition; {
 		case IsTrue(confirmed):
 			*p = Known(false)
-		case IsTrue(v.HasQuorum): // Another member is confirmed.
+		case IsTrue(v.HasQuorum): // Another member served a linearizable read.
 			*p = v.lacksCurrentLeader(st)
-		case !neededKnown:
-		case unconfirmed >= needed:
+		case !quorumSizeKnown:
+		case unconfirmedVoters >= quorumSize:
 			*p = Known(true)
-		case responding < needed:
+		case respondingVoters < quorumSize:
 			*p = Known(false)
 		}
 	}

@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// MinLatencySamples is how many samples a Latency needs to have all its quantiles.
+// MinLatencySamples is the number of samples needed to compute all quantiles of a Latency.
 const MinLatencySamples = minP99Samples
 
 // quantiles lists the published quantiles and the number of samples that each requires. With fewer
@@ -18,12 +18,16 @@ var quantiles = []struct {
 
 // Latency summarises a window of latency samples, in seconds.
 type Latency struct {
-	Count     int
-	Sum       float64
-	Min, Max  float64             // 0 without samples
-	Quantiles map[float64]float64 // 0.5, 0.95 and 0.99, each only if there are enough samples
+	Count    int
+	Sum      float64
+	Min, Max float64 // 0 if there are no samples
+	// Quantiles holds the 0.5, 0.95 and 0.99 quantiles. A quantile is omitted if there are too few
+	// samples.
+	Quantiles map[float64]float64
 
-	recent *Latency // the normal window; set only by ExtendLatencyWindow
+	// recent is the summary before ExtendLatencyWindow added older samples. It is nil if the window
+	// was not extended.
+	recent *Latency
 }
 
 // LatencyOf summarises samples in seconds. It sorts them in place. Quantiles use the
@@ -89,7 +93,8 @@ func QuantileBetween(q float64, before, after DigestHistogram) Opt[float64] {
 		}
 		lower, below = b.Upper, count
 	}
-	return Known(lower) // a lower limit: the quantile is in the +Inf bucket
+	// The quantile is in the +Inf bucket, so return the highest finite bound.
+	return Known(lower)
 }
 
 // SinceStart estimates quantile q over all of the histogram's observations since the member

@@ -20,7 +20,8 @@ func quorum(o Observation, main ID, r roster, list chosenList) (Opt[bool], Unkno
 	for _, a := range o.Answers {
 		id := a.Identity().Cluster
 		if id == 0 {
-			id = a.Last.Cluster // a denied read does not say which cluster answered
+			// A denied read returns no cluster ID, so use the ID last seen at this endpoint.
+			id = a.Last.Cluster
 		}
 		if a.Read.Confirmed() && (id == main || id == 0) {
 			return Known(true), ""
@@ -59,7 +60,8 @@ func quorum(o Observation, main ID, r roster, list chosenList) (Opt[bool], Unkno
 		}
 	}
 
-	for _, u := range QuorumUnknownReasons { // report the first, in documentation order
+	// If several reasons apply, report the one that comes first in QuorumUnknownReasons.
+	for _, u := range QuorumUnknownReasons {
 		if slices.Contains(reasons, u) {
 			return Opt[bool]{}, u
 		}
@@ -106,9 +108,9 @@ func noMemberListReason(answers []Answer, list chosenList) Unknown {
 	return UnknownNoMemberList
 }
 
-// determineLeader sets the leader, the term and the number of leadership claims. Only a confirmed
-// leader counts. A linearizable read needs a leader, so a quorum implies HasLeader even if Status
-// is denied and we cannot identify the leader.
+// determineLeader sets the leader, the term and the number of members that claim to lead. The
+// leader is taken only from members that served a linearizable read. Such a read needs a leader, so
+// a quorum implies HasLeader even if the Status RPC is denied and we cannot identify the leader.
 func (v *Verdict) determineLeader(o Observation, main ID) {
 	v.HasLeader = v.HasQuorum
 	for _, a := range o.Answers {

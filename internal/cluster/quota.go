@@ -10,7 +10,7 @@ type Quota struct {
 
 // Sources of a quota.
 const (
-	QuotaFromStatus  = "status"  // the member's answer to Status, from 3.6.6 on
+	QuotaFromStatus  = "status"  // the Status response (etcd 3.6.6 and later)
 	QuotaFromMetrics = "metrics" // the member's own metrics
 	QuotaFromConfig  = "config"  // our configuration
 )

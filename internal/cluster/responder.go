@@ -6,7 +6,8 @@ import "slices"
 type Responder struct {
 	Endpoint string // untrusted input
 	Identity Identity
-	Leader   ID // confirmed by a read; 0 if it is unknown
+	// Leader is the leader that the member reported, or 0 if no linearizable read confirmed it.
+	Leader ID
 	// InPlaceOf is the main cluster's member that advertises this endpoint. It is set only if a
 	// different cluster responded there.
 	InPlaceOf ID

@@ -20,24 +20,29 @@ const RevisionFindingTTL = time.Hour
 // A RevisionMark is immutable. The zero value belongs to no cluster. It is persisted as JSON in the
 // history database.
 type RevisionMark struct {
-	Cluster  ID                `json:"cluster_id"`
-	Revision int64             `json:"revision"`           // 0 until a revision has been read
-	Findings []RevisionFinding `json:"findings,omitempty"` // may include expired findings; At removes them
+	Cluster  ID    `json:"cluster_id"`
+	Revision int64 `json:"revision"` // 0 until a revision has been read
+	// Findings may include expired findings. Use the At method to remove them.
+	Findings []RevisionFinding `json:"findings,omitempty"`
 
 	// Read lists the members that returned a revision in the last round.
 	Read []ID `json:"-"`
 
-	unconfirmed     bool       // see Unconfirmed
-	singleVoterRead bool       // the last round read only one of several voters
-	suspicion       map[ID]int // each member's score; see nextSuspicion
-	validFrom       time.Time  // earlier rounds are ignored, because they may predate a restore
-	lastChecked     time.Time  // start of the last round that ran confirmation passes
+	unconfirmed     bool // see Unconfirmed
+	singleVoterRead bool // the last round read only one of several voters
+	// suspicion scores how strongly each member appears to be missing writes. See nextSuspicion.
+	suspicion map[ID]int
+	// Rounds that started before validFrom are ignored, because they may predate a restore.
+	validFrom time.Time
+	// lastChecked is the start of the last round that repeated its reads to verify a suspicious
+	// revision.
+	lastChecked time.Time
 }
 
 // RevisionFinding records that the cluster's revision went backwards, or that a member's data has
 // diverged.
 type RevisionFinding struct {
-	Member   ID    `json:"member_id,omitempty"` // 0 for the whole cluster
+	Member   ID    `json:"member_id,omitempty"` // 0 if the finding applies to the whole cluster
 	Revision int64 `json:"revision"`
 	Expected int64 `json:"expected"` // the high-water mark, or the other members' revision
 	// Minority is true if the rollback was observed on fewer members than a quorum.
@@ -49,7 +54,7 @@ type RevisionFinding struct {
 // Ahead reports whether the member's revision is higher than that of the majority.
 func (f RevisionFinding) Ahead() bool { return f.Revision > f.Expected }
 
-// Until returns when the finding ends, unless it is confirmed again.
+// Until returns the time at which the finding expires unless it is confirmed again.
 func (f RevisionFinding) Until() time.Time { return f.Last.Add(RevisionFindingTTL) }
 
 // Describe returns the finding as a sentence without a full stop. The member argument is the label
@@ -85,8 +90,8 @@ func (m RevisionMark) Finding(member ID) (RevisionFinding, bool) {
 	return RevisionFinding{}, false
 }
 
-// Unconfirmed reports whether the last round read a revision below the mark but could not repeat
-// the read to confirm it.
+// Unconfirmed reports whether the last round read a revision below the high-water mark but could
+// not repeat the read to confirm it.
 func (m RevisionMark) Unconfirmed() bool { return m.unconfirmed }
 
 // WentBack reports whether the cluster's revision was found to have gone backwards. If there is no
@@ -109,8 +114,9 @@ func (m RevisionMark) Differs(member ID) Opt[bool] {
 	return Known(found)
 }
 
-// Next applies a round's check and returns the updated mark and any new findings. Rounds may
-// overlap and finish in any order. If the cluster ID has changed, the mark is reset.
+// Next applies one round's RevisionCheck and returns the updated high-water mark and any new
+// findings. Rounds may overlap and finish in any order. If the cluster ID has changed, the mark is
+// reset.
 func (m RevisionMark) Next(c *RevisionCheck, now time.Time) (RevisionMark, []RevisionFinding) {
 	v := c.verdict
 	if v.Start.Before(m.validFrom) {
@@ -145,7 +151,8 @@ func (m RevisionMark) Next(c *RevisionCheck, now time.Time) (RevisionMark, []Rev
 	return m, newFindings
 }
 
-// recordFindings stores the findings that the passes confirmed, and returns the new ones.
+// recordFindings stores the findings that the repeated reads in c.Passes confirmed, and returns
+// those that are new.
 func (m *RevisionMark) recordFindings(c *RevisionCheck, t revisionTally, now time.Time) (newFindings []RevisionFinding) {
 	m.suspicion, m.lastChecked = nil, c.verdict.Start
 
@@ -157,7 +164,8 @@ func (m *RevisionMark) recordFindings(c *RevisionCheck, t revisionTally, now tim
 	}
 
 	found := c.findMembersBehind(t, wentBack)
-	// If a majority is behind one member, that member may have set the mark, so the mark is reset.
+	// If a majority of the voters lag behind one member, that member is the outlier. The high-water
+	// mark may have come from it, so reset the mark.
 	if majority := c.majorityBehind(t); majority != nil {
 		found = t.findOutliers(majority)
 		m.Findings = slices.DeleteFunc(m.Findings, func(f RevisionFinding) bool { return slices.Contains(majority, f.Member) })
@@ -179,9 +187,9 @@ func (m *RevisionMark) recordFindings(c *RevisionCheck, t revisionTally, now tim
 	return newFindings
 }
 
-// Resume merges in a mark stored by a previous process, which may be loaded after the first rounds
-// have run. The stored mark is ignored if it belongs to a different cluster or if m already has
-// findings.
+// Resume merges a high-water mark saved by a previous process into m. It may be called after the
+// first rounds have run. The stored mark is ignored if it belongs to a different cluster or if m
+// already has findings.
 func (m RevisionMark) Resume(stored RevisionMark) RevisionMark {
 	if m.Cluster != 0 && m.Cluster != stored.Cluster || len(m.Findings) > 0 {
 		return m

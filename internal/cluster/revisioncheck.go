@@ -7,8 +7,9 @@ import (
 )
 
 const (
-	// minConfirmations is the number of times that a revision must be too low before it is reported.
-	// etcd releases before 3.4.42, 3.5.28 and 3.6.9 can serve one stale read after a process pause.
+	// minConfirmations is the number of reads that must return an outdated revision before we report
+	// a problem. One is not enough, because etcd releases before 3.4.42, 3.5.28 and 3.6.9 can serve a
+	// single stale read after a process pause.
 	minConfirmations = 2
 	// maxPasses limits the confirmation passes in one round. A busy cluster may need several, because
 	// writes between two reads can hide a small revision gap.
@@ -46,15 +47,15 @@ type RevisionCheck struct {
 	Passes    [][]Comparison
 
 	verdict           *Verdict
-	prevMark          RevisionMark // the mark when the round began
+	prevMark          RevisionMark // the revision high-water mark when the round began
 	readings          []Reading    // from the round's regular reads
 	suspicion         map[ID]int
-	belowMark         bool // a linearizable read was below the mark
+	belowMark         bool // a linearizable read returned a revision below prevMark
 	needsConfirmation bool // confirmation passes should be run
 }
 
-// Check compares a round's revisions with the mark. The mark must have been taken before the round
-// began, because overlapping reads may return revisions in any order.
+// Check compares a round's revisions with the high-water mark m. The caller must have obtained m
+// before the round began, because overlapping reads may return revisions in any order.
 func (m RevisionMark) Check(o Observation, v *Verdict) RevisionCheck {
 	if m.Cluster != v.MainCluster {
 		m = RevisionMark{Cluster: v.MainCluster}
@@ -124,17 +125,17 @@ func (m RevisionMark) nextSuspicion(v *Verdict, endpoints map[ID]string) map[ID]
 
 	var suspicion map[ID]int
 	for _, p := range positions {
-		var missing int64
+		var missingRevisions int64
 		for _, other := range positions {
-			missing = max(missing, other.revision-p.revision-max(other.applied-p.applied, 0))
+			missingRevisions = max(missingRevisions, other.revision-p.revision-max(other.applied-p.applied, 0))
 		}
-		if missing == 0 {
+		if missingRevisions == 0 {
 			continue
 		}
 		if suspicion == nil {
 			suspicion = map[ID]int{}
 		}
-		suspicion[p.member] = m.suspicion[p.member] + int(min(missing, maxSuspicionPerRound))
+		suspicion[p.member] = m.suspicion[p.member] + int(min(missingRevisions, maxSuspicionPerRound))
 	}
 	return suspicion
 }
@@ -170,8 +171,8 @@ func (c *RevisionCheck) NeedsPass(shortOfTime bool) bool {
 	return len(gaps) == 0 && c.hasSuspect()
 }
 
-// memberPair identifies two members, where lower returned a lower revision than higher despite
-// being read later.
+// memberPair identifies two members whose revisions were out of order. The "lower" member was read
+// after the "higher" member, but returned a lower revision.
 type memberPair struct{ lower, higher ID }
 
 // revisionGap counts how often a memberPair was out of order, and holds the revisions from the last
@@ -185,7 +186,7 @@ type revisionGap struct {
 type revisionTally struct {
 	gaps           map[memberPair]revisionGap
 	reads          map[ID]int   // the number of reads in the confirmation passes
-	readsBelowMark map[ID]int   // how many of those reads were below the mark
+	readsBelowMark map[ID]int   // how many of those reads were below the high-water mark
 	lowest         map[ID]int64 // the lowest revision, including the round's regular read
 	latest         map[ID]int64
 }
@@ -214,15 +215,16 @@ func (c *RevisionCheck) tally() revisionTally {
 // members returns the members that were read, in a stable order.
 func (t revisionTally) members() []ID { return slices.Sorted(maps.Keys(t.lowest)) }
 
-// behind returns the gap between two members, and whether it was seen often enough to be confirmed.
+// behind returns the revision gap between two members, and whether the gap was seen at least
+// minConfirmations times.
 func (t revisionTally) behind(lower, higher ID) (revisionGap, bool) {
 	g := t.gaps[memberPair{lower, higher}]
 	return g, g.count >= minConfirmations
 }
 
-// findRollback returns a finding if all members are below the mark, ignoring those already known to
-// have diverged. It is enough to confirm this on one member, because a busy cluster may exceed the
-// mark again during the check.
+// findRollback returns a finding if every member's revision is below the high-water mark. Members
+// already known to have diverged are ignored. Repeated reads need to confirm the low revision on
+// only one member, because a busy cluster may pass the mark again during the check.
 func (c *RevisionCheck) findRollback(t revisionTally) (RevisionFinding, bool) {
 	f := RevisionFinding{Expected: c.prevMark.Revision}
 	confirmed, read := false, 0
@@ -242,9 +244,9 @@ func (c *RevisionCheck) findRollback(t revisionTally) (RevisionFinding, bool) {
 	return f, confirmed
 }
 
-// findMembersBehind returns a finding for each member that is behind another member or below the
-// mark. The mark is ignored if the whole cluster was rolled back.
-func (c *RevisionCheck) findMembersBehind(t revisionTally, wentBack bool) (found []RevisionFinding) {
+// findMembersBehind returns a finding for each member whose revision is below another member's or
+// below the high-water mark. The mark is ignored if the whole cluster was rolled back.
+func (c *RevisionCheck) findMembersBehind(t revisionTally, wentBack bool) (findings []RevisionFinding) {
 	for _, id := range t.members() {
 		f := RevisionFinding{Member: id}
 		if !wentBack && t.readsBelowMark[id] >= minConfirmations {
@@ -257,10 +259,10 @@ func (c *RevisionCheck) findMembersBehind(t revisionTally, wentBack bool) (found
 			}
 		}
 		if f.Expected > 0 {
-			found = append(found, f)
+			findings = append(findings, f)
 		}
 	}
-	return found
+	return findings
 }
 
 // majorityBehind returns a majority of voters that agree with each other but are all behind some
@@ -273,24 +275,24 @@ func (c *RevisionCheck) majorityBehind(t revisionTally) []ID {
 	}
 
 	members := t.members()
-	lagging := slices.DeleteFunc(slices.Clone(members), func(id ID) bool {
+	laggingMembers := slices.DeleteFunc(slices.Clone(members), func(id ID) bool {
 		return !slices.ContainsFunc(members, func(other ID) bool { _, behind := t.behind(id, other); return behind })
 	})
-	for _, id := range lagging {
-		agreeing := slices.DeleteFunc(slices.Clone(lagging), func(other ID) bool {
+	for _, id := range laggingMembers {
+		agreeingMembers := slices.DeleteFunc(slices.Clone(laggingMembers), func(other ID) bool {
 			_, lower := t.behind(id, other)
 			_, higher := t.behind(other, id)
 			return lower || higher
 		})
-		if len(agreeing) >= quorum {
-			return agreeing
+		if len(agreeingMembers) >= quorum {
+			return agreeingMembers
 		}
 	}
 	return nil
 }
 
 // findOutliers returns a finding for each member that differs from a member of the majority.
-func (t revisionTally) findOutliers(majority []ID) (found []RevisionFinding) {
+func (t revisionTally) findOutliers(majority []ID) (findings []RevisionFinding) {
 	for _, id := range t.members() {
 		if slices.Contains(majority, id) {
 			continue
@@ -304,8 +306,8 @@ func (t revisionTally) findOutliers(majority []ID) (found []RevisionFinding) {
 			}
 		}
 		if f.Expected > 0 {
-			found = append(found, f)
+			findings = append(findings, f)
 		}
 	}
-	return found
+	return findings
 }

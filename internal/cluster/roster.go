@@ -10,14 +10,16 @@ import (
 
 // rosterEntry groups a round's answers from all endpoints of one member.
 type rosterEntry struct {
-	id         Identity
-	cloneIndex int // distinguishes members that share one identity; normally 0
+	id Identity
+	// cloneIndex distinguishes running copies of one member, which share its ID. It is normally 0.
+	cloneIndex int
 	listed     bool
 	started    bool
 	learner    bool
-	voter      bool     // taken from the member list, or from Status if there is no list
-	answers    []Answer // excludes uninformative answers
-	best       Answer
+	voter      bool // taken from the member list, or from Status if there is no list
+	// answers omits failures at discovered addresses where the member has never responded.
+	answers []Answer
+	best    Answer
 	// neverReached is true if the member has never responded at its advertised address.
 	neverReached bool
 }
@@ -123,7 +125,8 @@ func endpointOwner(a Answer, main ID, list chosenList, prevMembers []ListedMembe
 	advertises := func(m ListedMember) bool { return m.Advertises(a.Endpoint) }
 	i := slices.IndexFunc(candidates, advertises)
 	if i < 0 || slices.ContainsFunc(candidates[i+1:], advertises) {
-		return Identity{} // no match, or several members advertise it, as with localhost
+		// Either no member advertises the URL, or several do (for example, localhost).
+		return Identity{}
 	}
 	return Identity{main, candidates[i].ID}
 }
@@ -135,8 +138,8 @@ func SameEndpoint(a, b string) bool {
 	return x != "" && x == y
 }
 
-// HostPort returns the host and port of an endpoint, without the scheme; "" for a URL
-// without a port.
+// HostPort returns the host and port of an endpoint, without the scheme. It returns "" for a URL
+// that has no port.
 func HostPort(endpoint string) string {
 	if !strings.Contains(endpoint, "://") {
 		return strings.ToLower(endpoint)
@@ -148,9 +151,9 @@ func HostPort(endpoint string) string {
 	return strings.ToLower(u.Host)
 }
 
-// bestAnswer is the most informative answer: preferably a confirmed one, then one with a
-// Status. Configured endpoints win over discovered ones. If the best answer lacks a
-// Status, it is taken from another answer.
+// bestAnswer returns the most informative of a member's answers. It prefers an answer with a
+// successful linearizable read, then one with a Status, then one from a configured endpoint. If the
+// chosen answer has no Status, the Status is copied from another answer.
 func bestAnswer(answers []Answer) Answer {
 	rank := func(a Answer) int {
 		n := 0
@@ -210,7 +213,8 @@ func (e rosterEntry) confirmed() (Opt[bool], Unknown) {
 		return Known(true), ""
 	}
 	if !e.started {
-		return Known(false), "" // it never ran, but raft counts it as a voter
+		// The member has never started, but raft still counts it as a voter.
+		return Known(false), ""
 	}
 	if e.best.Status != nil {
 		return e.best.Read.interpretFailure()
@@ -226,7 +230,8 @@ func (e rosterEntry) confirmed() (Opt[bool], Unknown) {
 	return Known(false), ""
 }
 
-// interpretFailure interprets a read that did not prove a quorum.
+// interpretFailure returns false if the failed read suggests that the quorum is lost. Otherwise it
+// returns an unknown value and the reason why the failure is inconclusive.
 func (r Read) interpretFailure() (Opt[bool], Unknown) {
 	switch {
 	case r.suggestsQuorumLoss():

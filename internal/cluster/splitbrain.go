@@ -7,8 +7,8 @@ import "slices"
 // leaders or terms, or if they report the same member ID but served different revisions. The second
 // pass must not begin until the first has finished.
 //
-// One pass is not enough: if an election happens between two reads, a perfectly healthy
-// cluster confirms two leaderships, one after the other.
+// One pass is not enough. If an election happens between two reads, even a healthy cluster reports
+// two different leaders or terms.
 func EndpointsToRecheck(o Observation) []string {
 	main, _ := mainCluster(o.Answers, o.Rivals)
 	claims := map[Claim]bool{}
@@ -42,11 +42,12 @@ func EndpointsToRecheck(o Observation) []string {
 	return cloneEndpoints
 }
 
-// splitBrain checks for both kinds of split brain: (a) the endpoints of one logical
-// cluster belong to more than one cluster; (b) two leaderships were confirmed, and both
-// were confirmed again in the second pass, which raft makes impossible within one
-// cluster. Comparing terms would not work: a deposed leader may still report the current
-// term, and two halves created with --force-new-cluster have different terms.
+// splitBrain checks for two kinds of split brain. In the first, the endpoints report different
+// cluster IDs. In the second, they share a cluster ID but serve reads under different leaders or
+// from forked data, which raft rules out within one cluster.
+//
+// Comparing terms would not work. A deposed leader may still report the current term, and two
+// halves created with --force-new-cluster have different terms.
 func splitBrain(o Observation, main ID, ids []ID) SplitBrain {
 	if len(ids) == 0 {
 		return SplitBrain{}
@@ -74,7 +75,8 @@ func twoLeaderships(o Observation, main ID) bool {
 	return len(leaders) > 1 || len(selfClaims) > 1
 }
 
-// stableClaim returns the leadership that the endpoint confirmed in both passes.
+// stableClaim returns the endpoint's leader and term, and whether linearizable reads confirmed the
+// same values in both passes.
 func stableClaim(o Observation, first Answer) (Claim, bool) {
 	c, ok := first.Claim()
 	if !ok {

@@ -54,12 +54,14 @@ type Stall struct {
 	// Fsyncs and Commits count the long WAL fsyncs and backend commits. They are unknown without
 	// the member's own metrics.
 	Fsyncs, Commits Opt[int]
-	// Continues is true if this extends the member's previous stall instead of being a new one.
+	// Continues is true if this stall is a continuation of the member's previous stall.
 	Continues bool
 
 	// The consequences of the stall are unknown until the cluster has been observed again.
-	Election      Opt[bool]
-	LeasesExpired Opt[int] // in the whole cluster, between Began and shortly after Ended
+	Election Opt[bool]
+	// LeasesExpired counts the leases that expired in the whole cluster from Began until shortly
+	// after Ended.
+	LeasesExpired Opt[int]
 }
 
 // Wait is a period in which a member did not respond to our reads. It ends with the member's next
@@ -78,17 +80,20 @@ type Wait struct {
 type StallEvidence struct {
 	Member ID
 	Now    time.Time
-	Waits  []Wait // each at least MinStallWait long, ordered by end time
+	// Waits lists the periods of at least MinStallWait in which reads went unanswered, ordered by end
+	// time.
+	Waits []Wait
 	// Syncs is unknown unless the member's own metrics were read before and after the waits.
 	Syncs Opt[Syncs]
 	// Maintenance is the time that the member spent defragmenting, hashing or sending snapshots,
 	// regardless of which client requested it.
 	Maintenance time.Duration
 	Restarted   bool
-	Previous    Stall // the member's last stall; zero if there was none
+	// Previous is the member's last stall, or the zero value if there was none.
+	Previous Stall
 }
 
-// Syncs are the WAL fsyncs and the backend commits of a member between two readings.
+// Syncs holds a member's WAL fsyncs and backend commits between two fetches of its metrics.
 type Syncs struct {
 	From, To        time.Time
 	Fsyncs, Commits DigestIncrease
@@ -114,13 +119,14 @@ func FindStalls(e StallEvidence) []Stall {
 	return slices.DeleteFunc(stalls, func(s Stall) bool { return e.Maintenance >= s.Length/2 })
 }
 
-// stallsFromWaits returns one stall for each group of waits that overlap.
+// stallsFromWaits derives stalls from the delayed reads in e.Waits. Overlapping delays become one
+// stall.
 func (e StallEvidence) stallsFromWaits() []Stall {
 	syncs, measured := e.Syncs.Get()
 	var stalls []Stall
 	for _, w := range slices.SortedFunc(slices.Values(e.Waits), func(a, b Wait) int { return a.From.Compare(b.From) }) {
-		// A linearizable read also depends on peers, so we rely on it only if there are no sync
-		// metrics.
+		// A slow peer can also delay a linearizable read. Such a delay therefore counts only if the
+		// peers are ruled out and the member's disk metrics are unavailable.
 		conclusive := w.Serializable || w.PeersRuledOut && !measured
 		if !conclusive || syncs.slowCommitsExplain(w) || w.From.Before(e.Previous.Ended) || w.To.Sub(w.From) > MaxStallWait {
 			continue
@@ -147,7 +153,7 @@ func (s Syncs) slowCommitsExplain(w Wait) bool {
 	return s.Commits.Above(longFsync/2) > 0 && s.Commits.Above(longCommit) == 0 && seconds(s.Commits.Sum) >= w.To.Sub(w.From)/2
 }
 
-// diskStall returns the stall that the long syncs show, if there are any.
+// diskStall returns a stall if the member's histograms show any long fsyncs or commits.
 func (e StallEvidence) diskStall() (Stall, bool) {
 	syncs, measured := e.Syncs.Get()
 	fsyncs, commits := syncs.Fsyncs.Above(longFsync), syncs.Commits.Above(longCommit)
@@ -161,9 +167,9 @@ func (e StallEvidence) diskStall() (Stall, bool) {
 		Cause: StallDisk, Fsyncs: Known(fsyncs), Commits: Known(commits),
 	}
 
-	// This continues the previous disk stall in two cases. If there are only long commits, they were
-	// blocked together with the earlier fsync but finished, and so were counted, later. If long
-	// fsyncs fill most of the interval, the disk never recovered.
+	// Treat this as a continuation of the previous disk stall in two cases. First, only commits were
+	// slow: they were blocked along with the earlier fsync, but etcd recorded them later. Second,
+	// slow fsyncs fill most of the interval, which means that the disk never recovered.
 	followsDiskStall := e.Previous.Fsyncs.Or(0)+e.Previous.Commits.Or(0) > 0 && !e.Previous.Ended.Before(syncs.From)
 	continuous := time.Duration(fsyncs)*length >= syncs.To.Sub(syncs.From)*3/4
 	s.Continues = followsDiskStall && (fsyncs == 0 || continuous)
@@ -176,10 +182,10 @@ func (e StallEvidence) diskStall() (Stall, bool) {
 	return s, true
 }
 
-// mergeDiskStall merges a stall found in the sync histograms with the stalls found from delayed
-// reads in the same period. The disk stall replaces the longest of those, and its cause becomes
-// unknown if the syncs cannot account for the delay. Each additional long commit absorbs one more
-// stall of a similar length.
+// mergeDiskStall avoids reporting a stall twice when it shows up both in the disk histograms (disk)
+// and as delayed reads (waitStalls). The disk stall replaces the longest entry in waitStalls. Its
+// cause becomes unknown if the syncs cannot account for the delay. For each additional long commit,
+// one more entry that the commit could explain is removed.
 func mergeDiskStall(waitStalls []Stall, disk Stall) []Stall {
 	if len(waitStalls) == 0 {
 		return []Stall{disk}

@@ -5,24 +5,24 @@ import (
 	"time"
 )
 
-// Track counts changes over the rounds of one cluster. The zero Track is ready to use.
+// Track counts a cluster's leader changes and membership changes. The zero value is ready to use.
 type Track struct {
 	LeaderChanges     uint64
 	MembershipChanges uint64
-	// LeaderSince is when the current leadership was first seen. It is unknown until the
-	// first change: the leadership that we found at startup may be much older.
+	// LeaderSince is when the current leader and term were first seen. It is unknown until the first
+	// leader change, because the leader found at startup may have been elected long before.
 	LeaderSince Opt[time.Time]
 	// FirstLeader is when we first saw a leader after startup. That leader may have been elected only
 	// moments earlier.
 	FirstLeader Opt[time.Time]
 
 	leader    Claim
-	clusterID ID // the cluster that list belongs to
+	clusterID ID // the cluster that the list field describes
 	list      []ListedMember
 	lastRound time.Time
 }
 
-// Leader returns the last confirmed leadership, or zero if there was none yet.
+// Leader returns the last confirmed leader and term, or the zero value if there has been none.
 func (t Track) Leader() Claim { return t.leader }
 
 // ChangeKind says what changed.
@@ -37,12 +37,12 @@ const (
 
 // Change is a difference between one round and the previous one.
 type Change struct {
-	At       time.Time // start of the round that saw it
+	At       time.Time // the start of the round that detected the change
 	Kind     ChangeKind
 	From, To Claim          // for LeaderChanged
 	Before   []ListedMember // for MembershipChanged
 	After    []ListedMember
-	Old, New ID // clusters, for ClusterReplaced
+	Old, New ID // the cluster IDs, for ClusterReplaced
 }
 
 // Next applies a round and returns the updated Track and the changes. Rounds may finish out of

@@ -15,15 +15,16 @@ const (
 	// FromAnywhere makes no assumption about our location. Advertised addresses may be in another
 	// network, so failing to reach them proves nothing.
 	FromAnywhere Vantage = iota
-	// OnDefaultMemberHost means that we run on the host of a member that listens on the default endpoint.
-	// An unroutable peer counts as down only if that is needed to detect a lost quorum, because
-	// existing scripts expect exit code 5 otherwise.
+	// OnDefaultMemberHost means that we run on the host of a member that listens on the default
+	// endpoint. A peer with no network route counts as down only if the quorum appears to be lost.
+	// Otherwise its state stays unknown, because existing scripts expect exit code 5 in that case.
 	OnDefaultMemberHost
 	// OnMemberHost means that we run on the host of a member that listens on a non-default endpoint.
 	// Its peers are expected to be reachable.
 	OnMemberHost
-	// OnUnverifiedMemberHost means that we run on the host of a member that we know only from its process. A
-	// peer counts as down only if it refuses connections while the cluster has a quorum.
+	// OnUnverifiedMemberHost means that a local etcd process is the only evidence that we run on a
+	// member's host. A peer counts as down only if it refuses connections while the cluster has a
+	// quorum.
 	OnUnverifiedMemberHost
 )
 

@@ -16,26 +16,28 @@ type Verdict struct {
 	HasQuorum     Opt[bool]
 	QuorumUnknown Unknown
 	HasLeader     Opt[bool] // same as HasQuorum, because a linearizable read needs a leader
-	// Leader is the confirmed leadership, with the highest term if there are several. It
-	// is zero if there is none, or if Status does not reveal it.
+	// Leader is the leader and term confirmed by a linearizable read. If there are several, the
+	// highest term wins. It is zero if there is no leader or no Status response names one.
 	Leader Claim
 	Term   Opt[uint64] // the highest term that a confirmed member reports
 
 	Voters, VotersUp, VotersConfirmed Opt[int]
 	Learners, Unstarted               Opt[int]
 	QuorumSize, FailureTolerance      Opt[int]
-	// MembershipStale is true if the member list came from an unconfirmed member and so may be
-	// outdated.
+	// MembershipStale is true if the member list may be outdated, because it came from a member that
+	// did not serve a linearizable read.
 	MembershipStale Opt[bool]
 
 	LeaderClaims Opt[int] // members that claim to be the leader
-	ClusterIDs   []ID     // the endpoints' distinct cluster IDs, sorted; may include unresponsive Observation.Rivals
-	MainCluster  ID       // the cluster that the other fields describe
-	SplitBrain   SplitBrain
+	// ClusterIDs lists the endpoints' distinct cluster IDs in ascending order. It may include
+	// clusters from Observation.Rivals that have stopped responding.
+	ClusterIDs  []ID
+	MainCluster ID // the cluster that the other fields describe
+	SplitBrain  SplitBrain
 
 	Members []Member // ordered by ID
-	// StrayAlarms are the alarms that belong to none of the Members. They name either no member or an
-	// unknown one, such as a removed member.
+	// StrayAlarms lists the alarms that match no entry in Members. Such an alarm has no member ID or
+	// an unknown one, for example that of a removed member.
 	StrayAlarms []Alarm
 	Failed      []EndpointFailure
 	// BlindSpots lists what this round could not check.
@@ -55,7 +57,7 @@ type Verdict struct {
 // SplitBrain has one value for each kind of split brain.
 type SplitBrain struct {
 	ClusterID Opt[bool] // endpoints of one logical cluster belong to different clusters
-	Leaders   Opt[bool] // two leaderships were confirmed in both passes
+	Leaders   Opt[bool] // one cluster ID has two working leaders or forked data
 }
 
 // Member is the verdict on one member of the main cluster.
@@ -74,18 +76,27 @@ type Member struct {
 	// advertised one. Failed requests then do not mean that it is down.
 	Unreached bool
 
-	Up        Opt[bool]
-	Confirmed Opt[bool] // the member served a linearizable read; unknown for learners
-	HasLeader Opt[bool] // the member's own view; unknown for a learner, which never notices that its leader is gone
-	IsLeader  Opt[bool] // the member's own view
-	Partition Opt[bool] // suspected partition; only for voters that respond
+	Up Opt[bool]
+	// Confirmed is true if the member served a linearizable read. It is unknown for learners.
+	Confirmed Opt[bool]
+	// HasLeader is true if the member reports a leader. It is unknown for learners, which never
+	// notice that their leader is gone.
+	HasLeader Opt[bool]
+	IsLeader  Opt[bool] // the member reports that it is the leader
+	// Partition is true if the member appears to be cut off from its peers. It is known only for
+	// voters that respond.
+	Partition Opt[bool]
 
-	Status      *Status  // nil if it did not respond
-	Failure     *Failure // why Status failed; nil if it succeeded or was not requested
-	Read        Read
-	Lag         Opt[uint64] // entries behind the largest raft index of any member
+	Status *Status // nil if the member did not return its status
+	// Failure is the error from the Status RPC. It is nil if the RPC succeeded or was not sent.
+	Failure *Failure
+	Read    Read
+	// Lag is the highest raft index in the cluster minus this member's applied index.
+	Lag         Opt[uint64]
 	Permissions []Permission
-	Alarms      map[string]bool // by type; nil if no member responded
+	// Alarms records whether each type of alarm is active. It is nil if no member returned its
+	// status.
+	Alarms map[string]bool
 }
 
 // Permission says whether etcd allows us to make a call.
@@ -96,7 +107,8 @@ type Permission struct {
 
 // EndpointFailure is an endpoint whose Status call failed.
 type EndpointFailure struct {
-	Member   string // label, empty if it is not known which member the endpoint belongs to
+	// Member is the label of the member behind the endpoint, or "" if the member is unknown.
+	Member   string
 	Endpoint string
 	Failure  Failure
 }

@@ -24,7 +24,8 @@ const backupCheckTimeout = 5 * time.Minute
 // Backups is the result of the last check of a cluster's backups.
 type Backups struct {
 	backup.State
-	OK      bool   // the check succeeded; otherwise State is empty
+	// OK is true if the check succeeded. If it is false, State is empty.
+	OK      bool
 	Failure string // the error, if the check failed
 	// Proof is set if the configuration requires test restores.
 	Proof bool

@@ -36,7 +36,7 @@ func (m *monitor) blindSpots(v *View, cfg config.Cluster, sched Schedule) []clus
 	return cluster.SortedBlindSpots(spots)
 }
 
-// truncatedMetrics returns a blind spot for each member whose digest was truncated.
+// truncatedMetrics returns a blind spot for each member that exposes more series than we keep.
 func truncatedMetrics(digests []Digest) []cluster.BlindSpot {
 	var spots []cluster.BlindSpot
 	for i := range digests {
@@ -51,7 +51,8 @@ func truncatedMetrics(digests []Digest) []cluster.BlindSpot {
 // are down are skipped.
 func (m *monitor) unreadableMetrics(v *cluster.Verdict, cfg config.Cluster, sched Schedule) []cluster.BlindSpot {
 	var spots []cluster.BlindSpot
-	hasURL := map[cluster.ID]bool{} // 0 stands for URLs whose member is not known
+	// Metrics URLs whose member is unknown are recorded under ID 0.
+	hasURL := map[cluster.ID]bool{}
 	unmatched, complete := m.metrics.Strays()
 	for _, t := range m.metrics.Members() {
 		hasURL[t.Member] = true
@@ -66,13 +67,15 @@ func (m *monitor) unreadableMetrics(v *cluster.Verdict, cfg config.Cluster, sche
 	var withoutURL []cluster.BlindSpot
 	for i := range v.Members {
 		member := &v.Members[i]
-		monitoredElsewhere := sched.Probe.ConfiguredOnly && !member.Configured // by another exporter
+		// With ConfiguredOnly, members without a configured endpoint are left to other exporters.
+		monitoredElsewhere := sched.Probe.ConfiguredOnly && !member.Configured
 		if !hasURL[member.ID] && cluster.IsTrue(member.Up) && !monitoredElsewhere {
 			withoutURL = append(withoutURL, cluster.BlindSpot{Subject: cluster.SubjectMemberMetrics, Member: member.Label, Reason: cluster.ReasonNoURLForMember})
 		}
 	}
 
-	// Report failing URLs that match no member only if they could explain a member's missing metrics.
+	// Some failing metrics URLs cannot be matched to a member. Report them only if they could be the
+	// reason why a member has no metrics.
 	if hasURL[0] || len(withoutURL) > 0 {
 		for _, t := range unmatched {
 			spots = append(spots, cluster.SubjectMemberMetrics.Failed("", t.URL, *t.Failure))
@@ -84,7 +87,7 @@ func (m *monitor) unreadableMetrics(v *cluster.Verdict, cfg config.Cluster, sche
 	return spots
 }
 
-// blindSpots returns the failure of the last lookup, if it failed.
+// blindSpots returns a blind spot if the last endpoint lookup failed.
 func (d *discovery) blindSpots() []cluster.BlindSpot {
 	if d == nil {
 		return nil

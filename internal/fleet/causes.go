@@ -17,8 +17,8 @@ const (
 	// causeWindow is the minimum period analysed for the cause of slowness, once there is enough
 	// data. The maximum is about twice as long. A window of minutes would average out short bursts.
 	causeWindow = 20 * time.Second
-	// causeRetention is how long a cause is still shown after the cluster recovers. It matches the
-	// time for which old samples in the percentiles can keep the cluster degraded.
+	// causeRetention is how long the cause of slowness is still shown after the cluster recovers. Old
+	// samples can stay in the latency percentiles for this long, and keep the cluster degraded.
 	causeRetention = 2 * readingWindow
 	// maxCauseProbes limits the probe results kept per member and probe type. Every scrape adds a
 	// result.
@@ -37,11 +37,12 @@ type causeTracker struct {
 
 // memberActivity holds one member's recent load and probe results.
 type memberActivity struct {
-	// The window starts at base. Once next is causeWindow old, it becomes the new base.
+	// The base snapshot marks the start of the measurement window. The next snapshot replaces it on
+	// reaching the age of causeWindow.
 	base, next counterSnapshot
 	restarted  time.Time // when a restart was last noticed
 
-	serializable, linearizable []probeResult // since base, oldest first
+	serializable, linearizable []probeResult // results in the current window, oldest first
 	probeReads                 float64       // total reads that we have sent since monitoring began
 	readSeconds                []float64     // latencies of the last successful linearizable reads, regardless of age
 
@@ -109,8 +110,8 @@ func (c *causeTracker) lastReads(v *View) map[cluster.ID]cluster.Latency {
 	return reads
 }
 
-// measure updates every member's measurements. A member's window ends at its latest digest, or at
-// the current time if it has no digest newer than cutoff.
+// measure updates every member's load and probe latency. A member's measurement window ends when
+// its metrics were last fetched. If they were not fetched after cutoff, the window ends now.
 func (c *causeTracker) measure(members map[cluster.ID]string, digests map[cluster.ID]cluster.Digest, cutoff, now time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -125,9 +126,9 @@ func (c *causeTracker) measure(members map[cluster.ID]string, digests map[cluste
 	}
 }
 
-// measure computes the member's load and probe latency from the start of the window to end. Later
-// probes are left for the next call. The digest does not yet include the syncs that delayed them,
-// so they would be misdiagnosed as CPU starvation.
+// measure computes the member's load and probe latency between a.base and the end snapshot. Probes
+// that finished after that snapshot are left for the next call. The snapshot does not include the
+// disk syncs that delayed those probes, so the delay would be misdiagnosed as CPU starvation.
 func (a *memberActivity) measure(end counterSnapshot) {
 	hasDigest, hadDigest := !end.digest.At.IsZero(), !a.base.digest.At.IsZero()
 	switch {
@@ -181,7 +182,7 @@ func (c *causeTracker) explain(v *View, election bool, now time.Time) *cause.Ver
 	}
 
 	e := c.evidence(v, election)
-	if verdict, slowWatchers := cause.Judge(e, now); slowWatchers {
+	if verdict, isSlow := cause.Judge(e, now); isSlow {
 		// Symptoms linger after their cause has ended. Do not let them replace an identified cause with
 		// an unidentified one.
 		lingering := c.last != nil && c.last.Named() && !verdict.Named() && now.Sub(c.last.At) < 2*causeWindow
@@ -193,7 +194,8 @@ func (c *causeTracker) explain(v *View, election bool, now time.Time) *cause.Ver
 		return c.last
 	}
 
-	// Health covers several minutes, so it can be degraded even though no single window was slow.
+	// The health checks look back several minutes, so they can report slowness even if no single
+	// causeWindow was slow.
 	reason, found := v.Health.CallsForCause()
 	if !found {
 		return explainLastStall(v)

@@ -14,16 +14,16 @@ const maxCAs = 8
 // relevantCertificates returns the certificates whose expiry matters. An expired CA is ignored if
 // its file also contains a valid CA, because it is a leftover from a rotation.
 func relevantCertificates(certificates []cluster.Certificate, now time.Time) []cluster.Certificate {
-	all, valid := map[string]int{}, map[string]int{}
+	caCount, validCACount := map[string]int{}, map[string]int{}
 	for _, c := range certificates {
 		if c.Kind == "ca" {
-			all[c.File]++
+			caCount[c.File]++
 			if c.NotAfter.After(now) {
-				valid[c.File]++
+				validCACount[c.File]++
 			}
 		}
 	}
 	return slices.DeleteFunc(certificates, func(c cluster.Certificate) bool {
-		return c.Kind == "ca" && (all[c.File] > maxCAs || valid[c.File] > 0 && !c.NotAfter.After(now))
+		return c.Kind == "ca" && (caCount[c.File] > maxCAs || validCACount[c.File] > 0 && !c.NotAfter.After(now))
 	})
 }

@@ -11,8 +11,9 @@ import (
 // Rate is a request rate, excluding etcd-monitor's own requests.
 type Rate = cluster.Rate
 
-// requestCount holds the request counters for one method or client version. The total and failed
-// counters start when the member starts, and fromMonitor starts when monitoring begins.
+// requestCount holds the request counters for one gRPC method or client version. The total and
+// failed fields count from the member's start. The fromMonitor field counts etcd-monitor's requests
+// since monitoring began.
 type requestCount struct {
 	name                       string
 	total, failed, fromMonitor float64
@@ -47,7 +48,8 @@ func requestCounts(d cluster.Digest, fromMonitor monitorRequests) (methods, vers
 		switch {
 		case v.Name == cluster.DigestClientRequests && len(v.Labels) == 1:
 			c := requestCount{name: v.Labels[0], total: v.Value}
-			if c.name == "unknown" { // we do not send a version
+			// etcd-monitor sends no client version, so etcd counts its requests as "unknown".
+			if c.name == "unknown" {
 				c.fromMonitor = fromMonitor.total()
 			}
 			versions = append(versions, c)
@@ -68,27 +70,30 @@ func requestCounts(d cluster.Digest, fromMonitor monitorRequests) (methods, vers
 	return methods, versions
 }
 
-// clientRates returns the request rates excluding our own requests, highest first. Our requests per
-// member are only an estimate, so a remainder of up to a tenth of them is dropped as noise. It
-// returns nil if before is empty, which happens if the first digest was truncated.
+// clientRates returns the request rates of clients other than etcd-monitor, highest first. We can
+// only estimate how many requests we sent to each member. After subtracting that estimate, a
+// remainder of up to 10% of fromMonitor is therefore dropped as noise.
+//
+// The result is nil if there are no earlier counters, which happens if the member's metrics were
+// truncated.
 func clientRates(before, after []requestCount, fromMonitor, seconds float64) []Rate {
 	if len(before) == 0 || seconds <= 0 {
 		return nil
 	}
-	var all []Rate
+	var rates []Rate
 	for _, c := range after {
 		var from requestCount // A series does not exist until its first request.
 		if i := slices.IndexFunc(before, func(b requestCount) bool { return b.name == c.name }); i >= 0 {
 			from = before[i]
 		}
-		others := c.total - from.total - (c.fromMonitor - from.fromMonitor)
-		if others <= 0 || c.fromMonitor > 0 && others <= fromMonitor/10 || c.failed < from.failed {
+		clientRequests := c.total - from.total - (c.fromMonitor - from.fromMonitor)
+		if clientRequests <= 0 || c.fromMonitor > 0 && clientRequests <= fromMonitor/10 || c.failed < from.failed {
 			continue
 		}
-		all = append(all, Rate{Name: c.name, PerSecond: others / seconds, Failed: min(c.failed-from.failed, others) / seconds})
+		rates = append(rates, Rate{Name: c.name, PerSecond: clientRequests / seconds, Failed: min(c.failed-from.failed, clientRequests) / seconds})
 	}
-	slices.SortFunc(all, func(a, b Rate) int {
+	slices.SortFunc(rates, func(a, b Rate) int {
 		return cmp.Or(cmp.Compare(b.PerSecond, a.PerSecond), strings.Compare(a.Name, b.Name))
 	})
-	return all
+	return rates
 }

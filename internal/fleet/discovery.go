@@ -14,8 +14,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 )
 
-// discovery applies the endpoints that are found in DNS or in a file, and keeps
-// the last good ones. It is nil for a cluster whose endpoints are configured.
+// discovery looks up a cluster's endpoints in DNS or in a file. If a lookup fails, the previous
+// endpoints stay in use. A cluster with static endpoints has a nil *discovery.
 type discovery struct {
 	cluster      string
 	source       *discover.Source
@@ -25,7 +25,7 @@ type discovery struct {
 	firstOnce    sync.Once
 
 	mu        sync.Mutex // guards the fields below
-	endpoints []string   // the last good ones
+	endpoints []string   // from the last successful lookup
 	lastErr   string     // error of the last lookup, or ""
 }
 
@@ -44,7 +44,7 @@ func (d *discovery) run(ctx context.Context) {
 	}
 }
 
-// await waits for the first lookup. Before it, there is no endpoint to ask.
+// await blocks until the first endpoint lookup has finished or ctx ends.
 func (d *discovery) await(ctx context.Context) {
 	if d == nil {
 		return
@@ -98,7 +98,7 @@ func (d *discovery) handleLookup(r discover.Result) {
 	d.lastErr = errText
 }
 
-// report returns the state for a View; nil before the first lookup.
+// report returns the result of the last endpoint lookup, or nil if no lookup has finished.
 func (d *discovery) report() *Discovery {
 	if d == nil {
 		return nil
@@ -113,7 +113,8 @@ func (d *discovery) report() *Discovery {
 	return &Discovery{Source: d.source.Kind(), OK: d.lastErr == "", Endpoints: len(d.endpoints)}
 }
 
-// lastEndpoints returns the last good list; nil before there is one.
+// lastEndpoints returns the endpoints from the last successful lookup, or nil if there has been
+// none.
 func (d *discovery) lastEndpoints() []string {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -74,7 +74,7 @@ func newEvent(kind store.EventType, member, message string, attrs ...slog.Attr) 
 	return e
 }
 
-// at sets the time of an event and its cluster.
+// at returns a copy of the event with its time and cluster name set.
 func (e event) at(t time.Time, cluster string) event {
 	e.Time, e.Cluster = t.UTC(), cluster
 	return e
@@ -92,8 +92,11 @@ func (m *monitor) publish(events ...event) {
 
 // transition pairs a round with the previous state, so that the changes can be turned into events.
 type transition struct {
-	before    cluster.Verdict  // the previous round; its Start is zero if there was none
-	quorum    cluster.Verdict  // the last round that determined the quorum; may be older than before
+	// before is the previous round's verdict. Its Start is zero if this is the first round.
+	before cluster.Verdict
+	// quorum is the last verdict in which the quorum state was known. It may predate the previous
+	// round.
+	quorum    cluster.Verdict
 	lastState lastState        // from earlier rounds
 	after     cluster.Verdict  // this round
 	answers   []cluster.Answer // this round's raw responses
@@ -101,13 +104,15 @@ type transition struct {
 	endpoints int              // number of endpoints of the cluster
 }
 
-// outOfOrder reports whether the round began before the latest one, as rounds may end
-// out of order.
+// outOfOrder reports whether this round started earlier than a round that has already been
+// recorded. This can happen because rounds overlap.
 func (t transition) outOfOrder() bool { return t.after.Start.Before(t.before.Start) }
 
 // events returns one event for each change that this round revealed. Unchanged states and initially
-// healthy states produce no event. An out-of-order round produces only quorum events: detecting a
-// lost quorum takes seconds, so newer rounds may not have done so.
+// healthy states produce no event.
+//
+// A round that finishes out of order produces only quorum events. Detecting a lost quorum takes
+// seconds, so the newer, faster rounds may have missed the loss.
 func (t transition) events() []event {
 	var events []event
 	switch {
@@ -160,7 +165,8 @@ func (t transition) initialEvents() []event {
 	if !v.Up {
 		return []event{t.unreachableEvent()}
 	}
-	if len(v.Members) == 0 { // etcd rejects our requests
+	// The cluster is up but no members are known, as happens when etcd rejects our requests.
+	if len(v.Members) == 0 {
 		return nil
 	}
 	leader, version := t.label(v.Leader.Leader), versionOf(v)

@@ -52,9 +52,9 @@ func (p *findingTracker) setSince(findings []check.Finding, now time.Time) {
 	}
 }
 
-// forgetResolved removes the entries that predate a finished round and are missing from its
-// findings. It removes nothing if any finding has unknown severity, because the round may then have
-// missed problems.
+// forgetResolved forgets the findings that were first seen before a round began and that the round
+// no longer reports. It does nothing if any finding has unknown severity, because the round may
+// then have missed problems.
 func (p *findingTracker) forgetResolved(findings []check.Finding, began time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -33,17 +33,24 @@ var errStopped = errors.New("monitoring has been stopped")
 
 // Options configures a Fleet.
 type Options struct {
-	Logger  *slog.Logger
-	Sink    Sink          // nil if not needed
-	Events  *store.Events // receives the events; may be nil
-	Keeper  store.Keeper  // receives each history point; may be nil
-	Records store.Keeper  // receives discovered backups and revision marks; may be nil
-	Archive store.Archive // provides the history stored by previous runs; may be nil
+	Logger *slog.Logger
+	// Sink, if set, receives the latency samples.
+	Sink Sink
+	// Events, if set, receives the clusters' events.
+	Events *store.Events
+	// Keeper, if set, receives each data point of the clusters' history.
+	Keeper store.Keeper
+	// Records, if set, receives discovered backups and revision high-water marks.
+	Records store.Keeper
+	// Archive, if set, provides the history stored by previous runs.
+	Archive store.Archive
 
-	Vantages map[string]cluster.Vantage // by cluster; by default, cluster.FromAnywhere
+	// Vantages describes where etcd-monitor runs relative to each cluster, keyed by cluster name. The
+	// default is cluster.FromAnywhere.
+	Vantages map[string]cluster.Vantage
 
-	// LocalTimeout and LinearizableTimeout override the deadlines of calls to
-	// etcd; 0 means 2 s and 5 s.
+	// LocalTimeout limits RPCs that a member can serve by itself, and defaults to 2s.
+	// LinearizableTimeout limits RPCs that need a quorum, and defaults to 5s.
 	LocalTimeout, LinearizableTimeout time.Duration
 }
 
@@ -53,35 +60,44 @@ type Sink interface {
 	Observe(cluster, member, op string, took time.Duration)
 	TimeOut(cluster, member, op string, waited time.Duration)
 	Fail(cluster, member, op string, reason cluster.Reason)
-	// Forget is called when a member is gone, ForgetCluster when a cluster is no
-	// longer configured.
+	// Forget is called when a member is removed or renamed. ForgetCluster is called when a cluster is
+	// removed from the configuration.
 	Forget(cluster, member string)
 	ForgetCluster(cluster string)
 }
 
-// Settings can change while a Fleet runs. Intervals must be positive.
+// Settings holds the configuration that can be changed while a Fleet is running. All intervals must
+// be positive unless noted otherwise.
 type Settings struct {
 	Clusters []config.Cluster // names are unique
 	Schedule Schedule
-	History  config.History // zero means the defaults: 1000 points and 100 changes
+	// History limits the in-memory history. The default is 1000 data points and 100 changes.
+	History config.History
 }
 
 // Schedule configures the background checks and their intervals.
 type Schedule struct {
-	HealthInterval  time.Duration // maximum time without a round; rounds requested by callers count
-	MetricsInterval time.Duration // interval between history points and metrics fetches; probes are spread over it
-	HashInterval    time.Duration // interval between hash comparisons; 0 disables them
-	Probe           Probe
-	KeyPrefixes     []string // changes to keys with these prefixes become events
-	Digest          bool     // read the members' own metrics
-	PeerPorts       bool     // check the peer ports even if all members are healthy
+	// HealthInterval is the maximum time between two rounds of health requests. A round triggered by
+	// a caller, such as a scrape, postpones the next scheduled one.
+	HealthInterval time.Duration
+	// MetricsInterval is how often history is recorded and the members' metrics are fetched. Latency
+	// probes are spread evenly over this interval.
+	MetricsInterval time.Duration
+	// HashInterval is how often the members' hashes are compared. Zero disables the comparison.
+	HashInterval time.Duration
+	Probe        Probe
+	KeyPrefixes  []string // changes to keys with these prefixes become events
+	Digest       bool     // read the members' own metrics
+	PeerPorts    bool     // check the peer ports even if all members are healthy
 }
 
 // Probe sets how latency is sampled.
 type Probe struct {
 	Enabled bool
-	Samples int    // per probe type, member and MetricsInterval; 0 adapts to the fleet size
-	Write   bool   // also probe writes, to one key
+	// Samples is the number of probes of each type sent to a member per MetricsInterval. If it is 0,
+	// the number is chosen according to the size of the fleet.
+	Samples int
+	Write   bool   // enables the write probe
 	Key     string // the key that the write probe writes
 	// ConfiguredOnly skips members that have no configured endpoint.
 	ConfiguredOnly bool
@@ -176,7 +192,7 @@ func (f *Fleet) Stop() {
 // Ready reports whether every cluster has been queried once since Start.
 func (f *Fleet) Ready() bool { return f.ready.Load() }
 
-// Names returns the names of the configured clusters, in their order.
+// Names returns the cluster names in configuration order.
 func (f *Fleet) Names() []string {
 	return mapMonitors(f, func(m *monitor) string { return m.name })
 }
@@ -187,7 +203,8 @@ func (f *Fleet) Configs() []config.Cluster {
 	return mapMonitors(f, (*monitor).config)
 }
 
-// ConfiguredLabels returns the labels of a cluster, and nil for an unknown one. They must not be modified.
+// ConfiguredLabels returns a cluster's configured labels, or nil if the cluster does not exist. The
+// caller must not modify the map.
 func (f *Fleet) ConfiguredLabels(name string) map[string]string {
 	m, release := f.acquireByName(name)
 	defer release()
@@ -198,9 +215,8 @@ func (f *Fleet) ConfiguredLabels(name string) map[string]string {
 	return cfg.Labels
 }
 
-// Views returns all clusters, each from a round that starts after the call. The
-// clusters are queried concurrently. When ctx ends, Views returns what is known
-// by then.
+// Views queries all clusters concurrently and returns a View of each. The results come from
+// requests sent after Views was called. If ctx ends first, Views returns the partial results.
 func (f *Fleet) Views(ctx context.Context) []View {
 	monitors, release := f.acquire()
 	defer release()
@@ -276,9 +292,9 @@ func (f *Fleet) PartialView(name string) (View, bool) {
 	return m.partialView()
 }
 
-// CompareHashes compares the members' data now, and later Views show the result.
-// Each member reads its whole database for this. An error other than
-// ErrUnknownCluster names the members that are missing from the comparison.
+// CompareHashes compares the hashes of the members' data, which makes each member read its whole
+// database. The result appears in subsequent Views. If some members could not be compared, the
+// error names them. If the cluster does not exist, the error is ErrUnknownCluster.
 func (f *Fleet) CompareHashes(ctx context.Context, name string) error {
 	m, release := f.acquireByName(name)
 	defer release()
@@ -415,8 +431,8 @@ func sameCluster(a, b config.Cluster) bool {
 	return reflect.DeepEqual(a, b)
 }
 
-// swap replaces the monitors with next. The newly created ones are also listed in added. It returns
-// false if the fleet has been stopped.
+// swap replaces f.monitors with the next slice. The added slice is the subset of monitors that are
+// new. It returns false if the fleet has been stopped.
 func (f *Fleet) swap(next, added []*monitor, s Settings) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -468,8 +484,8 @@ func (f *Fleet) retire(m *monitor) {
 			return
 		}
 
-		// A new monitor has taken over this cluster name. Delete only the series whose member label it
-		// does not use.
+		// A new monitor has taken over this cluster name. Keep the series of the members that it
+		// monitors, and delete the rest.
 		current := slices.Collect(maps.Values(successor.labels.all()))
 		for _, label := range m.labels.all() {
 			if !slices.Contains(current, label) {

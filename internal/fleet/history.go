@@ -9,9 +9,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 )
 
-// History returns the points of a cluster after since, oldest first, one per
-// MetricsInterval. Points identify members by ID; see Labels for their names. The
-// only error is ErrUnknownCluster.
+// History returns the cluster's data points that are newer than the given time, oldest first. There
+// is one point per MetricsInterval. Points identify members by ID, and Labels maps the IDs to
+// names. The only possible error is ErrUnknownCluster.
 func (f *Fleet) History(name string, since time.Time) ([]store.Point, error) {
 	return withMonitor(f, name, func(m *monitor) []store.Point { return m.store.Points(since) })
 }

@@ -12,8 +12,8 @@ import (
 // member list. A hostile server may return another member ID each time.
 const maxLabels = 256
 
-// memberLabels maps the members of one cluster to their last known labels, for samples
-// that have only a member's ID. The zero value is empty.
+// memberLabels maps a cluster's member IDs to their last known labels. It is needed because latency
+// samples carry only the ID. The zero value is ready to use.
 type memberLabels struct {
 	mu   sync.Mutex // guards the fields below
 	byID map[cluster.ID]string
@@ -34,34 +34,35 @@ func (l *memberLabels) all() map[cluster.ID]string {
 
 // update takes the members from a round, and returns the labels of members that
 // were removed or renamed.
-func (l *memberLabels) update(v cluster.Verdict) (gone []string) {
-	present := make(map[cluster.ID]string, len(v.Members))
+func (l *memberLabels) update(v cluster.Verdict) (staleLabels []string) {
+	roundLabels := make(map[cluster.ID]string, len(v.Members))
 	for i := range v.Members {
-		present[v.Members[i].ID] = v.Members[i].Label
+		roundLabels[v.Members[i].ID] = v.Members[i].Label
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if v.Start.Before(l.asOf) { // A round that ends late would bring back a member that has left.
+	// Ignore an outdated round, which could bring back a member that has since been removed.
+	if v.Start.Before(l.asOf) {
 		return nil
 	}
 	l.asOf = v.Start
 
-	old, current := l.byID, present
+	old, current := l.byID, roundLabels
 	if confirmed := cluster.IsFalse(v.MembershipStale); !confirmed && old != nil {
-		// Without a confirmed member list, no member counts as removed.
-		current = maps.Clone(present)
+		// The member list may be outdated, so keep the members that are missing from it.
+		current = maps.Clone(roundLabels)
 		maps.Copy(current, old)
 		if len(current) > maxLabels {
-			current = present
+			current = roundLabels
 		}
 	}
 	l.byID = current
 	for id, label := range old {
 		if current[id] != label {
-			gone = append(gone, label)
+			staleLabels = append(staleLabels, label)
 		}
 	}
-	return gone
+	return staleLabels
 }
 
 // relabel updates the member labels from a round and deletes the probe series of removed or renamed

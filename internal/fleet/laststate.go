@@ -50,7 +50,7 @@ func (s lastState) next(v cluster.Verdict) lastState {
 	}
 
 	if confirmed := cluster.IsFalse(v.MembershipStale); !confirmed && len(members)+len(s.members) <= maxLabels {
-		// Without a confirmed member list, no member counts as removed.
+		// The member list may be outdated, so keep the members that are missing from it.
 		for id, m := range s.members {
 			if _, ok := members[id]; !ok {
 				members[id] = m
@@ -68,8 +68,8 @@ func lastKnown[T any](before, current cluster.Opt[T]) cluster.Opt[T] {
 	return before
 }
 
-// alarmsOf returns the raised alarms. reported is false if no member reported its
-// alarms.
+// alarmsOf returns the active alarms. The second result is false if no member returned its alarm
+// state.
 func alarmsOf(v cluster.Verdict) (raised map[cluster.Alarm]string, reported bool) {
 	reported = slices.ContainsFunc(v.Members, func(m cluster.Member) bool { return m.Alarms != nil })
 	return maps.Collect(v.ActiveAlarms), reported

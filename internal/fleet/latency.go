@@ -75,9 +75,9 @@ func subtractPauses(pauses *background.Pauses, latency time.Duration, ended time
 	return latency - paused, paused < latency/2
 }
 
-// recordReads records a round's linearizable reads. They are used as latency samples only for
-// members that are not probed, because they are biased: rounds wait for each other, so a fast
-// member produces many samples and a hanging member only a few.
+// recordReads records the linearizable reads from a round of health requests. They serve as latency
+// samples only for members that have no latency probes. Such samples are biased: rounds wait for
+// each other, so a fast member produces many samples and a hanging member only a few.
 func (m *monitor) recordReads(v *cluster.Verdict) {
 	for i := range v.Members {
 		member := &v.Members[i]

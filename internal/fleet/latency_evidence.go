@@ -10,7 +10,7 @@ import (
 // fewSyncs returns the recent syncs of members that had too few fsyncs or commits for a 99th
 // percentile. It skips members with no syncs, or with no reading after the given time. The result
 // is nil if no member qualifies.
-func (r *metricWindows) fewSyncs(at time.Time) (few map[cluster.ID]cluster.Syncs) {
+func (r *metricWindows) fewSyncs(at time.Time) (syncsByMember map[cluster.ID]cluster.Syncs) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for id, w := range r.byMember {
@@ -18,12 +18,12 @@ func (r *metricWindows) fewSyncs(at time.Time) (few map[cluster.ID]cluster.Syncs
 		if !w.last.at.After(at) || fsyncs.Count+commits.Count == 0 {
 			continue
 		}
-		if few == nil {
-			few = map[cluster.ID]cluster.Syncs{}
+		if syncsByMember == nil {
+			syncsByMember = map[cluster.ID]cluster.Syncs{}
 		}
-		few[id] = cluster.Syncs{From: w.base.at, To: w.last.at, Fsyncs: fsyncs, Commits: commits}
+		syncsByMember[id] = cluster.Syncs{From: w.base.at, To: w.last.at, Fsyncs: fsyncs, Commits: commits}
 	}
-	return few
+	return syncsByMember
 }
 
 // linearizableReadLatencies returns the latency of linearizable reads, by member.

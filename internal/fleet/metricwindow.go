@@ -20,12 +20,14 @@ type metricWindows struct {
 	byMember map[cluster.ID]metricWindow
 }
 
-// metricWindow is a sliding window over one member's counters. Rates are computed from base to
-// last. Once next is readingWindow old, it becomes the new base.
+// metricWindow is a sliding window over one member's counters. Rates are computed between the
+// "base" and "last" snapshots. The "next" snapshot replaces "base" on reaching the age of
+// readingWindow.
 type metricWindow struct {
 	base, next, last  metricReading
-	methods, versions []Rate // between base and last
-	// The minimum number of slow watchers in any reading since base and since next, respectively.
+	methods, versions []Rate // request rates over the window
+	// slowWatchers is the lowest number of slow watchers seen since the "base" snapshot.
+	// nextSlowWatchers is the lowest since the "next" snapshot.
 	slowWatchers, nextSlowWatchers cluster.Opt[float64]
 }
 
@@ -35,7 +37,7 @@ type metricReading struct {
 	methods, versions       []requestCount
 	fromMonitor             float64 // requests that we have sent
 
-	requests, failures, cpu, received, sent cluster.Opt[float64] // the counters behind Usage
+	requests, failures, cpu, received, sent cluster.Opt[float64] // the counters from which Usage is computed
 }
 
 // restartedSince reports whether any counter was reset. The fsync count alone is not enough: a
@@ -51,10 +53,11 @@ const etcdServicePrefix = "etcdserverpb."
 // Usage is the recent load of a member, per second. It covers the last 5 to 10
 // minutes, or the time since monitoring began if that is shorter.
 type Usage struct {
-	Requests cluster.Opt[float64] // without streams, as in the bundled rules
+	Requests cluster.Opt[float64] // excludes streaming RPCs, as the bundled rules do
 	Failures cluster.Opt[float64] // requests that failed because of etcd, not the client
 	CPU      cluster.Opt[float64] // in cores
-	Received cluster.Opt[float64] // network bytes; requires etcd 3.6 or later
+	// Received and Sent are network bytes per second. They require etcd 3.6 or later.
+	Received cluster.Opt[float64]
 	Sent     cluster.Opt[float64]
 
 	Methods  []Rate // request rates by method, highest first
@@ -94,7 +97,8 @@ func readingOf(d cluster.Digest, fromMonitor monitorRequests) metricReading {
 // streamingMethods are the methods that the bundled rules do not count as requests.
 var streamingMethods = []string{"Watch", "LeaseKeepAlive", "Snapshot"}
 
-// record stores the digest of a member, and how many requests we have sent to it.
+// record stores a member's latest metrics, together with the number of requests that we have sent
+// to the member.
 func (r *metricWindows) record(id cluster.ID, digest cluster.Digest, fromMonitor monitorRequests) {
 	if id == 0 || digest.At.IsZero() {
 		return
@@ -141,8 +145,8 @@ func (r *metricWindows) retain(members map[cluster.ID]string) {
 	})
 }
 
-// since returns the disk latencies and the usage of the members whose last
-// reading is newer than at.
+// since returns the disk latency and load of each member whose metrics were fetched after the given
+// time.
 func (r *metricWindows) since(at time.Time) (map[cluster.ID]cluster.Disk, map[cluster.ID]Usage) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

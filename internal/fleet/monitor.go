@@ -50,19 +50,23 @@ type monitor struct {
 
 	refs sync.WaitGroup // counts the callers and background tasks that are using the monitor
 
-	// Fleet.mu guards stop and ended. Calling stop cancels the background work. Both are nil
-	// until start is called.
+	// stop cancels the background work. The stop and ended fields are guarded by Fleet.mu, and are
+	// nil until the monitor is started.
 	stop  context.CancelFunc
 	ended chan struct{} // closed when the background work has finished
 
-	admitted atomic.Pointer[chan struct{}] // closed when the first round may begin; nil from then on
-	retired  atomic.Bool                   // no longer configured
+	// admitted points to a channel that is closed when the cluster's first round may begin. The
+	// pointer is nil from then on.
+	admitted atomic.Pointer[chan struct{}]
+	retired  atomic.Bool // a reload or shutdown has removed this monitor
 
 	finder      backup.Finder // only monitorBackups uses it
 	objectStore objectStore   // only monitorBackups uses it
 
-	kubernetesCheckedAt time.Time   // only refreshDigests uses it
-	kubernetesDue       atomic.Bool // forces a new detection, because the cluster's data may have been replaced
+	kubernetesCheckedAt time.Time // only refreshDigests uses it
+	// kubernetesDue forces a new check of whether Kubernetes uses the cluster. It is set when the
+	// cluster's data may have been replaced.
+	kubernetesDue atomic.Bool
 
 	historyLoaded bool // only loadHistory uses it
 
@@ -71,7 +75,8 @@ type monitor struct {
 	// nothing deletes.
 	sampleMu sync.RWMutex
 
-	recordMu    sync.Mutex // held while a round is recorded; guards the fields below
+	// recordMu is held while a round is being recorded. It guards the fields below.
+	recordMu    sync.Mutex
 	lastState   lastState
 	memberCount int // this cluster's contribution to the fleet size
 
@@ -79,7 +84,8 @@ type monitor struct {
 	cfg      config.Cluster // thresholds and quota may change at run time
 	schedule Schedule
 	hash     *HashReport // nil until the first comparison
-	backups  *Backups    // nil if none are configured, and before the first check
+	// backups is nil until the first backup check, and stays nil if no backups are configured.
+	backups *Backups
 
 	kubernetes cluster.Opt[bool] // see View.Kubernetes
 }
@@ -210,7 +216,8 @@ func (m *monitor) view(v cluster.Verdict) View {
 	m.mu.Unlock()
 
 	labels, sum := m.labels.all(), m.store.Summary(now)
-	cutoff := now.Add(-2 * schedule.MetricsInterval) // for values that are read every interval
+	// Member metrics are fetched once per interval, so treat them as stale after two intervals.
+	cutoff := now.Add(-2 * schedule.MetricsInterval)
 	view := View{
 		Verdict: v, Track: sum.Track, Growth: sum.Growth, Rejected: sum.Rejected, Quotas: m.metrics.Quotas(v.Members, cfg.QuotaBytes),
 		Digests: m.digests(cutoff, labels), Kubernetes: kubernetes, Hash: hash.restrictedTo(labels),
@@ -269,8 +276,8 @@ func (m *monitor) view(v cluster.Verdict) View {
 	return view
 }
 
-// digests returns each member's digest and last fetch error. The metric values are omitted if they
-// are older than since.
+// digests returns each member's latest metrics and fetch error. Metrics fetched before the given
+// time are omitted.
 func (m *monitor) digests(since time.Time, labels map[cluster.ID]string) []Digest {
 	var out []Digest
 	for _, d := range m.metrics.Members() {

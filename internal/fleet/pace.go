@@ -18,12 +18,14 @@ import (
 )
 
 const (
-	// unpacedRounds is how many rounds of a scrape begin without waiting.
+	// unpacedRounds is the number of clusters that a scrape queries immediately. The rest are
+	// staggered.
 	unpacedRounds = 40
 	// roundPace is the maximum delay between starting two rounds. It is slightly more than the CPU
 	// time of one round.
 	roundPace = 2 * time.Millisecond
-	// paceDivisor limits pacing to the first 1/paceDivisor of the time until the caller's deadline.
+	// paceDivisor limits the time spent staggering rounds. The limit is the time until the caller's
+	// deadline divided by paceDivisor.
 	paceDivisor = 16
 )
 
@@ -85,7 +87,8 @@ func runWhenIdle(ctx context.Context, n int, busy func() bool, fn func(i int)) {
 	wg.Wait()
 }
 
-// awaitIdleCPU waits until busy returns false: at least for minAdmissionDelay, and at most for maxAdmissionDelay.
+// awaitIdleCPU waits until busy returns false. The wait always lasts between minAdmissionDelay and
+// maxAdmissionDelay, unless ctx ends.
 func awaitIdleCPU(ctx context.Context, busy func() bool) {
 	for waited := minAdmissionDelay; ; waited += minAdmissionDelay {
 		slept := background.Sleep(ctx, minAdmissionDelay)
@@ -119,7 +122,8 @@ func (f *Fleet) startFirstRounds(monitors []*monitor, done func()) {
 			defer m.refs.Done()
 			m.admitted.Store(nil)
 			close(admitted[i])
-			if m.retired.Load() { // Its events would be attributed to the monitor that replaced it.
+			// Skip a retired monitor, because its events would be attributed to its replacement.
+			if m.retired.Load() {
 				return
 			}
 

@@ -23,10 +23,11 @@ const (
 type quorumCache struct {
 	wake chan struct{} // signalled when a round was too short to determine the quorum
 
-	mu             sync.Mutex      // guards the fields below
-	finished       cluster.Verdict // the last finished round that determined the quorum
-	latest         cluster.Verdict // like finished, but includes rounds that are still running
-	lastShortRound time.Time       // start of the last round that was too short
+	mu       sync.Mutex      // guards the fields below
+	finished cluster.Verdict // the last finished round that determined the quorum
+	// latest is the newest verdict with a known quorum state, even if its round is still running.
+	latest         cluster.Verdict
+	lastShortRound time.Time // start of the last round that was too short
 }
 
 // record stores a finished round and returns the previous round that determined the quorum.
@@ -59,9 +60,10 @@ func (q *quorumCache) fillIn(v cluster.Verdict) cluster.Verdict {
 	defer q.mu.Unlock()
 	q.update(v) // A lost quorum is known seconds before its round finishes.
 	last := &q.latest
-	// Cap the duration, because a stuck round received its responses long before it finished.
-	answered := last.Start.Add(min(last.Took, maxRoundDuration))
-	if v.QuorumUnknown != cluster.UnknownDeadlineTooShort || last.Start.IsZero() || v.Start.Sub(answered) > maxQuorumAge {
+	// Estimate when the cached responses arrived. Cap last.Took, because a round that got stuck
+	// received its responses long before it finished.
+	respondedAt := last.Start.Add(min(last.Took, maxRoundDuration))
+	if v.QuorumUnknown != cluster.UnknownDeadlineTooShort || last.Start.IsZero() || v.Start.Sub(respondedAt) > maxQuorumAge {
 		return v
 	}
 	v.Up = v.Up || last.Up      // The members may not have had time to respond.
@@ -74,9 +76,9 @@ func (q *quorumCache) fillIn(v cluster.Verdict) cluster.Verdict {
 
 // lostVoters counts the voters that are known to be down, or to have no leader.
 func lostVoters(v cluster.Verdict) (n int) {
-	no := cluster.Known(false)
+	knownFalse := cluster.Known(false)
 	for i := range v.Members {
-		if m := &v.Members[i]; !m.Learner && (m.Up == no || m.HasLeader == no) {
+		if m := &v.Members[i]; !m.Learner && (m.Up == knownFalse || m.HasLeader == knownFalse) {
 			n++
 		}
 	}

@@ -14,16 +14,16 @@ import (
 )
 
 const (
-	// pollInterval is how often a caller of Recent that is waiting for a new round checks whether an
-	// older round or the partial results are good enough.
+	// pollInterval is how often Recent checks, while waiting for a new round, whether it can return
+	// early with older or partial results.
 	pollInterval = 50 * time.Millisecond
-	// maxUnhealthyAge is the maximum age of a reused round that did not find a quorum, measured from
-	// its start. Such a round takes five seconds or more, so the latest finished one may have started
+	// maxUnhealthyAge is how long a result without a quorum may be reused, measured from the start of
+	// its round. Such a round takes five seconds or more, so the latest finished one may have started
 	// ten seconds ago.
 	maxUnhealthyAge = 12 * time.Second
-	// maxHealthyAge is the maximum age of a reused round that found a quorum. It is also the longest
-	// that a caller waits for a new round. Even with response caching added, the total stays below 2
-	// s.
+	// maxHealthyAge is how long a result with a quorum may be reused. It also limits how long a
+	// caller waits for a new round. The value keeps results less than 2s old, even with response
+	// caching.
 	maxHealthyAge = 1500 * time.Millisecond
 	// UnresponsiveAfter is how long a request may be pending before the View of an unfinished round shows the
 	// member as not responding. A healthy member responds in milliseconds.
@@ -32,11 +32,15 @@ const (
 
 // viewCache shares Views among callers that accept a slightly older one.
 type viewCache struct {
-	mu        sync.Mutex    // guards the fields below
-	view      *View         // the cached View; nil if it was invalidated
-	round     chan struct{} // closed when the shared round finishes; nil if none is running
-	partial   *View         // built from an unfinished round; nil if none was running
-	partialAt time.Time     // when partial was made
+	mu sync.Mutex // guards the fields below
+	// view is the cached View, or nil if the cache has been invalidated.
+	view *View
+	// round is closed when the round that callers are waiting for finishes. It is nil if no such
+	// round is running.
+	round chan struct{}
+	// partial is the cached View of an unfinished round, or nil if no round was running.
+	partial   *View
+	partialAt time.Time // when partial was made
 }
 
 // Recent returns a View of each cluster from a round that started at most maxAge ago. If there is

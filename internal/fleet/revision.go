@@ -17,10 +17,11 @@ const (
 	// markLoadTimeout is how long a cluster's first round waits for the stored revision high-water
 	// mark.
 	markLoadTimeout = 500 * time.Millisecond
-	// markRetry is the initial backoff for loading the mark. It is short because the database is
-	// usually still connecting, and a restored cluster may soon exceed the mark again.
+	// markRetry is the initial backoff for loading the stored revision high-water mark. It is short
+	// because the database is usually just still connecting, and a restored cluster may soon pass the
+	// mark again, which would hide the restore.
 	markRetry = 100 * time.Millisecond
-	// markRefresh is how often an unchanged mark is saved again to keep it from expiring.
+	// markRefresh is how often an unchanged high-water mark is saved again to keep it from expiring.
 	markRefresh = 24 * time.Hour
 )
 
@@ -30,16 +31,18 @@ const (
 type storedMark struct {
 	firstLoad     sync.Once
 	firstLoadDone <-chan struct{} // closed when the first load attempt finishes or times out
-	loaded        atomic.Bool     // saving is disabled until the stored mark is loaded, to avoid overwriting it
+	// loaded is true once the stored high-water mark has been read. Nothing is saved until then, to
+	// avoid overwriting it.
+	loaded atomic.Bool
 
 	mu      sync.Mutex // guards the fields below
 	saved   cluster.RevisionMark
 	savedAt time.Time
 }
 
-// awaitMark starts loading the stored mark and waits briefly, so that the first round can be
-// compared with it. The load runs in the background, because a read from a hung disk ignores its
-// deadline.
+// awaitMark starts loading the stored revision high-water mark and waits briefly, so that the first
+// round can be compared with it. The load runs in the background, because a read from a hung disk
+// ignores its deadline.
 func (m *monitor) awaitMark(ctx context.Context) {
 	m.mark.firstLoad.Do(func() {
 		attempt, cancel := context.WithTimeout(m.baseCtx, markLoadTimeout)
@@ -61,8 +64,8 @@ func (m *monitor) awaitMark(ctx context.Context) {
 	}
 }
 
-// loadMark loads the stored mark, if there is one. It returns false if the archive could not be
-// read.
+// loadMark loads the stored revision high-water mark, if there is one. It returns false if the
+// archive could not be read.
 func (m *monitor) loadMark(ctx context.Context) bool {
 	if m.opts.Archive == nil || m.opts.Records == nil {
 		m.mark.loaded.Store(true)
@@ -70,7 +73,8 @@ func (m *monitor) loadMark(ctx context.Context) bool {
 	}
 
 	records, err := m.opts.Archive.Records(ctx, store.RecordFilter{Kind: store.MarkKind, ID: m.name})
-	if err != nil { // the storage reports its own failures
+	// Log only at debug level, because the storage layer already reports its failures.
+	if err != nil {
 		m.log.Debug("stored revision high-water mark is not available yet", "err", err)
 		return false
 	}
@@ -86,8 +90,8 @@ func (m *monitor) loadMark(ctx context.Context) bool {
 	return true
 }
 
-// retryLoadMark retries loading the mark if the first attempt failed. Once the mark is loaded, it
-// runs a round to check the cluster against it.
+// retryLoadMark retries loading the revision high-water mark if the first attempt failed. It then
+// queries the cluster to compare the current revision with the mark.
 func (m *monitor) retryLoadMark(ctx context.Context) {
 	m.awaitMark(ctx)
 	for wait := markRetry; !m.mark.loaded.Load(); wait = min(2*wait, archiveRetry) {
@@ -102,8 +106,8 @@ func (m *monitor) retryLoadMark(ctx context.Context) {
 	}
 }
 
-// inheritMark copies the mark from the monitor that a reload replaces, for example after a password
-// change. The old monitor may be nil.
+// inheritMark copies the revision high-water mark from the old monitor, which may be nil. It is
+// needed when a reload replaces a monitor, for example after a password change.
 //
 // The mark is not copied if all endpoints have changed. A matching cluster ID would not prove that
 // it is the same cluster, because all single-member clusters with etcd's default flags share one
@@ -121,7 +125,8 @@ func (m *monitor) inheritMark(old *monitor) {
 	}
 }
 
-// persistMark saves the mark if it has changed or markRefresh has passed.
+// persistMark saves the revision high-water mark if it has changed or was last saved more than
+// markRefresh ago.
 func (m *monitor) persistMark() {
 	if m.opts.Records == nil || !m.mark.loaded.Load() {
 		return
@@ -142,9 +147,9 @@ func (m *monitor) persistMark() {
 }
 
 // revisionEvents returns an event for each new finding of a round.
-func revisionEvents(v *cluster.Verdict, found []cluster.RevisionFinding) []event {
+func revisionEvents(v *cluster.Verdict, findings []cluster.RevisionFinding) []event {
 	var events []event
-	for _, f := range found {
+	for _, f := range findings {
 		kind, member := store.RevisionWentBack, ""
 		if f.Member != 0 {
 			kind, member = store.MemberDataDiffers, v.LabelOf(f.Member)

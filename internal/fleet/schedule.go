@@ -16,16 +16,15 @@ const (
 	// scrape with Prometheus' default timeout, and exceeds the five seconds needed to detect a lost
 	// quorum.
 	roundTimeout = 9 * time.Second
-	// quorumPollInterval is both the timeout of and the interval between background rounds while
-	// scrapes are too short to determine the quorum. It is long enough for a failed read to count,
-	// and shorter than maxQuorumAge, so a cached result is always available.
+	// quorumPollInterval is how often the quorum is polled in the background while scrape timeouts
+	// are too short to determine it. It is also the timeout of each poll. It exceeds
+	// cluster.MinReadWait, so a poll can detect a lost quorum. It is below maxQuorumAge, so a cached
+	// result is always available.
 	quorumPollInterval = 4 * time.Second
-	// pointAgeDivisor limits the age of the round behind a history point to
-	// MetricsInterval/pointAgeDivisor. This keeps the points evenly spaced regardless of when scrapes
-	// arrive.
+	// A history point may reuse a round that is at most MetricsInterval/pointAgeDivisor old. This
+	// keeps the points evenly spaced regardless of when scrapes arrive.
 	pointAgeDivisor = 2
-	// maxFetches is how many members' metrics are fetched concurrently for
-	// digests.
+	// maxFetches is the maximum number of concurrent background requests for members' metrics.
 	maxFetches = 8
 	// maxHistoryLoads is the number of clusters that may load their history concurrently. Each load
 	// uses megabytes of memory, and ten queries if the history is in Prometheus.
@@ -95,7 +94,8 @@ func firstConnectionCheck(startOffset time.Duration) time.Duration {
 	return observe.NewConnectionInterval - startOffset*stretch%spread
 }
 
-// probeOptions returns the options for one cluster in a fleet of that size.
+// probeOptions returns a cluster's latency probe options. By default, the probe rate depends on the
+// size of the fleet.
 func probeOptions(sched Schedule, fleet *fleetSize) observe.ProbeOptions {
 	o := observe.ProbeOptions{
 		Interval: sched.MetricsInterval, Samples: sched.Probe.Samples, Write: sched.Probe.Write, Key: sched.Probe.Key,

@@ -11,8 +11,10 @@ import (
 // stallHistory holds one member's recent counters for stall detection. A stall is detected only
 // after it ends, so we need to keep the values from before it began.
 type stallHistory struct {
-	syncs   cluster.Digest  // the last digest examined, reduced to the disk histograms
-	samples []counterSample // oldest first; all but the first are from the last cluster.MaxStallWait
+	syncs cluster.Digest // the disk histograms from the last metrics examined
+	// samples is ordered oldest first. It covers the last cluster.MaxStallWait, plus one earlier
+	// sample.
+	samples []counterSample
 
 	size     cluster.Opt[int64] // the database size
 	sizeAt   time.Time          // the start of the round that reported size
@@ -59,8 +61,9 @@ func (hist *stallHistory) recordSize(size cluster.Opt[int64], at time.Time) {
 	hist.size, hist.sizeAt = size, at
 }
 
-// fillEvidence adds the member's syncs, restarts and maintenance time to e. If there is no digest,
-// d.At is zero. The hashing argument is the period of our last hash comparison.
+// fillEvidence adds the member's disk syncs, restarts and maintenance time to e. The digest d holds
+// the member's metrics, and d.At is zero if they are unavailable. The hashing argument is the
+// period in which our last hash comparison ran.
 func (hist *stallHistory) fillEvidence(e *cluster.StallEvidence, d cluster.Digest, hashing cluster.Wait) {
 	began := e.Now
 	for _, w := range e.Waits {
@@ -87,8 +90,9 @@ func (hist *stallHistory) fillEvidence(e *cluster.StallEvidence, d cluster.Diges
 	}
 }
 
-// compare adds to e the syncs since the previous digest, and the maintenance time since the first
-// wait began.
+// compare compares the metrics in d with earlier ones. It records in e whether the member
+// restarted, its disk syncs since the previous fetch, and the time it has spent on maintenance
+// since the given start time.
 func (hist *stallHistory) compare(e *cluster.StallEvidence, d cluster.Digest, began time.Time) {
 	current, last := countersOf(d), hist.samples[len(hist.samples)-1]
 	prevCount, measured := syncCount(hist.syncs)
@@ -102,8 +106,8 @@ func (hist *stallHistory) compare(e *cluster.StallEvidence, d cluster.Digest, be
 		})
 	}
 
-	// A commit blocked by maintenance may be counted one digest later than the maintenance itself.
-	// Look back one more sample if maintenance was running then.
+	// If maintenance blocks a commit, the commit may appear in the metrics one fetch later than the
+	// maintenance does. Go back one more sample if that sample shows maintenance in progress.
 	since := hist.sampleBefore(began)
 	if since.at.Equal(last.at) {
 		since = hist.sampleBefore(last.at.Add(-time.Nanosecond))
@@ -146,8 +150,8 @@ func (hist *stallHistory) recordDigest(d cluster.Digest, restarted bool) {
 	hist.samples = append(hist.samples, countersOf(d))
 }
 
-// leasesExpired returns the number of leases that expired on this member between the given time and
-// digest d.
+// leasesExpired returns the number of leases that expired on this member from the given time until
+// the metrics in d were fetched.
 func (hist *stallHistory) leasesExpired(since time.Time, d cluster.Digest) cluster.Opt[int] {
 	if len(hist.samples) == 0 {
 		return cluster.Opt[int]{}

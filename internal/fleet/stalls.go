@@ -32,8 +32,8 @@ func (s Stalls) Count() (n uint64) {
 	return n
 }
 
-// with returns a copy of s with the stall added. A continuation replaces earlier continuations and
-// does not increase the total.
+// with returns a copy of s with the stall added. If stall.Continues is set, the stall is not
+// counted in Total, and it replaces any earlier continuation in Recent.
 func (s Stalls) with(stall cluster.Stall) Stalls {
 	next := Stalls{Total: map[cluster.StallCause]uint64{}, Last: s.Last}
 	maps.Copy(next.Total, s.Total)
@@ -55,10 +55,14 @@ func (s Stalls) with(stall cluster.Stall) Stalls {
 type stallTracker struct {
 	waits waitTracker
 
-	mu        sync.Mutex            // guards the fields below
-	byMember  map[cluster.ID]Stalls // copy-on-write; nil if stall detection is not running
+	mu sync.Mutex // guards the fields below
+	// byMember is replaced on every update and never modified in place. It is nil if stall detection
+	// is not running.
+	byMember  map[cluster.ID]Stalls
 	histories map[cluster.ID]*stallHistory
-	hashing   cluster.Wait // our last comparison of hashes; To is zero while it runs
+	// hashing is the period of our last hash comparison. Its To field is zero while the comparison is
+	// running.
+	hashing cluster.Wait
 }
 
 func newStallTracker() *stallTracker {
@@ -114,26 +118,26 @@ func (s *stallTracker) find(members map[cluster.ID]string, digests map[cluster.I
 	defer s.mu.Unlock()
 	maps.DeleteFunc(s.histories, func(id cluster.ID, _ *stallHistory) bool { return members[id] == "" })
 
-	var found []cluster.Stall
+	var newStalls []cluster.Stall
 	next := make(map[cluster.ID]Stalls, len(members))
 	for _, id := range slices.Sorted(maps.Keys(members)) {
-		past := s.byMember[id]
+		memberStalls := s.byMember[id]
 		e := cluster.StallEvidence{Member: id, Now: time.Now(), Waits: waits[id]}
-		if n := len(past.Recent); n > 0 {
-			e.Previous = past.Recent[n-1]
+		if n := len(memberStalls.Recent); n > 0 {
+			e.Previous = memberStalls.Recent[n-1]
 		}
 		s.stallHistory(id).fillEvidence(&e, digests[id], s.hashing)
 
 		for _, stall := range cluster.FindStalls(e) {
-			past = past.with(stall)
+			memberStalls = memberStalls.with(stall)
 			if !stall.Continues {
-				found = append(found, stall)
+				newStalls = append(newStalls, stall)
 			}
 		}
-		next[id] = past
+		next[id] = memberStalls
 	}
 	s.byMember = next
-	return found
+	return newStalls
 }
 
 // leasesExpired returns the number of leases that have expired since the given time. Only the
@@ -169,8 +173,8 @@ func (m *monitor) monitorStalls(ctx context.Context, sched Schedule) {
 		case <-m.stalls.waits.ended:
 		}
 
-		found := m.findStalls(ctx, sched)
-		m.reportStalls(ctx, sched, found)
+		newStalls := m.findStalls(ctx, sched)
+		m.reportStalls(ctx, sched, newStalls)
 	}
 }
 
@@ -201,11 +205,11 @@ func (m *monitor) findStalls(ctx context.Context, sched Schedule) []cluster.Stal
 	// The cause tracker needs the same up-to-date digests, so update it here.
 	m.causes.measure(members, digests, time.Now().Add(-2*sched.MetricsInterval), time.Now())
 
-	found := m.stalls.find(members, digests, waits)
-	if len(found) > 0 {
+	newStalls := m.stalls.find(members, digests, waits)
+	if len(newStalls) > 0 {
 		m.invalidateView()
 	}
-	return found
+	return newStalls
 }
 
 // stallDigests returns the members' digests, or nil if member metrics are disabled. If refresh is
@@ -230,8 +234,8 @@ func (m *monitor) observeNow(ctx context.Context) cluster.Verdict {
 // reportStalls checks whether the stalls were followed by elections or expired leases, and
 // publishes one event per stall. If ctx ends first, the events report those consequences as
 // unknown.
-func (m *monitor) reportStalls(ctx context.Context, sched Schedule, found []cluster.Stall) {
-	if len(found) == 0 {
+func (m *monitor) reportStalls(ctx context.Context, sched Schedule, newStalls []cluster.Stall) {
+	if len(newStalls) == 0 {
 		return
 	}
 	labels := m.labels.all()
@@ -243,8 +247,8 @@ func (m *monitor) reportStalls(ctx context.Context, sched Schedule, found []clus
 		digests = m.stallDigests(ctx, sched, true)
 	}
 
-	events := make([]event, len(found))
-	for i, s := range found {
+	events := make([]event, len(newStalls))
+	for i, s := range newStalls {
 		s.Election = m.terms.changed(s.Began, after.Term)
 		s.LeasesExpired = m.stalls.leasesExpired(s.Began, digests)
 		events[i] = stallEvent(s, labels[s.Member]).at(s.Ended, m.name)

@@ -18,14 +18,15 @@ const (
 	servedReadResolution = 250 * time.Millisecond
 	// maxServedReads limits waitTracker.served. It is enough for about four seconds of reads.
 	maxServedReads = 16
-	// maxPendingWaits limits the waits queued per member between two stall checks.
+	// maxPendingWaits is the maximum number of delayed reads queued per member between two stall
+	// checks.
 	maxPendingWaits = 32
 )
 
 // waitTracker uses probe results to find the periods in which a member was unresponsive. It sends
 // no requests.
 type waitTracker struct {
-	ended chan struct{} // receives a value when a wait has ended
+	ended chan struct{} // signalled to trigger a stall check
 
 	mu          sync.Mutex // guards the fields below
 	probes      map[probeKey]*probeState
@@ -45,7 +46,9 @@ type probeKey struct {
 // member accepts connections long before it responds.
 type probeState struct {
 	lastResponse time.Time // when the last answer arrived
-	waitingSince time.Time // when the first timed-out probe since then was sent; zero if there is none
+	// waitingSince is the send time of the first probe that timed out after lastResponse. It is zero
+	// if no probe has timed out.
+	waitingSince time.Time
 }
 
 type servedRead struct {
@@ -130,7 +133,8 @@ func (w *waitTracker) record(v *cluster.Verdict) {
 	}
 }
 
-// take returns the waits that have ended since the last call, and forgets former members.
+// take returns the periods of unresponsiveness that have ended since the last call. It also
+// discards the probe state of removed members.
 func (w *waitTracker) take(members map[cluster.ID]string) map[cluster.ID][]cluster.Wait {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -13,27 +13,40 @@ import (
 // View is an immutable snapshot of everything known about one cluster. It combines the result of a
 // round with longer-lived state, such as counters and latency windows.
 type View struct {
-	// Verdict always has the name of the cluster. Its Start is zero until a round
-	// has ended.
-	Verdict    cluster.Verdict
-	Health     check.Health
-	Track      cluster.Track
-	Mark       cluster.RevisionMark          // the revision high-water mark, without expired findings
-	Growth     map[cluster.ID]cluster.Growth // by member; only members that have been observed for a minute
-	Quotas     map[cluster.ID]cluster.Quota  // by member; only members whose quota is known
-	Disks      map[cluster.ID]cluster.Disk   // by member; only members whose own metrics are read
-	Usage      map[cluster.ID]Usage          // by member; only members whose own metrics are read
-	FewSyncs   map[cluster.ID]cluster.Syncs  // by member; only members with too few syncs for the percentiles in Disks
-	Stalls     map[cluster.ID]Stalls         // by member; nil if stall detection is not running
-	Latency    []Latency
-	Digests    []Digest          // nil if digests are off
-	Kubernetes cluster.Opt[bool] // Kubernetes stores its objects here; unknown if digests are off
-	Hash       *HashReport       // nil if the comparison is off or has not run
+	// Verdict is the result of the round. Verdict.Cluster is always set, but Verdict.Start is zero
+	// until the first round has finished.
+	Verdict cluster.Verdict
+	Health  check.Health
+	Track   cluster.Track
+	Mark    cluster.RevisionMark // the revision high-water mark, without expired findings
+	// Growth holds the database growth rate of each member that has been observed for at least a
+	// minute.
+	Growth map[cluster.ID]cluster.Growth
+	// Quotas omits members whose quota is unknown.
+	Quotas map[cluster.ID]cluster.Quota
+	// Disks holds the disk latency of each member whose metrics are available.
+	Disks map[cluster.ID]cluster.Disk
+	// Usage holds the load of each member whose metrics are available.
+	Usage map[cluster.ID]Usage
+	// FewSyncs holds the disk syncs of members that had too few to compute the percentiles in Disks.
+	FewSyncs map[cluster.ID]cluster.Syncs
+	// Stalls is nil if stall detection is not running.
+	Stalls  map[cluster.ID]Stalls
+	Latency []Latency
+	// Digests holds the members' metrics. It is nil if they are not being fetched.
+	Digests []Digest
+	// Kubernetes is true if Kubernetes uses the cluster. It is unknown if member metrics are
+	// disabled.
+	Kubernetes cluster.Opt[bool]
+	// Hash is nil if hash comparison is disabled or has not run yet.
+	Hash       *HashReport
 	Thresholds []config.Threshold
 	Labels     map[string]string // the cluster's configured labels
 	LabelNames []string          // the configured label names across all clusters
-	Discovery  *Discovery        // nil if the endpoints are configured
-	Backups    *Backups          // nil if none are configured, and before the first check
+	// Discovery is nil if the cluster has static endpoints.
+	Discovery *Discovery
+	// Backups is nil until the first backup check, and stays nil if no backups are configured.
+	Backups *Backups
 	// BackupsPending is true if backups are configured but their first check has not finished.
 	BackupsPending bool
 
@@ -73,7 +86,7 @@ type View struct {
 
 // Latency summarises one member's recent probes of one kind.
 type Latency struct {
-	Member string // label
+	Member string // the member's label
 	Op     string // read_linearizable, read_serializable, write
 	cluster.Latency
 }
@@ -88,7 +101,8 @@ type HashReport struct {
 // Digest holds a member's latest metrics and the outcome of the last fetch. The metrics are empty
 // if they are too old.
 type Digest struct {
-	Member   string // label; empty if the member is not known
+	// Member is the member's label, or "" if the member is unknown.
+	Member   string
 	Endpoint string
 	Failure  cluster.Reason // why the last fetch failed; empty if it succeeded
 	cluster.Digest
@@ -96,15 +110,16 @@ type Digest struct {
 
 // Discovery is the result of the last lookup of a cluster's endpoints.
 type Discovery struct {
-	Source    string // file, dns_srv
-	OK        bool   // the lookup succeeded; otherwise the previous endpoints stay in use
-	Endpoints int    // number of endpoints in use
+	Source string // "file" or "dns_srv"
+	// OK is true if the lookup succeeded. After a failure, the previous endpoints stay in use.
+	OK        bool
+	Endpoints int // number of endpoints in use
 }
 
 // Advertised is a client URL that a member advertises, and whether the member
 // answers there.
 type Advertised struct {
-	Member    string // label
+	Member    string // the member's label
 	URL       string
 	Reachable bool
 }

@@ -8,8 +8,8 @@ import (
 )
 
 // writeProbeGuard returns a callback that suspends the write probe if a write could raise the
-// NOSPACE alarm. Before etcd 3.6.6, quotas are available only from the members' metrics, so the
-// callback may wait for them until quotasDue.
+// NOSPACE alarm. Before etcd 3.6.6, quotas are available only from the members' metrics. Until
+// quotasDue, the callback may therefore also suspend the probe because a quota is still unknown.
 func (m *monitor) writeProbeGuard(quotasDue time.Time) func() (bool, *cluster.Failure) {
 	return func() (bool, *cluster.Failure) {
 		v := m.latestVerdict()

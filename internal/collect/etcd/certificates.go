@@ -114,8 +114,8 @@ func (c *certificates) recordFailure(endpoint string, f *cluster.Failure) {
 	c.unseen[endpoint] = *f
 }
 
-// UnseenPeers returns the peer URLs whose certificates could not be read, with the reasons.
-func (d *Dialer) UnseenPeers() map[string]cluster.Failure {
+// PeerCertificateFailures returns the peer URLs whose certificates could not be read, with the reasons.
+func (d *Dialer) PeerCertificateFailures() map[string]cluster.Failure {
 	certs := &d.trust.certificates
 	certs.mu.Lock()
 	defer certs.mu.Unlock()

@@ -17,13 +17,17 @@ const advertisedRefresh = 5 * time.Minute
 // Advertised is a client URL that a member advertises, and whether the member
 // answers there. Any client that follows the member list would try this URL.
 type Advertised struct {
-	Member    cluster.ID
-	URL       string // as advertised; untrusted input
+	Member cluster.ID
+	// URL is exactly as the member advertises it. It is untrusted input.
+	URL       string
 	Reachable bool
-	Reason    cluster.Reason // why the URL is unreachable; empty if it was not dialled
+	// Reason explains why the URL is unreachable. It is empty if the URL is reachable or was not
+	// dialled.
+	Reason cluster.Reason
 }
 
-// Advertised returns the result of the last check.
+// Advertised returns the result of the last reachability check of the members' advertised client
+// URLs.
 func (o *Observer) Advertised() []Advertised {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -48,7 +52,8 @@ func (o *Observer) RefreshAdvertised() {
 		results := o.checkAdvertised(o.ctx, list)
 		o.mu.Lock()
 		defer o.mu.Unlock()
-		if !o.advertisedAt.After(now) { // A later check may have ended first.
+		// Discard these results if a newer check has started, because it may already have finished.
+		if !o.advertisedAt.After(now) {
 			o.advertised = results
 		}
 	})

@@ -62,7 +62,7 @@ func (o *Observer) BlindSpots(v *cluster.Verdict) []cluster.BlindSpot {
 		}
 	}
 
-	for url, f := range o.dialer.UnseenPeers() {
+	for url, f := range o.dialer.PeerCertificateFailures() {
 		for _, m := range v.List {
 			if slices.Contains(o.dialableURLs(m.PeerURLs), url) {
 				add(requestKey{cluster.SubjectPeerCertificate, m.ID, url}, f)

@@ -23,16 +23,19 @@ type memberURL struct {
 	url    string
 }
 
-// searchInterval is the minimum time between two searches for one member.
+// searchInterval is the minimum time between background attempts to reach a member at its
+// advertised URLs.
 const searchInterval = 5 * time.Second
 
 // searchState tracks the attempts to reach a member at an advertised address.
 type searchState struct {
-	found   bool             // the member has responded here
-	failure *cluster.Failure // the last failure; nil if the member was found or not tried yet
-	down    bool             // the member did not respond to the last attempt
-	running bool             // a background search is in progress
-	ended   time.Time        // when the last background search ended
+	found bool // the member has responded here
+	// failure is the error from the last attempt. It is nil before the first attempt and once the
+	// member has responded.
+	failure *cluster.Failure
+	down    bool      // the member did not respond to the last attempt
+	running bool      // a background search is in progress
+	ended   time.Time // when the last background search ended
 }
 
 // record updates the state with the result of an attempt.
@@ -51,8 +54,8 @@ func (e *endpoint) searchResult() searchState {
 	return searchState{found: e.search.found, failure: e.search.failure}
 }
 
-// searchMembers continues the background search for members that were not found
-// at their advertised address. The caller must hold mu.
+// searchMembers starts background retries for members that have not responded at their advertised
+// address. The caller must hold o.mu.
 func (o *Observer) searchMembers() {
 	shared := sharedAddresses(o.list)
 	for _, e := range o.endpoints {
@@ -62,8 +65,8 @@ func (o *Observer) searchMembers() {
 		}
 		urls := o.candidateURLs(o.list[i], shared)
 		e.mu.Lock()
-		// A member that is down at the address where it was found may respond at
-		// another of its URLs.
+		// If the member has stopped responding at this address, it may still respond at another of its
+		// URLs.
 		due := e.standby || e.search.failure != nil || e.search.down && len(urls) > 1
 		if due && !e.search.running && time.Since(e.search.ended) > searchInterval {
 			e.search.running = o.background.Go(func() { o.searchMember(e, urls) })
@@ -255,8 +258,8 @@ func (o *Observer) dialDiscovered(u string, id cluster.ID) *endpoint {
 	return e
 }
 
-// dialableURLs returns the advertised URLs that we are willing to dial, in their
-// order. Loopback addresses are included only if there are no others.
+// dialableURLs filters advertised URLs down to those that are safe to dial, preserving their order.
+// Loopback addresses are included only if there are no others.
 func (o *Observer) dialableURLs(urls []string) []string {
 	var remote, loopback []string
 	for _, raw := range urls {

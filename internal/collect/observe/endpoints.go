@@ -28,15 +28,18 @@ type endpoint struct {
 	// skip it until a background search has reached the member here.
 	standby bool
 
-	mu              sync.Mutex       // guards the fields below
-	last            cluster.Identity // the member that last responded; zero behind a load balancer
-	identifiedAt    time.Time        // start of the round that last identified the member
-	prevCluster     cluster.ID       // the cluster that responded before last.Cluster
-	balanced        bool             // different members respond here
-	balancerChecked bool             // see detectBalancers
-	mixedRounds     int              // consecutive rounds in which two members responded on one connection
-	// balancedPerCall is true if a proxy balances individual calls. It takes two consecutive mixed
-	// rounds to set it, because a reconnect during a round can cause a single one.
+	mu sync.Mutex // guards the fields below
+	// last is the member that last responded at this endpoint. It is zero if the endpoint is a load
+	// balancer.
+	last            cluster.Identity
+	identifiedAt    time.Time  // start of the round that last identified the member
+	prevCluster     cluster.ID // the cluster that responded before last.Cluster
+	balanced        bool       // the endpoint is a load balancer
+	balancerChecked bool       // see detectBalancers
+	mixedRounds     int        // consecutive rounds in which two members responded on one connection
+	// balancedPerCall is true if a proxy balances individual RPCs across members. It is set when
+	// mixedRounds reaches 2, because a reconnect can also make two members respond within a single
+	// round.
 	balancedPerCall bool
 	learner         bool
 	search          searchState // progress in reaching expectedMember at this address
@@ -53,8 +56,8 @@ func (o *Observer) dial(a etcd.Address, expectedMember cluster.ID) (*endpoint, e
 	return &endpoint{Conn: conn, expectedMember: expectedMember}, nil
 }
 
-// SetEndpoints replaces the configured endpoints with these canonical URLs.
-// Endpoints that stay keep their connections. On an error nothing changes.
+// SetEndpoints replaces the configured endpoints with the given URLs, which must be in canonical
+// form. Unchanged endpoints keep their connections. If it returns an error, nothing has changed.
 func (o *Observer) SetEndpoints(urls []string) error {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -106,7 +109,8 @@ func (o *Observer) retire(e *endpoint) {
 	}
 }
 
-// release ends a round's use of its endpoints.
+// release marks a round's endpoints as no longer used by that round, and closes any retired
+// endpoints that are now idle.
 func (o *Observer) release(queries []*query) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -135,8 +139,8 @@ func (o *Observer) updateFromRound(r *round, v cluster.Verdict) {
 	}
 
 	m, before := v.Membership(), o.list
-	newer := m.Confirmed && !r.start.Before(o.listedAt) // rounds may end out of order
-	if newer {
+	hasNewerList := m.Confirmed && !r.start.Before(o.listedAt) // rounds may end out of order
+	if hasNewerList {
 		o.list, o.listedAt = m.List, r.start
 		for _, l := range r.lists {
 			if l.Cluster == m.Main && l.Contains(l.From) {
@@ -144,7 +148,7 @@ func (o *Observer) updateFromRound(r *round, v cluster.Verdict) {
 			}
 		}
 	}
-	if len(m.List) > 0 && (newer || o.list == nil) {
+	if len(m.List) > 0 && (hasNewerList || o.list == nil) {
 		o.peers = m.List
 	}
 
@@ -155,7 +159,7 @@ func (o *Observer) updateFromRound(r *round, v cluster.Verdict) {
 		}
 	}
 
-	if newer {
+	if hasNewerList {
 		o.pruneDiscovered(m)
 		r.resetStaleIdentities(&v, before)
 	}
@@ -171,8 +175,8 @@ func (e *endpoint) recordIdentity(a cluster.Answer, at time.Time, list []cluster
 	defer e.mu.Unlock()
 	e.search.record(a)
 	if id.Member == 0 || at.Before(e.identifiedAt) {
-		// An out-of-order round may have seen the previous member, which would look like a load
-		// balancer.
+		// Ignore unidentified and outdated responses. An outdated one may come from the member that
+		// used to be at this address, which would make the endpoint look like a load balancer.
 		return
 	}
 	e.identifiedAt = at
@@ -203,9 +207,9 @@ func (e *endpoint) recordIdentity(a cluster.Answer, at time.Time, list []cluster
 	}
 }
 
-// resetStaleIdentities clears the member recorded for each configured endpoint if the verdict
-// contradicts it. The verdict's member list must be confirmed, and before is the previous list. The
-// caller must hold r.mu.
+// resetStaleIdentities forgets which member is behind a configured endpoint if the verdict
+// contradicts that mapping. The verdict's member list must come from a member with a quorum. The
+// before argument is the previous member list. The caller must hold r.mu.
 func (r *round) resetStaleIdentities(v *cluster.Verdict, before []cluster.ListedMember) {
 	configured := slices.DeleteFunc(slices.Clone(r.queries), func(q *query) bool { return q.endpoint.Advertised })
 	inMainCluster := 0

@@ -27,9 +27,9 @@ var ErrCompacted = errors.New("the revision chosen for the hash comparison has b
 
 var errOtherMember = errors.New("a different member responded at this address")
 
-// Hashes returns the hash of each voting member's keyspace at one common
-// revision, the lowest current revision of any of them. It needs root if
-// authentication is on.
+// Hashes returns the hash of each voting member's keyspace. All members are hashed at the same
+// revision, which is the lowest of their current revisions. If authentication is enabled, this
+// requires the root role.
 //
 // Hashing reads a member's whole keyspace and blocks its applies. The members are therefore queried
 // one at a time, with the leader last, and the loop stops if one takes more than 10 seconds.
@@ -43,7 +43,8 @@ func (o *Observer) Hashes(ctx context.Context, v cluster.Verdict) ([]cluster.Has
 	label := map[cluster.ID]string{}
 	for _, m := range v.Members {
 		if m.Status == nil || !m.Status.Revision.OK || m.Learner {
-			continue // learners reject the call
+			// Learners reject the HashKV RPC, and members with an unknown revision cannot be compared.
+			continue
 		}
 		label[m.ID] = m.Label
 		if r := m.Status.Revision.Or(revision); revision == 0 || r < revision {
@@ -110,9 +111,9 @@ func (o *Observer) diverged(ctx context.Context, v cluster.Verdict) bool {
 	return confirmed()
 }
 
-// mayHaveDiverged reports whether one member leads another by more revisions than applied entries.
-// That should be impossible, because a raft entry raises the revision by at most one. It is only a
-// hint, however, because etcd does not sample the two values atomically.
+// mayHaveDiverged reports whether the revision gap between any two members exceeds the gap between
+// their applied indexes. That should be impossible, because a raft entry raises the revision by at
+// most one. It is only a hint, however, because etcd does not sample the two values atomically.
 func mayHaveDiverged(v cluster.Verdict) bool {
 	hasPosition := func(m cluster.Member) bool { return m.Status != nil && m.Status.Revision.OK && m.Status.Applied.OK }
 	for _, ahead := range v.Members {
@@ -129,7 +130,8 @@ func mayHaveDiverged(v cluster.Verdict) bool {
 	return false
 }
 
-// leaderLast lists the members that have ever responded, the leader last.
+// leaderLast returns an endpoint for each member that has ever responded, with the leader at the
+// end.
 func (o *Observer) leaderLast(leader cluster.ID) []MemberEndpoint {
 	var followers, last []MemberEndpoint
 	for _, m := range o.Members() {

@@ -11,8 +11,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
 )
 
-// watchRetryDelay is the wait between the end of one watch and the start of the next,
-// on another member.
+// watchRetryDelay is the delay before a broken watch is restarted on the next member.
 const watchRetryDelay = time.Second
 
 // KeyChange is a key that was written or deleted.
@@ -21,9 +20,9 @@ type KeyChange struct {
 	Deleted bool
 }
 
-// WatchKeys calls handle with the changes to keys with the prefix, in order, from
-// now until ctx ends. If a member goes away the watch continues on the next one,
-// and misses only what etcd has compacted meanwhile.
+// WatchKeys watches the prefix until ctx ends and passes the changes to handle in order. If a
+// member fails, the watch resumes on the next member. Changes are missed only if etcd has compacted
+// them in the meantime.
 func (o *Observer) WatchKeys(ctx context.Context, prefix string, handle func([]KeyChange)) {
 	var next etcd.Position
 	watch := requestKey{subject: cluster.SubjectWatch, target: prefix}

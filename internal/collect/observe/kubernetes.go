@@ -11,9 +11,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
 )
 
-// Kubernetes reports whether Kubernetes uses the cluster. It makes one or two requests to one
-// member, and does not read the values of the keys. The result is unknown if the member does not
-// answer, or if we may not read a key.
+// Kubernetes reports whether Kubernetes uses the cluster. It sends one or two requests to one
+// member to look for well-known keys, without reading their values. The result is unknown if the
+// member does not respond or denies the read.
 func (o *Observer) Kubernetes(ctx context.Context) cluster.Opt[bool] {
 	members := o.memberEndpoints()
 	if len(members) == 0 {

@@ -38,7 +38,7 @@ func (o *Observer) CheckNewConnections(ctx context.Context) time.Duration {
 // NewConnections reports which of the verdict's members accept new connections. For a member with
 // several endpoints, one working endpoint is enough.
 func (o *Observer) NewConnections(v *cluster.Verdict) cluster.NewConnections {
-	all := cluster.NewConnections{}
+	connections := cluster.NewConnections{}
 	for _, e := range o.currentEndpoints() {
 		id := e.lastIdentity()
 		m := v.Member(id.Member)
@@ -47,20 +47,22 @@ func (o *Observer) NewConnections(v *cluster.Verdict) cluster.NewConnections {
 		}
 
 		accepts, failure := e.AcceptsConnections()
-		if failure != nil && cluster.HandshakeFails(m) { // Keep reporting the failure after the old connection is lost too.
+		// Keep reporting the TLS failure even after our persistent connection to the member has been
+		// lost.
+		if failure != nil && cluster.HandshakeFails(m) {
 			accepts = cluster.Known(false)
 			failure = m.Failure
 		}
 
-		_, decided := all[m.ID]
+		_, decided := connections[m.ID]
 		switch {
 		case cluster.IsTrue(accepts) && cluster.IsTrue(m.Up):
-			all[m.ID] = nil
+			connections[m.ID] = nil
 		case cluster.IsFalse(accepts) && !decided:
-			all[m.ID] = &cluster.EndpointFailure{Member: m.Label, Endpoint: e.URL, Failure: *failure}
+			connections[m.ID] = &cluster.EndpointFailure{Member: m.Label, Endpoint: e.URL, Failure: *failure}
 		}
 	}
-	return all
+	return connections
 }
 
 func (e *endpoint) lastIdentity() cluster.Identity {

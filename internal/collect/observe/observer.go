@@ -22,9 +22,9 @@ import (
 const (
 	// followUpTimeout limits the follow-up requests sent after a round's first pass.
 	followUpTimeout = 2 * time.Second
-	// maxMembers bounds how many members of a member list are kept.
+	// maxMembers is the maximum number of entries kept from a member list.
 	maxMembers = 200
-	// maxDiscovered bounds how many endpoints a member list can make us dial.
+	// maxDiscovered is the maximum number of endpoints discovered from a member list.
 	maxDiscovered = 32
 )
 
@@ -38,12 +38,15 @@ type Options struct {
 	// callers that wait for the round continue. Rounds may overlap.
 	OnRound func(Round)
 
-	LocalTimeout        time.Duration // for Status and MemberList; default 2 s
-	LinearizableTimeout time.Duration // for the linearizable read; default 5 s
+	// LocalTimeout limits the Status and MemberList RPCs. The default is 2s.
+	LocalTimeout time.Duration
+	// LinearizableTimeout limits linearizable reads. The default is 5s.
+	LinearizableTimeout time.Duration
 	Handshakes          *rate.Limiter // see etcd.Options
 
-	resolver *net.Resolver // nil selects the system resolver; set by tests
-	control  etcd.Control  // see etcd.Options
+	// resolver lets tests replace the system's DNS resolver.
+	resolver *net.Resolver
+	control  etcd.Control // see etcd.Options
 }
 
 // Round is the result of one round of requests: the responses and the verdict.
@@ -65,28 +68,34 @@ func judgeRound(obs cluster.Observation) Round {
 type Observer struct {
 	opts          Options
 	dialer        *etcd.Dialer
-	ctx           context.Context // ends with Close
+	ctx           context.Context // cancelled by Close
 	cancel        context.CancelFunc
 	rounds        roundScheduler
 	failures      failureTracker
 	peerPorts     peerPorts
 	roundsStarted atomic.Uint64    // rounds that were started
-	background    background.Group // searches for members, and checks of advertised URLs
+	background    background.Group // runs background tasks, such as checks of advertised URLs
 	secure        atomic.Bool      // every configured endpoint is https
 	// allowLoopback permits dialling loopback addresses from the member list. It is true if a
 	// configured endpoint is itself a loopback address.
 	allowLoopback atomic.Bool
-	probed        atomic.Pointer[[]*endpoint] // the endpoints in the current probe cycle; nil if probing is off
+	// probed lists the endpoints in the current latency probe cycle. It is nil if probing is
+	// disabled.
+	probed atomic.Pointer[[]*endpoint]
 
-	mu             sync.Mutex // guards the fields below
-	endpoints      []*endpoint
-	searches       map[memberURL]searchState // advertised URLs that were tried, with the result
-	list           []cluster.ListedMember    // the last member list from a confirmed member
-	listedAt       time.Time                 // start of the round that returned list
-	peers          []cluster.ListedMember    // like list, but falls back to an unconfirmed list until there is a confirmed one
-	leader         cluster.Claim             // the leader confirmed in the last round
-	conflictingIDs []cluster.ID              // the cluster IDs of the last round that saw more than one
-	memberListURL  string                    // URL of the endpoint to ask for the member list
+	mu        sync.Mutex // guards the fields below
+	endpoints []*endpoint
+	searches  map[memberURL]searchState // advertised URLs that were tried, with the result
+	list      []cluster.ListedMember    // the last member list from a member with a quorum
+	listedAt  time.Time                 // the start of the round that fetched that list
+	// peers is the member list from which peer URLs are taken. It may come from a member without a
+	// quorum until a better list is available.
+	peers  []cluster.ListedMember
+	leader cluster.Claim // the leader confirmed in the last round
+	// conflictingIDs holds the cluster IDs from the last round in which the endpoints belonged to
+	// several clusters.
+	conflictingIDs []cluster.ID
+	memberListURL  string // URL of the endpoint to ask for the member list
 	mark           cluster.RevisionMark
 	closed         bool
 
@@ -119,7 +128,7 @@ func New(opts Options) (*Observer, error) {
 	return o, nil
 }
 
-// Close ends all calls and connections, and returns when no goroutine is left.
+// Close cancels all RPCs, closes all connections and waits for the Observer's goroutines to exit.
 func (o *Observer) Close() {
 	o.cancel()
 	o.rounds.close()
@@ -181,8 +190,8 @@ func (o *Observer) AwaitDisconnect(ctx context.Context) {
 // configured files.
 func (o *Observer) Certificates() []cluster.Certificate { return o.dialer.Certificates() }
 
-// RefreshCertificates checks the certificates of all endpoints, metrics URLs and
-// peer URLs again, at most once every few minutes, and returns without waiting.
+// RefreshCertificates starts a background check of the certificates at all endpoints, metrics URLs
+// and peer URLs. The check runs at most once every few minutes.
 func (o *Observer) RefreshCertificates() {
 	var addresses []etcd.Address
 	for _, e := range o.currentEndpoints() {

@@ -38,13 +38,13 @@ func memberStateOf(m *cluster.Member) memberState {
 	return s
 }
 
-// CheckPeerPorts checks all members' peer ports in the background. Unless always is true, it does
-// so only while there is a problem to diagnose, so a healthy cluster sees no extra connections.
-// Working members are checked too, to distinguish a closed port from a firewall that blocks us from
-// every peer port.
+// CheckPeerPorts tries to connect to all members' peer ports in the background. Unless the always
+// argument is true, it does nothing while the cluster has no problem to diagnose. Working members
+// are checked too, to distinguish one closed port from a firewall that blocks us from every peer
+// port.
 func (o *Observer) CheckPeerPorts(v *cluster.Verdict, always bool) {
-	unseen := len(o.dialer.UnseenPeers())
-	needed := always || (unseen > 0 && unseen < len(v.List))
+	certFailureCount := len(o.dialer.PeerCertificateFailures())
+	needed := always || (certFailureCount > 0 && certFailureCount < len(v.List))
 	states := make([]memberState, len(v.Members))
 	for i := range v.Members {
 		states[i], needed = memberStateOf(&v.Members[i]), needed || v.Members[i].Troubled()

@@ -17,7 +17,8 @@ type probeQueue struct {
 	due  []time.Time // the due times of the unsent probes
 }
 
-// add queues a probe. If it returns true, the caller must send requests until take returns nothing.
+// add queues a probe. It returns true if no goroutine is draining the queue, in which case the
+// caller must drain it by calling q.take until the result is empty.
 func (q *probeQueue) add(due time.Time) (mustSend bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()

@@ -17,7 +17,9 @@ type writeProber struct {
 	observer *Observer
 	key      string
 	lease    atomic.Int64
-	renewed  atomic.Pointer[time.Time] // when the lease was granted, on the monotonic clock; nil before the first grant
+	// renewed is when the current lease was granted, on the monotonic clock. It is nil before the
+	// first grant.
+	renewed atomic.Pointer[time.Time]
 }
 
 const leaseTTL = 60 * time.Second
@@ -29,7 +31,7 @@ func (w *writeProber) put(ctx context.Context, e *endpoint) (time.Duration, erro
 	if err := w.renew(ctx, e); err != nil {
 		return time.Since(start), err
 	}
-	grant := time.Since(start)
+	grantLatency := time.Since(start)
 
 	err := e.Call(ctx, func(ctx context.Context) error {
 		start = time.Now()
@@ -37,11 +39,11 @@ func (w *writeProber) put(ctx context.Context, e *endpoint) (time.Duration, erro
 			Key: []byte(w.key), Value: []byte(start.UTC().Format(time.RFC3339Nano)), Lease: w.lease.Load(),
 		}))
 	})
-	return max(grant, time.Since(start)), err
+	return max(grantLatency, time.Since(start)), err
 }
 
-// renew takes a new lease once half the TTL of the old one has passed. The next
-// write attaches the key to it, and the old one expires with no keys.
+// renew requests a new lease once half of the current lease's TTL has passed. The next write moves
+// the probe key to the new lease, so the old lease expires without deleting anything.
 func (w *writeProber) renew(ctx context.Context, e *endpoint) error {
 	if at := w.renewed.Load(); at != nil && time.Since(*at) < leaseTTL/2 {
 		return nil
@@ -64,18 +66,18 @@ func (w *writeProber) cleanUp() {
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(w.observer.ctx), w.observer.opts.LocalTimeout)
 	defer cancel()
-	var last *cluster.Failure
+	var lastFailure *cluster.Failure
 	for _, e := range w.observer.memberEndpoints() {
 		start := time.Now()
 		err := etcd.Identified(etcd.Ask(ctx, e.Conn, e.Lease.LeaseRevoke, &pb.LeaseRevokeRequest{ID: id}))
 		if err == nil {
 			return
 		}
-		last = e.Failure(err, start)
+		lastFailure = e.Failure(err, start)
 	}
 
-	if last != nil {
+	if lastFailure != nil {
 		w.observer.opts.Logger.Warn("failed to delete the write probe's key; it remains until its lease expires",
-			"cluster", w.observer.opts.Cluster.Name, "key", w.key, "reason", last.Reason, "err", last.Text)
+			"cluster", w.observer.opts.Cluster.Name, "key", w.key, "reason", lastFailure.Reason, "err", lastFailure.Text)
 	}
 }

@@ -32,7 +32,7 @@ type ProbeSink interface {
 type ProbeResult struct {
 	Member  cluster.ID
 	Op      string
-	Failure cluster.Reason // empty if it was answered
+	Failure cluster.Reason // empty if the request succeeded
 	Ended   time.Time
 	Took    time.Duration
 	// Latencies has one value for each probe that shared the request. There are several if probes
@@ -40,10 +40,11 @@ type ProbeResult struct {
 	Latencies []time.Duration
 }
 
-// ProbeOptions set how many latency samples to take.
+// ProbeOptions configures the latency probes.
 type ProbeOptions struct {
 	Interval time.Duration
-	Samples  int // per probe type, member and Interval
+	// Samples is the number of probes of each type sent to a member per Interval.
+	Samples int
 	// IntervalFactor, if set, returns the factor by which to lengthen the interval between samples.
 	// It is called before each cycle through the members.
 	IntervalFactor func() float64
@@ -184,7 +185,8 @@ func (o *Observer) memberEndpoints() []*endpoint {
 	return out
 }
 
-// start queues a probe, and sends it at once unless one of its kind is still running.
+// start queues a probe. The probe is sent immediately unless another of the same type is in flight
+// to this endpoint.
 func (p *prober) start(ctx context.Context, e *endpoint, q *probeQueue, op string) {
 	e.mu.Lock()
 	learner := e.learner
@@ -224,7 +226,7 @@ func (p *prober) stopping(ctx context.Context) bool {
 	return ctx.Err() != nil || p.observer.ctx.Err() != nil
 }
 
-// request sends one request. Its result has no Latencies yet.
+// request sends one probe request. The caller fills in the result's Latencies field.
 func (p *prober) request(ctx context.Context, e *endpoint, op string) ProbeResult {
 	e.mu.Lock()
 	r := ProbeResult{Member: e.last.Member, Op: op}
@@ -252,11 +254,15 @@ func (p *prober) request(ctx context.Context, e *endpoint, op string) ProbeResul
 
 	failure := e.Failure(err, began)
 	if op == OpReadLinearizable && failure.Reason == cluster.ReasonDenied {
-		return r // etcd checks the permission only after a quorum has confirmed the read.
+		// A denied read is still a valid latency sample, because etcd checks permissions only after a
+		// quorum has confirmed the read.
+		return r
 	}
 
 	r.Failure, r.Took = failure.Reason, r.Ended.Sub(began)
-	if e.Connected() && !p.stopping(ctx) { // Without a connection, the member is reported as down.
+	// A lost connection is not recorded as a blind spot, because the member is already reported as
+	// down.
+	if e.Connected() && !p.stopping(ctx) {
 		p.recordWrite(op, failure)
 	}
 	return r
@@ -281,7 +287,8 @@ func (e *endpoint) read(ctx context.Context, serializable bool) (time.Duration, 
 	}
 	err := e.Call(ctx, read)
 	for err != nil && etcd.LeaderChanged(err.Error()) {
-		if !background.Sleep(ctx, 20*time.Millisecond) { // clients retry too
+		// Retry after a leader change, as real clients do.
+		if !background.Sleep(ctx, 20*time.Millisecond) {
 			return time.Since(start), ctx.Err()
 		}
 		retries++

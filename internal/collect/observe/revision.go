@@ -11,9 +11,11 @@ import (
 )
 
 const (
-	// revisionCheckBudget is the time after which a revision check starts no more optional passes.
+	// revisionCheckBudget limits the time spent re-reading suspicious revisions. Once it is used up,
+	// only the passes required to confirm a finding are run.
 	revisionCheckBudget = time.Second
-	// revisionCheckTimeout bounds the whole check. Two passes over five members take 20 round trips.
+	// revisionCheckTimeout is the timeout for a whole revision check. It is long because two passes
+	// over five members take 20 round trips.
 	revisionCheckTimeout = 8 * time.Second
 )
 
@@ -47,7 +49,7 @@ func (r *round) checkRevisions(result *Round) []cluster.RevisionFinding {
 	return newFindings
 }
 
-// confirmRevisions runs confirmation passes until the check needs no more.
+// confirmRevisions re-reads the members' revisions until check.NeedsPass returns false.
 func (r *round) confirmRevisions(check *cluster.RevisionCheck, clusterID cluster.ID) {
 	began := time.Now()
 	ctx, cancel := context.WithTimeout(r.observer.ctx, revisionCheckTimeout)

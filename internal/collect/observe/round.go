@@ -12,18 +12,18 @@ import (
 
 // round is one set of concurrent requests to all endpoints of a cluster.
 //
-// Status and the linearizable read are sent together on each open connection, and
-// one endpoint is also asked for the member list. In a healthy cluster that is
-// all, and it takes one round trip. Everything else (members not known before, a
-// list from a better source, a second Status, a second pass) happens only if the
-// first answers call for it.
+// A Status RPC and a linearizable read are sent concurrently on each connection, and one endpoint
+// is also asked for the member list. A healthy cluster needs nothing more, so the round takes one
+// round trip. Depending on the responses, follow-up requests may query new members, fetch a more
+// reliable member list, repeat a Status RPC or confirm a split brain.
 type round struct {
 	observer    *Observer
 	start       time.Time
 	prevLeader  cluster.Claim
 	prevMembers []cluster.ListedMember
-	mark        cluster.RevisionMark // the high-water mark before the round's first request
-	// conflictingIDs are the cluster IDs of the last round that saw more than one.
+	mark        cluster.RevisionMark // the revision high-water mark when the round began
+	// conflictingIDs holds the cluster IDs from the last round in which the endpoints belonged to
+	// several clusters.
 	conflictingIDs []cluster.ID
 	// unreachable holds the last failure of each advertised address that is being retried in the
 	// background instead of in this round.
@@ -101,7 +101,7 @@ func (r *round) run(ctx context.Context) {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 	pauseWatcher.Go(func() { r.pauses.Watch(ctx) })
-	detach := context.AfterFunc(r.observer.ctx, stop) // Close ends the round
+	detach := context.AfterFunc(r.observer.ctx, stop) // Closing the Observer cancels the round.
 	defer detach()
 
 	r.firstPass(ctx)
@@ -183,7 +183,9 @@ func (r *round) followUp(ctx context.Context) {
 	if discovered := r.queryDiscovered(ctx, m); !discovered {
 		return
 	}
-	for _, q := range r.staleStatus() { // the members just found may disagree
+	// The newly discovered members may report a different leader, so check for stale Status responses
+	// again.
+	for _, q := range r.staleStatus() {
 		wg.Go(func() { r.refreshStatus(ctx, q) })
 	}
 	wg.Wait()
@@ -307,21 +309,22 @@ func (r *round) partialAnswer(q *query, now time.Time) cluster.Answer {
 // Queries whose read failed are included too, because the member may since have noticed that its
 // leader is gone.
 //
-// A new leader needs no second Status if all members agree on it and their reads ran in its term. A
-// Status from before the election would show the previous term.
+// After a leader change, the Status RPC is not repeated if all members agree on the new leader and
+// served their reads in the new term. A response from before the election would show the previous
+// term.
 func (r *round) staleStatus() []*query {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
 	claims := map[cluster.Claim]bool{}
-	newer := true
+	allInNewTerm := true
 	for _, q := range r.queries {
 		if c, ok := q.answer.Claim(); ok {
 			claims[c] = true
-			newer = newer && c.Term > r.prevLeader.Term && q.answer.Read.Term == c.Term
+			allInNewTerm = allInNewTerm && c.Term > r.prevLeader.Term && q.answer.Read.Term == c.Term
 		}
 	}
-	if r.prevLeader.Leader != 0 && !newer {
+	if r.prevLeader.Leader != 0 && !allInNewTerm {
 		claims[r.prevLeader] = true
 	}
 
@@ -357,8 +360,8 @@ func (r *round) refreshStatus(ctx context.Context, q *query) {
 	}
 }
 
-// wentDown reports whether a second Status failed because the member is down,
-// rather than because we did not wait long enough.
+// wentDown reports whether the follow-up Status call failed because the member is down, rather than
+// because we did not wait long enough.
 func wentDown(f *cluster.Failure) bool {
 	return f.Reason.Down() && (f.Reason != cluster.ReasonTimeout || f.After >= followUpTimeout*9/10)
 }
@@ -393,8 +396,8 @@ func (r *round) secondPass(ctx context.Context, endpoints []string) {
 	wg.Wait()
 }
 
-// memberListSource returns the endpoint to ask for the member list in the first pass: the
-// one whose list was accepted last, otherwise the first.
+// memberListSource chooses the endpoint to ask for the member list. It prefers the endpoint that
+// supplied the last accepted list, and falls back to the first endpoint.
 func (r *round) memberListSource() *query {
 	r.observer.mu.Lock()
 	url := r.observer.memberListURL
@@ -454,20 +457,20 @@ func (r *round) betterMemberListSources(m cluster.Membership) []*query {
 
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	returned := map[string]bool{}
+	hasMemberList := map[string]bool{}
 	for _, l := range r.lists {
-		returned[l.Endpoint] = true
+		hasMemberList[l.Endpoint] = true
 	}
 	seen := map[cluster.Identity]bool{}
 	undecodable := slices.ContainsFunc(r.queries, func(q *query) bool {
 		return q.answer.ListFailure != nil && q.answer.Read.Confirmed()
 	})
 
-	var answering []*query
+	var sources []*query
 	for _, q := range r.queries {
 		id, read := q.answer.Identity(), q.answer.Read
 		switch {
-		case returned[q.endpoint.URL], q.answer.ListFailure != nil, read.Outcome == cluster.ReadNotApplicable,
+		case hasMemberList[q.endpoint.URL], q.answer.ListFailure != nil, read.Outcome == cluster.ReadNotApplicable,
 			!q.answer.Answered(), id.Member != 0 && (id.Cluster != m.Main || seen[id]):
 			continue
 		}
@@ -475,7 +478,7 @@ func (r *round) betterMemberListSources(m cluster.Membership) []*query {
 		if read.Confirmed() && !undecodable {
 			return []*query{q}
 		}
-		answering = append(answering, q)
+		sources = append(sources, q)
 	}
-	return answering
+	return sources
 }

@@ -27,9 +27,9 @@ const overlapGrace = 1250 * time.Millisecond
 // maxRounds is how many rounds may run at once.
 const maxRounds = 5
 
-// maxOverrun is how long past its deadline a round's partial results may still be given to callers
-// that arrived after it began. By then its requests have finished, so the results are only getting
-// staler.
+// maxOverrun is how long an overdue round's partial results remain usable by later callers,
+// measured from the round's deadline. No responses arrive after the deadline, so the results only
+// get older.
 const maxOverrun = 2 * time.Second
 
 // startedRound is the scheduler's interface to a round.
@@ -52,8 +52,10 @@ type roundScheduler struct {
 
 	mu     sync.Mutex     // guards the fields below
 	active []*sharedRound // running, oldest first
-	next   *sharedRound   // the round that new callers join; not yet started
-	timer  *time.Timer    // starts next; nil if not set
+	// next is the round that new callers wait for. It has not started yet.
+	next *sharedRound
+	// timer starts the next round after a delay. It is nil if no start is scheduled.
+	timer  *time.Timer
 	wg     sync.WaitGroup
 	closed bool
 }
@@ -62,7 +64,7 @@ type roundScheduler struct {
 type sharedRound struct {
 	began    time.Time
 	deadline time.Time     // the latest deadline of the waiting callers
-	round    startedRound  // nil until it starts
+	round    startedRound  // nil until the round starts
 	done     chan struct{} // closed when the round has ended, or will never start
 }
 
@@ -147,7 +149,7 @@ func emptyRound() Round {
 // later. The caller must hold mu.
 func (s *roundScheduler) advance() {
 	if s.next == nil || len(s.active) >= maxRounds || s.closed {
-		return // the end of a running round calls advance again
+		return // This method is called again when a running round finishes.
 	}
 	if n := len(s.active); n > 0 {
 		grace := s.grace
@@ -162,7 +164,8 @@ func (s *roundScheduler) advance() {
 
 	r := s.next
 	s.next = nil
-	if !time.Now().Before(r.deadline) { // with no time to answer, every member would look dead
+	// Skip a round whose deadline has already passed, because every member would appear to be down.
+	if !time.Now().Before(r.deadline) {
 		close(r.done)
 		return
 	}

@@ -19,7 +19,7 @@ import (
 // A member whose disk hangs permanently is thus reported as down.
 func (r *round) status(ctx context.Context, q *query) (*cluster.Status, *cluster.Failure) {
 	normalTimeout, maxTimeout := r.observer.opts.LocalTimeout, r.observer.opts.LinearizableTimeout
-	extended, cancel := context.WithTimeout(ctx, maxTimeout)
+	extendedCtx, cancel := context.WithTimeout(ctx, maxTimeout)
 	defer cancel()
 
 	var lateStatus *cluster.Status
@@ -27,9 +27,9 @@ func (r *round) status(ctx context.Context, q *query) (*cluster.Status, *cluster
 	done := make(chan struct{})
 	timer := time.AfterFunc(normalTimeout/4, func() {
 		defer close(done)
-		if maxTimeout > normalTimeout && q.endpoint.hasStatusBudget(maxTimeout) && q.endpoint.alive(extended) {
+		if maxTimeout > normalTimeout && q.endpoint.hasStatusBudget(maxTimeout) && q.endpoint.alive(extendedCtx) {
 			r.setAlive(q, true)
-			lateStatus, lateFailure = q.endpoint.StatusUntil(extended)
+			lateStatus, lateFailure = q.endpoint.StatusUntil(extendedCtx)
 		}
 	})
 
@@ -56,7 +56,8 @@ func (r *round) status(ctx context.Context, q *query) (*cluster.Status, *cluster
 	return st, fail
 }
 
-// setAlive records whether the member is known to be alive while its Status is missing.
+// setAlive records whether the member is known to be running even though its Status RPC has not
+// succeeded.
 func (r *round) setAlive(q *query, alive bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -85,9 +86,9 @@ func (e *endpoint) hasStatusBudget(maxTimeout time.Duration) bool {
 // from another member.
 func (e *endpoint) alive(ctx context.Context) bool {
 	e.mu.Lock()
-	last, shared := e.last.Member, e.balanced || e.balancedPerCall
+	last, behindProxy := e.last.Member, e.balanced || e.balancedPerCall
 	e.mu.Unlock()
-	if shared {
+	if behindProxy {
 		return false
 	}
 
