@@ -85,7 +85,7 @@ func TestCheckConfig(t *testing.T) {
 		{
 			name: "good, with a warning", text: "etcd: {tls: {ca_file: " + expired.CertFile + "}, endpoints: ['https://a:1']}\n",
 			stdout: "SUCCESS: FILE is valid (1 cluster)\n" + openToAll,
-			stderr: "FILE:1:23: warning: etcd.tls.ca_file: " + expired.CertFile + ": the certificate of \"CN=expired\" expired on 2020-01-01\n",
+			stderr: "FILE:1:23: warning: etcd.tls.ca_file: " + expired.CertFile + ": the certificate for \"CN=expired\" expired on 2020-01-01\n",
 		},
 		{
 			name: "all problems at once",

@@ -67,7 +67,7 @@ func TestCheckIsAsStrictAsServe(t *testing.T) {
 		{args: `--metrics-urls="http://a"`, want: "includes literal quotes"},
 		{file: `etcd: {labels: {env: "'prod'"}}`, want: "includes literal quotes"},
 		{file: `backup: {directory: "s3://backups/[a-"}`, want: "is not a valid pattern"},
-		{file: "api: {host: '127.0.0.1:1'}", want: "write 127.0.0.1, and the port in api.port"},
+		{file: "api: {host: '127.0.0.1:1'}", want: "use 127.0.0.1 here and set the port in api.port"},
 		{file: "storage: {enabled: true, postgresql: {dsn_file: dsn}}", want: "not a valid PostgreSQL connection string"},
 		{file: "logging: {output: file, file: {path: .}}", want: "is a directory"},
 		{file: "logging: {output: file, file: {path: file/new/log}}", want: "not a directory"},
