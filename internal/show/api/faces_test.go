@@ -101,3 +101,14 @@ func asJSON(t *testing.T, v any) string {
 	}
 	return string(text)
 }
+
+func TestThePageShowsBothLeadersOfASplitBrain(t *testing.T) {
+	t.Parallel()
+	i := slices.IndexFunc(checktest.Examples, func(e checktest.Example) bool { return e.ID == check.SplitBrain })
+
+	_, page, _ := get(serve(t, &stub{views: []fleet.View{checktest.Examples[i].Cluster.Judged()}}), "/clusters/main")
+	expectAll(t, "the page", page, "<b>m1 and m2</b>", "m2 leads the half with m2 and m3")
+	if leaders := strings.Count(page, "<td>leader</td>"); leaders != 2 {
+		t.Errorf("the table of members has %d leaders, want 2", leaders)
+	}
+}
