@@ -134,7 +134,7 @@ func (h Health) OnHost(here *host.Host, e *Evidence, logged []Finding, voters cl
 	}
 
 	// That no endpoint answers then says nothing about a cluster.
-	if blind != nil && e.unheard() {
+	if blind != nil && e.noMemberResponded() {
 		h.Findings = []Finding{*blind}
 	}
 	if blind == nil {
@@ -226,8 +226,8 @@ func endedContainers(here *host.Host) (found []Finding) {
 	return found
 }
 
-// unheard reports whether no member has answered, be it only because it rejects our certificate.
-func (e *Evidence) unheard() bool {
+// noMemberResponded also holds if the members have only rejected our certificate.
+func (e *Evidence) noMemberResponded() bool {
 	return !e.Verdict.Up || e.Verdict.QuorumUnknown == cluster.UnknownTLS
 }
 
@@ -298,7 +298,7 @@ func (in *inspection) findings(e *Evidence, size int) (certain, rest []Finding) 
 			if does == stopsStart || flaw.id.Has(Stops) {
 				f.Severity, f.Claim = cluster.Critical, CannotStart
 			}
-		case does == stopsClient && !answers && e.unheard() && (!silent || flaw.id == DataDirLocked):
+		case does == stopsClient && !answers && e.noMemberResponded() && (!silent || flaw.id == DataDirLocked):
 			f.Severity, f.Claim = cluster.Critical, CannotServeClients
 		case does == stopsPeers && (cutOff || in.waits(e, size)):
 			f.Severity, f.Claim = cluster.Critical, CannotReachPeers

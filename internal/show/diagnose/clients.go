@@ -79,7 +79,7 @@ func rounded(v cluster.Opt[float64]) *float64 {
 func round(v float64) float64 { return math.Round(100*v) / 100 }
 
 func clientSection(r Report) display.Section {
-	s := display.Section{Title: "Clients, apart from etcd-monitor"}
+	s := display.Section{Title: "Clients other than etcd-monitor"}
 	for _, c := range r.Clients {
 		if s.Table == nil {
 			s.Table = [][]string{{"member", "requests/s by client version", "requests/s by method", "watchers", "behind"}}

@@ -190,7 +190,7 @@ func (r Report) canWait(remark check.Finding) bool {
 }
 
 func (r Report) defectSection(remarks []check.Finding) display.Section {
-	s := display.Section{Title: "Known issues of these versions (as of " + r.VersionsAsOf + ")"}
+	s := display.Section{Title: "Known issues in these versions (as of " + r.VersionsAsOf + ")"}
 	all := those(remarks, AboutVersions)
 	var steps []display.Step
 	for _, f := range all {

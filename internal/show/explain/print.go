@@ -155,7 +155,7 @@ func versionSection(versions []check.Finding) display.Section {
 }
 
 func inputSection(r logs.Report) display.Section {
-	s := display.Section{Title: "Read"}
+	s := display.Section{Title: "Input"}
 	for _, in := range r.Inputs {
 		s.Items = append(s.Items, display.Item{Text: in.Name + ", " + in.Describe()})
 	}

@@ -41,7 +41,7 @@ func remediesOf(r remedy.Report, now time.Time) remedies {
 }
 
 func outcomeText(o *remedy.Outcome, now time.Time) string {
-	text := "Policy " + o.Policy + ", begun " + formatTime(o.Begun, now)
+	text := "Policy " + o.Policy + ", started " + formatTime(o.Begun, now)
 	if o.Host != "" {
 		text += " on " + o.Host
 	}
@@ -50,7 +50,7 @@ func outcomeText(o *remedy.Outcome, now time.Time) string {
 	case remedy.Running:
 		return text + ", is running."
 	case remedy.Helped:
-		return text + ", has helped."
+		return text + ", has succeeded."
 	}
 	return text + ", has failed: " + o.Failure
 }
