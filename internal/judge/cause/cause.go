@@ -37,6 +37,8 @@ type Finding struct {
 	FromMonitor bool
 	// OfRound: the last round has shown it, not a period, so it has ended as soon as a round does not.
 	OfRound bool
+	// Stall is true if the evidence is a single long sync, rather than a disk that is slow throughout.
+	Stall bool
 }
 
 // Verdict explains why a cluster was slow, stalled or lost its leader.

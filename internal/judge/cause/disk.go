@@ -38,8 +38,10 @@ var stoppedDisk = sign{
 	seen:   func(s suspect) bool { return s.load.longestSync() >= longSync },
 	unless: []condition{maintained, mayHaveBeenPaused, queuesForCPU},
 	describe: func(s suspect) Finding {
-		return s.finding(s.comparedSyncs(),
+		f := s.finding(s.comparedSyncs(),
 			"The disk of member %s stalled: one sync took about %s.", s.Label, display.Seconds(s.load.longestSync()))
+		f.Stall = true
+		return f
 	},
 }
 

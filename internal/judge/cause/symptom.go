@@ -42,6 +42,7 @@ func OfStall(member string, s cluster.Stall, symptom string) Verdict {
 	}
 	if s.Cause == cluster.StallDisk {
 		f.Kind, f.Text = Disk, fmt.Sprintf("The disk of member %s stalled for about %s.", member, display.Seconds(s.Length.Seconds()))
+		f.Stall = true
 	}
 	return Verdict{At: s.Ended, Symptom: symptom, Findings: []Finding{f}}
 }

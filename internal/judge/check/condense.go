@@ -30,18 +30,15 @@ var restatements = []restatement{
 	{AlarmActive, []ID{DatabaseNearQuota}, func(alarm, _ *Finding) bool {
 		return alarm.Detail == cluster.NoSpace && alarm.decidesHealth()
 	}},
-	{SlowDisk, []ID{WALFsyncSlow, BackendCommitSlow}, sameMember},
-	{WALFsyncSlow, []ID{BackendCommitSlow}, sameMember},
-	{SlowDisk, []ID{MemberStalled, MemberStallsRepeatedly}, func(disk, stall *Finding) bool { return sameDiskStall(stall, disk) }},
-
-	// A stall is reported for longer than its cause, and then takes the cause's place.
 	{MemberStalled, []ID{SlowDisk}, sameDiskStall},
 	{MemberStallsRepeatedly, []ID{SlowDisk}, sameDiskStall},
+	{SlowDisk, []ID{WALFsyncSlow, BackendCommitSlow}, sameMember},
+	{WALFsyncSlow, []ID{BackendCommitSlow}, sameMember},
 }
 
 func sameMember(a, b *Finding) bool { return a.Member == b.Member }
 
-func sameDiskStall(stall, disk *Finding) bool { return stall.diskStall && sameMember(stall, disk) }
+func sameDiskStall(a, b *Finding) bool { return a.diskStall && b.diskStall && sameMember(a, b) }
 
 // Condense returns concluded findings as people should read them, with each fact stated once.
 // JSON, metrics and the next steps use the full list instead.
@@ -68,7 +65,9 @@ func Condense(concluded []Finding) []Finding {
 		if stated[f.symptom] {
 			f.Text = strings.TrimPrefix(f.Text, f.symptom+" ")
 		}
-		f.Figures = slices.DeleteFunc(slices.Clone(f.Figures), repeated)
+		if f.Source != Log { // The figures from a log include notes that apply to their own finding only.
+			f.Figures = slices.DeleteFunc(slices.Clone(f.Figures), repeated)
+		}
 	}
 	return findings
 }
@@ -122,8 +121,9 @@ func (f *Finding) absorb(other Finding) {
 	}
 	f.Remark = f.Remark && other.Remark
 
+	// The measurement comes first, because diagnose omits the last figures if the screen is full.
 	if other.measurement != "" && !strings.Contains(f.Text, other.measurement) {
-		f.Figures = slices.Concat(f.Figures, []string{other.Member + ": " + other.measurement})
+		f.Figures = slices.Concat([]string{other.Member + ": " + other.measurement}, f.Figures)
 	}
 	f.include(other)
 }

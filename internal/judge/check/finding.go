@@ -63,7 +63,7 @@ type Finding struct {
 	measurement string // the part of the text that remains as a figure after a merge
 	symptom     string // the sentence with which the text of an unknown cause begins
 	cutOff      bool   // the network is blamed only because a member has lost its leader
-	diskStall   bool   // the member's disk caused the stall
+	diskStall   bool   // the finding is about a stall that the member's disk caused
 	mergedIDs   []ID
 
 	harms bool // its member works, and may not after the next restart or connection

@@ -156,20 +156,18 @@ func findStalls(s *search, m *cluster.Member) {
 		}
 	}
 
-	report := func(id ID, last cluster.Stall, since time.Time, measured string) {
-		f := s.add(id, cluster.Warning, m.Label, "Member %s %s. %s", m.Label, measured, last.Why())
-		f.Since = since
-		f.measurement = measured
-		f.diskStall = last.Cause == cluster.StallDisk
-	}
-
 	switch {
 	case len(all) >= repeatedStalls:
 		last := all[len(all)-1]
-		report(MemberStallsRepeatedly, last, all[0].Ended,
-			fmt.Sprintf("stalled %d times in the last hour, most recently for about %.1f s", len(all), last.Length.Seconds()))
+		f := s.add(MemberStallsRepeatedly, cluster.Warning, m.Label,
+			"Member %s stalled %d times in the last hour, most recently for about %.1f s. %s",
+			m.Label, len(all), last.Length.Seconds(), last.Why())
+		f.Since = all[0].Ended
+		f.diskStall = last.Cause == cluster.StallDisk
 	case recent != nil:
-		report(MemberStalled, *recent, recent.Ended, fmt.Sprintf("recently stalled for about %.1f s", recent.Length.Seconds()))
+		f := s.add(MemberStalled, cluster.Warning, m.Label, "Member %s recently stalled for about %.1f s. %s", m.Label, recent.Length.Seconds(), recent.Why())
+		f.Since = recent.Ended
+		f.diskStall = recent.Cause == cluster.StallDisk
 	}
 }
 

@@ -122,13 +122,24 @@ var restatedFaults = []struct {
 		"Disk syncs on member m2", []string{"Last seen", "256 ms"},
 	},
 	{
-		"a past stall", Three().With(Stalled(cluster.StallDisk, 6*time.Second, 2)).SlowFor(2*time.Minute, cause.Disk, "m2", "It stalled for about 6.0 s."),
+		"a past stall", Three().With(Stalled(cluster.StallDisk, 6*time.Second, 2)).With(causeOfStall),
 		"Member m2 recently stalled", []string{"stalled for about"},
+	},
+	{
+		"stalls of a slow disk", Three().With(Stalled(cluster.StallDisk, 6*time.Second, 9, 5, 2)).SlowFor(0, cause.Disk, "m2", "The disk of m2 is slow."),
+		"Member m2 stalled 3 times", []string{"stalled 3 times", "The disk of m2 is slow"},
 	},
 	{
 		"an unknown cause", Three().With(ReadsTake(50, 0.4, "m2")).With(causeUnknown),
 		"Linearizable reads", []string{"reads through member m2", "The cause is unknown"},
 	},
+}
+
+// causeOfStall adds the cause that diagnose derives from a past stall.
+func causeOfStall(v *fleet.View) {
+	symptom := check.Assess(v.Evidence(Now)).Reasons()[0].Text
+	stall := cluster.Stall{Cause: cluster.StallDisk, Length: 6 * time.Second, Ended: Now.Add(-2 * time.Minute)}
+	v.Cause = new(cause.OfStall("m2", stall, symptom))
 }
 
 // causeUnknown adds a search for the cause of the worst reason that has found nothing.
