@@ -61,7 +61,7 @@ func (o *Observer) Hashes(ctx context.Context, v cluster.Verdict) ([]cluster.Has
 	)
 	failed := map[requestKey]cluster.Failure{}
 	defer o.failures.replace(cluster.SubjectHash, failed)
-	for _, t := range o.leaderLast(v.Leader.Leader) {
+	for _, t := range o.endpointsWithLeaderLast(v.Leader.Leader) {
 		if label[t.Member] == "" {
 			continue
 		}
@@ -130,9 +130,9 @@ func mayHaveDiverged(v cluster.Verdict) bool {
 	return false
 }
 
-// leaderLast returns an endpoint for each member that has ever responded, with the leader at the
+// endpointsWithLeaderLast returns an endpoint for each member that has ever responded, with the leader at the
 // end.
-func (o *Observer) leaderLast(leader cluster.ID) []MemberEndpoint {
+func (o *Observer) endpointsWithLeaderLast(leader cluster.ID) []MemberEndpoint {
 	var followers, last []MemberEndpoint
 	for _, m := range o.Members() {
 		if m.Member == leader {
