@@ -223,15 +223,20 @@ func mergeDiskStall(waitStalls []Stall, disk Stall) []Stall {
 
 // Describe explains the stall and its consequences. The member argument is the member's label.
 func (s Stall) Describe(member string) string {
-	text := fmt.Sprintf("%s stalled for about %.1f s. %s", member, s.Length.Seconds(), s.Why())
+	return fmt.Sprintf("%s stalled for about %.1f s. %s %s", member, s.Length.Seconds(), s.Why(), StallEffects(s))
+}
 
+// StallEffects describes whether the stall led to an election or to expired leases. The text has no
+// final full stop.
+func StallEffects(s Stall) string {
+	var text string
 	switch elected, known := s.Election.Get(); {
 	case !known:
-		text += " It is unknown whether there was an election."
+		text = "It is unknown whether there was an election."
 	case elected:
-		text += " There was an election."
+		text = "There was an election."
 	default:
-		text += " There was no election."
+		text = "There was no election."
 	}
 
 	switch expired, known := s.LeasesExpired.Get(); {

@@ -37,7 +37,7 @@ func Explain(e Evidence, symptom string, at time.Time) Verdict {
 // OfStall explains a stall that is too long ago for any other evidence.
 func OfStall(member string, s cluster.Stall, symptom string) Verdict {
 	f := Finding{
-		Kind: Unknown, Member: member, Figures: []string{s.Describe(member) + "."},
+		Kind: Unknown, Member: member, Figures: []string{member + ": " + cluster.StallEffects(s) + "."},
 		Text: fmt.Sprintf("The cause is unknown: %s last stalled minutes ago, and only its log shows what happened then.", member),
 	}
 	if s.Cause == cluster.StallDisk {
