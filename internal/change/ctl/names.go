@@ -55,7 +55,7 @@ func checkName(words []string) error {
 	if best := config.Nearest(more[0], subcommands); best != "" {
 		return fmt.Errorf("unknown command %q (did you mean %s?)", group+more[0], group+best)
 	}
-	return fmt.Errorf("unknown command %q: after %s, use one of %s", group+more[0], strings.TrimSpace(group), strings.Join(subcommands, ", "))
+	return fmt.Errorf("unknown command %q: after %q, use one of %s", group+more[0], strings.TrimSpace(group), strings.Join(subcommands, ", "))
 }
 
 // findCommand returns the command of ours that the words start with and the remaining

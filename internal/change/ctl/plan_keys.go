@@ -100,7 +100,7 @@ func describeKeys(c *ops.KeyCounts) string {
 		count int
 		what  string
 	}{
-		{count: c.Existed, what: "created by another client and left unchanged"},
+		{count: c.Existed, what: "already present and left unchanged"},
 		{count: c.LeaseGone, what: "left out because the lease has since ended"},
 		{count: c.TooLarge, what: "too large"},
 	} {

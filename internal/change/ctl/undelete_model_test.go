@@ -343,7 +343,7 @@ func (m *keyModel) undeleteAndCompare(args []string, want keyState, kill bool) {
 	if code != cli.ExitOK {
 		m.t.Fatalf("%s: exit %d: %s%s", command, code, stdout, stderr)
 	}
-	m.seen["created by another client"] += strings.Count(stdout, "created by another client")
+	m.seen["already present"] += strings.Count(stdout, "already present")
 	m.compare(command)
 
 	// A repeated run may be refused, but does not go on to other keys.

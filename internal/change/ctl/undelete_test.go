@@ -216,7 +216,7 @@ func TestUndeleteWhileKeysAndLeasesChange(t *testing.T) {
 			etcdtest.OK(t, err)
 		}}
 		code := Run(t.Context(), []string{l.endpoints, "undelete", "--prefix", prefix, "--yes", flag}, out, out)
-		if code != cli.ExitOK || !strings.Contains(out.String(), created+" keys created") || !strings.Contains(out.String(), "1 created by another client") {
+		if code != cli.ExitOK || !strings.Contains(out.String(), created+" keys created") || !strings.Contains(out.String(), "1 already present") {
 			t.Errorf("exit %d:\n%s", code, out)
 		}
 

@@ -276,8 +276,8 @@ func (o Promote) Plan(f Facts) Plan {
 
 	err = f.checkPromotable(m.ID)
 	if m.Learner && f.dataDiffer() {
-		err = errors.New("the members have different data or the CORRUPT alarm is active, and a learner's data cannot be compared: remove the learner with " +
-			f.command("remove", reference(m)) + ", and add it again later")
+		err = errors.New("the learner may have copied corrupt data, because the members have different data or the CORRUPT alarm is active: " +
+			"remove the learner with " + f.command("remove", reference(m)) + ", and add it again once the cluster is repaired")
 	}
 	if err == nil && m.Unreached && len(f.healthyVoters()) < cluster.QuorumSize(f.voters()+1) {
 		// On a quiet cluster, etcd takes even a dead learner for one that has caught up.

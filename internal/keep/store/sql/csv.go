@@ -113,7 +113,10 @@ func readTable(r *bufio.Reader, head []byte) (next func() (*line, int, error), e
 			if row, err := in.Read(); err == nil && checkFormat(formatOf(names, row)) != nil {
 				return nil, checkFormat(formatOf(names, row))
 			}
-			return nil, fmt.Errorf("line 1: expected JSON or a CSV export header, but the column %q is unknown or repeated; the valid columns are %s",
+			if slices.Contains(names[:i], name) {
+				return nil, fmt.Errorf("line 1: duplicate CSV column %q", name)
+			}
+			return nil, fmt.Errorf("line 1: unknown CSV column %q (valid columns: %s); the file must be a JSON or CSV export",
 				name, strings.Join(header, ","))
 		}
 	}
