@@ -18,9 +18,10 @@ import (
 // accessTimeout is the timeout for each request that checkAccess sends.
 const accessTimeout = 2 * time.Second
 
-// checkAccess returns an error if the etcd user lacks write permission for the run's keys. If
-// needsRead is true, it checks read permission too. The check changes no data, because the range it
-// deletes is still empty. Errors other than "permission denied" are left for the run to report.
+// checkAccess returns an error if the etcd user lacks write permission for the run's keys. If needsRead is
+// true, it checks read permission too. It tests write permission by deleting the run's key range, which is
+// harmless because the range is still empty. It ignores errors other than "permission denied", which the run
+// itself will report.
 func (d *driver) checkAccess(ctx context.Context, k keyspace, needsRead bool) error {
 	endpoint, err := d.observer.endpointFor(0)
 	if err != nil {

@@ -152,9 +152,9 @@ func noWriteWaitedForDisk(r Report, m MemberReport) bool {
 	return slowWrite == 0 || slowWrite < valueOrZero(m.FsyncMean)
 }
 
-// latencyFarExceedsFsync reports whether requests take far longer than their fsyncs can explain. A
-// busy disk is then not the bottleneck: steady writes keep even a fast disk busy, because each
-// fsync starts as soon as the previous one ends.
+// latencyFarExceedsFsync reports whether the request latency is far too high to be explained by fsyncs. If
+// so, the disk is not the bottleneck, however busy it is. Under a steady write load even a fast disk is
+// always busy, because each fsync starts as soon as the previous one ends.
 func latencyFarExceedsFsync(r Report, m MemberReport) bool {
 	return valueOrZero(cmp.Or(r.Service, &r.Latency).P50) > 20*valueOrZero(m.FsyncMean)
 }
@@ -195,9 +195,9 @@ func clientIsBusy(r Report, _ MemberReport) (string, float64) {
 	return fmt.Sprintf("this process is using %.1f of its %d cores", clientCores, cores), clientCores / float64(cores)
 }
 
-// sharedHostIsBusy detects that this process and the members together saturate the CPU of the host
-// they share. It also checks the host's CPU usage, because this process may be limited to a subset
-// of the cores.
+// sharedHostIsBusy checks whether this process and the members run on the same host and together saturate its
+// CPU. This process may be restricted to some of the host's cores, so the rule does not match if the host as
+// a whole has CPU to spare.
 func sharedHostIsBusy(r Report, _ MemberReport) (string, float64) {
 	c, clientCores, members := r.Server.Client, r.clientCores(), r.memberCores()
 	hasIdleCPU := c.HostBusy != nil && *c.HostBusy <= cpuBusyThreshold

@@ -170,9 +170,8 @@ func (b *quotaBudget) update(check sizeCheck, v cluster.Verdict, quotas map[clus
 	b.limit.Store(limit)
 }
 
-// includedBytes returns how many bytes of the run's successful writes are certain to be reflected in
-// a member's database size. The arguments are the time when that size was read and the member's
-// applied index at that time.
+// includedBytes returns how many of the bytes written by the run are definitely included in a member's
+// database size, given the time of the poll and the applied index that the member reported.
 func (b *quotaBudget) includedBytes(at time.Time, appliedIndex uint64) int64 {
 	var bytes int64
 	for _, check := range b.checks {

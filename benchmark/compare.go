@@ -156,9 +156,9 @@ func timeSlices(r, baseline Report) []Point {
 	return points
 }
 
-// finestSlices returns time slices that cover the whole of run r. If the baseline run is short, it
-// uses 100 ms slices as far as they were recorded. The baseline determines the resolution so that
-// both runs are examined in the same detail, even if r took longer.
+// finestSlices returns time slices that cover the whole of run r. If the baseline run is short, it uses 100
+// ms slices where they are available. The resolution depends on the baseline rather than on r, so that both
+// runs are examined in the same detail even if r took longer.
 func finestSlices(r, baseline Report) []Point {
 	if !baseline.isShort() || len(r.Tenths) == 0 {
 		return r.Series
@@ -184,9 +184,9 @@ func splitIntoTenths(points []Point) []Point {
 	return tenths
 }
 
-// expectsOperations reports whether time slice p should contain successful operations. It should if
-// operations failed during p, or if the throughput of the baseline run r is so high that p would not
-// be empty by chance.
+// expectsOperations reports whether time slice p would be expected to contain successful operations, with r
+// as the baseline run. It returns true if any operation failed during p, or if the baseline's throughput is
+// too high for p to be empty by chance.
 func (r Report) expectsOperations(p Point) bool {
 	return p.Errors > 0 || r.Throughput*p.Seconds >= minOperations
 }

@@ -14,8 +14,8 @@ type figureSpec struct {
 	// drift is the assumed relative variation between identical runs. It cannot be measured from only
 	// two runs.
 	drift float64
-	// resolution is a margin on top of the allowed regression. If the worst-case estimate exceeds the
-	// sum of the two, a regression cannot be ruled out.
+	// resolution is how far the worst-case estimate may exceed the user's tolerance. Beyond that, a regression
+	// cannot be ruled out.
 	resolution float64
 	// spiky is true if the figure has spikes even in healthy runs. For such a figure, the noise is
 	// estimated from the baseline's raw values, before outliers are capped.
@@ -60,9 +60,9 @@ func (f figureSpec) costs(points []Point) []float64 {
 
 // runPair holds the inputs for comparing two runs.
 //
-// The noise allowance depends only on the first run, and slowing down any slice of the second run
-// never reduces the estimated regression. A regression therefore cannot hide behind the variance
-// that it causes.
+// The allowance for noise is calculated from the first run only. Otherwise, a regression that made the second
+// run erratic would widen the allowance and could go undetected. Likewise, a slower time slice in the second
+// run never lowers the estimated regression.
 type runPair struct {
 	before, after []Point
 	allowed       float64
@@ -113,9 +113,9 @@ func (p runPair) addedCost(figure figureSpec, a, b []float64, overall float64) (
 		overall = costIncrease
 	}
 
-	// For throughput, the estimate must not exceed the overall change. Latency has no such cap, because
-	// overall percentiles can mislead in a closed loop: the slower a period is, the fewer operations it
-	// contributes, so the percentiles may even improve.
+	// For throughput, cap the per-slice estimate at the change measured over the whole run. Do not cap it for
+	// latency, because whole-run percentiles can mislead in a closed loop: a slow period contributes few
+	// operations, so the percentiles may even improve.
 	if figure.higherIsBetter {
 		costIncrease = min(costIncrease, overall)
 	} else {
@@ -139,8 +139,9 @@ func (p runPair) addedCost(figure figureSpec, a, b []float64, overall float64) (
 	return costIncrease - noiseAllowance, max(costIncrease, overall) + uncertainty
 }
 
-// slowPeriodCost compares the slowest few seconds of the second run with the slowest slice of the
-// first. It returns the added cost if those seconds are far slower, and -Inf otherwise.
+// slowPeriodCost checks whether the second run spent a few seconds running far slower than even the slowest
+// time slice of the first run. If so, it returns the slowdown, converted with figure.cost. Otherwise it
+// returns -Inf.
 func (p runPair) slowPeriodCost(figure figureSpec) float64 {
 	const minSeconds = 2.5
 	slowest := slices.Max(sliceValues(p.before, figure.valueAt))
@@ -182,8 +183,8 @@ func sliceValues(points []Point, valueAt func(Point) float64) []float64 {
 	return out
 }
 
-// winsorize returns a copy of costs with its outliers capped. The count argument is how many of the
-// highest values are outliers. Each is replaced by the highest remaining value.
+// winsorize returns a copy of costs with its outliers capped. It replaces the N highest values, where N is
+// count, with the next highest value.
 func winsorize(costs []float64, count int) []float64 {
 	limit := slices.Sorted(slices.Values(costs))[len(costs)-1-count]
 	capped := make([]float64, len(costs))

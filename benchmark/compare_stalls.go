@@ -8,9 +8,9 @@ import (
 )
 
 const (
-	// An operation counts as stalled if it takes longer than minStall seconds and is also an outlier. An
-	// outlier takes over outlierFactor times as long as the slowest operation in a typical time slice of
-	// the baseline run.
+	// An operation counts as stalled if its latency exceeds both minStall seconds and outlierFactor times the
+	// baseline's typical peak latency. The typical peak is the median of the maximum latencies of the time
+	// slices.
 	minStall      = 0.05
 	outlierFactor = 3
 
@@ -19,9 +19,9 @@ const (
 	toleratedStallSeconds  = 0.75
 )
 
-// compareStalls compares how much of each run was spent stalled, and reports whether the increase
-// is significant. Percentiles miss stalls in a closed loop, because a stall delays only one
-// operation per client.
+// compareStalls compares how much of each run was spent stalled, and reports whether the increase is
+// significant. In a closed loop, stalls barely affect the latency percentiles, because each stall delays only
+// one operation per client.
 func compareStalls(before, after Report, allowed float64) (f FigureChange, significant bool) {
 	typicalMaxLatency := medianOf(sliceValues(finestSlices(before, before), func(p Point) float64 { return p.Max }))
 	if typicalMaxLatency == 0 {

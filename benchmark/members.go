@@ -11,8 +11,7 @@ import (
 // isRemote reports whether the endpoint is on another host, judging by its name.
 func (r *recorder) isRemote() bool { return !etcd.Loopback(r.endpoint) }
 
-// newMemberReports compares the members' metrics from before and after the
-// measurement.
+// newMemberReports builds a report for each member from the metrics scraped before and after the measurement.
 func newMemberReports(before, after map[cluster.ID]cluster.Digest, v cluster.Verdict) []MemberReport {
 	reports := []MemberReport{}
 	for _, m := range v.Members {

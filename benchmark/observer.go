@@ -52,8 +52,8 @@ func (o *observer) close() {
 	o.source.Close()
 }
 
-// refreshQuotas starts a background scrape of the members that report their database quota only as a
-// metric. It does not wait for the result.
+// refreshQuotas starts a background scrape to find missing database quotas, because some members expose their
+// quota only as a metric. It does not wait for the result.
 func (o *observer) refreshQuotas(ctx context.Context) {
 	o.reader.FollowMembers(o.c.Cluster, o.source)
 	o.reader.RefreshQuotas(ctx, membermetrics.QuotaMissing(o.source.Members()))

@@ -15,7 +15,7 @@ import (
 const (
 	minPreparationRate = 50 // requests per second
 
-	// A batch is far below etcd's defaults for --max-txn-ops (128) and --max-request-bytes (1.5 MiB).
+	// The batch limits are far below etcd's defaults for --max-txn-ops (128) and --max-request-bytes (1.5 MiB).
 	maxBatchKeys  = 16
 	maxBatchBytes = 64_000
 	putOverhead   = 16 // bytes that the encoding adds to a key and its value

@@ -48,9 +48,9 @@ const (
 	sloTargetMetric   = "etcd_monitor_benchmark_slo_target"
 )
 
-// Push sends a run's outcome to the Pushgateway, grouped by cluster and benchmark type. A complete
-// run replaces the previous results; an incomplete run leaves them in place. A report without an
-// outcome counts as failed unless success is true.
+// Push sends a run's outcome to the Pushgateway, grouped by cluster and benchmark type. A complete run
+// replaces the previous results; an incomplete run leaves them in place. If success is false, a successful or
+// missing outcome is pushed as OutcomeFailed.
 func (g Gateway) Push(ctx context.Context, r Report, success bool) error {
 	r.Outcome = r.pushedOutcome(success)
 	gateway, group := g.pushgateway(), pushgateway.Group{Cluster: r.Cluster, Type: r.Type}
@@ -106,8 +106,8 @@ func (g Gateway) replacementMetrics(ctx context.Context, r Report, outcome []met
 		return metrics, err
 	}
 
-	// Keep reporting a missed objective until a later run is conclusive. Otherwise its alert would
-	// resolve too early.
+	// If an earlier run missed an objective, keep reporting the miss until a run gives a conclusive result.
+	// Otherwise the alert for that objective would resolve too early.
 	stillMissed := map[string]bool{}
 	for _, s := range previous[sloMetMetric] {
 		stillMissed[s.Labels["slo"]] = !conclusive && s.Value == 0

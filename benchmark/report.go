@@ -141,10 +141,10 @@ func (c Config) settings() Settings {
 type Operations struct {
 	Succeeded int64 `json:"succeeded"`
 	Failed    int64 `json:"failed"`
-	// Unfinished operations were in flight when the run was cut short.
+	// Unfinished counts the operations that were in flight when the run was cut short.
 	Unfinished int64 `json:"unfinished"`
-	// NeverSent operations were due, but etcd was so slow that they were still
-	// waiting for a client when the run ended.
+	// NeverSent counts the operations that were due but had not started when the run ended, because all clients
+	// were still waiting for etcd.
 	NeverSent int64 `json:"never_sent"`
 }
 
@@ -264,8 +264,8 @@ type SearchStep struct {
 	Met        bool     `json:"met"`
 }
 
-// Bottleneck identifies the resource that limited performance. If there are several, What names the
-// busiest. The others appear in Evidence, prefixed with "also" and the resource's name.
+// Bottleneck identifies the resource that limited performance. If there are several, the What field names the
+// busiest one. The others are listed in Evidence, prefixed with "also" and the resource's name.
 type Bottleneck struct {
 	What     string   `json:"what"` // disk, network, cpu, client, none or unknown
 	Evidence []string `json:"evidence"`

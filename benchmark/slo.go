@@ -32,8 +32,8 @@ type SLOResult struct {
 	Met    bool     `json:"met"`
 }
 
-// evaluate compares a report with the targets in s, and falls back to the informational targets for
-// any that s does not set. A target is not met if its value could not be measured.
+// evaluate compares a report with the targets in s. If a target is not set in s, the corresponding
+// informational target is used. A target is not met if its value could not be measured.
 func (s SLO) evaluate(r Report, informational SLO) []SLOResult {
 	var reads, writes cluster.Opt[float64]
 	for _, k := range r.Kinds {
@@ -82,14 +82,14 @@ func (r Report) meets(s SLOResult) bool {
 		return true
 	}
 
-	// Measured throughput falls just short of the offered rate, because the duration includes the wait
-	// for the last responses. If etcd kept up, compare the target with the rate that it served instead.
+	// Measured throughput falls just short of the offered rate, because the duration includes the wait for the
+	// last responses. If etcd kept up, use the offered rate minus failures instead of the measured throughput.
 	return r.keptUp() && r.servedRate(s.Name == "read_throughput") >= s.Target*(1-epsilon)
 }
 
-// keptUp reports whether etcd kept up with the offered rate. Every run ends slightly late, because
-// it waits for the last responses. If that delay is clearly longer than requests took in the first
-// half of the run, a backlog had built up and etcd did not keep up.
+// keptUp reports whether etcd kept up with the offered rate. Every run ends slightly late, because it waits
+// for the last responses. If this wait is clearly longer than the typical peak latency in the first half of
+// the run, a backlog must have built up.
 func (r Report) keptUp() bool {
 	const briefPause = 0.1 // seconds
 	if r.Schedule == nil || r.Operations.NeverSent > 0 {

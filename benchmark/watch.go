@@ -138,8 +138,8 @@ func (ws *watchers) add(ctx context.Context, i int, k keyspace) error {
 	return nil
 }
 
-// watchFailure converts a watch error into a readable message. It also accepts cancellation
-// reasons, in which etcd embeds the text of a gRPC error.
+// watchFailure converts a watch error, or etcd's reason for cancelling a watch, into a readable message.
+// Either may contain the text of a gRPC error.
 func watchFailure(text string) string {
 	if _, message, ok := strings.Cut(text, " desc = "); ok {
 		text = message

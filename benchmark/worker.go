@@ -185,8 +185,8 @@ func (w *worker) complete(c *connection, done []*rpc.Call) {
 	c.recorder.mu.Unlock()
 
 	if c != w.conn {
-		// The worker has stopped using c for new operations, but unfinished ones may have queued follow-up
-		// RPCs on it.
+		// The worker no longer starts operations on c, but operations already in progress may have queued follow-up
+		// RPCs there.
 		c.Flush()
 		if c.inFlight == 0 {
 			_ = c.Close()

@@ -106,8 +106,8 @@ func (c *conn) resumeStreams() {
 	}
 }
 
-// end completes an RPC that has an open stream. It sends RST_STREAM unless the whole request has been sent
-// and the peer has closed the stream.
+// end completes an RPC that has an open stream. It sends RST_STREAM if part of the request is still unsent or
+// if the peer has not closed the stream.
 func (c *conn) end(s *stream, o outcome, now time.Time, closed bool) {
 	delete(c.streams, s.id)
 	if s.unsent() > 0 {
