@@ -57,7 +57,7 @@ func collectBackups(s *sink, view *fleet.View) {
 		s.add(snapshotsIgnored, float64(g.Count), string(g.First.Reason))
 	}
 	for _, g := range backup.Groups(b.Unread) {
-		if g.First.Reason != backup.NoRecord || b.Proof { // an unreadable record matters only if test restores are required
+		if g.First.Reason != backup.NoRecord || b.Proof { // An unreadable test restore record matters only if such tests are required.
 			s.add(snapshotsUnread, float64(g.Count), string(g.First.Reason))
 		}
 	}

@@ -32,8 +32,8 @@ import (
 )
 
 // maxBatchInterval is the longest that a batch of scrapes waits for the previous batch, measured from the
-// previous batch's start. A shorter wait would not help, because overlapping rounds of requests to a
-// cluster do not start any more often than this.
+// previous batch's start. A shorter wait would not help, because a new round of requests to a cluster also
+// waits at least this long if the previous round is still running.
 const maxBatchInterval = 250 * time.Millisecond
 
 // batcher answers concurrent scrapes in batches. It is safe for concurrent use.
@@ -162,8 +162,8 @@ func (b *batcher) awaitTurn(ctx context.Context, timeout time.Duration) {
 		return
 	}
 
-	// Wait briefly for the previous batch. If members hang, batches start to overlap. For scrape timeouts of up
-	// to 10s, this delay allows about 40 concurrent batches per batchKey.
+	// Wait briefly for the previous batch. If members hang, the wait expires and batches overlap. For scrape
+	// timeouts of up to 10s, the wait limits the overlap to about 40 batches per batchKey.
 	select {
 	case <-lastDone:
 	case <-time.After(time.Until(lastStart.Add(min(timeout/40, maxBatchInterval)))):

@@ -23,8 +23,8 @@ import (
 	"github.com/prometheus/common/expfmt"
 )
 
-// textFormat classifies an exposition format. The first result is true for both the classic Prometheus text
-// format and OpenMetrics before version 2. The second is true only for the latter.
+// textFormat classifies an exposition format. openMetrics is true for OpenMetrics versions before 2. text is
+// true for those versions and for the classic Prometheus text format.
 func textFormat(format expfmt.Format) (text, openMetrics bool) {
 	openMetrics = format.FormatType() == expfmt.TypeOpenMetrics && !strings.HasPrefix(format.Version(), "2")
 	return openMetrics || format.FormatType() == expfmt.TypeTextPlain, openMetrics

@@ -15,7 +15,8 @@ var finding = gauge("etcd_monitor_cluster_finding",
 		"The status page and the API show the description and next steps.",
 	"cluster", "code", "member", "severity")
 
-// These metrics reuse label names from other metrics, so they cannot clash with user-configured labels.
+// These metrics use only label names that other metrics already use, to avoid new clashes with user-configured
+// labels.
 var (
 	findingRank = gauge("etcd_monitor_cluster_finding_rank",
 		"Position of a current finding in the order used by diagnose, from 1 to at most 20. The status label is fault, symptom or remark. "+
@@ -73,10 +74,10 @@ func collectFindingRanks(s *sink, view *fleet.View) {
 	}
 }
 
-// collectCauses exports the likely cause of each alert. If several exporters monitor the cluster, the
-// alerting rules use the cause with the highest sample value. That value favours the exporter that reaches
-// the most members, because the others may have connectivity problems themselves. In a tie, it favours the
-// explanation that is closer to the root cause.
+// collectCauses exports the likely cause of each alert. If several exporters monitor the cluster, the alerting
+// rules use the cause with the highest sample value. The value increases with the number of members that the
+// exporter can reach, because an exporter that reaches fewer may have network problems of its own. In a tie,
+// the explanation closer to the root cause wins.
 func collectCauses(s *sink, view *fleet.View) {
 	weight := 1.0
 	for i := range view.Verdict.Members {

@@ -14,10 +14,10 @@ const (
 	lagWindow = 5 * time.Minute
 )
 
-// responseMargin returns how much of a scrape's timeout to reserve for building and sending the
-// response, up to half of the timeout. The lag argument is the longest time this has taken
-// recently, or 0 if unknown. It is doubled to allow for scheduling delays before and after the
-// handler, which cannot be measured.
+// responseMargin returns how much of a scrape's timeout to reserve for building and sending the response, up
+// to half of the timeout. The lag argument is the longest time that a recent response took to build, or 0 if
+// unknown. It is doubled to allow for scheduling delays before and after the handler, which cannot be
+// measured.
 func responseMargin(timeout, lag time.Duration) time.Duration {
 	return min(timeoutMargin, timeout/4) + min(2*lag, timeout/4)
 }

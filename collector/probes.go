@@ -18,11 +18,11 @@ var (
 		"Latency of answered probes through the member, measured from their scheduled start, as both a classic and a native histogram. "+
 			"The op label is read_linearizable (confirmed by a quorum), read_serializable (served by the member alone) or write.",
 		"cluster", "member", "op")
-	// This histogram includes timeouts, because PromQL can add the timeout counter to classic buckets
-	// but not to a native histogram.
+	// Unlike probeDuration, this histogram includes probes that timed out. A PromQL query can add the number of
+	// timeouts to classic buckets, but it cannot add them to a native histogram.
 	probeWait = histogram("etcd_monitor_probe_wait_seconds",
 		"Latency of probes that were answered or timed out, as a native histogram without classic buckets.", "cluster", "member", "op")
-	// This counter duplicates the histogram's count. Reading the count of a native histogram requires a
+	// This counter duplicates the count of probeDuration. Reading the count of a native histogram requires a
 	// function that VictoriaMetrics lacks, and vmalert rejects any rule file that uses it.
 	probesAnswered = counter("etcd_monitor_probes_answered_total",
 		"Probes that succeeded: the count of etcd_monitor_probe_duration_seconds.", "cluster", "member", "op")

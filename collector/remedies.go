@@ -44,8 +44,8 @@ func (e *Exporter) ShowRemedies(list func() []Remedy) {
 	}})
 }
 
-// ShowLocks adds the metric for abandoned operations locks. The leftBehind function returns an
-// entry for each cluster whose lock state is known. Call ShowLocks at most once.
+// ShowLocks adds the metric that shows whether a cluster's operations lock has been abandoned. The leftBehind
+// function returns an entry for each cluster whose lock state is known. Call ShowLocks at most once.
 func (e *Exporter) ShowLocks(leftBehind func() map[string]bool) {
 	e.selfRegistry.MustRegister(&selfCollector{[]*family{lockAbandoned}, func(add addFunc) {
 		for cluster, abandoned := range leftBehind() {

@@ -20,8 +20,8 @@ type collectorSpec struct {
 // probesCollectorName names the only collector that can be toggled at run time.
 const probesCollectorName = "probes"
 
-// proseCollectorName names the collector for alert causes. It also controls whether findings have a
-// text label.
+// proseCollectorName names the collector that exports the causes of alerts. Disabling this collector also
+// removes the human-readable text from the labels of findings.
 const proseCollectorName = "prose"
 
 // collectorTable lists all collectors in the order in which they are documented.

@@ -106,8 +106,8 @@ type diskDestination struct {
 	cluster, kind string
 }
 
-// destination returns where to push the results. Each disk gets a separate type label, so that members do not
-// overwrite each other's results.
+// destination returns where to push the results. Each disk gets its own value for the "type" label, so that
+// members do not overwrite each other's results.
 func (f *diskFlags) destination(ctx context.Context, stderr io.Writer) (dest diskDestination, err error) {
 	file, err := f.settings.loadAndWarn(ctx, stderr, "benchmark.pushgateway")
 	if err != nil {

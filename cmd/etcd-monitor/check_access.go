@@ -54,9 +54,11 @@ func printAccess(w io.Writer, f *config.File) {
 		row("nobody", "change anything", readOnlyReason(access, adminEnabled))
 	}
 
+	// Local callers get extra rights unless the server is behind a local proxy, which makes every request
+	// look local.
 	if u := f.ExternalURL(); u == nil || !etcd.Loopback("http://"+address) || etcd.Loopback(u.String()) {
 		row("programs on this host", "reload; send alerts", "")
-	} // Behind a local proxy, every request looks local, so local callers get no extra rights.
+	}
 
 	fmt.Fprint(w, display.Aligned(table.String()))
 	fmt.Fprintln(w, "If serve runs with --web.config.file, callers also need the password or certificate that this file requires.")

@@ -87,8 +87,8 @@ func (f *diagnoseFlags) run(ctx context.Context, stdout, stderr io.Writer) error
 
 	observedSince := time.Now()
 
-	// Poll at two fifths of --duration. The members' metrics are then read three times, and the last read
-	// starts well before the observation ends.
+	// Set the polling interval to two fifths of --duration. The members' metrics are then read three times, and
+	// the last read starts well before the observation ends.
 	monitor, err := startFleet(ctx, file, f.cluster, f.duration*2/5, hosts)
 	if err != nil {
 		return err
@@ -159,7 +159,7 @@ func (f *diagnoseFlags) readLogs(ctx context.Context, file *config.File, stderr 
 
 // ctlPrefix returns "etcd-monitor ctl" with the flags needed to reach the cluster, for use in suggested
 // commands. It prefers --config.file, because the file may contain operations credentials. If there is no
-// file or flags override its connection settings, it uses connection flags instead.
+// file, or if flags override the file's connection settings, it uses connection flags instead.
 func (s *settings) ctlPrefix(c config.Cluster) string {
 	if s.file == "" || s.overridesConnection() {
 		return c.Ctl()

@@ -15,14 +15,14 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// serviceLink matches the variables that Kubernetes adds to a pod for each Service. If a Service is named
-// etcd-monitor, they have the same prefix as our own variables.
+// serviceLink matches the environment variables that Kubernetes adds to a pod for each Service. If a Service
+// is named etcd-monitor, they have the same prefix as our own variables.
 var serviceLink = regexp.MustCompile(`_(SERVICE_HOST|SERVICE_PORT(_.+)?|PORT_\d+_.+)=|_PORT=(tcp|udp|sctp)://`)
 
-// buildVariable matches the variables that control this project's build and tests.
+// buildVariable matches the environment variables that control this project's build and tests.
 var buildVariable = regexp.MustCompile(`^ETCD_MONITOR_(TOOLS|SOAK|CENSUS_MIB|SEED|RECORD_RELEASE|ETCD_\d+)=`)
 
-// unknownVariables returns a warning for each ETCD_MONITOR_ variable that no command uses.
+// unknownVariables returns a warning for each ETCD_MONITOR_ environment variable that no command uses.
 func unknownVariables(environ []string) []config.Warning {
 	var knownNames []string
 	var warnings []config.Warning
@@ -64,8 +64,8 @@ func knownVariables() []string {
 	return names
 }
 
-// checkVariables rejects ETCD_MONITOR_ variables whose values are wrapped in quotes. The quotes would
-// otherwise become part of a file name or password.
+// checkVariables rejects ETCD_MONITOR_ environment variables whose values are wrapped in quotes. The quotes
+// would otherwise become part of a file name or password.
 func checkVariables(environ []string) error {
 	var errs []error
 	for _, v := range environ {
@@ -76,8 +76,8 @@ func checkVariables(environ []string) error {
 	return errors.Join(errs...)
 }
 
-// trimVariables strips the trailing carriage return that a variable has if it was loaded from a file with
-// Windows line endings.
+// trimVariables strips trailing carriage returns from environment variables. They appear when the variables
+// are loaded from a file with Windows line endings.
 func trimVariables() {
 	for _, v := range os.Environ() {
 		name, value, _ := strings.Cut(v, "=")

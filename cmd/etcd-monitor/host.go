@@ -51,8 +51,8 @@ func (s *settings) discoverLocalClusters(ctx context.Context, file *config.File)
 
 		h := &localCluster{Host: defaultHost, ctl: s.ctlPrefix(base)}
 		if defaultMember != nil { // Use the member's certificates, because its peers may require TLS.
-			// Leave certificates inside a container out of suggested commands, because their paths are valid only in
-			// this process.
+			// If the member runs in a container, omit its certificates from suggested commands, because their paths
+			// are valid only in this process.
 			if base = defaultMember.WithTLS(base); !defaultMember.InContainer {
 				h.ctl = s.ctlPrefix(base)
 			}
@@ -99,8 +99,8 @@ func (h *localCluster) vantage() cluster.Vantage {
 	return cluster.OnDefaultMemberHost
 }
 
-// unverified reports whether the member was detected only from a process that runs in a container or belongs
-// to another user.
+// unverified reports whether the member's process runs in a container, or belongs to another user and is not
+// described by any trusted file.
 func (h *localCluster) unverified() bool { return h.Members[0].Foreign || h.Members[0].InContainer }
 
 // ctlFor returns the prefix for the ctl commands that a report suggests. It returns "" if they should use
@@ -121,8 +121,8 @@ func memberByLabel(v *cluster.Verdict, label string) *cluster.Member {
 	return nil
 }
 
-// defaultEndpointResponds reports whether etcd can be reached at the default endpoint. It connects only if the
-// member's settings are inconclusive, because a member that uses TLS would log the attempt.
+// defaultEndpointResponds reports whether etcd can be reached at the default endpoint. Where possible, it
+// works this out from the member's settings, because a member that uses TLS would log a test connection.
 func defaultEndpointResponds(ctx context.Context, defaultMember *host.Member, encrypted bool) bool {
 	if defaultMember == nil || defaultMember.InUse().Partial || defaultMember.Process.FileChanged {
 		return cli.DefaultAnswers(ctx, encrypted)

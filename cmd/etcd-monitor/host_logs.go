@@ -90,9 +90,9 @@ func (h *localCluster) addLogOf(ctx context.Context, m *host.Member, process *lo
 	m.Version = cmp.Or(m.Version, h.logs.Members[len(h.logs.Members)-1].Version)
 }
 
-// addContainers works out which local containers belong to members that are down. It identifies the member
-// from the container's log. Failing that, it assumes that the container is a member if the cluster is down
-// and no other member is running or expected to run on this host.
+// addContainers works out which local containers belong to members that are down, using each container's log.
+// If the log does not identify such a member, the container is still treated as one when two conditions hold:
+// the cluster is down, and no other member is running or expected to run on this host.
 func (h *localCluster) addContainers(ctx context.Context, v *cluster.Verdict, withLogs bool) {
 	noOtherCandidate := !v.Up && !slices.ContainsFunc(h.Members, func(m *host.Member) bool { return m.Process != nil || m.Wanted })
 	h.Containers = slices.Clone(h.Containers)
@@ -116,8 +116,9 @@ func (h *localCluster) addContainers(ctx context.Context, v *cluster.Verdict, wi
 	}
 }
 
-// addForcedStarts searches a running member's log for a start with --force-new-cluster that removed its
-// peers. It reads further back than usual, because the member may have started long ago.
+// addForcedStarts searches a running member's log to see whether the member was started with
+// --force-new-cluster and dropped its peers as a result. It reads further back than usual, because the member
+// may have started long ago.
 func (h *localCluster) addForcedStarts(ctx context.Context, m *host.Member) {
 	amount := local.LastStart
 	if m.Forced != nil {

@@ -67,7 +67,7 @@ type command struct {
 var commandsWithoutCleanup = []string{"diagnose", "explain", "top", "check", "render"}
 
 // runInterruptibly runs the command. After a signal, a command that needs no cleanup gets a short grace period
-// and is then abandoned. Other commands are always waited for.
+// and is then abandoned. All other commands are allowed to finish.
 func (c command) runInterruptibly(ctx context.Context, stdout, stderr io.Writer) error {
 	const gracePeriod = 3 * time.Second
 	if first, _, _ := strings.Cut(c.name, " "); !slices.Contains(commandsWithoutCleanup, first) {

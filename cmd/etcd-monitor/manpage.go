@@ -6,9 +6,9 @@ import (
 	"github.com/prometheus/common/version"
 )
 
-// manPage fixes three problems in kingpin's --help-man template. The title line contains the entire --version
-// output, there is no description for whatis, and roff treats help text starting with a full stop or an
-// apostrophe as a directive.
+// manPage fixes three problems in kingpin's --help-man template: the title line contains the entire --version
+// output; there is no description for whatis(1); and roff mistakes a line of help text for a directive if it
+// starts with a full stop or an apostrophe.
 func manPage(template string) string {
 	return strings.NewReplacer(
 		`.TH {{.App.Name}} 1 {{.App.Version}} "{{.App.Author}}"`, `.TH ETCD-MONITOR 1 "" "etcd-monitor `+version.Version+`"`,

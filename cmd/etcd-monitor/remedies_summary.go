@@ -42,8 +42,8 @@ func (r *replayFlags) summary(replay *remedy.Replay) string {
 	return b.String()
 }
 
-// summaryHeadline returns the phrase that opens the summary, such as "2 proposals in 60 points of". The
-// caller appends "history". It reports zero proposals only if every policy was tested.
+// summaryHeadline returns the start of a phrase such as "2 proposals in 60 points of history". The caller adds
+// the word "history". The phrase reports zero proposals only if every policy was tested.
 func summaryHeadline(replay *remedy.Replay) string {
 	proposals, tested, policies := 0, 0, replay.Coverage()
 	for _, c := range policies {

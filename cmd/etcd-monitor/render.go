@@ -30,7 +30,7 @@ func addRender(app *kingpin.Application) []command {
 	}
 }
 
-// printCommand returns a command that prints the result of the text function.
+// printCommand returns a command that calls text and prints the result.
 func printCommand(cmd *kingpin.CmdClause, text func(ctx context.Context, stderr io.Writer) ([]byte, error)) command {
 	return command{name: cmd.FullCommand(), run: func(ctx context.Context, stdout, stderr io.Writer) error {
 		b, err := text(ctx, stderr)

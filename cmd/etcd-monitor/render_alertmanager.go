@@ -127,8 +127,8 @@ func warnIfWebhookTokenMissing(stderr io.Writer, c *config.File, exporter *url.U
 		"set alertmanager.webhook_token_file, or set alerts.console.enabled to false\n", cli.WarningPrefix)
 }
 
-// unroutedSeverities returns the severities whose default route only logs the alert. They are reported only if
-// PagerDuty is enabled, because the user then expects notifications.
+// unroutedSeverities returns the severities that have no configured route and whose alerts are therefore only
+// logged. It returns nil unless PagerDuty is enabled, which is a sign that the user expects notifications.
 func unroutedSeverities(c *config.File) []string {
 	alerts := c.Alerts()
 	var unrouted []string

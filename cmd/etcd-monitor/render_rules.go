@@ -56,8 +56,8 @@ func (f ruleFlags) options(c *config.File, path string) (rules.Options, error) {
 		o.StatusPage = u.String()
 	}
 
-	// Alerts suggest commands that refer to the configuration file. Include its path only if it will still work
-	// later: it must be an absolute path to a regular file that defines endpoints.
+	// The commands suggested in alerts can include the path of the configuration file. Include it only if it
+	// will still work later: it must be an absolute path to a regular file that defines endpoints.
 	stablePath := filepath.IsAbs(path) && !strings.HasPrefix(path, "/dev/")
 	if info, err := os.Stat(path); err == nil && info.Mode().IsRegular() && stablePath && c.NamesEndpoints() {
 		o.ConfigFile = path

@@ -83,7 +83,7 @@ func (f *serveFlags) run(ctx context.Context, stdout, stderr io.Writer) error {
 
 	c, err := f.load(ctx, config.Load)
 	if err != nil {
-		f.settings.Print(stderr, unknownVars) // A misspelt variable may have caused the error.
+		f.settings.Print(stderr, unknownVars) // A misspelt environment variable may have caused the error.
 		return asUsageError(err)
 	}
 
@@ -182,8 +182,8 @@ func (f *serveFlags) load(ctx context.Context, loader cli.Loader) (app.Configura
 	return app.Configuration{Settings: app.SettingsOf(file, f.collectorSwitches()), File: file, Warnings: warnings}, nil
 }
 
-// noEffectWarnings returns warnings about flags and variables that have no effect. It covers the cases that
-// the config package cannot detect.
+// noEffectWarnings returns warnings about flags and environment variables that have no effect. It covers the
+// cases that the config package cannot detect.
 func (f *serveFlags) noEffectWarnings(c *config.File) []config.Warning {
 	systemd := f.web.WebSystemdSocket != nil && *f.web.WebSystemdSocket
 	warnings := f.settings.Ignored(

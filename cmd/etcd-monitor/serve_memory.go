@@ -54,7 +54,7 @@ func readHeap() heapUsage {
 }
 
 // tuneGC periodically adjusts the GC percentage until ctx is cancelled. It does nothing if the user has set
-// GOGC. Setting GOMEMLIMIT does not disable it, because that is only an upper limit.
+// GOGC. Setting GOMEMLIMIT does not disable the tuning, because GOMEMLIMIT is only an upper limit.
 func tuneGC(ctx context.Context, read func() heapUsage, setPercent func(int) int) {
 	if os.Getenv("GOGC") != "" {
 		return

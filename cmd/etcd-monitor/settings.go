@@ -15,8 +15,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// settings holds the configuration file and the flags that override its keys. The values are
-// parsed in internal/config, together with the file.
+// settings holds the path of the configuration file and the flags that override it. Package config parses both
+// the file and the flag values.
 type settings struct {
 	cli.Input
 
@@ -60,7 +60,7 @@ func addSettings(cmd *kingpin.CmdClause, sections ...string) *settings {
 	return s
 }
 
-// load reads the configuration file and applies flags and variables.
+// load reads the configuration file and applies flags and environment variables.
 func (s *settings) load(ctx context.Context, loader cli.Loader) (*config.File, []config.Warning, error) {
 	o := config.Overrides{Flags: map[string]string{}, LookupEnv: os.LookupEnv}
 	for _, f := range s.flags {
@@ -100,7 +100,7 @@ func addOfflineSettings(cmd *kingpin.CmdClause, sections ...string) *settings {
 	return s
 }
 
-// lookupFlagEnv is like os.LookupEnv, but only sees the variables for this command's flags.
+// lookupFlagEnv is like os.LookupEnv, but only sees the environment variables for this command's flags.
 func (s *settings) lookupFlagEnv(name string) (string, bool) {
 	if !slices.ContainsFunc(s.flags, func(f *cli.KeyFlag) bool { return f.Variable == name }) {
 		return "", false
