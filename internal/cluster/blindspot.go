@@ -151,7 +151,7 @@ var reasonTexts = map[Reason]blindSpotText{
 	},
 }
 
-// Help explains in one sentence what is unknown.
+// Help returns one sentence describing what etcd-monitor could not check.
 func (s Subject) Help() string { return subjectTexts[s].text }
 
 func (b BlindSpot) description() blindSpotText {
@@ -161,8 +161,8 @@ func (b BlindSpot) description() blindSpotText {
 	return subjectTexts[b.Subject]
 }
 
-// Text describes in one sentence what is not checked. Unlike Advice, it is also meant for API
-// clients.
+// Text returns one sentence describing what could not be checked. Unlike Advice, it is suitable for API
+// clients as well as operators.
 func (b BlindSpot) Text() string { return b.description().text }
 
 // Advice explains how to remove the blind spot. It is meant for operators who can configure
@@ -289,8 +289,8 @@ func withSyntheticName(o Observation, endpoint, text string) string {
 	return text
 }
 
-// Imitated reports whether there are failed endpoints and all of them are etcd emulators, such as
-// kine.
+// Imitated reports whether at least one endpoint failed and every failed endpoint is an etcd emulator, such
+// as kine.
 func (v *Verdict) Imitated() bool {
 	emulators := 0
 	for _, b := range v.BlindSpots {

@@ -10,8 +10,8 @@ const (
 	// compact infrequently get a higher limit. Kubernetes API servers compact every five minutes
 	// (--etcd-compaction-interval), but wait ten minutes after they have all restarted.
 	maxCompactionAge = 20 * time.Minute
-	// It takes minCompactionSamples compactions to estimate their interval. Until then, the more
-	// generous fallbackCompactionAge applies, because the cluster may rely on etcd's
+	// minCompactionSamples is the number of compactions needed to estimate the compaction interval. With
+	// fewer, the more generous fallbackCompactionAge applies, because the cluster may rely on etcd's
 	// --auto-compaction-retention.
 	minCompactionSamples  = 3
 	fallbackCompactionAge = 2 * time.Hour
@@ -71,9 +71,8 @@ func CompactionOf(digests []Digest) Opt[Compaction] {
 
 func fromUnix(unix float64) time.Time { return time.Unix(int64(unix), 0) }
 
-// Stopped reports whether clients have stopped compacting regularly. It returns false for a cluster
-// that is compacted without client requests, because etcd's auto-compaction runs at longer
-// intervals.
+// Stopped reports whether the next compaction is overdue. It returns false if all compactions so far came
+// from etcd's auto-compaction, which runs less often than compactions requested by clients.
 func (c Compaction) Stopped(now time.Time) bool {
 	switch {
 	case c.Last.IsZero():

@@ -39,9 +39,9 @@ const (
 // GrowthOf estimates the current growth rate from points, which must be sorted oldest first. It
 // ignores points from before the last defragmentation.
 //
-// The rate normally covers only the last two minutes, so that a write spike shows up quickly and
-// disappears once it ends. Two periodic patterns need a longer window and are averaged for as long
-// as they last: stepwise growth, and the sawtooth that compactions cause in the space in use.
+// The rate normally covers only the last two minutes, so that a write spike shows up quickly and disappears
+// once it ends. It is averaged over a longer window while the size follows one of two periodic patterns:
+// growth in steps, or a sawtooth in which the used space falls at each compaction.
 func GrowthOf(points []SizePoint) Opt[Growth] {
 	points = sinceDefragmentation(points)
 	if len(points) < growthMinPoints || !points[len(points)-1].At.After(points[0].At) {

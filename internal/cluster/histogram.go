@@ -68,11 +68,11 @@ func SyncLowerBound(quantile float64) float64 {
 // QuantileFloor returns the lowest value that the quantile q can have, given the buckets and the sum.
 // It is unknown without observations.
 //
-// To find the bound, assume that all other observations are as large as their buckets allow. The
-// rest of the sum must come from the observations in the quantile's bucket, up to the quantile's
-// rank, so the quantile is at least their mean. For example, take 70 syncs below 1 ms and 30
-// between 256 and 512 ms, with a sum of 14.77 s. Their p99 is at least (14.77 - 0.07 - 0.512) / 29
-// s, or 489 ms.
+// To find this bound, take the observations in the quantile's bucket up to the quantile's rank. Assume that
+// all the others are as large as their buckets allow, and subtract those from the sum. Dividing the remainder
+// by the number taken gives a lower bound. For example, suppose that 70 syncs took under 1 ms and 30 took
+// between 256 and 512 ms, with a sum of 14.77 s. Their p99 is at least (14.77 - 0.07 - 0.512) / 29 s, or 489
+// ms.
 func QuantileFloor(q float64, i DigestIncrease) Opt[float64] {
 	if i.Count == 0 {
 		return Opt[float64]{}

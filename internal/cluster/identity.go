@@ -26,11 +26,11 @@ func identifyAnswers(o Observation) []Answer {
 // counts towards the cluster that last responded there. Discovered endpoints do not count, because
 // they would always favour the cluster whose member list they came from.
 //
-// If a cluster stops responding entirely and another one responds, the new cluster takes over,
-// because a snapshot restore can change the cluster ID. The exception is a pair of clusters that
-// were once seen at the same time (conflictingIDs). Without this exception, one misconfigured
-// endpoint could hide an outage of the real cluster. As a side effect, restoring to a single member
-// while old members are still running is reported as a split brain until a second member joins.
+// If a cluster stops responding entirely and another one responds, the new one becomes the main cluster,
+// because a snapshot restore can change the cluster ID. This rule does not apply if the two clusters have
+// previously responded at the same time (conflictingIDs), or one misconfigured endpoint could hide an outage
+// of the real cluster. As a side effect, if a single member is restored while the old members are still
+// running, we report a split brain until a second member joins it.
 func mainCluster(answers []Answer, conflictingIDs []ID) (main ID, ids []ID) {
 	votes, previousIDs := map[ID]int{}, []ID{}
 	for _, a := range answers {

@@ -40,8 +40,8 @@ func Judge(o Observation) Verdict {
 	return v
 }
 
-// clientCertRejected reports whether more endpoints reject our client certificate than are down or
-// have other TLS errors. A rejection shows that the member is running. It also shows that the
+// clientCertRejected reports whether the endpoints that reject our client certificate outnumber those that
+// are down or have other TLS errors. A rejection shows that the member is running. It also shows that the
 // server's certificate is valid, because otherwise we would have aborted the handshake first.
 func clientCertRejected(answers []Answer) bool {
 	netRejections := 0

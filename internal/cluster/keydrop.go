@@ -187,9 +187,9 @@ func (h *KeyHistory) keptRunning(r KeyReading) bool {
 	return known && r.Cluster == last.Cluster && r.Started == last.Started && r.Revision >= last.Revision
 }
 
-// recordRestart handles readings in which every member is new or has just restarted. The cluster
-// may have been restored from a backup, so missing keys are not treated as deletions. The baseline
-// is kept, because a benchmark may be inflating the current count.
+// recordRestart handles the case where every reading comes from a new or restarted member. The cluster may
+// have been restored from a backup, so missing keys are not treated as deletions. The baseline is not reset
+// to the current key count, which may include temporary keys from a benchmark.
 //
 // If the cluster ID is unchanged, RevisionMark detects any data loss. Revisions are not comparable
 // across cluster IDs, so after an ID change we compare the key counts instead, no matter how long
@@ -209,8 +209,8 @@ func (h *KeyHistory) recordRestart(readings []KeyReading, limits KeyDropLimits) 
 	if len(h.recent) > 0 {
 		change.Before = h.recent[len(h.recent)-1]
 	}
-	// If a member keeps its member ID, we may read its metrics before a round reveals the new cluster
-	// ID. In that case, compare with the count from before that restart.
+	// If a member restarts with the same member ID in a new cluster, we may record the restart before we
+	// learn the new cluster ID. In that case, compare with the key count from before the restart.
 	unreported := h.lastRestart.Lost() > 0 && !h.lastRestart.Replaced
 	if unreported && change.After.At.Sub(h.lastRestart.After.At) < keyDropSettleTime {
 		change.Before = h.lastRestart.Before

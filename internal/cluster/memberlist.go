@@ -18,9 +18,9 @@ func (l chosenList) dropped() int {
 	return l.DroppedVoters + l.DroppedLearners
 }
 
-// excludes reports whether the member list shows that id is not a member. It also trusts a list
-// from a member without a quorum, because no better list is available during an outage. Otherwise,
-// a removed member would appear to be down.
+// excludes reports whether the member list is complete and does not contain id. The list may come from a
+// member without a quorum. No better list is available during an outage, and ignoring it would make a removed
+// member appear to be down.
 func (l chosenList) excludes(id ID) bool {
 	return l.ok && l.dropped() == 0 && !l.Contains(id)
 }

@@ -38,8 +38,8 @@ func (m Membership) Lost(id ID) bool {
 	return slices.Contains(m.configured, id) && !m.Covers(id)
 }
 
-// reached reports whether the member has a direct endpoint that is either configured or has
-// responded at some point.
+// reached reports whether any of the member's endpoints is configured or has ever responded. Load-balanced
+// endpoints do not count.
 func (e rosterEntry) reached() bool {
 	return slices.ContainsFunc(e.answers, func(a Answer) bool {
 		return !a.Balanced && (a.Configured || a.Reached || a.Answered())

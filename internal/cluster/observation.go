@@ -22,8 +22,8 @@ type Observation struct {
 	// Remembered is the last confirmed member list from an earlier round. It is used only to identify
 	// and name members that have stopped responding.
 	Remembered []ListedMember
-	// Rivals are the IDs of clusters that responded at the same time in an earlier round. If their
-	// endpoints stop responding, we assume that they still belong to those clusters.
+	// Rivals holds the conflicting cluster IDs from an earlier round in which several clusters responded. If
+	// an endpoint of one of these clusters stops responding, we assume that it still belongs to that cluster.
 	Rivals  []ID
 	Vantage Vantage
 }

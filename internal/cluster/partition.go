@@ -2,10 +2,9 @@ package cluster
 
 // detectPartitions marks members that respond, but are probably cut off from their peers.
 //
-// A voter that responds is suspected if its read is not confirmed, and either
-//   - another voter's read is confirmed, and this one has no leader or follows one of an
-//     older term, or
-//   - no voter's read is confirmed, although enough voters respond to form a quorum.
+// A voter that responds is suspected if its linearizable read failed, and either
+//   - another voter's read succeeded, and this voter has no leader or follows a leader from an older term, or
+//   - no voter's read succeeded, although enough voters respond to form a quorum.
 //
 // A member that is not responding is never suspected, because it is down or unreachable from here.
 // A member that is merely slow keeps its leader and term. A partitioned leader steps down within an
@@ -43,9 +42,8 @@ func (v *Verdict) detectPartitions(r roster) {
 	}
 }
 
-// lacksCurrentLeader reports whether the member has no leader or follows a leader from an older
-// term. The terms cannot be compared if no confirmed member reported its term, and the result is
-// then unknown.
+// lacksCurrentLeader reports whether the member has no leader or follows a leader from an older term. For a
+// follower, the result is unknown unless a confirmed member has reported the current term.
 func (v *Verdict) lacksCurrentLeader(st *Status) Opt[bool] {
 	term, termKnown := v.Term.Get()
 	switch {

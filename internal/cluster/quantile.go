@@ -49,9 +49,9 @@ func LatencyOf(samples []float64) Latency {
 	return l
 }
 
-// ExtendLatencyWindow combines a recent window that has too few samples with a longer window that
-// contains it. The longer window supplies only the quantiles that the recent one lacks, so the
-// other quantiles still react quickly.
+// ExtendLatencyWindow fills in the quantiles for which the recent window has too few samples. It takes them
+// from extended, a longer window that includes the recent one. The other quantiles come from the recent
+// window, so they still react quickly.
 func ExtendLatencyWindow(recent, extended Latency) Latency {
 	extended.Quantiles = maps.Clone(extended.Quantiles)
 	maps.Copy(extended.Quantiles, recent.Quantiles)

@@ -13,9 +13,9 @@ func QuorumSize(voters int) int { return voters/2 + 1 }
 // Counting the members that respond proves nothing: three reachable members that cannot
 // reach each other have no quorum, and a single reachable member may well have one.
 //
-// A voter that we have never reached at its advertised address also counts as failed, provided that
-// some other advertised address is reachable from here. Otherwise, restarting etcd-monitor during
-// an outage would turn a lost quorum into an unknown one.
+// If we have never reached a voter at its advertised address, its read also counts as failed, provided that
+// some other advertised address is reachable from here. Without this rule, restarting etcd-monitor during an
+// outage would change the quorum's state from lost to unknown.
 func quorum(o Observation, main ID, r roster, list chosenList) (Opt[bool], Unknown) {
 	for _, a := range o.Answers {
 		id := a.Identity().Cluster

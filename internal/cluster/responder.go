@@ -8,14 +8,13 @@ type Responder struct {
 	Identity Identity
 	// Leader is the leader that the member reported, or 0 if no linearizable read confirmed it.
 	Leader ID
-	// InPlaceOf is the main cluster's member that advertises this endpoint. It is set only if a
-	// different cluster responded there.
+	// InPlaceOf is the member that we expected at this endpoint, according to the main cluster's member list.
+	// It is set only if a member of a different cluster responded instead.
 	InPlaceOf ID
 }
 
-// Responders lists the member that responded at each endpoint. The list is empty unless the
-// endpoints belong to several clusters. It is a function because Verdict's methods are part of the
-// public API.
+// Responders lists the member that responded at each endpoint. The list is empty unless the endpoints belong
+// to several clusters. Responders is not a method of Verdict, because that would add it to the public API.
 func Responders(v *Verdict) []Responder { return v.responders }
 
 func (v *Verdict) recordResponders(answers []Answer) {

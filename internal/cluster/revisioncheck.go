@@ -102,10 +102,10 @@ func (a Answer) Reading(clusterID ID) (Reading, bool) {
 
 // nextSuspicion returns each member's suspicion score after this round.
 //
-// The high-water mark alone cannot detect divergence in a busy cluster, because even a member that
-// has lost writes exceeds the mark by the next round. However, a raft entry raises the revision by
-// at most one. A member is therefore suspect if it trails another member by more revisions than
-// applied entries.
+// The high-water mark alone cannot detect divergence in a busy cluster, because even a member that has lost
+// writes exceeds the mark by the next round. However, a raft entry raises the revision by at most one, so a
+// member that is n applied entries behind another should be at most n revisions behind. A larger gap makes it
+// suspect.
 func (m RevisionMark) nextSuspicion(v *Verdict, endpoints map[ID]string) map[ID]int {
 	type position struct {
 		member            ID
@@ -222,9 +222,9 @@ func (t revisionTally) behind(lower, higher ID) (revisionGap, bool) {
 	return g, g.count >= minConfirmations
 }
 
-// findRollback returns a finding if every member's revision is below the high-water mark. Members
-// already known to have diverged are ignored. Repeated reads need to confirm the low revision on
-// only one member, because a busy cluster may pass the mark again during the check.
+// findRollback returns a finding if every member's revision is below the high-water mark. Members already
+// known to have diverged are ignored. It is enough for repeated reads to confirm the low revision on one
+// member, because a busy cluster may exceed the mark again during the check.
 func (c *RevisionCheck) findRollback(t revisionTally) (RevisionFinding, bool) {
 	f := RevisionFinding{Expected: c.prevMark.Revision}
 	confirmed, read := false, 0
@@ -265,9 +265,9 @@ func (c *RevisionCheck) findMembersBehind(t revisionTally, wentBack bool) (findi
 	return findings
 }
 
-// majorityBehind returns a majority of voters that agree with each other but are all behind some
-// other member, or nil if there is no such majority. In that case the member that is ahead has
-// diverged, for example because it applied entries twice.
+// majorityBehind returns a majority of voters that agree with each other but are all behind some other
+// member, or nil if there is none. If such a majority exists, the member ahead of it has diverged, for
+// example by applying entries twice.
 func (c *RevisionCheck) majorityBehind(t revisionTally) []ID {
 	quorum, known := c.verdict.QuorumSize.Get()
 	if !known {

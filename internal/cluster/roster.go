@@ -92,9 +92,9 @@ func newRoster(o Observation, main ID, list chosenList) roster {
 	return r
 }
 
-// dropOtherMembers discards answers in which a different member responded at this member's
-// advertised address. It does so only if this member has a configured endpoint, which is the better
-// source.
+// dropOtherMembers discards responses that came from another member when we dialled this member's advertised
+// address. It does so only if this member has a configured endpoint, which we trust more than the advertised
+// address.
 func (e *rosterEntry) dropOtherMembers() {
 	if e.configured() {
 		e.answers = slices.DeleteFunc(e.answers, func(a Answer) bool {

@@ -58,10 +58,9 @@ func splitBrain(o Observation, main ID, ids []ID) SplitBrain {
 	}
 }
 
-// twoLeaderships reports whether both passes confirmed more than one leadership. This means either
-// two different leaders, or one member ID that claims to lead in two different terms. Followers'
-// terms are ignored, because a follower that caught up from a snapshot reports an old term until
-// the next write.
+// twoLeaderships reports whether both passes confirmed that the cluster has more than one leader. The leaders
+// either have different member IDs, or share an ID but claim to lead in different terms. Followers' terms are
+// ignored, because a follower that caught up from a snapshot reports an old term until the next write.
 func twoLeaderships(o Observation, main ID) bool {
 	leaders, selfClaims := map[ID]bool{}, map[Claim]bool{}
 	for _, a := range o.Answers {
@@ -98,9 +97,10 @@ func recheckOf(o Observation, endpoint string) (Answer, bool) {
 	return o.Second[i], true
 }
 
-// historyForked reports whether a linearizable read in the second pass returned an older revision
-// than one in the first pass. That is impossible unless the data has forked. This is the only way
-// to detect running copies of one data directory that share a cluster ID, member ID and term.
+// historyForked reports whether a linearizable read in the second pass returned an older revision than a read
+// in the first pass. That is impossible unless the data has forked. Members that were started from copies of
+// one data directory can share a cluster ID, member ID and term, and then only this check can tell them
+// apart.
 func historyForked(o Observation, main ID) bool {
 	if len(o.Second) == 0 {
 		return false
@@ -115,8 +115,8 @@ func historyForked(o Observation, main ID) bool {
 	return false
 }
 
-// servedOlderRevision reports whether b returned an older revision in the second pass than a did in
-// the first.
+// servedOlderRevision reports whether b's revision in the second pass is older than a's revision in the first
+// pass.
 func servedOlderRevision(o Observation, a, b Answer) bool {
 	if a.Endpoint == b.Endpoint || a.Identity().Cluster != b.Identity().Cluster {
 		return false

@@ -8,8 +8,8 @@ type SplitBrainSide struct {
 	Members []*Member // the leader comes first if it has responded
 }
 
-// SplitBrainSides returns the sides of a split brain, or nil if there is no split brain. It is a function
-// because Verdict's methods are part of the public API.
+// SplitBrainSides returns the sides of a split brain, or nil if there is no split brain. It is not a method
+// of Verdict, because that would add it to the public API.
 func SplitBrainSides(v *Verdict) []SplitBrainSide {
 	if !IsTrue(v.SplitBrain.Leaders) {
 		return nil
@@ -37,8 +37,9 @@ func SplitBrainSides(v *Verdict) []SplitBrainSide {
 	return sides
 }
 
-// sideOf returns the index of the side whose leader the follower reports, or -1. Leaders started
-// from copies of one data directory share a member ID, so the term breaks the tie.
+// sideOf returns the index of the side that has the same leader as the follower, or -1 if there is none. Two
+// leaders share a member ID if they were started from copies of one data directory, so the term breaks the
+// tie.
 func sideOf(follower *Member, sides []SplitBrainSide) int {
 	sameLeader := func(h SplitBrainSide) bool { return h.Members[0].Status.Leader == follower.Status.Leader }
 	sameTerm := func(h SplitBrainSide) bool { return sameLeader(h) && h.Members[0].Status.Term == follower.Status.Term }

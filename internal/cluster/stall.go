@@ -57,7 +57,8 @@ type Stall struct {
 	// Continues is true if this stall is a continuation of the member's previous stall.
 	Continues bool
 
-	// The consequences of the stall are unknown until the cluster has been observed again.
+	// Election is true if the raft term has changed since the stall began. Like LeasesExpired, it is unknown
+	// until the cluster has been observed again.
 	Election Opt[bool]
 	// LeasesExpired counts the leases that expired in the whole cluster from Began until shortly
 	// after Ended.
@@ -182,10 +183,10 @@ func (e StallEvidence) diskStall() (Stall, bool) {
 	return s, true
 }
 
-// mergeDiskStall avoids reporting a stall twice when it shows up both in the disk histograms (disk)
-// and as delayed reads (waitStalls). The disk stall replaces the longest entry in waitStalls. Its
-// cause becomes unknown if the syncs cannot account for the delay. For each additional long commit,
-// one more entry that the commit could explain is removed.
+// mergeDiskStall avoids reporting a stall twice when it shows up both in the disk histograms (disk) and as
+// delayed reads (waitStalls). The disk stall replaces the longest entry in waitStalls. Its cause becomes
+// unknown if the syncs cannot account for the delay. Otherwise, each long commit after the first removes one
+// more entry, provided that the commit could explain that entry's delay.
 func mergeDiskStall(waitStalls []Stall, disk Stall) []Stall {
 	if len(waitStalls) == 0 {
 		return []Stall{disk}

@@ -15,15 +15,15 @@ const (
 	// FromAnywhere makes no assumption about our location. Advertised addresses may be in another
 	// network, so failing to reach them proves nothing.
 	FromAnywhere Vantage = iota
-	// OnDefaultMemberHost means that we run on the host of a member that listens on the default
-	// endpoint. A peer with no network route counts as down only if the quorum appears to be lost.
-	// Otherwise its state stays unknown, because existing scripts expect exit code 5 in that case.
+	// OnDefaultMemberHost means that a member is running on this host and listens on the default endpoint. If
+	// there is no route to a peer, the peer counts as down only if the quorum appears to be lost. Otherwise
+	// its state stays unknown, because existing scripts expect exit code 5 in that case.
 	OnDefaultMemberHost
-	// OnMemberHost means that we run on the host of a member that listens on a non-default endpoint.
-	// Its peers are expected to be reachable.
+	// OnMemberHost means that a member is running on this host and listens on a non-default endpoint. Its
+	// peers are expected to be reachable.
 	OnMemberHost
-	// OnUnverifiedMemberHost means that a local etcd process is the only evidence that we run on a
-	// member's host. A peer counts as down only if it refuses connections while the cluster has a
+	// OnUnverifiedMemberHost means that etcd is running on this host, but we have not confirmed that it
+	// belongs to this cluster. A peer counts as down only if it refuses connections while the cluster has a
 	// quorum.
 	OnUnverifiedMemberHost
 )
