@@ -26,8 +26,8 @@ func (m *monitor) blindSpots(v *View, cfg config.Cluster, sched Schedule) []clus
 		spots = append(spots, login)
 	}
 
-	// Drop failures that no longer matter, because an earlier Kubernetes detection succeeded or a
-	// reload disabled the check.
+	// Drop the failures of checks that a reload has disabled. Also drop a failed Kubernetes check if we
+	// already know whether Kubernetes uses the cluster.
 	_, kubernetesKnown := v.Kubernetes.Get()
 	spots = slices.DeleteFunc(spots, func(b cluster.BlindSpot) bool {
 		return b.Subject == cluster.SubjectKubernetes && (kubernetesKnown || !sched.Digest) ||

@@ -14,8 +14,9 @@ import (
 )
 
 const (
-	// causeWindow is the minimum period analysed for the cause of slowness, once there is enough
-	// data. The maximum is about twice as long. A window of minutes would average out short bursts.
+	// causeWindow is how far back we look for the cause of slowness. Once there is enough data, the actual
+	// window is between one and about two times this long. A window of several minutes would average out
+	// short bursts.
 	causeWindow = 20 * time.Second
 	// causeRetention is how long the cause of slowness is still shown after the cluster recovers. Old
 	// samples can stay in the latency percentiles for this long, and keep the cluster degraded.
@@ -37,8 +38,8 @@ type causeTracker struct {
 
 // memberActivity holds one member's recent load and probe results.
 type memberActivity struct {
-	// The base snapshot marks the start of the measurement window. The next snapshot replaces it on
-	// reaching the age of causeWindow.
+	// The "base" snapshot marks the start of the measurement window. When the "next" snapshot is causeWindow
+	// old, it becomes the new base.
 	base, next counterSnapshot
 	restarted  time.Time // when a restart was last noticed
 
@@ -126,9 +127,9 @@ func (c *causeTracker) measure(members map[cluster.ID]string, digests map[cluste
 	}
 }
 
-// measure computes the member's load and probe latency between a.base and the end snapshot. Probes
-// that finished after that snapshot are left for the next call. The snapshot does not include the
-// disk syncs that delayed those probes, so the delay would be misdiagnosed as CPU starvation.
+// measure computes the member's load and probe latency between a.base and the end snapshot. Probes that
+// finished after that snapshot are left for the next call. If we counted them now, we would see slow probes
+// without the slow disk syncs behind them, and would wrongly blame CPU starvation.
 func (a *memberActivity) measure(end counterSnapshot) {
 	hasDigest, hadDigest := !end.digest.At.IsZero(), !a.base.digest.At.IsZero()
 	switch {
@@ -183,8 +184,8 @@ func (c *causeTracker) explain(v *View, election bool, now time.Time) *cause.Ver
 
 	e := c.evidence(v, election)
 	if verdict, isSlow := cause.Judge(e, now); isSlow {
-		// Symptoms linger after their cause has ended. Do not let them replace an identified cause with
-		// an unidentified one.
+		// The cluster can still look slow just after the cause has gone. If we recently identified a cause
+		// and can no longer find one, keep the earlier verdict.
 		lingering := c.last != nil && c.last.Named() && !verdict.Named() && now.Sub(c.last.At) < 2*causeWindow
 		if !lingering {
 			c.last = &verdict

@@ -178,8 +178,8 @@ func (t transition) initialEvents() []event {
 		message += ", version " + version
 	}
 
-	// Include the revision. If the exporter restarted together with etcd, it is the only record of
-	// how far the revision went back.
+	// Include the revision. If etcd was restored while the exporter was down, this event may be the only
+	// record of how far the revision went back.
 	revision := leaderRevision(&v)
 	if n, known := revision.Get(); known {
 		message += fmt.Sprintf(", revision %d", n)

@@ -44,8 +44,7 @@ func (v *View) Findings(cfg config.Cluster, ctl string, now time.Time) []check.F
 	return check.Advise(v.Health.Findings, check.Situation{Evidence: *v.Evidence(now), Config: cfg, Ctl: ctl})
 }
 
-// Explanations returns the explanations that the current findings contribute to alert
-// notifications.
+// Explanations returns explanations of the current findings, for use in alert notifications.
 func (v *View) Explanations() []check.Explanation {
 	if !v.Health.HasExplanations() {
 		return nil

@@ -52,9 +52,9 @@ func (p *findingTracker) setSince(findings []check.Finding, now time.Time) {
 	}
 }
 
-// forgetResolved forgets the findings that were first seen before a round began and that the round
-// no longer reports. It does nothing if any finding has unknown severity, because the round may
-// then have missed problems.
+// forgetResolved forgets the findings that a round no longer reports, except those first seen after the round
+// began. It does nothing if any finding has unknown severity, because the round may then have missed
+// problems.
 func (p *findingTracker) forgetResolved(findings []check.Finding, began time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -372,9 +372,9 @@ func (f *Fleet) acquireByName(name string) (*monitor, func()) {
 	return nil, func() {}
 }
 
-// Apply atomically replaces the monitored clusters with those in s. If it returns an error, nothing
-// has changed. A cluster keeps running and is updated in place if it differs only in settings such
-// as thresholds, labels or some of its endpoints. An unreachable cluster is not an error.
+// Apply atomically replaces the monitored clusters with those in s. If it returns an error, nothing has
+// changed. If only settings such as a cluster's thresholds, labels or some of its endpoints have changed, its
+// monitor is updated in place and keeps running. An unreachable cluster is not an error.
 func (f *Fleet) Apply(s Settings) error {
 	f.applyMu.Lock()
 	defer f.applyMu.Unlock()
@@ -431,8 +431,8 @@ func sameCluster(a, b config.Cluster) bool {
 	return reflect.DeepEqual(a, b)
 }
 
-// swap replaces f.monitors with the next slice. The added slice is the subset of monitors that are
-// new. It returns false if the fleet has been stopped.
+// swap sets f.monitors to next. The caller also passes the newly created monitors in added. The result is
+// false if the fleet has been stopped.
 func (f *Fleet) swap(next, added []*monitor, s Settings) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -10,9 +10,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 )
 
-// lastState holds the last known value of each state that a round may leave unknown. This prevents
-// duplicate events: a member that goes from down to unknown and back to down is reported once. A
-// lastState is immutable, and its zero value is empty.
+// lastState remembers what we last knew about split brains, alarms and members, since a round cannot always
+// determine these. This prevents duplicate events: a member that goes from down to unknown and back to down
+// is reported once. A lastState is immutable, and its zero value is empty.
 type lastState struct {
 	split   cluster.SplitBrain
 	alarms  map[cluster.Alarm]string // raised alarms, with the label of the member

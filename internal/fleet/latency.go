@@ -64,8 +64,8 @@ func (m *monitor) recordLatencies(label string, r observe.ProbeResult) {
 	}
 }
 
-// subtractPauses subtracts the time for which this process was paused from a latency. If the pause
-// accounts for half of the latency or more, the sample is unreliable and measured is false.
+// subtractPauses corrects a latency by subtracting any time that this process spent paused. If the pauses
+// make up half of the latency or more, the sample is unreliable and the second result is false.
 func subtractPauses(pauses *background.Pauses, latency time.Duration, ended time.Time) (rest time.Duration, measured bool) {
 	if latency < background.Beat {
 		return latency, true

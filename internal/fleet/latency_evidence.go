@@ -7,9 +7,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/observe"
 )
 
-// fewSyncs returns the recent syncs of members that had too few fsyncs or commits for a 99th
-// percentile. It skips members with no syncs, or with no reading after the given time. The result
-// is nil if no member qualifies.
+// fewSyncs returns the recent disk syncs of members that had too few fsyncs or commits to compute a 99th
+// percentile. It skips a member if it had no syncs or its metrics have not been fetched since the given time.
+// The result is nil if no member qualifies.
 func (r *metricWindows) fewSyncs(at time.Time) (syncsByMember map[cluster.ID]cluster.Syncs) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -12,17 +12,15 @@ import (
 // are computed, once there is enough data. The maximum is twice that.
 const readingWindow = 5 * time.Minute
 
-// metricWindows keeps the parts of the members' own metrics that show their current
-// load and disk latency. These are counters since the start of a member, so it
-// takes two readings to compute a rate.
+// metricWindows tracks each member's load and disk latency, using the member's own metrics. These metrics are
+// cumulative counters, so it takes two readings to compute a rate.
 type metricWindows struct {
 	mu       sync.Mutex // guards the fields below
 	byMember map[cluster.ID]metricWindow
 }
 
-// metricWindow is a sliding window over one member's counters. Rates are computed between the
-// "base" and "last" snapshots. The "next" snapshot replaces "base" on reaching the age of
-// readingWindow.
+// metricWindow is a sliding window over one member's counters. Rates are computed between the "base" and
+// "last" snapshots. When the "next" snapshot is readingWindow old, it becomes the new base.
 type metricWindow struct {
 	base, next, last  metricReading
 	methods, versions []Rate // request rates over the window

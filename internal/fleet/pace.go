@@ -29,9 +29,9 @@ const (
 	paceDivisor = 16
 )
 
-// runPaced calls fn(0) to fn(n-1) concurrently and waits for all calls to return. After the first
-// unpacedRounds, each call starts when an earlier one returns or after roundPace, so hanging
-// clusters do not block the others.
+// runPaced calls fn(0) to fn(n-1) concurrently and waits for all calls to return. The first unpacedRounds
+// calls start at once. Each later call waits for an earlier one to return, but for no longer than roundPace,
+// so hanging clusters do not block the others.
 func runPaced(ctx context.Context, n int, fn func(i int)) {
 	ctx, cancel := withTimeFraction(ctx, paceDivisor)
 	defer cancel()
@@ -73,9 +73,9 @@ const (
 	minAdmissionDelay, maxAdmissionDelay = 10 * time.Millisecond, 250 * time.Millisecond
 )
 
-// runWhenIdle calls fn(0) to fn(n-1) concurrently and waits for all calls to return. After the
-// first admissionBurst, each call waits for an idle CPU. Hanging clusters use no CPU, so they do
-// not block the others.
+// runWhenIdle calls fn(0) to fn(n-1) concurrently and waits for all calls to return. The first admissionBurst
+// calls start at once, and each later call waits for an idle CPU. Hanging clusters use no CPU, so they do not
+// block the others.
 func runWhenIdle(ctx context.Context, n int, busy func() bool, fn func(i int)) {
 	var wg sync.WaitGroup
 	for i := range n {
@@ -166,9 +166,8 @@ func (f *Fleet) AwaitAdmission(ctx context.Context) {
 // replaced hundreds of clusters.
 const admissionTimeout = 5 * time.Minute
 
-// AwaitView calls view, which must behave like Fleet.View, until it returns an error or the result
-// of a round. It retries while the View is empty, as it is while the cluster is queued for its
-// first round.
+// AwaitView calls the view function repeatedly until it returns a non-empty View or an error. A View is empty
+// while the cluster is queued for its first round. The function must behave like Fleet.View.
 func AwaitView(ctx context.Context, view func(context.Context, string) (View, error), name string) (View, error) {
 	ctx, cancel := context.WithTimeout(ctx, admissionTimeout)
 	defer cancel()

@@ -9,8 +9,8 @@ import (
 )
 
 const (
-	// maxQuorumAge is the maximum age of a cached quorum result that may be used when a round's
-	// deadline was too short to determine the quorum.
+	// maxQuorumAge is how long a cached quorum result remains usable. We fall back on the cache when a round
+	// has too little time to determine whether there is a quorum.
 	maxQuorumAge = 5 * time.Second
 	// quorumPollDuration is how long the fleet keeps polling the quorum in the background after a
 	// round whose deadline was too short. It is longer than a typical scrape interval.
@@ -58,7 +58,7 @@ func (q *quorumCache) update(v cluster.Verdict) {
 func (q *quorumCache) fillIn(v cluster.Verdict) cluster.Verdict {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	q.update(v) // A lost quorum is known seconds before its round finishes.
+	q.update(v) // A partial verdict can show a lost quorum seconds before the round finishes.
 	last := &q.latest
 	// Estimate when the cached responses arrived. Cap last.Took, because a round that got stuck
 	// received its responses long before it finished.

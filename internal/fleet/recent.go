@@ -14,16 +14,15 @@ import (
 )
 
 const (
-	// pollInterval is how often Recent checks, while waiting for a new round, whether it can return
-	// early with older or partial results.
+	// pollInterval is how often Recent checks whether it can stop waiting for a new round and return older or
+	// partial results instead.
 	pollInterval = 50 * time.Millisecond
-	// maxUnhealthyAge is how long a result without a quorum may be reused, measured from the start of
-	// its round. Such a round takes five seconds or more, so the latest finished one may have started
-	// ten seconds ago.
+	// maxUnhealthyAge is how long a View that shows no quorum may be reused, measured from the start of its
+	// round. Such a round takes five seconds or more, so the latest finished one may have started ten seconds
+	// ago.
 	maxUnhealthyAge = 12 * time.Second
-	// maxHealthyAge is how long a result with a quorum may be reused. It also limits how long a
-	// caller waits for a new round. The value keeps results less than 2s old, even with response
-	// caching.
+	// maxHealthyAge is how long a View that shows a quorum may be reused. It also limits how long a caller
+	// waits for a new round. The value keeps results less than 2s old, even with response caching.
 	maxHealthyAge = 1500 * time.Millisecond
 	// UnresponsiveAfter is how long a request may be pending before the View of an unfinished round shows the
 	// member as not responding. A healthy member responds in milliseconds.
@@ -154,10 +153,10 @@ func (v *View) confirms(old *View) bool {
 	})
 }
 
-// Conclusive reports whether the View of an unfinished round is complete enough to display. Every
-// member must have responded or had a second to do so. In addition, no finding may have unknown
-// severity, unless a member refuses connections. A refusal is shown at once, because its effect on
-// the quorum may not be known until after an election.
+// Conclusive reports whether the View of an unfinished round is complete enough to display. Every member must
+// have responded or had a second to do so. In addition, no finding may have unknown severity, unless a member
+// refuses connections. We show that failure at once, because we might otherwise have to wait for an election
+// to learn whether the quorum survived.
 func (v *View) Conclusive() bool {
 	refused := false
 	for _, f := range v.Verdict.Failed {

@@ -17,9 +17,9 @@ const (
 	// markLoadTimeout is how long a cluster's first round waits for the stored revision high-water
 	// mark.
 	markLoadTimeout = 500 * time.Millisecond
-	// markRetry is the initial backoff for loading the stored revision high-water mark. It is short
-	// because the database is usually just still connecting, and a restored cluster may soon pass the
-	// mark again, which would hide the restore.
+	// markRetry is the initial backoff for loading the stored revision high-water mark. It is short because a
+	// failure usually means only that the database connection is not ready yet. If we waited longer, a
+	// restored cluster's revision could overtake the mark and we would miss the restore.
 	markRetry = 100 * time.Millisecond
 	// markRefresh is how often an unchanged high-water mark is saved again to keep it from expiring.
 	markRefresh = 24 * time.Hour

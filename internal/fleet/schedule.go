@@ -85,10 +85,10 @@ func (m *monitor) run(ctx context.Context, sched Schedule) {
 	wg.Wait()
 }
 
-// firstConnectionCheck returns the delay before the first check that members accept new
-// connections. The check is not urgent, because the persistent connections were only just opened.
-// Clusters are staggered much more widely than for other work, because a burst of TLS handshakes
-// every minute would delay the probes on a busy machine.
+// firstConnectionCheck returns how long to wait before first checking whether the members accept new
+// connections. The check is not urgent, because the persistent connections were only just opened. The
+// clusters' checks are spread over most of a minute, because a burst of TLS handshakes would delay the probes
+// on a busy machine.
 func firstConnectionCheck(startOffset time.Duration) time.Duration {
 	const stretch, spread = 49, observe.NewConnectionInterval * 5 / 6
 	return observe.NewConnectionInterval - startOffset*stretch%spread

@@ -107,7 +107,8 @@ func (hist *stallHistory) compare(e *cluster.StallEvidence, d cluster.Digest, be
 	}
 
 	// If maintenance blocks a commit, the commit may appear in the metrics one fetch later than the
-	// maintenance does. Go back one more sample if that sample shows maintenance in progress.
+	// maintenance does. So if maintenance was in progress at the second-to-last sample, measure from there
+	// instead of from the last sample.
 	since := hist.sampleBefore(began)
 	if since.at.Equal(last.at) {
 		since = hist.sampleBefore(last.at.Add(-time.Nanosecond))
@@ -117,7 +118,8 @@ func (hist *stallHistory) compare(e *cluster.StallEvidence, d cluster.Digest, be
 	}
 	e.Maintenance = time.Duration((current.maintenance - since.maintenance) * float64(time.Second))
 	if current.busy {
-		// etcd reports the duration only when the operation ends, so assume that it explains any stall.
+		// Maintenance is still running, and etcd reports its duration only when it ends. Assume that it has
+		// run long enough to explain any stall.
 		e.Maintenance = cluster.StallWindow
 	}
 }

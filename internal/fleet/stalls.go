@@ -32,8 +32,8 @@ func (s Stalls) Count() (n uint64) {
 	return n
 }
 
-// with returns a copy of s with the stall added. If stall.Continues is set, the stall is not
-// counted in Total, and it replaces any earlier continuation in Recent.
+// with returns a copy of s with the stall added. A stall that merely continues the previous one is not
+// counted in Total, and Recent keeps only the latest such continuation.
 func (s Stalls) with(stall cluster.Stall) Stalls {
 	next := Stalls{Total: map[cluster.StallCause]uint64{}, Last: s.Last}
 	maps.Copy(next.Total, s.Total)

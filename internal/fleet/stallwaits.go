@@ -41,9 +41,9 @@ type probeKey struct {
 	serializable bool
 }
 
-// probeState tracks a series of probes whose last result was a success or a timeout. Any other
-// failure deletes the state. This keeps a restart from looking like a stall, since a restarting
-// member accepts connections long before it responds.
+// probeState tracks how long a member has left one type of probe unanswered. The state is deleted if a probe
+// fails for any reason other than a timeout. This keeps a restart from looking like a stall, since a
+// restarting member accepts connections long before it responds.
 type probeState struct {
 	lastResponse time.Time // when the last answer arrived
 	// waitingSince is the send time of the first probe that timed out after lastResponse. It is zero
@@ -87,8 +87,8 @@ func (w *waitTracker) recordSuccess(member cluster.ID, op string, sent time.Time
 	}
 }
 
-// servedElsewhere reports whether another member served a read during the wait, at least a second
-// before it ended. The caller must hold mu.
+// servedElsewhere reports whether another member served a read during the wait, at least a second before the
+// wait ended. The caller must hold mu.
 func (w *waitTracker) servedElsewhere(member cluster.ID, wait cluster.Wait) bool {
 	return slices.ContainsFunc(w.served, func(r servedRead) bool {
 		return r.member != member && r.from.After(wait.From) && wait.To.Sub(r.to) >= time.Second

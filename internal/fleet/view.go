@@ -28,7 +28,8 @@ type View struct {
 	Disks map[cluster.ID]cluster.Disk
 	// Usage holds the load of each member whose metrics are available.
 	Usage map[cluster.ID]Usage
-	// FewSyncs holds the disk syncs of members that had too few to compute the percentiles in Disks.
+	// FewSyncs holds a member's recent disk syncs if there were too few of them to compute the percentiles in
+	// Disks.
 	FewSyncs map[cluster.ID]cluster.Syncs
 	// Stalls is nil if stall detection is not running.
 	Stalls  map[cluster.ID]Stalls

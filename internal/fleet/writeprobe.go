@@ -7,9 +7,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/space"
 )
 
-// writeProbeGuard returns a callback that suspends the write probe if a write could raise the
-// NOSPACE alarm. Before etcd 3.6.6, quotas are available only from the members' metrics. Until
-// quotasDue, the callback may therefore also suspend the probe because a quota is still unknown.
+// writeProbeGuard returns a callback that suspends the write probe if a write could raise the NOSPACE alarm.
+// Before etcd 3.6.6, quotas are available only from the members' metrics. The callback may therefore also
+// suspend the probe while a quota is still unknown, but only until the quotasDue deadline.
 func (m *monitor) writeProbeGuard(quotasDue time.Time) func() (bool, *cluster.Failure) {
 	return func() (bool, *cluster.Failure) {
 		v := m.latestVerdict()
@@ -31,7 +31,8 @@ func shouldSkipWrite(v *cluster.Verdict, quotas map[cluster.ID]cluster.Quota, qu
 
 	survey := space.Of(v, quotas)
 	for _, d := range survey.Databases {
-		// If the quota is unknown, assume etcd's default, unless the file is already well above it.
+		// If the quota is unknown, assume etcd's default, unless the database is already much larger than
+		// that.
 		nearDefault := d.Size > space.Full*cluster.DefaultQuota && space.Full*d.Size < cluster.DefaultQuota
 		if d.Full() || d.Quota == 0 && nearDefault {
 			return true, &cluster.Failure{Reason: cluster.ReasonNoSpace, Text: d.Usage() + ", so a write could raise the NOSPACE alarm"}

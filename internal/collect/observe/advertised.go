@@ -52,7 +52,7 @@ func (o *Observer) RefreshAdvertised() {
 		results := o.checkAdvertised(o.ctx, list)
 		o.mu.Lock()
 		defer o.mu.Unlock()
-		// Discard these results if a newer check has started, because it may already have finished.
+		// Discard these results if a newer check has started, so that they cannot overwrite newer ones.
 		if !o.advertisedAt.After(now) {
 			o.advertised = results
 		}

@@ -44,9 +44,9 @@ func (r *round) detectBalancers(ctx context.Context, m cluster.Membership) bool 
 	return slices.ContainsFunc(queries, func(q *query) bool { return q.answer.Balanced })
 }
 
-// mayBeBalancer reports whether the endpoint still needs to be checked for a load balancer. An
-// address that the responding member advertises is assumed to be direct, unless all members
-// advertise it.
+// mayBeBalancer reports whether the endpoint still needs to be checked for a load balancer. If the member
+// that responded advertises this address, we assume that there is no load balancer, unless all the other
+// members advertise it too.
 func (e *endpoint) mayBeBalancer(id cluster.ID, list []cluster.ListedMember) bool {
 	i := slices.IndexFunc(list, func(l cluster.ListedMember) bool { return l.ID == id })
 	if i < 0 || len(list) < 2 {

@@ -133,9 +133,9 @@ func (o *Observer) adoptEndpoint(old, working *endpoint) {
 	o.retire(old)
 }
 
-// candidateURLs returns the member's dialable client URLs, excluding addresses that all members
-// share. If the cluster uses TLS and no URL is dialable, it tries the http URLs with https. Members
-// sometimes advertise http by mistake, and clients with static endpoints never notice.
+// candidateURLs returns the member's dialable client URLs, excluding addresses that all members share. If the
+// cluster uses TLS and no URL is dialable, it rewrites the http URLs to use https. Members sometimes
+// advertise http by mistake, and clients with static endpoints never notice.
 func (o *Observer) candidateURLs(m cluster.ListedMember, shared map[string]int) []string {
 	urls := o.dialableURLs(m.ClientURLs)
 	if len(urls) == 0 && o.secure.Load() {
@@ -176,9 +176,9 @@ func sharedAddresses(list []cluster.ListedMember) map[string]int {
 // too. This happens in the background, so that the attempt cannot change or delay the verdict on a
 // member that really is down.
 //
-// A member reached through an endpoint that it does not advertise is also tried once at its
-// advertised address. If the endpoint later turns out to be a load balancer, we need to know
-// whether the member was ever directly reachable.
+// If a member's configured endpoint differs from its advertised address, we also try the advertised address
+// once. If the configured endpoint later turns out to be a load balancer, we need to know whether the member
+// was ever directly reachable.
 func (o *Observer) discover(m cluster.Membership) []*endpoint {
 	if !o.opts.Cluster.DiscoverMembers {
 		return nil

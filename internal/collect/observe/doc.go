@@ -10,9 +10,9 @@
 // then the Status may name a leader that is gone, so Status is requested again. The same happens if
 // members disagree about the leader.
 //
-// If two leaders are confirmed, a second pass must confirm both again. That pass is limited to two
-// seconds, because an isolated leader would otherwise extend the round to ten. A real split brain
-// whose sides respond more slowly is not reported in that round.
+// If the responses show two leaders, each with a quorum, a second pass must confirm the split brain. That
+// pass is limited to two seconds, because an isolated leader would otherwise extend the round to ten seconds.
+// If either side of a real split brain takes longer to respond, that round does not report it.
 //
 // Nothing here writes to etcd except the write probe, which is off by default:
 // Status, Range, MemberList and HashKV are answered without a raft proposal. That

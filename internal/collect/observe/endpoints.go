@@ -235,8 +235,9 @@ func (r *round) resetStaleIdentities(v *cluster.Verdict, before []cluster.Listed
 			outdated = removed || reassigned
 		default:
 			// The endpoint last led to a different cluster. Treat that cluster as stopped only if the
-			// connection is refused, since after a timeout it may still be running. The main cluster must
-			// also have most of the endpoints, or the other one might be the intended cluster.
+			// connection is refused, since after a timeout it may still be running. Most of the configured
+			// endpoints must also lead to the main cluster. Otherwise, the stopped cluster might be the one
+			// that the user meant to monitor.
 			stopped := failure != nil && failure.Reason == cluster.ReasonRefused && 2*inMainCluster > len(configured)
 			outdated = stopped || !slices.Contains(v.ClusterIDs, e.last.Cluster)
 		}

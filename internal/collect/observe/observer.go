@@ -227,9 +227,9 @@ func (o *Observer) peerAddresses() []etcd.Address {
 	return addresses
 }
 
-// guessPeers derives peer URLs from the client endpoints, for use until a member list is available.
-// Members that have rejected each other's certificates since startup serve no clients, but still
-// present their certificates on the default peer port.
+// guessPeers derives peer URLs from the client endpoints, for use until a member list is available. If
+// members reject each other's certificates at startup, they never serve clients, so we get no member list. We
+// can still read their certificates on the default peer port.
 func guessPeers(endpoints []string) []cluster.ListedMember {
 	var list []cluster.ListedMember
 	for _, e := range endpoints {

@@ -22,8 +22,8 @@ type peerPorts struct {
 	results []cluster.PeerPort
 }
 
-// memberState is the part of a member's state that invalidates cached results when it changes. For
-// example, an open port is no longer meaningful once the member has been killed.
+// memberState is the part of a member's state that invalidates cached results when it changes. For example,
+// once a member has been killed, we can no longer assume that its peer port is open.
 type memberState struct {
 	id            cluster.ID
 	started, down bool

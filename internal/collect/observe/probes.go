@@ -52,8 +52,8 @@ type ProbeOptions struct {
 	// Key is the key that the write probe writes, under a lease. No other key is
 	// touched.
 	Key string
-	// SkipWrite, if set, is called before each write probe. If suspended is true, the write is
-	// skipped. A non-nil failure is reported as a blind spot.
+	// SkipWrite, if set, is called before each write probe. If it returns true, the write is skipped. Any
+	// failure that it returns is reported as a blind spot.
 	SkipWrite func() (suspended bool, why *cluster.Failure)
 	// Delay is the time before the first sample.
 	Delay time.Duration

@@ -71,9 +71,9 @@ func (o *Observer) startRound() startedRound {
 // newQuery prepares the query for an endpoint. The query starts out as pending, so partial results
 // show it as unanswered.
 //
-// If the endpoint is still being retried in the background, the query carries its last failure and
-// should not be sent. This does not apply when we run on a member's host, because the failure then
-// counts against the member and must be current.
+// If the endpoint is still being retried in the background, the query is filled in with the endpoint's last
+// failure and should not be sent. The exception is when we are running on a member's host. From there, an
+// unreachable address counts against its member, so we need a fresh result.
 func (r *round) newQuery(e *endpoint) *query {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -131,8 +131,8 @@ func (r *round) firstPass(ctx context.Context) {
 		r.fetchMemberListWithFallback(ctx, source)
 	}
 
-	// Without a quorum, the reads use up the diagnose command's whole deadline. If they are slow,
-	// query the discovered peers without waiting for them.
+	// Without a quorum, the reads use up the diagnose command's whole deadline. So if the reads are slow,
+	// start querying the other members in the list before the reads finish.
 	if r.observer.opts.Vantage != cluster.FromAnywhere {
 		done := make(chan struct{})
 		timer := time.AfterFunc(roundGrace, func() {
@@ -442,14 +442,14 @@ func (r *round) fetchMemberList(ctx context.Context, q *query) bool {
 	return true
 }
 
-// betterMemberListSources returns the endpoints to ask for the member list after the first pass. It
-// returns none if we already have a confirmed list, and otherwise prefers a single confirmed
-// member. If no member is confirmed, it returns all responding members so that the most up-to-date
-// list can be chosen.
+// betterMemberListSources returns the endpoints to ask for the member list after the first pass. It returns
+// none if we already have a list from a member with a quorum. Otherwise it picks one member that has a
+// quorum. If there is no such member, it returns all responding members so that the most up-to-date list can
+// be chosen.
 //
-// It also returns all responding members if a confirmed member's list could not be decoded. A name
-// with invalid UTF-8 breaks every member's list in some etcd versions, but not in others. Learners
-// are skipped because they reject the call.
+// It also returns all responding members if a member with a quorum sent a list that we could not decode. A
+// member name with invalid UTF-8 breaks every member's list in some etcd versions, but not in others.
+// Learners are skipped because they reject the call.
 func (r *round) betterMemberListSources(m cluster.Membership) []*query {
 	if m.Confirmed {
 		return nil

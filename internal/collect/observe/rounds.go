@@ -27,9 +27,8 @@ const overlapGrace = 1250 * time.Millisecond
 // maxRounds is how many rounds may run at once.
 const maxRounds = 5
 
-// maxOverrun is how long an overdue round's partial results remain usable by later callers,
-// measured from the round's deadline. No responses arrive after the deadline, so the results only
-// get older.
+// maxOverrun is how long after its deadline an unfinished round may still supply partial results to callers.
+// No responses arrive after the deadline, so the results only get older.
 const maxOverrun = 2 * time.Second
 
 // startedRound is the scheduler's interface to a round.

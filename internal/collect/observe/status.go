@@ -15,8 +15,8 @@ import (
 // memory, so we use it as a liveness check when Status is late. If it succeeds, the Status timeout
 // is extended to that of a linearizable read.
 //
-// Once a member has used up this extension, it gets no further one until it returns a Status again.
-// A member whose disk hangs permanently is thus reported as down.
+// Once a member has used up this extra time, the normal timeout applies until it responds to Status again. A
+// member whose disk hangs permanently is thus reported as down.
 func (r *round) status(ctx context.Context, q *query) (*cluster.Status, *cluster.Failure) {
 	normalTimeout, maxTimeout := r.observer.opts.LocalTimeout, r.observer.opts.LinearizableTimeout
 	extendedCtx, cancel := context.WithTimeout(ctx, maxTimeout)
