@@ -247,7 +247,7 @@ func (f *Facts) checkDispensable(m *cluster.Member) error {
 		return err
 	}
 	if err := f.suspect(s); err != nil {
-		return fmt.Errorf("it has the right data, even if an alarm was raised for it; %w", err)
+		return fmt.Errorf("it has the right data, which the cluster still needs (a CORRUPT alarm can name a healthy member); %w", err)
 	}
 	if f.corrupt() {
 		return errors.New("all members have the same data, despite the CORRUPT alarm: disarm it with " + f.quoted("repair corrupt"))

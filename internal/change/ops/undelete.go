@@ -253,7 +253,7 @@ func (c *Cluster) GuardSnapshot(ctx context.Context, f *Facts, take func(context
 	err := take(guarded)
 	cancel()
 	if why := <-grown; why != nil && err != nil {
-		return fmt.Errorf("the snapshot was aborted because %w, and %w: stop the heaviest writers or raise the quota", risk, why)
+		return fmt.Errorf("the snapshot was aborted because %w. Stop the heaviest writers or raise the quota: %w", why, risk)
 	}
 	return err
 }

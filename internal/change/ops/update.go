@@ -49,13 +49,13 @@ func (u UpdatePeerURLs) Plan(f Facts) Plan {
 	return p
 }
 
-// checkMovable returns an error if the quorum would be lost in case that the others cannot
+// checkMovable returns an error if the quorum would be lost if the other members cannot
 // reach the member at its new URLs. With two voting members, that cannot be avoided.
 func (f *Facts) checkMovable(m *cluster.Member) error {
 	if m.Learner || f.voters() < 3 || len(f.healthyVoters(m.ID)) >= f.quorum() {
 		return nil
 	}
-	return fmt.Errorf("the quorum would be lost if the other members cannot reach %s at its new address: %s", m.Label, f.describeBlockingVoters())
+	return fmt.Errorf("the quorum would be lost if %s were unreachable at its new address. First, %s", m.Label, f.describeBlockingVoters())
 }
 
 // hasPeerURLs reports whether these are the peer URLs of the member, in any order.
