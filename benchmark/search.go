@@ -46,7 +46,7 @@ func (s Search) run(ctx context.Context, c Config) (Report, error) {
 	}
 
 	c.Ops, c.Duration = 0, s.Step
-	// Ignore the throughput targets, because every rate below them would fail.
+	// Clear the throughput targets. Otherwise, every step below the target rate would miss the SLO.
 	c.SLO.ReadThroughput, c.SLO.WriteThroughput = 0, 0
 
 	var steps []SearchStep

@@ -123,11 +123,11 @@ func memberByLabel(v *cluster.Verdict, label string) *cluster.Member {
 
 // defaultEndpointResponds reports whether etcd can be reached at the default endpoint. Where possible, it
 // works this out from the member's settings, because a member that uses TLS would log a test connection.
-func defaultEndpointResponds(ctx context.Context, defaultMember *host.Member, encrypted bool) bool {
+func defaultEndpointResponds(ctx context.Context, defaultMember *host.Member, clientUsesTLS bool) bool {
 	if defaultMember == nil || defaultMember.InUse().Partial || defaultMember.Process.FileChanged {
-		return cli.DefaultAnswers(ctx, encrypted)
+		return cli.DefaultAnswers(ctx, clientUsesTLS)
 	}
-	return encrypted != defaultMember.ServesPlainly(host.DefaultSocket)
+	return clientUsesTLS != defaultMember.ServesPlainly(host.DefaultSocket)
 }
 
 // noMemberRunning reports whether this host has no running member to observe.

@@ -51,7 +51,7 @@ func GrowthOf(points []SizePoint) Opt[Growth] {
 	file := curveOf(points, func(p SizePoint) int64 { return p.Size })
 	recent := file.recent()
 	g := Growth{Size: recent.rate(), Over: recent.duration(), Burst: recent.isBurst()}
-	if rate, period, regular := file.stepRate(); regular {
+	if rate, period, regular := file.stepwiseGrowthRate(); regular {
 		g = Growth{Size: rate, Over: period}
 	}
 
@@ -72,20 +72,20 @@ func growthInUse(c curve) float64 {
 	if rate, regular := c.sawtoothRate(); regular {
 		return rate
 	}
-	if rate, _, regular := c.stepRate(); regular {
+	if rate, _, regular := c.stepwiseGrowthRate(); regular {
 		return rate
 	}
 	return c.recent().rate()
 }
 
-// stepRate returns the typical growth rate of a size that grows in steps, for example by one page
+// stepwiseGrowthRate returns the typical growth rate of a size that grows in steps, for example by one page
 // every few minutes, with a periodic import, or just before each compaction. For such a curve, a
 // two-minute window would alternate between zero and a rate that is far too high.
 //
 // The curve counts as regular after three steps. It stops being regular when the next step is
 // overdue, or while the current step is much larger than the others or spans the whole
 // growthWindow.
-func (c curve) stepRate() (rate float64, period time.Duration, regular bool) {
+func (c curve) stepwiseGrowthRate() (rate float64, period time.Duration, regular bool) {
 	steps := lastN(c.steps(), baselineCycles+1)
 	if len(steps) < 3 {
 		return 0, 0, false

@@ -82,7 +82,7 @@ func memberOf(e rosterEntry) Member {
 	return m
 }
 
-// permissions lists the RPCs that etcd allowed or denied in this answer.
+// permissions lists the RPCs that etcd allowed or denied when this endpoint was polled.
 func permissions(a Answer) []Permission {
 	var ps []Permission
 	add := func(rpc string, ok bool, f *Failure) {

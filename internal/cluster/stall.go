@@ -12,11 +12,11 @@ import (
 // A sync that takes longer than these thresholds is a stall. Both are in seconds and match bucket
 // bounds of etcd's histograms.
 const (
-	// longFsync is roughly etcd's default election timeout. A leader that blocks on its WAL for
+	// longFsyncSeconds is roughly etcd's default election timeout. A leader that blocks on its WAL for
 	// longer is replaced.
-	longFsync = 1.024
-	// longCommit is twice longFsync, because a commit syncs the database file twice.
-	longCommit = 2.048
+	longFsyncSeconds = 1.024
+	// longBackendCommitSeconds is twice longFsyncSeconds, because a commit syncs the database file twice.
+	longBackendCommitSeconds = 2.048
 )
 
 const (
@@ -151,13 +151,13 @@ func (e StallEvidence) stallsFromWaits() []Stall {
 // which was long enough to be a stall. That indicates a slow disk, which has a separate finding and
 // alert.
 func (s Syncs) slowCommitsExplain(w Wait) bool {
-	return s.Commits.Above(longFsync/2) > 0 && s.Commits.Above(longCommit) == 0 && seconds(s.Commits.Sum) >= w.To.Sub(w.From)/2
+	return s.Commits.Above(longFsyncSeconds/2) > 0 && s.Commits.Above(longBackendCommitSeconds) == 0 && seconds(s.Commits.Sum) >= w.To.Sub(w.From)/2
 }
 
 // diskStall returns a stall if the member's histograms show any long fsyncs or commits.
 func (e StallEvidence) diskStall() (Stall, bool) {
 	syncs, measured := e.Syncs.Get()
-	fsyncs, commits := syncs.Fsyncs.Above(longFsync), syncs.Commits.Above(longCommit)
+	fsyncs, commits := syncs.Fsyncs.Above(longFsyncSeconds), syncs.Commits.Above(longBackendCommitSeconds)
 	if !measured || fsyncs+commits == 0 {
 		return Stall{}, false
 	}

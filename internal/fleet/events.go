@@ -111,8 +111,8 @@ func (t transition) outOfOrder() bool { return t.after.Start.Before(t.before.Sta
 // events returns one event for each change that this round revealed. Unchanged states and initially
 // healthy states produce no event.
 //
-// A round that finishes out of order produces only quorum events. Detecting a lost quorum takes
-// seconds, so the newer, faster rounds may have missed the loss.
+// A round that finishes after a newer one is stale, so only its quorum events are kept. Detecting a
+// lost quorum takes seconds, so the late round may be the only one that saw the loss.
 func (t transition) events() []event {
 	var events []event
 	switch {

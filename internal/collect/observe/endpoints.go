@@ -31,14 +31,14 @@ type endpoint struct {
 	mu sync.Mutex // guards the fields below
 	// last is the member that last responded at this endpoint. It is zero if the endpoint is a load
 	// balancer.
-	last            cluster.Identity
-	identifiedAt    time.Time  // start of the round that last identified the member
-	prevCluster     cluster.ID // the cluster that responded before last.Cluster
-	balanced        bool       // the endpoint is a load balancer
-	balancerChecked bool       // see detectBalancers
-	mixedRounds     int        // consecutive rounds in which two members responded on one connection
+	last              cluster.Identity
+	identifiedAt      time.Time  // start of the round that last identified the member
+	prevCluster       cluster.ID // the cluster that responded before last.Cluster
+	balanced          bool       // the endpoint is a load balancer
+	balancerChecked   bool       // see detectBalancers
+	multiMemberRounds int        // consecutive rounds in which two members responded on one connection
 	// balancedPerCall is true if a proxy balances individual RPCs across members. It is set when
-	// mixedRounds reaches 2, because a reconnect can also make two members respond within a single
+	// multiMemberRounds reaches 2, because a reconnect can also make two members respond within a single
 	// round.
 	balancedPerCall bool
 	learner         bool
@@ -182,11 +182,11 @@ func (e *endpoint) recordIdentity(a cluster.Answer, at time.Time, list []cluster
 	e.identifiedAt = at
 
 	if a.Status != nil && a.Read.From.Member != 0 {
-		e.mixedRounds++
+		e.multiMemberRounds++
 		if a.Read.From == id {
-			e.mixedRounds = 0
+			e.multiMemberRounds = 0
 		}
-		e.balancedPerCall = e.balancedPerCall || e.mixedRounds == 2
+		e.balancedPerCall = e.balancedPerCall || e.multiMemberRounds == 2
 	}
 
 	e.learner = a.Status != nil && a.Status.IsLearner

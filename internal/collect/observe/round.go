@@ -379,10 +379,10 @@ func (r *round) secondPass(ctx context.Context, endpoints []string) {
 			r.secondQueries = append(r.secondQueries, r.newQuery(q.endpoint))
 		}
 	}
-	second := slices.Clone(r.secondQueries)
+	secondQueries := slices.Clone(r.secondQueries)
 	r.mu.Unlock()
 
-	for _, q := range second {
+	for _, q := range secondQueries {
 		wg.Go(func() {
 			r.send(ctx, q)
 			r.mu.Lock()
