@@ -55,7 +55,7 @@ func (f *Facts) checkMovable(m *cluster.Member) error {
 	if m.Learner || f.voters() < 3 || len(f.healthyVoters(m.ID)) >= f.quorum() {
 		return nil
 	}
-	return fmt.Errorf("the quorum would be lost if %s were unreachable at its new address. First, %s", m.Label, f.describeBlockingVoters())
+	return fmt.Errorf("the quorum would be lost if %s were unreachable at its new address (%s)", m.Label, f.describeBlockingVoters())
 }
 
 // hasPeerURLs reports whether these are the peer URLs of the member, in any order.
