@@ -21,6 +21,7 @@ var quotaCases = []struct{ name, estimate, filling, want string }{
 	{name: "sped-up", estimate: "300", filling: "3600", want: "5 minutes [orange]"},
 	{name: "slow", estimate: "604800", want: "1 week"},
 	{name: "repaired", estimate: "+Inf", filling: "60 _", want: "not growing [blue]"},
+	{name: "no-estimate", want: "unknown [gray]"},
 	{name: "reached", estimate: "0", want: "FULL [red]"},
 	{name: "no-rules", estimate: "3600", want: "1 hour [orange]"},
 }
@@ -82,7 +83,7 @@ func TestTilesAgreeWithAlerts(t *testing.T) {
 	}, nil)
 	for _, c := range quotaCases {
 		s.shows(t, "cluster/Time to quota", " "+c.name+": "+c.want)
-		s.shows(t, "fleet/Clusters/table", "Time to quota: "+c.want)
+		s.shows(t, "fleet/Clusters/table", "Time to quota: "+strings.Replace(c.want, "unknown", "–", 1))
 	}
 	for _, c := range alarmCases {
 		s.shows(t, "native/etcd alarms", " "+c.name+c.want)

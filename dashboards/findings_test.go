@@ -9,12 +9,12 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// findingsIn returns what the first panels show for each cluster, as in "critical quorum_lost, warning member_down".
+// findingsIn returns what the findings tables show for each cluster, as in "critical quorum_lost, warning member_down".
 func findingsIn(t *testing.T, r replay) (cluster, fleet map[string]string) {
 	t.Helper()
 	both := only(bundled(t), "cluster", "fleet")
 	for _, d := range both {
-		d.Panels = d.Drawn()[:1]
+		d.Panels = []grafanatest.Panel{*first(d, "table")}
 	}
 
 	read := func(p grafanatest.Sight) map[string]string {
@@ -29,7 +29,7 @@ func findingsIn(t *testing.T, r replay) (cluster, fleet map[string]string) {
 	return read(s["cluster"][0]), read(s["fleet"][0])
 }
 
-// causesComeFirst compares the first panels with what diagnose reported for the real clusters.
+// causesComeFirst compares the findings tables with what diagnose reported for the real clusters.
 func causesComeFirst(t *testing.T, r replay, causes map[string]string) {
 	t.Helper()
 	cluster, fleet := findingsIn(t, r)

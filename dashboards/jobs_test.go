@@ -1,6 +1,7 @@
 package dashboards
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
@@ -23,6 +24,9 @@ func TestBenchmarkJobsStayApart(t *testing.T) {
 	push("job=near", "passed", "1", "900", "0.01")
 	push("job=pushgateway exported_job=far", "passed", "1", "100", "0.2")
 	push("job=pushgateway exported_job=broken", "failed", "0", "500", "0.5")
+	for _, workload := range []string{"write", "mixed"} {
+		made.add("etcd_monitor_benchmark_slo_target", "cluster=prod job=near slo=write_throughput type="+workload, held("800"))
+	}
 
 	s := made.replay(t).see(t, only(bundled(t), "benchmark"), nil)
 	s.shows(t, "benchmark/Benchmarks", "3 [blue]")
@@ -32,4 +36,9 @@ func TestBenchmarkJobsStayApart(t *testing.T) {
 		"Job: far | Successful: yes [green] | Objectives: – [gray] | Throughput: 100 ops/s | p50: 200 ms",
 		"Job: broken | Successful: NO [red]",
 	)
+
+	s.shows(t, "benchmark/Throughput", "write (near) objective: 800 ops/s")
+	if got := describe(s.panel(t, "benchmark/Throughput")); strings.Contains(got, "mixed") {
+		t.Errorf("an objective for writes is drawn over the sum of reads and writes:\n%s", got)
+	}
 }

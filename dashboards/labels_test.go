@@ -30,7 +30,7 @@ func followLinks(t *testing.T, r replay, all map[string]*grafanatest.Dashboard) 
 		}
 
 		// The first of these panels has a series for each cluster, or for each member.
-		each := titled(all[name], "Quorum", "Members").Panels[0].Targets[0]
+		each := titled(all[name], "Quorum", "Member state").Panels[0].Targets[0]
 		series, err := r.open(t, all[name], grafanatest.Values(values)).Ask(t.Context(), each)
 		if err != nil || len(series) != 1 {
 			t.Errorf("%s: %s selects %v: %v", where, c.Link, series, err)
@@ -45,7 +45,7 @@ func followLinks(t *testing.T, r replay, all map[string]*grafanatest.Dashboard) 
 func severalValues(t *testing.T, r replay) {
 	t.Helper()
 	s := r.see(t, bundled(t), grafanatest.Values{"cluster": {healthy, repaired}, "member": {"etcd+b", "etcd c"}})
-	for path, want := range map[string]int{"fleet/Clusters/table": 2, "cluster/Members": 4, "member/CPU": 4, "native/Members": 6} {
+	for path, want := range map[string]int{"fleet/Clusters/table": 2, "cluster/Member state": 4, "member/CPU usage (cores)": 4, "native/Member state": 6} {
 		if p := s.panel(t, path); len(p.Rows) != want {
 			t.Errorf("%s: want %d rows:\n%s", path, want, describe(p))
 		}
@@ -141,7 +141,9 @@ func TestAPIServerWithoutCluster(t *testing.T) {
 		add("db_size_bytes", label, "a+"+label, size)
 	}
 	add("scraped", "job", "no size", "1")
+	made.add("ALERTS", "alertname=EtcdAPIServerDatabaseNearQuota alertstate=firing origin=apiserver cluster=a+job", held("1"))
 
 	s := made.replay(t).see(t, only(bundled(t), "apiserver"), nil)
 	s.shows(t, "apiserver/Quota used", "a+cluster: 10% [green]", "a+job: 90% [orange]", "no size: unknown [gray]")
+	s.shows(t, "apiserver/Firing alerts", "EtcdAPIServerDatabaseNearQuota")
 }

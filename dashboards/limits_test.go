@@ -77,6 +77,9 @@ func TestQueriesOnOpening(t *testing.T) {
 		for _, p := range d.Panels {
 			sent += len(p.Targets)
 		}
+		if name == "cluster" { // It stays open during an incident, so annotations and variables count too.
+			sent += len(d.Annotations.List) + len(d.Templating.List)
+		}
 		if sent > most {
 			t.Errorf("the open rows of %s have %d queries, want at most %d", name, sent, most)
 		}

@@ -101,7 +101,7 @@ var queryRules = []rule{
 	{"matchers use labels that the metric has", eachSelector(func(k known, s selector) string {
 		labels := k.metrics[s.family(k)].labels
 		for _, m := range regexp.MustCompile(`(\w+)(?:=~|!~|!=|=)"`).FindAllStringSubmatch(s.matchers, -1) {
-			if labels != nil && !labels[m[1]] && m[1] != "le" {
+			if labels != nil && !labels[strings.TrimPrefix(m[1], "exported_")] && m[1] != "le" {
 				return m[1]
 			}
 		}
@@ -130,6 +130,9 @@ var queryRules = []rule{
 	{"rates use $__rate_interval, or an hour if the threshold is per hour", eachSelector(func(_ known, s selector) string {
 		if strings.HasSuffix(s.before, "_over_time(") || strings.HasSuffix(s.before, "resets(") {
 			return ""
+		}
+		if s.window == "5m" && strings.HasPrefix(s.metric, "etcd_monitor_probe_") {
+			return "" // Read p99 is a single figure, with the window of its alert.
 		}
 		if s.window == "" || s.window == "$__rate_interval" || s.window == "1h" && !strings.HasSuffix(s.before, "rate(") {
 			return ""

@@ -14,27 +14,30 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// pictures has the selection for each picture, and the heading at which it ends.
+// pictures has the selection and the width of each picture, and the heading at which it ends.
 var pictures = map[string]struct {
 	chosen grafanatest.Values
+	width  int
 	until  string
 }{
-	"fleet":     {until: "Trends: details"},
-	"cluster":   {chosen: ofClusters("prod"), until: "What fills the database"},
-	"member":    {chosen: grafanatest.Values{"cluster": {"prod"}, "member": {"etcd-2"}}, until: "Requests"},
-	"benchmark": {chosen: grafanatest.Values{"type": {"write"}}, until: "Trends"},
-	"native":    {chosen: ofClusters(quorumLost), until: "Requests"},
+	"fleet":     {width: 1800, until: "Trends: details"},
+	"cluster":   {chosen: ofClusters("prod"), width: 1366, until: "Members"},
+	"member":    {chosen: grafanatest.Values{"cluster": {"prod"}, "member": {"etcd-2"}}, width: 1366, until: "Resources: details"},
+	"benchmark": {chosen: grafanatest.Values{"type": {"write"}}, width: 1800, until: "Latest results: details"},
+	"native":    {chosen: ofClusters(quorumLost), width: 1366, until: "Requests"},
 }
 
 // plainNames replaces the names with special characters, which the scenes have for the sake of other tests.
 var plainNames = strings.NewReplacer(memberDown, "prod", healthy, "billing", "etcd.a", "etcd-1", "etcd+b", "etcd-2", "etcd c", "etcd-3")
 
 // forPictures leaves out the scene of the dead exporter, whose alert every picture would show beside its own fault.
+// It also omits the single member, which has different thresholds.
 func forPictures(s *recordedSeries) bool {
 	for name, value := range s.Labels {
 		s.Labels[name] = plainNames.Replace(value)
 	}
-	return s.Labels["cluster"] != exporterDead && s.Labels["job"] != "etcd-monitor-lab" && s.Labels["alertname"] != "EtcdMonitorDown"
+	omitted := s.Labels["cluster"] == exporterDead || s.Labels["cluster"] == singleMember
+	return !omitted && s.Labels["job"] != "etcd-monitor-lab" && s.Labels["alertname"] != "EtcdMonitorDown"
 }
 
 // TestPictures draws the pictures of the manual from the recorded scenes.
@@ -44,7 +47,6 @@ func TestPictures(t *testing.T) {
 		t.Skip("make dashboard-pictures runs it")
 	}
 
-	const width, rowHeight = 1800, 38
 	r, all := readRecording(t).with(forPictures).replay(t), bundled(t)
 	pages, heights := map[string]grafanatest.Page{}, map[string]int{}
 	for name, picture := range pictures {
@@ -62,7 +64,7 @@ func TestPictures(t *testing.T) {
 		file := filepath.Join(out, "dashboard-"+name+".png")
 		browser := suite.Command(t, "chromium", "--headless", "--no-sandbox", "--disable-gpu", "--hide-scrollbars",
 			"--host-resolver-rules=MAP * ~NOTFOUND", "--disable-background-networking", "--user-data-dir="+t.TempDir(),
-			"--enable-logging=stderr", "--virtual-time-budget=3000", fmt.Sprintf("--window-size=%d,%d", width, height),
+			"--enable-logging=stderr", "--virtual-time-budget=3000", fmt.Sprintf("--window-size=%d,%d", pictures[name].width, height),
 			"--screenshot="+file, "file://"+document+"#"+name)
 		if log, err := browser.CombinedOutput(); err != nil || bytes.Contains(log, []byte("Uncaught")) {
 			t.Fatalf("chromium: %v\n%s", err, log)

@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -38,7 +39,14 @@ const (
 	noSpace      = "events"
 	repaired     = "staging" // Its members are scraped without the label cluster, in a job of this name.
 	exporterDead = "lab"
+	singleMember = "dev" // It is healthy, and its exporter has the default settings.
 )
+
+// inUse lists the clusters that have a client and etcd's default quota. The others are idle, and quick to fill.
+var inUse = []string{memberDown, singleMember}
+
+// unusedServices have a counter for each method and status code, which would slow the recording down.
+const unusedServices = "etcdserverpb.Auth|v3lockpb.+|v3electionpb.+"
 
 type object = map[string]any
 
@@ -64,6 +72,7 @@ func TestRecordScenes(t *testing.T) {
 	config, _ := s.exporter("etcd-monitor",
 		s.cluster(healthy, 3), s.cluster(memberDown, 3), s.cluster(quorumLost, 3), s.cluster(noSpace, 1), s.cluster(repaired, 3))
 	_, killExporter := s.exporter("etcd-monitor-lab", s.cluster(exporterDead, 1))
+	s.defaultExporter("etcd-monitor-dev", s.cluster(singleMember, 1))
 	s.backUpAndBenchmark(config)
 
 	rules, err := filepath.Abs("../rules/etcd-[mn]*.rules.yml")
@@ -111,6 +120,9 @@ func (s *studio) cluster(name string, members int) object {
 		Heartbeat: 500 * time.Millisecond, Election: 5 * time.Second, // A busy machine must not cause elections.
 		TLS: etcdtest.TLS{Client: name == noSpace, ServerNotAfter: time.Now().AddDate(0, 0, 20)},
 	}
+	if slices.Contains(inUse, name) {
+		o.QuotaBytes = 2 << 30
+	}
 	c := etcdtest.New(s.t, o)
 	s.clusters[name] = c
 
@@ -124,11 +136,12 @@ func (s *studio) cluster(name string, members int) object {
 	}
 
 	job, config := object{"job_name": name, "static_configs": targets}, object{"name": name, "endpoints": c.Endpoints()}
+	job["metric_relabel_configs"] = []object{{"action": "drop", "source_labels": []string{"grpc_service"}, "regex": unusedServices}}
 	if o.TLS.Client {
 		config["tls"] = object{"ca_file": c.CA().File}
 		job["scheme"], job["tls_config"] = "https", config["tls"]
 	}
-	if name != repaired {
+	if name != repaired && name != singleMember {
 		config["backups"] = s.t.TempDir()
 	}
 	s.jobs = append(s.jobs, job)
@@ -151,6 +164,14 @@ func (s *studio) exporter(job string, clusters ...object) (config string, kill f
 	return config, daemon(s.t, s.program, "--config.file="+config, "--web.listen-address="+address)
 }
 
+func (s *studio) defaultExporter(job string, cluster object) {
+	address := freeport.For(s.t)
+	s.scrape(job, address)
+
+	config := jsonFile(s.t, object{"clusters": []object{cluster}})
+	daemon(s.t, s.program, "--config.file="+config, "--web.listen-address="+address)
+}
+
 func (s *studio) backUpAndBenchmark(config string) {
 	run := func(cluster, command string) {
 		args := append(strings.Fields(command), "--config.file="+config, "--cluster="+cluster)
@@ -169,15 +190,25 @@ func (s *studio) backUpAndBenchmark(config string) {
 	}
 }
 
-// work lets time pass while a client uses the cluster that loses a member. The others are idle.
+// work lets time pass while clients send requests to the clusters that are in use.
 func (s *studio) work(d time.Duration) {
-	client := s.clusters[memberDown].Client(s.t)
+	var clients sync.WaitGroup
+	for _, name := range inUse {
+		client := s.clusters[name].Client(s.t)
+		clients.Go(func() { s.sendRequests(client, d) })
+	}
+	clients.Wait()
+}
+
+// sendRequests ignores errors, because requests fail during an election.
+func (s *studio) sendRequests(client *clientv3.Client, d time.Duration) {
 	tick := time.NewTicker(250 * time.Millisecond)
 	defer tick.Stop()
 
 	for end := time.Now().Add(d); time.Now().Before(end); <-tick.C {
 		ctx, cancel := context.WithTimeout(s.t.Context(), time.Second)
-		_, _ = client.Put(ctx, "app", strings.Repeat("v", 256)) // It fails during the election.
+		_, _ = client.Put(ctx, "app", strings.Repeat("v", 256))
+		_, _ = client.Get(ctx, "app")
 		cancel()
 	}
 }
@@ -215,8 +246,16 @@ func save(t *testing.T, prom grafanatest.Prometheus, r recording) {
 	t.Helper()
 	const wanted = `{__name__=~"up|ALERTS|(etcd|process|grpc_server)_.+",` +
 		`__name__!~"grpc_server_msg.+|etcd_(debugging|snap|mvcc|server_apply|server_range|disk_backend_(defrag|snap)).+_bucket"}`
-	all, err := prom.Range(t.Context(), wanted, r.End.Add(-span), r.End, step)
+	metrics, err := prom.LabelValues(t.Context(), "__name__", wanted, r.End.Add(-span), r.End)
 	must(t, err)
+
+	// One query for all metrics would time out on a busy machine.
+	var all []grafanatest.Series
+	for _, metric := range metrics {
+		series, err := prom.Range(t.Context(), metric, r.End.Add(-span), r.End, step)
+		must(t, err)
+		all = append(all, series...)
+	}
 
 	for _, s := range all {
 		if s.Labels["grpc_code"] != "" && s.Last() == 0 {

@@ -185,12 +185,12 @@ func (f *form) keptVariables(next *node) string {
 
 // limited has the limits of the native rules that each panel of Native shows as lines or colours.
 var limited = map[string][]string{
-	"Current state of members": {config.ThresholdDBQuotaRatioWarning, config.ThresholdDBQuotaRatioCritical},
-	"Quota used":               {config.ThresholdDBQuotaRatioWarning, config.ThresholdDBQuotaRatioCritical},
-	"Pending proposals":        {config.ThresholdMaxPendingProposals},
-	"WAL fsync, p99":           {config.ThresholdWALFsyncWarning, config.ThresholdWALFsyncCritical},
-	"Backend commit, p99":      {config.ThresholdBackendCommit},
-	"Peer round trips, p99":    {config.LimitPeerRoundTrip},
+	"Member details":                         {config.ThresholdDBQuotaRatioWarning, config.ThresholdDBQuotaRatioCritical},
+	"Quota used":                             {config.ThresholdDBQuotaRatioWarning, config.ThresholdDBQuotaRatioCritical},
+	"Pending proposals":                      {config.ThresholdMaxPendingProposals},
+	"WAL fsync p99 (lower bound)":            {config.ThresholdWALFsyncWarning, config.ThresholdWALFsyncCritical},
+	"Backend commit p99 (lower bound)":       {config.ThresholdBackendCommit},
+	"Peer round-trip time p25 (lower bound)": {config.LimitPeerRoundTrip},
 }
 
 // number makes a slot of a threshold that is the default of a limit.

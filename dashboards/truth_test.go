@@ -47,28 +47,32 @@ func nothingWarns(t *testing.T, s scene) {
 	s.shows(t, "fleet/Members down", "0 [green]")
 	s.shows(t, "cluster/Findings", "none reported")
 	s.shows(t, "native/etcd alarms", "none [green]")
-	s.shows(t, "member/Version", "version: 3.")
-	s.shows(t, "cluster/Writes", "No data: requires --probe.write")
+	s.shows(t, "member/Version", "etcd.a: 3.")
+	s.shows(t, "cluster/Write latency (slowest member)", "No data: requires --probe.write")
 	s.shows(t, "fleet/Clusters/table", "Alarms: 0 [green]", "Alerts: 0 [green]")
-	s.shows(t, "cluster/Unreachable endpoints", "all members respond [green]")
+	s.shows(t, "cluster/Unreachable endpoints", "all members are up [green]")
 }
 
 func memberIsDown(t *testing.T, s scene) {
 	t.Helper()
 	s.shows(t, "fleet/Firing alerts/table", "EtcdMemberDown")
 	s.shows(t, "fleet/Members down", "1 [orange]")
-	s.shows(t, "cluster/Can lose", "0 [orange]")
-	s.shows(t, "cluster/Members", "down [red]\n", "leader [blue]\n", "follower [green]\n")
+	s.shows(t, "cluster/Fault tolerance", "0 [orange]")
+	s.shows(t, "cluster/Member state", "down [red]\n", "leader [blue]\n", "follower [green]\n")
 	s.shows(t, "native/Targets down", "1 [orange]")
 }
 
 func quorumIsLost(t *testing.T, s scene) {
 	t.Helper()
 	s.shows(t, "fleet/Firing alerts/table", "EtcdQuorumLost")
-	s.shows(t, "fleet/First finding of each cluster", "Finding: member_down", "Effect: quorum lost [red]")
+	s.shows(t, "fleet/Top finding per cluster", "Finding: member_down", "Effect: quorum lost [red]")
 	s.shows(t, "fleet/Quorum lost", "1 [red]")
 	s.shows(t, "fleet/Quorum", "yes [green]", "LOST [red]\n")
-	s.shows(t, "cluster/Leader", "no leader [red]")
+	s.shows(t, "fleet/Clusters/table", "Fault tolerance: no quorum [red]")
+	s.shows(t, "cluster/Fault tolerance", "no quorum [red]")
+	s.shows(t, "cluster/Read p99", " s [orange]")
+	s.shows(t, "cluster/Leader", quorumLost+": no leader [red]")
+	s.shows(t, "native/Firing alerts", "Alert: EtcdServer")
 	s.shows(t, "native/Leader", "no leader [red]")
 }
 
@@ -80,8 +84,8 @@ func databaseIsFull(t *testing.T, s scene) {
 	s.shows(t, "native/etcd alarms", "RAISED [red]")
 
 	// No alert fires for a single member, or for a certificate with 20 days left.
-	s.shows(t, "cluster/Can lose", "[blue]")
-	s.shows(t, "cluster/Certificates by expiry", "State: ok [green]")
+	s.shows(t, "cluster/Fault tolerance", "[blue]")
+	s.shows(t, "cluster/Certificate expiry", "State: ok [green]")
 }
 
 func clusterIsUnknown(t *testing.T, s scene) {
@@ -93,17 +97,20 @@ func clusterIsUnknown(t *testing.T, s scene) {
 	})
 	s.shows(t, "fleet/Firing alerts/table", "EtcdMonitorDown")
 	s.shows(t, "cluster/Findings", "Severity: unknown [gray]")
+	for _, title := range headlineTiles {
+		s.shows(t, "cluster/"+title, exporterDead+": unknown [gray]")
+	}
 	s.shows(t, "fleet/Quorum unknown", "1 [orange]")
 	s.shows(t, "fleet/Quorum", "unknown [gray]\n")
-	s.shows(t, "cluster/Members", "unknown [gray]\n")
+	s.shows(t, "cluster/Member state", "unknown [gray]\n")
 }
 
 func noClusterIsMissing(t *testing.T, s scene) {
 	t.Helper()
-	s.shows(t, "fleet/Clusters", "clusters: 6 ")
-	s.shows(t, "fleet/Clusters/table", "Cluster: lab | Answers: unknown [gray] | Quorum: unknown [gray]")
+	s.shows(t, "fleet/Clusters", "clusters: 7 ")
+	s.shows(t, "fleet/Clusters/table", "Cluster: lab | Reachable: unknown [gray] | Quorum: unknown [gray]")
 	s.shows(t, "fleet/Unreachable", "unknown [gray]")
-	s.shows(t, "fleet/Backups", "Backup: NONE [orange]", "Tested: NONE [orange]", "Tested: the newest [green]")
+	s.shows(t, "fleet/Backups", "Backup: NONE [orange]", "Restore test: NONE [orange]", "Restore test: latest backup [green]")
 }
 
 func membersAreUnknown(t *testing.T, s scene) {
@@ -111,7 +118,7 @@ func membersAreUnknown(t *testing.T, s scene) {
 	for _, path := range []string{"fleet/Members down", "fleet/etcd alarms", "fleet/Firing alerts", "cluster/Leader"} {
 		s.shows(t, path, "unknown [gray]")
 	}
-	s.shows(t, "fleet/No tolerance", "1 [orange]")
+	s.shows(t, "fleet/No fault tolerance", "1 [orange]")
 }
 
 func allIsEmpty(t *testing.T, s scene) {
@@ -203,7 +210,7 @@ func TestColoursFollowThresholds(t *testing.T) {
 
 	s := r.see(t, only(bundled(t), "fleet"), nil)
 	s.shows(t, "fleet/Clusters/table", "Space: low [orange]")
-	s.shows(t, "fleet/Certificates by expiry", "State: renew [orange]")
+	s.shows(t, "fleet/Certificate expiry", "State: renew [orange]")
 	s.shows(t, "fleet/Backups", healthy+" | Backup: TOO OLD [orange]", memberDown+" | Backup: recent [green]")
 }
 
@@ -217,5 +224,5 @@ func TestOldFaultsStay(t *testing.T) {
 
 	s := r.see(t, only(bundled(t), "fleet", "native"), ofClusters(memberDown, exporterDead))
 	s.shows(t, "native/Targets down", "1 [orange]")
-	s.shows(t, "fleet/Clusters/table", "Cluster: lab | Answers: unknown [gray]")
+	s.shows(t, "fleet/Clusters/table", "Cluster: lab | Reachable: unknown [gray]")
 }

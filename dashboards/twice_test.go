@@ -139,7 +139,7 @@ func TestWhichTargetsAreOneMember(t *testing.T) {
 	var pages []grafanatest.Page
 	for _, c := range cases {
 		chosen := grafanatest.Values{"job": jobs[c.name], "cluster": slices.Concat(jobs[c.name], []string{"x", "y"})}
-		page, err := r.open(t, d, chosen).Load(t.Context(), titled(d, "Targets down", "Current state of members").Panels...)
+		page, err := r.open(t, d, chosen).Load(t.Context(), titled(d, "Targets down", "Member details").Panels...)
 		must(t, err)
 		pages = append(pages, page)
 	}

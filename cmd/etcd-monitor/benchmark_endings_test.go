@@ -171,7 +171,7 @@ func (e ending) checks(t *testing.T, cluster string, before earlierRun, inMemory
 		expectSeries(panel("Last results", "slo_met")+" == 1", passed && !inMemory),
 		expectSeries(panel("Last results", "throughput"), measured),
 		expectSeries(panel("Last results", "failure")+" > 0", e.code == exitTooManyErrors),
-		expectSeries(fmt.Sprint(panel("Latency, p99", "p99_seconds"), " == ", earlierFigure), false),
+		expectSeries(fmt.Sprint(panel("Latency p99", "p99_seconds"), " == ", earlierFigure), false),
 	}
 }
 

@@ -59,7 +59,6 @@ var etcd35Commands = []string{
 var proseLookalikes = []string{
 	"etcdctl snapshot restore",           // of etcdctl 3.5, which the manual compares with ours
 	"etcd-monitor ctl defrag --data-dir", // a mistake for which we have a hint
-	"etcd-monitor benchmark pushes",      // "pushes" is the verb of the sentence
 }
 
 // TestManualCommandLinesFindMistakes plants a mistake in each way of showing a command.

@@ -17,21 +17,21 @@ func backups() *panel {
 		words: says(-1, "unknown", grey, 0, "recent", "green", 1, "TOO OLD", "orange", 2, "NONE", "orange", 3, "UNREADABLE", "orange"),
 	}
 	test := column{
-		title: "Tested",
+		title: "Restore test",
 		query: firstOf(
 			"("+tested+" == 0) + 3 and "+number+" > 0",
 			"0 * ("+newestTested+" >= "+newest+")",
 			"1 + "+is("time() - "+newestTested, ">", "7 * "+maxAge)+" and "+newest),
-		words: says(0, "the newest", "green", 1, "an earlier one", "blue", 2, "TOO LONG AGO", "orange", 3, "NONE", "orange"),
+		words: says(0, "latest backup", "green", 1, "earlier backup", "blue", 2, "TOO LONG AGO", "orange", 3, "NONE", "orange"),
 	}
 
-	return table("Backups", "The newest backup of each cluster, and which one has passed a test restore. Unknown unless the configuration has the location of the backups.",
+	return table("Backups", "The newest backup of each cluster, and which one has passed a test restore. Unknown unless the backup location is configured.",
 		[]column{{title: "Cluster", label: "cluster"}},
 		state,
 		column{title: "Age", query: "time() - " + newest, unit: "dtdurations"},
 		column{title: "Size", query: of("etcd_monitor_snapshot_last_size_bytes"), unit: "bytes"},
 		test,
-		column{title: "Age of the tested one", query: "time() - " + newestTested, unit: "dtdurations"},
-		column{title: "Number", query: number, whole: true},
+		column{title: "Tested backup age", query: "time() - " + newestTested, unit: "dtdurations"},
+		column{title: "Count", query: number, whole: true},
 	).sorted("Cluster").runbooks("EtcdSnapshotTooOld", "EtcdSnapshotNeverTaken", "EtcdSnapshotUnproven")
 }

@@ -62,22 +62,26 @@ func objectives() string {
 func runCounts() []*panel {
 	met := objectives()
 	total := "count(" + pushed(perRun, "etcd_monitor_benchmark_last_run_timestamp_seconds") + ")"
+	orUnreported := "\nor\n-group(" + total + ")" // Objectives and the interval are optional.
+
 	return []*panel{
-		stat("Benchmarks", "Combinations of cluster, type of load and job with a result.", now("benchmarks", total)).
+		stat("Benchmarks", "Combinations of cluster, workload type and job with a result.", now("benchmarks", total)).
 			colors("blue").size(6, 4),
-		stat("Objectives missed", "Benchmarks that missed an objective when it was last measured.", now("missed", count(met, "== 0"))).
+		stat("Objectives missed", "Benchmarks that missed an objective when it was last measured.",
+			now("missed", count(met, "== 0")+orUnreported)).words(says(-1, "not measured", grey)).
 			colors("green", 1, "red").runbooks("EtcdBenchmarkSLOViolated").size(6, 4),
 		stat("Failed", "Benchmarks whose last run did not start, ended early or had too many errors.",
 			now("failed", count(pushed(perRun, "etcd_monitor_benchmark_last_run_success"), "== 0"))).
 			colors("green", 1, "red").runbooks("EtcdBenchmarkFailing").size(6, 4),
-		stat("Overdue", "Benchmarks that have not run for more than twice their interval. Their figures are out of date.", now("overdue", count(intervals(), "> 2"))).
+		stat("Overdue", "Benchmarks that have not run for more than twice their --pushgateway.expected-interval. Their results are out of date.",
+			now("overdue", count(intervals(), "> 2")+orUnreported)).words(says(-1, "no interval reported", grey)).
 			colors("green", 1, "orange").runbooks("EtcdBenchmarkStale").size(6, 4),
 		runTable(),
-		bars("Latency of the last run", "Number of operations in the last run, by latency.", buckets()...).
-			unit("short").colors("blue").size(12, 9).empty(noRuns),
-		bars("Errors of the last run", "Number of errors by gRPC status code.",
-			now("{{cluster}} {{type}} ({{job}}): {{code}}", lastRun(perRun+", code", "etcd_monitor_benchmark_errors"))).
-			unit("short").colors("green", 1, "red").size(12, 9).empty("only a run with errors has this metric"),
+		bars("Latency distribution (last run)", "Number of operations in the last run, by latency.", buckets()...).
+			unit("short").colors("blue").size(24, 9).empty(noRuns),
+		bars("Errors by code (last run)", "Number of errors by gRPC status code.",
+			now("{{code}}: {{cluster}} {{type}} ({{job}})", lastRun(perRun+", code", "etcd_monitor_benchmark_errors"))).
+			unit("short").colors("green", 1, "red").size(24, 6).empty("only a run with errors has this metric").detail(),
 	}
 }
 
@@ -85,20 +89,20 @@ func runCounts() []*panel {
 func buckets() []target {
 	var all []target
 	for _, b := range []string{"<1ms", "1-5ms", "5-10ms", "10-50ms", "50-100ms", "100-500ms", ">500ms"} {
-		all = append(all, now("{{cluster}} {{type}} ({{job}}): "+b, lastRun(perRun, "etcd_monitor_benchmark_latency_operations", `bucket="`+b+`"`)))
+		all = append(all, now(b+": {{cluster}} {{type}} ({{job}})", lastRun(perRun, "etcd_monitor_benchmark_latency_operations", `bucket="`+b+`"`)))
 	}
 	return all
 }
 
 // noRuns explains an empty panel.
-const noRuns = "etcd-monitor benchmark pushes the figures of complete runs to a Pushgateway"
+const noRuns = "requires a completed benchmark that was pushed to a Pushgateway"
 
 func runTable() *panel {
 	latency := func(title, metric string) column {
 		return column{title: title, query: lastRun(perRun, metric), unit: "s", width: 100}
 	}
 	failures := most("sum", perRun, lastRun(perRun+", result", "etcd_monitor_benchmark_operations", `result=~"failure|never_sent"`))
-	return table("Last results", "One row per cluster, type of load and job. Latency is measured from the time an operation was scheduled, so it includes the time that a stalled server keeps it waiting.",
+	return table("Last results", "One row per cluster, workload type and job. Latency is measured from the time an operation was scheduled, so it includes the time that a stalled server keeps it waiting.",
 		[]column{{title: "Cluster", label: "cluster"}, {title: "Type", label: "type", width: 100}, {title: "Job", label: "job"}},
 		column{title: "Successful", query: pushed(perRun, "etcd_monitor_benchmark_last_run_success"), words: upWords, width: 100},
 		column{title: "Objectives", query: objectives(), words: says(1, "met", "green", 0, "MISSED", "red"), width: 100},
@@ -106,11 +110,11 @@ func runTable() *panel {
 		latency("p50", "etcd_monitor_benchmark_latency_p50_seconds"),
 		latency("p95", "etcd_monitor_benchmark_latency_p95_seconds"),
 		latency("p99", "etcd_monitor_benchmark_latency_p99_seconds"),
-		latency("Longest", "etcd_monitor_benchmark_latency_max_seconds"),
-		column{title: "Succeeded", query: lastRun(perRun, "etcd_monitor_benchmark_operations", `result="success"`), unit: "short", width: 110},
-		column{title: "Failed", query: failures, whole: true, steps: steps("green", 1, "red"), width: 80},
+		latency("Max", "etcd_monitor_benchmark_latency_max_seconds"),
+		column{title: "Successful ops", query: lastRun(perRun, "etcd_monitor_benchmark_operations", `result="success"`), unit: "short", width: 110},
+		column{title: "Failed ops", query: failures, whole: true, steps: steps("green", 1, "red"), width: 80},
 		column{title: "Ended", query: pushed(perRun, "etcd_monitor_benchmark_last_run_timestamp_seconds") + " * 1000", unit: "dateTimeFromNow", width: 140},
-	).size(24, 7).sorted("Cluster").empty(noRuns)
+	).size(24, 6).sorted("Cluster").empty(noRuns)
 }
 
 func runTrends() []*panel {
@@ -119,23 +123,24 @@ func runTrends() []*panel {
 		t.RefID = "Objective"
 		return t
 	}
-	// Each type of load has its own objectives.
-	objective := func(slo string) target {
-		return limitOf("{{slo}}", pushed(perRun+", slo", "etcd_monitor_benchmark_slo_target", `slo=~"`+slo+`"`))
+	// Each workload type has its own objectives.
+	objective := func(matchers ...string) target {
+		return limitOf("objective", pushed(perRun, "etcd_monitor_benchmark_slo_target", matchers...))
 	}
 	line := func(p *panel) *panel { return p.custom("lineInterpolation", "stepAfter").empty(noRuns).size(12, 8) }
 	return []*panel{
-		line(graph("Throughput", "Operations per second of each run. Dashed line: the objective.",
-			q("{{cluster}} {{type}} ({{job}})", lastRun(perRun, "etcd_monitor_benchmark_throughput_ops_per_second")), objective("read_throughput|write_throughput"))).
+		line(graph("Throughput", "Operations per second of each run. Dashed line: the objective. A mixed workload has no such line, because its objectives apply to reads and writes separately.",
+			q("{{cluster}} {{type}} ({{job}})", lastRun(perRun, "etcd_monitor_benchmark_throughput_ops_per_second")), objective(`slo=~"read_throughput|write_throughput"`, `type!="mixed"`))).
 			unit("ops").override("byFrameRefID", "Objective", dashed, unfilled).runbooks("EtcdBenchmarkSLOViolated"),
-		line(graph("Latency, p99", "Measured from the time an operation was scheduled. Dashed line: the objective.",
-			q("{{cluster}} {{type}} ({{job}})", lastRun(perRun, "etcd_monitor_benchmark_latency_p99_seconds")), objective("p99_latency"))).
+		line(graph("Latency p99", "Measured from the time an operation was scheduled. Dashed line: the objective.",
+			q("{{cluster}} {{type}} ({{job}})", lastRun(perRun, "etcd_monitor_benchmark_latency_p99_seconds")), objective(`slo="p99_latency"`))).
 			unit("s").logarithmic().override("byFrameRefID", "Objective", dashed, unfilled).runbooks("EtcdBenchmarkSLOViolated"),
-		line(graph("Latency, p50 and p95", "Measured from the time an operation was scheduled.",
+		line(graph("Latency p50 and p95", "Measured from the time an operation was scheduled.",
 			q("{{cluster}} {{type}} ({{job}}) p50", lastRun(perRun, "etcd_monitor_benchmark_latency_p50_seconds")),
 			q("{{cluster}} {{type}} ({{job}}) p95", lastRun(perRun, "etcd_monitor_benchmark_latency_p95_seconds")))).unit("s").logarithmic(),
-		line(graph("Age of the results", "Time since the last run ended. Dashed line: twice the interval between runs. Above it, the figures are out of date.",
-			q("{{cluster}} {{type}} ({{job}})", age()), limitOf("limit", "2 * "+pushed(perRun, "etcd_monitor_benchmark_expected_interval_seconds")))).unit("dtdurations").override("byFrameRefID", "Objective", dashed, unfilled).custom("lineInterpolation", "linear").
+		line(graph("Time since last run", "Time since the last run ended. Dashed line: twice the interval between runs. Above it, the figures are out of date.",
+			q("{{cluster}} {{type}} ({{job}})", age()), limitOf("threshold", "2 * "+pushed(perRun, "etcd_monitor_benchmark_expected_interval_seconds")+" > 0"))).
+			unit("dtdurations").override("byFrameRefID", "Objective", dashed, unfilled).custom("lineInterpolation", "linear").
 			runbooks("EtcdBenchmarkStale"),
 	}
 }

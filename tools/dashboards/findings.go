@@ -66,8 +66,8 @@ func withoutFindings() string {
 	alerting := most("group", perCluster, clusters.alerts(problems)) + " and " + clusters.gauge(perCluster, "etcd_monitor_cluster_up")
 
 	return firstOf(
-		saying("severity", "unknown", placed(unknownAt, "Alerts fire, and Prometheus has no cause for them. Run etcd-monitor diagnose.", alerting)),
-		saying("severity", "none", placed(nothingAt, "There is a quorum, and all members respond.", well)),
+		saying("severity", "unknown", placed(unknownAt, "Alerts are firing, but Prometheus has no finding that explains them. Run etcd-monitor diagnose.", alerting)),
+		saying("severity", "none", placed(nothingAt, "There is a quorum, and all members are responding.", well)),
 		saying("severity", "unknown", placed(unknownAt, "The exporter is down or too old, or its metrics are filtered.", knownClusters())))
 }
 
@@ -76,8 +76,8 @@ func findings() *panel {
 		placed(unrankedAt, "The order is unknown: the exporter is too old, or its metrics are filtered.", unranked()),
 		withoutFindings())
 
-	return findingsTable("Findings", "What etcd-monitor finds now, at most 20 for a cluster: the deepest cause first, then its symptoms, and remarks last.",
-		rows, column{title: "Caused by", label: "cause", link: catalogueEntry("cause"), width: 200}).size(24, 7)
+	return findingsTable("Findings", "Current findings, at most 20 per cluster: the root cause first, then its symptoms, then remarks.",
+		rows, column{title: "Caused by", label: "cause", link: catalogueEntry("cause"), width: 180}).size(24, 6)
 }
 
 // firstFindings has no rows for symptoms, so a member that is down must show that it has cost the quorum.
@@ -91,8 +91,8 @@ func firstFindings() *panel {
 	noQuorum := most("group", perCluster, clusters.gauge(perCluster, "etcd_monitor_cluster_has_quorum")+" == 0")
 	effects := firstOf(saying("effect", lost, noQuorum), knownClusters(), most("group", perCluster, clusters.of(rank)))
 
-	return findingsTable("First finding of each cluster",
-		"The deepest cause of the worst fault, or otherwise a remark. It is critical if that fault is. Click a cluster to see all its findings.",
+	return findingsTable("Top finding per cluster",
+		"The root cause of each cluster's worst fault, or a remark if there is no fault. The cause is shown as critical if the fault is critical. Click a cluster to see all its findings.",
 		"("+rows+")\n* on (cluster) group_left (effect) ("+effects+")",
 		column{title: "Effect", label: "effect", words: says(lost, lost, "red"), width: 120}).size(24, 9)
 }
@@ -107,15 +107,15 @@ func findingsTable(title, description, query string, related column) *panel {
 
 	p := table(title, description+" Click a finding to open its entry in the catalogue.",
 		[]column{
-			{title: "Cluster", label: "cluster", link: &open, width: 150},
+			{title: "Cluster", label: "cluster", link: &open, width: 130},
 			{title: "Severity", label: "severity", words: findingWords, width: 120},
-			{title: "Finding", label: "code", link: catalogueEntry("code"), width: 240},
-			{title: "Member", label: "member", width: 150},
+			{title: "Finding", label: "code", link: catalogueEntry("code"), width: 210},
+			{title: "Member", label: "member", width: 130},
 			related,
 			{title: "Details", label: "reason", long: true},
 		},
 		column{query: query},
-	).empty("this Prometheus has no metrics of the exporter")
+	).empty("this Prometheus has no metrics from the exporter")
 
 	// The table itself can only sort by a column that it shows.
 	order := transformation{"sortBy", map[string]any{"sort": []map[string]any{{"field": "Value"}}}}

@@ -43,7 +43,7 @@ func (p *panel) option(key string, value any) *panel {
 // flatten a line at 1 ms.
 func (p *panel) logarithmic() *panel {
 	delete(p.FieldConfig.Defaults.Custom, "axisSoftMin")
-	return p.custom("scaleDistribution", map[string]any{"type": "log", "log": 10})
+	return p.custom("fillOpacity", 0).custom("scaleDistribution", map[string]any{"type": "log", "log": 10})
 }
 
 // valued shows the last and the largest value in the legend.
@@ -67,12 +67,16 @@ var (
 	unfilled = property{"custom.fillOpacity", 0}
 )
 
-// limits draws thresholds of etcd-monitor as dashed lines, at most two: one for
-// warnings and one for critical alerts.
-func (p *panel) limits(names ...string) *panel {
-	for i, name := range names {
-		// Without data, a line for the limit would keep the panel from saying so.
-		t := q("limit: "+name, limit(name)+"\nand on ()\n("+p.Targets[0].Expr+")")
+// limits draws thresholds as dashed lines, at most two: one for warnings and one for critical alerts.
+// If several clusters are selected, it draws the strictest threshold.
+func (p *panel) limits(thresholds ...string) *panel {
+	return p.limitsWhile(p.Targets[0].Expr, thresholds...)
+}
+
+// limitsWhile draws the lines only while a query has results. A line alone would hide the text "No data".
+func (p *panel) limitsWhile(query string, thresholds ...string) *panel {
+	for i, threshold := range thresholds {
+		t := q([]string{"warning threshold", "critical threshold"}[i], "min("+threshold+")\nand on ()\n("+query+")")
 		t.RefID = []string{"Limit", "Critical"}[i]
 		p.Targets = append(p.Targets, t)
 		fixed := property{"color", color{"fixed", []string{"orange", "red"}[i]}}
@@ -82,8 +86,7 @@ func (p *panel) limits(names ...string) *panel {
 	return p
 }
 
-// fixedLimits draws fixed thresholds instead, because etcd's own metrics do not
-// include any.
+// fixedLimits draws thresholds that are constants in the rules.
 func (p *panel) fixedLimits(values ...float64) *panel {
 	p.FieldConfig.Defaults.Thresholds = steps("transparent", values[0], "orange")
 	if len(values) > 1 {

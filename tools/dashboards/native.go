@@ -13,7 +13,7 @@ func native() *dashboard {
 	d.marks(annotation{
 		Name: "Leader changes", IconColor: "purple", TagKeys: "cluster", TitleFormat: "New leader", TextFormat: "{{cluster}}",
 		Expr: most("max", perCluster, orJob("increase("+instances.of("etcd_server_leader_changes_seen_total")+"[$__rate_interval])"+
-			" and"+sameTarget+instances.of("etcd_server_is_leader")+" == 1 and"+sameTarget+chosenIDs())) + " > 0",
+			" and"+sameTarget+lookup.of("etcd_server_is_leader")+" == 1 and"+sameTarget+chosenIDs())) + " > 0",
 	}, annotation{
 		Name: "Defragmentations", IconColor: "orange", TagKeys: "instance", TitleFormat: "Defragmentation", TextFormat: "{{instance}}",
 		Expr: once(instances.of("etcd_disk_defrag_inflight")) + " > 0",
@@ -29,14 +29,14 @@ func native() *dashboard {
 
 // nativeQuotaShare leaves out members without a quota, which report -1.
 func nativeQuotaShare() string {
-	return instances.gauge(perInstance, "etcd_mvcc_db_total_size_in_bytes") + "\n/\n(" + instances.gauge(perInstance, "etcd_server_quota_backend_bytes") + " > 0)"
+	return instances.gauge(perInstance, "etcd_mvcc_db_total_size_in_bytes") + "\n/\n(" + lookup.gauge(perInstance, "etcd_server_quota_backend_bytes") + " > 0)"
 }
 
 // unapplied is clamped to 0: it would be negative if a scrape falls between the
 // two counters.
 func unapplied() string {
 	return "clamp_min(\n" + instances.gauge(perInstance, "etcd_server_proposals_committed_total") + "\n-\n" +
-		instances.gauge(perInstance, "etcd_server_proposals_applied_total") + "\n, 0)"
+		lookup.gauge(perInstance, "etcd_server_proposals_applied_total") + "\n, 0)"
 }
 
 // nativeState adds up 1 for a member that sees a leader, 2 for one that leads,
@@ -56,7 +56,7 @@ var nativeWords = says(-2, "unknown", grey, -1, "not scraped", "red", 0, "no lea
 // leader again, so a count must be reached by two members, and by one that has led, as in the rules.
 func nativeElections() string {
 	seen := instances.lastHour(perInstance, "etcd_server_leader_changes_seen_total")
-	byLeaders := seen + " and" + sameTarget + "max_over_time(" + instances.of("etcd_server_is_leader") + "[1h]) == 1"
+	byLeaders := seen + " and" + sameTarget + "max_over_time(" + lookup.of("etcd_server_is_leader") + "[1h]) == 1"
 	return most("min", perCluster, "topk by ("+perCluster+") (2, "+orJob(once(seen))+")\nor\n"+most("max", perCluster, orJob(byLeaders))) +
 		"\nand " + chosenClusters()
 }
@@ -64,43 +64,44 @@ func nativeElections() string {
 func nativeVitals() []*panel {
 	led := instances.of("etcd_server_has_leader")
 	leaders := most("max", "cluster, instance", orJob(once(instances.of("etcd_server_is_leader"))))
+	alerts := most("max", "severity, alertname, cluster, instance", `ALERTS{alertname=~"Etcd.*",origin="native",alertstate="firing",severity!="none",cluster=~"$cluster|"}`)
 
 	return []*panel{
-		stat("Members scraped", "Members whose metrics Prometheus has. One that is scraped twice counts once, in every panel.",
+		stat("Members scraped", "Members that Prometheus is scraping. A member that is scraped twice counts once in every panel.",
 			now("scraped", "count("+once(led)+")")).
 			colors("blue").size(4, 4),
 		stat("Targets down", "Members with a target that cannot be scraped: either the member is down, or only its metrics are unavailable.",
 			now("down", "count("+namesakes(failingIDs, lastProcess)+" and"+sameTarget+instances.of("up")+")\nor\n0 * count("+chosenClusters()+")")).
 			colors("green", 1, "orange").size(4, 4),
-		stat("Without leader", "Members that see no leader. If it is all of them, the quorum is lost.",
-			now("without leader", "sum("+once(led)+" == bool 0)")).
+		stat("Leaderless members", "Members that see no leader. If no member sees one, the quorum is lost.",
+			now("leaderless", "sum("+once(led)+" == bool 0)")).
 			colors("green", 1, "red").runbooks("EtcdServerQuorumLost", "EtcdServerMemberNoLeader").size(4, 4),
 		leaderTile("The member that claims to be the leader. After an election, there can be two in one cluster until both have been scraped again.",
 			"instance", leaders+" == 1", saying("instance", noLeader, most("max", perCluster, orJob(led+" and"+sameTarget+chosenIDs()))+" == 0")).
 			runbooks("EtcdServerMultipleLeaders").size(4, 4),
-		stat("Elections, 1h", "Leader changes in the last hour, as counted by at least two members and by one that has led. The limit of the alert depends on the number of members.",
+		stat("Leader changes (1h)", "Leader changes in the last hour, as counted by at least two members and by a current or former leader. The alert threshold depends on the number of members.",
 			now("{{cluster}}", nativeElections())).decimals(0).colors("blue").
 			runbooks("EtcdServerLeaderFlapping").size(4, 4),
-		stat("etcd alarms", "Active alarms: NOSPACE and CORRUPT. etcd 3.6 and later exports an alarm once it is raised, and not after a restart. A successful put, or etcd-monitor, shows that there is none. Otherwise it is unknown.",
+		stat("etcd alarms", "Active alarms: NOSPACE and CORRUPT. etcd 3.6 and later exports an alarm when it is raised, but no longer after a restart. The tile shows none if a put has succeeded or etcd-monitor reports no alarm. Otherwise the state is unknown.",
 			now("{{cluster}} {{alarm}}", nativeAlarms())).
 			names().words(says(0, "none", "green", 1, "RAISED", "red")).runbooks("EtcdServerAlarmActive").size(4, 4),
-		timeline("Members", "The role that each member reports.", q("{{instance}}", nativeState())).words(nativeWords).size(24, 7).
+		timeline("Member state", "The role that each member reports.", q("{{instance}}", nativeState())).words(nativeWords).size(24, 7).
 			runbooks("EtcdServerMemberDown"),
 		nativeTable(),
-		firing("Firing alerts of the rules that need only etcd's own metrics.", column{title: "Instance", label: "instance"},
-			most("max", "severity, alertname, cluster, instance", `ALERTS{alertname=~"Etcd.*",origin="native",alertstate="firing",severity!="none",cluster=~"$cluster|"}`)).size(24, 6),
+		firing("Firing alerts from the rules that need only etcd's own metrics.", column{title: "Instance", label: "instance"},
+			orNoneReported(alerts, lookup.of("etcd_server:target"))).size(24, 6),
 	}
 }
 
 func nativeTable() *panel {
 	version := once(instances.of("etcd_server_version"), "server_version")
-	return table("Current state of members", "What each member reports about itself.",
+	return table("Member details", "What each member reports about itself.",
 		[]column{{title: "Cluster", label: "cluster", width: 120}, {title: "Job", label: "job", width: 120}, {title: "Instance", label: "instance"}},
 		column{title: "State", query: nativeState(), words: nativeWords, width: 150},
 		column{title: "Version", query: version, label: "server_version", width: 90},
-		column{title: "Database", query: once(instances.of("etcd_mvcc_db_total_size_in_bytes")), unit: "bytes", width: 100},
+		column{title: "DB size", query: once(instances.of("etcd_mvcc_db_total_size_in_bytes")), unit: "bytes", width: 100},
 		column{title: "Quota used", query: once(nativeQuotaShare()), unit: "percentunit", steps: steps("green", 0.8, "orange", 0.95, "red"), width: 100},
-		column{title: "To apply", query: once(unapplied()), whole: true, width: 90},
+		column{title: "Apply lag", query: once(unapplied()), whole: true, width: 90},
 		column{title: "Started", query: once(instances.of("process_start_time_seconds")) + " * 1000", unit: "dateTimeFromNow", width: 140},
 	).size(24, 7).sorted("Instance")
 }
@@ -110,8 +111,10 @@ func nativeRequests() []*panel {
 		// Other programs may have far more series of gRPC than etcd, and Prometheus need not load them.
 		ofEtcd = `grpc_service=~"(etcdserver|v3lock|v3election)pb[.].+"`
 		only   = ofEtcd + `,grpc_type="unary"`
-		fault  = `grpc_code=~"Unknown|ResourceExhausted|Internal|Unavailable|DataLoss|DeadlineExceeded"`
-		each   = "cluster, job, instance, grpc_service, grpc_method, grpc_code"
+		// The alerts do not count requests for locks and elections.
+		alerted = `grpc_service=~"etcdserverpb[.].+",grpc_type="unary"`
+		fault   = `grpc_code=~"Unknown|ResourceExhausted|Internal|Unavailable|DataLoss|DeadlineExceeded"`
+		each    = "cluster, job, instance, grpc_service, grpc_method, grpc_code"
 	)
 	handled := func(by string, matchers ...string) string {
 		return sumOfMembers(by, instances.rate(each, "grpc_server_handled_total", matchers...))
@@ -123,26 +126,26 @@ func nativeRequests() []*panel {
 		}
 		return of("grpc_server_started_total") + "\n-\n" + orZero(of("grpc_server_handled_total"), of("grpc_server_started_total"))
 	}
-	all := handled(perCluster, only)
-	faults := most("max", each, orZero(instances.perSecond("grpc_server_handled_total", only, fault), instances.perSecond("grpc_server_handled_total", only)))
+	all := handled(perCluster, alerted)
+	faults := most("max", each, orZero(instances.perSecond("grpc_server_handled_total", alerted, fault), instances.perSecond("grpc_server_handled_total", alerted)))
 	failed := most("sum", perInstance+", grpc_method, grpc_code", instances.rate(each, "grpc_server_handled_total", ofEtcd, `grpc_code!="OK"`))
 
 	return []*panel{
-		graph("Requests", "Per second and method, without streams.", q("{{cluster}} {{grpc_method}}", handled("cluster, grpc_method", only)+" > 0")).
+		graph("Request rate", "Unary gRPC requests per second by method.", q("{{cluster}} {{grpc_method}}", handled("cluster, grpc_method", only)+" > 0")).
 			unit("reqps").valued(),
-		graph("Failed requests", "Percentage of unary requests that failed because of etcd. Requests that a client cancels do not count. Dashed line: 5 %.",
-			q("{{cluster}}", sumOfMembers(perCluster, faults)+"\n/\n("+all+" > 0)")).unit("percentunit").fixedLimits(0.05).
+		graph("Error rate", "Percentage of unary requests that failed with a server error. Requests that a client cancels do not count. Dashed line: the alert threshold, which applies to both the last five minutes and the last hour.",
+			q("{{cluster}}", sumOfMembers(perCluster, faults)+"\n/\n("+all+" > 0)")).unit("percentunit").fixedLimits(0.0144).
 			runbooks("EtcdServerGRPCErrorBudgetBurn", "EtcdServerGRPCErrorsSlowBurn"),
-		graph("Errors by method and code", "Per second, including errors caused by clients.",
+		graph("Errors by method and code", "Errors per second, including those caused by clients.",
 			memberLines("{{instance}} {{grpc_method}}: {{grpc_code}}", failed+" > 0", "grpc_method", "grpc_code")).
-			unit("reqps").empty("only requests that failed are drawn"),
-		graph("Latency by method, p99", "As measured by etcd, which requires --metrics=extensive. The latency probes of etcd-monitor do not.",
+			unit("reqps").empty("this graph shows only failed requests").detail(),
+		graph("Request latency p99 by method", "Latency as measured by etcd. Requires --metrics=extensive, unlike etcd-monitor's latency probes.",
 			q("{{cluster}} {{grpc_method}}", clusterP99("cluster, grpc_method", "grpc_server_handling_seconds", only))).
-			unit("s").logarithmic().runbooks("EtcdServerGRPCRequestsSlow").empty("requires etcd with --metrics=extensive"),
-		graph("Latency by type, p99", "From request to response. etcd 3.7 and later.",
+			unit("s").logarithmic().runbooks("EtcdServerGRPCRequestsSlow").empty("requires etcd with --metrics=extensive").detail(),
+		graph("Request latency p99 by type", "Time from request to response. etcd 3.7 and later.",
 			q("{{cluster}} {{type}}", clusterP99("cluster, type", "etcd_server_request_duration_seconds"))).
-			unit("s").logarithmic().empty("requires etcd 3.7 or later"),
-		graph("Streams", "Open watch and lease streams.",
+			unit("s").logarithmic().empty("requires etcd 3.7 or later").detail(),
+		graph("Active streams", "Open watch and lease streams.",
 			twoLines("watch", streams("Watch"), "lease", streams("LeaseKeepAlive"))).unit("short"),
 	}
 }
@@ -153,12 +156,12 @@ func nativeRaft() []*panel {
 			twoLines("committed", instances.perSecond("etcd_server_proposals_committed_total"),
 				"failed", instances.perSecond("etcd_server_proposals_failed_total"))).
 			unit("cps").runbooks("EtcdServerProposalsFailing"),
-		graph("Pending proposals", "Pending writes of clients. Dashed line: the alert threshold.", memberLines("{{instance}}", instances.of("etcd_server_proposals_pending"))).
+		graph("Pending proposals", "Client writes waiting to be committed. Dashed line: the alert threshold.", memberLines("{{instance}}", instances.of("etcd_server_proposals_pending"))).
 			unit("short").fixedLimits(100).runbooks("EtcdServerProposalsPending"),
-		graph("Committed, not yet applied", "Backlog of entries. At 5000, the member rejects proposals. Dashed line: 1000.",
+		graph("Apply lag", "Entries that are committed but not yet applied. At 5000, the member rejects proposals. Dashed line: the alert threshold.",
 			memberLines("{{instance}}", unapplied())).
 			unit("short").fixedLimits(1000).runbooks("EtcdServerApplyLag"),
-		graph("Elections in the last hour", "Leader changes, as counted by each member. One that counts more than the others keeps losing contact with the leader.",
+		graph("Leader changes by member (1h)", "Leader changes, as counted by each member. A member that counts more than the others keeps losing contact with the leader.",
 			memberLines("{{instance}}", instances.lastHour(perInstance, "etcd_server_leader_changes_seen_total"))).
 			unit("short").decimals(1).runbooks("EtcdServerLeaderFlapping"),
 		graph("Slow applies and reads", "Per second: applies that took over 100 ms, and linearizable reads that waited for the leader.",
@@ -171,20 +174,21 @@ func nativeRaft() []*panel {
 }
 
 func nativeDisk() []*panel {
-	size, inUse := instances.gauge(perInstance, "etcd_mvcc_db_total_size_in_bytes"), instances.gauge(perInstance, "etcd_mvcc_db_total_size_in_use_in_bytes")
+	const inUse = "etcd_mvcc_db_total_size_in_use_in_bytes"
+	size := instances.of("etcd_mvcc_db_total_size_in_bytes")
 	return []*panel{
-		graph("WAL fsync, p99", "Latency of write-ahead log syncs, which every write waits for. Healthy: below 10 ms. Dashed lines: the alert thresholds.",
-			memberLines("{{instance}}", instances.quantile("0.99", perInstance, "etcd_disk_wal_fsync_duration_seconds"))).unit("s").logarithmic().
+		graph(walFsyncTitle, aboutWALFsync,
+			memberLines("{{instance}}", nativeDiskP99("etcd_disk_wal_fsync_duration_seconds"))).unit("s").logarithmic().
 			fixedLimits(0.1, 0.5).runbooks("EtcdServerWALFsyncSlow"),
-		graph("Backend commit, p99", "Latency of database commits. Healthy: below 25 ms. Dashed line: the alert threshold.",
-			memberLines("{{instance}}", instances.quantile("0.99", perInstance, "etcd_disk_backend_commit_duration_seconds"))).unit("s").logarithmic().
+		graph(backendCommitTitle, aboutBackendCommit,
+			memberLines("{{instance}}", nativeDiskP99("etcd_disk_backend_commit_duration_seconds"))).unit("s").logarithmic().
 			fixedLimits(0.25).runbooks("EtcdServerBackendCommitSlow"),
-		graph("Quota used", "Size of the database file, as a percentage of its quota. At 100 %, etcd raises NOSPACE and rejects writes. Dashed lines: the alert thresholds.",
+		graph("Quota used", "Size of the database file, as a percentage of its quota. At 100%, etcd raises NOSPACE and rejects writes. Dashed lines: the alert thresholds.",
 			memberLines("{{instance}}", nativeQuotaShare())).unit("percentunit").fixedLimits(0.8, 0.95).
 			runbooks("EtcdServerDatabaseNearQuota").empty("requires a member with a quota"),
-		graph("Database", "Size of the database file, and the space in use.", twoLines("file", size, "in use", inUse)).
+		graph("Database size", "Size of the database file, and the space in use.", twoLines("total", size, "in use", instances.of(inUse))).
 			unit("bytes").runbooks("EtcdServerDatabaseFillingUp"),
-		graph("Space that a defragmentation would free", "Per member, because each has its own database file.", memberLines("{{instance}}", size+"\n-\n"+inUse)).
+		graph("Reclaimable space", aboutReclaimable, memberLines("{{instance}}", size+"\n-\n"+lookup.of(inUse))).
 			unit("bytes").runbooks("EtcdServerDatabaseFragmented"),
 		graph("Keys", "Number of keys on each member.", memberLines("{{instance}}", instances.of("etcd_debugging_mvcc_keys_total"))).
 			unit("short").runbooks("EtcdServerKeysGrowth"),
@@ -196,25 +200,25 @@ func nativeNetwork() []*panel {
 		return most("sum", perInstance, instances.rate("cluster, job, instance, To, From", metric))
 	}
 	return []*panel{
-		graph("Clients", "Bytes per second sent to clients, and received from them (below zero).",
-			twoLines("out", instances.perSecond("etcd_network_client_grpc_sent_bytes_total"),
-				"in", "-"+instances.perSecond("etcd_network_client_grpc_received_bytes_total"))).unit("binBps"),
-		graph("Peers", "Bytes per second sent to peers, and received from them (below zero).",
-			twoLines("out", peers("etcd_network_peer_sent_bytes_total"),
-				"in", "-"+peers("etcd_network_peer_received_bytes_total"))).unit("binBps").empty("requires more than one member"),
-		graph("Peer round trips, p99", "From each member to each peer. Peers appear with their IDs. Dashed line: the alert threshold.",
-			memberLines("{{instance}} to {{To}}", instances.quantile("0.99", "cluster, job, instance, To", "etcd_network_peer_round_trip_time_seconds"), "To")).
+		graph("Client traffic", "Bytes per second sent to clients, and received from them (below zero).",
+			twoLines("sent", instances.perSecond("etcd_network_client_grpc_sent_bytes_total"),
+				"received", "-"+instances.perSecond("etcd_network_client_grpc_received_bytes_total"))).unit("binBps"),
+		graph("Peer traffic", "Bytes per second sent to peers, and received from them (below zero).",
+			twoLines("sent", peers("etcd_network_peer_sent_bytes_total"),
+				"received", "-"+peers("etcd_network_peer_received_bytes_total"))).unit("binBps").empty("requires more than one member"),
+		graph(peerRoundTripTitle, aboutPeerRoundTrip+" Peers are shown by ID.",
+			memberLines("{{instance}} to {{To}}", instances.peerRoundTrip("cluster, job, instance, To", "etcd_network_peer_round_trip_time_seconds"), "To")).
 			unit("s").logarithmic().fixedLimits(0.15).runbooks("EtcdServerPeerRoundTripSlow").empty("requires more than one member"),
 	}
 }
 
 func nativeProcess() []*panel {
-	net := instances.gauge(perInstance, "etcd_debugging_lease_granted_total") + "\n-\n" + instances.gauge(perInstance, "etcd_debugging_lease_revoked_total")
+	net := instances.gauge(perInstance, "etcd_debugging_lease_granted_total") + "\n-\n" + lookup.gauge(perInstance, "etcd_debugging_lease_revoked_total")
 	return []*panel{
-		graph("CPU", "Number of cores in use.", memberLines("{{instance}}", instances.perSecond("process_cpu_seconds_total"))).unit("short").runbooks("EtcdServerCPUHigh"),
-		graph("Memory", "Resident memory.", memberLines("{{instance}}", instances.of("process_resident_memory_bytes"))).unit("bytes"),
-		graph("File descriptors, percentage of the limit", "At 100 %, the member rejects connections and cannot open files. Dashed line: 80 %.",
-			memberLines("{{instance}}", instances.gauge(perInstance, "process_open_fds")+"\n/\n"+instances.gauge(perInstance, "process_max_fds"))).
+		graph("CPU usage", "Number of cores in use.", memberLines("{{instance}}", instances.perSecond("process_cpu_seconds_total"))).unit("short").runbooks("EtcdServerCPUHigh"),
+		graph("Memory usage", "Resident memory.", memberLines("{{instance}}", instances.of("process_resident_memory_bytes"))).unit("bytes"),
+		graph("File descriptors (% of limit)", "At 100%, the member rejects connections and cannot open files. Dashed line: the alert threshold.",
+			memberLines("{{instance}}", instances.gauge(perInstance, "process_open_fds")+"\n/\n"+lookup.gauge(perInstance, "process_max_fds"))).
 			unit("percentunit").fixedLimits(0.8).runbooks("EtcdServerFileDescriptorsNearLimit"),
 		graph("Watchers", "Number of watchers, and of the streams they use.",
 			twoLines("watchers", instances.of("etcd_debugging_mvcc_watcher_total"),
@@ -224,7 +228,7 @@ func nativeProcess() []*panel {
 			twoLines("watchers", instances.of("etcd_debugging_mvcc_slow_watcher_total"),
 				"events", instances.of("etcd_debugging_mvcc_pending_events_total"))).
 			unit("short").runbooks("EtcdServerSlowWatchers"),
-		graph("Leases, net", "Leases granted minus leases revoked or expired since the process started. Negative if older leases have ended since.", memberLines("{{instance}}", net)).
+		graph("Net leases granted", "Leases granted minus leases revoked or expired since the process started. Negative if older leases have ended since.", memberLines("{{instance}}", net)).
 			unit("short").runbooks("EtcdServerLeaseExplosion"),
 	}
 }

@@ -68,9 +68,13 @@ func leaderTile(description, label string, queries ...string) *panel {
 func labelTile(title, description, label, query string) *panel {
 	t := now("", query)
 	t.Format = "table"
-	return stat(title, description, t).names().colors("blue").
+	p := stat(title, description, t).colors("blue").
 		option("reduceOptions", map[string]any{"calcs": []string{"lastNotNull"}, "fields": "/^" + label + "$/", "values": true}).
 		override("byRegexp", "/^(?!"+label+"$)/", property{"noValue", ""}) // A label that a site lacks must not read "unknown".
+
+	// If the table had a numeric column, Grafana would append the label's name to the name of each tile.
+	p.Transformations = []transformation{{"organize", map[string]any{"excludeByName": map[string]bool{"Time": true, "Value": true}}}}
+	return p
 }
 
 func lastValue() map[string]any {

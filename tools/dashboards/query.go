@@ -60,16 +60,20 @@ func (s scope) quantile(q, by, metric string, matchers ...string) string {
 	return fmt.Sprintf("histogram_quantile(%s, %s)\nor\nhistogram_quantile(%s, %s)", q, classic, q, native)
 }
 
-// probeQuantile is a quantile of the latency of one kind of probe, with those that timed out. It is
+// Graphs calculate rates over rateInterval. A single figure uses alertWindow, so that it does not
+// depend on the time range.
+const rateInterval, alertWindow = "[$__rate_interval]", "[5m]"
+
+// probeQuantile is a quantile of each member's latency for one kind of probe, including timeouts. It is
 // built like the recorded series etcd_monitor:probe_latency_seconds:p99.
-func (s scope) probeQuantile(q, by, op string) string {
+func (s scope) probeQuantile(q, op, window string) string {
 	rate := func(suffix string, matchers ...string) string {
-		return "rate(" + s.of("etcd_monitor_probe_"+suffix, append(matchers, fmt.Sprintf("op=%q", op))...) + "[$__rate_interval])"
+		return "rate(" + s.of("etcd_monitor_probe_"+suffix, append(matchers, fmt.Sprintf("op=%q", op))...) + window + ")"
 	}
 
 	timeouts := "label_replace(" + rate("errors_total", `reason="timeout"`) + `, "le", "+Inf", "", "")`
-	classic := most("sum", by+", le", rate("duration_seconds_bucket")+" or "+timeouts)
-	native := most("sum", by, rate("wait_seconds")+" or "+rate("duration_seconds"))
+	classic := most("sum", perMember+", le", rate("duration_seconds_bucket")+" or "+timeouts)
+	native := most("sum", perMember, rate("wait_seconds")+" or "+rate("duration_seconds"))
 	return fmt.Sprintf("histogram_quantile(%s, %s) >= 0\nor\nhistogram_quantile(%s, %s)", q, classic, q, native)
 }
 
@@ -79,9 +83,6 @@ func jobAsCluster(query string) string {
 
 // positive leaves out the results that are 0 or NaN.
 func positive(query string) string { return "(" + query + ") > 0" }
-
-// limit is a threshold; for several clusters, the strictest one.
-func limit(name string) string { return "min(" + threshold(name) + ")" }
 
 // orZero returns query, or 0 where only base has a value.
 func orZero(query, base string) string { return fmt.Sprintf("(%s or %s * 0)", query, base) }
@@ -123,7 +124,7 @@ func (s scope) quotaShare() string {
 // streams end whenever the client closes them, which is not an error of etcd's.
 const (
 	serverFault = `code=~"Unknown|ResourceExhausted|Internal|Unavailable|DataLoss|DeadlineExceeded"`
-	unary       = `service=~"etcdserverpb[.].+",method!~"Watch|LeaseKeepAlive|Snapshot"`
+	unary       = `method!~"Watch|LeaseKeepAlive|Snapshot"`
 )
 
 // requests is the rate per second by the given labels. It counts each series of
@@ -132,11 +133,22 @@ func (s scope) requests(by string, matchers ...string) string {
 	return most("sum", by, s.rate("cluster, member, service, method, code", "etcd_monitor_member_grpc_requests_total", matchers...))
 }
 
-// errorRatio is the fraction of requests that failed through the server's fault,
-// 0 without requests.
+// unaryRequests is like requests, for the methods that the alerts count. Without honor_labels,
+// Prometheus renames the service label if the target has one too.
+func (s scope) unaryRequests(by string, matchers ...string) string {
+	rate := func(label string) string {
+		return s.perSecond("etcd_monitor_member_grpc_requests_total", append([]string{label + `=~"etcdserverpb[.].+"`, unary}, matchers...)...)
+	}
+	renamed := "label_replace(" + rate("exported_service") + `, "service", "$1", "exported_service", "(.+)")`
+
+	return most("sum", by, most("max", "cluster, member, service, method, code", rate("service")+" or "+renamed))
+}
+
+// errorRatio is the fraction of requests that failed through the server's fault.
+// It has no value without requests.
 func (s scope) errorRatio(by string) string {
-	all := s.requests(by, unary)
-	return orZero(s.requests(by, unary, serverFault), all) + "\n/\n(" + all + " > 0)"
+	all := s.unaryRequests(by)
+	return orZero(s.unaryRequests(by, serverFault), all) + "\n/\n(" + all + " > 0)"
 }
 
 // alerts selects firing alerts, with the labels that tell them apart. Alerts on

@@ -10,6 +10,20 @@ func (p *panel) detail() *panel {
 	return p
 }
 
+// id sets the ID, so that links to a panel survive when it moves.
+func (p *panel) id(id int) *panel {
+	p.ID = id
+	return p
+}
+
+// numberedFrom gives panels consecutive IDs.
+func numberedFrom(first int, panels ...*panel) []*panel {
+	for i, p := range panels {
+		p.ID = first + i
+	}
+	return panels
+}
+
 // row adds a heading, with panels below it from left to right.
 func (d *dashboard) row(title string, panels ...*panel) {
 	id := d.number(panels)

@@ -112,6 +112,7 @@ var (
 	leaderWords = says(noLeader, noLeader, "red", "unknown", "unknown", grey)
 	upWords     = says(1, "yes", "green", 0, "NO", "red", -1, "unknown", grey)
 	stateWords  = says(-1, "unknown", grey, 0, "down", "red", 1, "up, unconfirmed", "orange", 2, "up", "text", 3, "follower", "green",
-		5, "leads, unconfirmed", "orange", 7, "leader", "blue", 8, "learner, down", "red", 9, "learner", "purple")
-	severityWords = says("critical", "critical", "red", "warning", "warning", "orange", "info", "info", "blue", "none", "none firing", "green")
+		5, "leader, unconfirmed", "orange", 7, "leader", "blue", 8, "learner, down", "red", 9, "learner", "purple")
+	severityWords = says("critical", "critical", "red", "warning", "warning", "orange", "info", "info", "blue", "none", "none firing", "green",
+		unreported, "none reported", "text")
 )

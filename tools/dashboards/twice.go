@@ -15,14 +15,14 @@ const (
 	sameHost  = " on (on_host, server_id) "
 )
 
-// withHost is part of almost every query, so it uses the quotes that JSON does not escape.
+// withHost is part of almost every query, so it omits spaces and uses quotes that JSON does not escape.
 func withHost(query string) string {
-	return "label_replace(" + query + `, 'on_host', '${1}', 'instance', '(.*?)(:[0-9]+)?')`
+	return "label_replace(" + query + `,'on_host','${1}','instance','(.*?)(:[0-9]+)?')`
 }
 
 // identified gives IDs the other labels of identity.
 func identified(query string) string {
-	return "label_replace(" + withHost(query) + `, 'on_host', '', "cluster", '.+')`
+	return "label_replace(" + withHost(query) + `,'on_host','',"cluster",'.+')`
 }
 
 // oneOf keeps one result of each group. Among equal values, Prometheus takes the first that it has stored,

@@ -83,7 +83,8 @@ func watchdog() string {
 	return "group(" + noCluster.of("ALERTS", name) + " or " + clusters.of("ALERTS", name) + ")"
 }
 
-// saying gives the results of a query a fixed label, for a column of text.
+// saying gives the results of a query a fixed label, for a column of text. The text must not contain
+// an apostrophe. Single quotes keep the JSON short.
 func saying(label, text, query string) string {
-	return "label_replace(" + query + `, "` + label + `", "` + text + `", "", "")`
+	return "label_replace(" + query + ", '" + label + "', '" + text + "', '', '')"
 }

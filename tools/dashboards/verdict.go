@@ -38,13 +38,14 @@ func expiry(left string) string {
 var expiryWords = says(0, "ok", "green", 1, "renew", "orange", 2, "RENEW NOW", "red")
 
 // tolerance is how many members may fail. It is 0.5 for a working cluster that is too small to tolerate
-// a failure, for which EtcdNoFaultTolerance does not fire either.
+// a failure, for which EtcdNoFaultTolerance does not fire either. It is -1 without a quorum: the metric
+// can be lower, but that is not the number of members that have to return.
 func tolerance() string {
 	spare := clusters.gauge(perCluster, "etcd_monitor_cluster_failure_tolerance")
-	return firstOf("("+spare+" == 0) + 0.5 and "+clusters.gauge(perCluster, "etcd_monitor_cluster_voters")+" < 3", spare)
+	return firstOf("("+spare+" == 0) + 0.5 and "+clusters.gauge(perCluster, "etcd_monitor_cluster_voters")+" < 3", "clamp_min("+spare+", -1)")
 }
 
-var toleranceWords = says(0.5, "0 by design", "blue")
+var toleranceWords = says(-1, "no quorum", "red", 0.5, "0 by design", "blue")
 
 // timeToQuota is in seconds, and -1 if no database grows. A full one does not grow either, and etcd
 // may raise NOSPACE a little below the quota, so the alarm comes first. The estimates follow in the

@@ -7,7 +7,8 @@ import { createRoot } from 'react-dom/client';
 import { emptyText, framesOf, statesOf, theme, tilesOf } from '../display/frames';
 
 const page = pages[location.hash.slice(1)];
-const range = { from: dateTime(page.from), to: dateTime(page.to) };
+// The axis ends a second early, because a label at its very end would be cut off.
+const range = { from: dateTime(page.from), to: dateTime(page.to - 1000) };
 Date.now = () => page.to;
 
 function Tiles({ panel, frames, ...size }) {

@@ -18,10 +18,10 @@ import (
 // quiet has the queries without results on the stage, and the reasons. Their panels show a
 // text instead.
 var quiet = map[string]string{
-	"benchmark/Errors of the last run/A": "no operation of the benchmarks failed",
-	"cluster/Largest resources/A":        "nobody has pushed a census",
-	"cluster/Size by resource/A":         "nobody has pushed a census",
-	"cluster/Use of the file/A":          "nobody has pushed a census",
+	"benchmark/Errors by code (last run)/A": "no operation of the benchmarks failed",
+	"cluster/Top resources by size/A":       "nobody has pushed a census",
+	"cluster/Size by resource/A":            "nobody has pushed a census",
+	"cluster/Database file breakdown/A":     "nobody has pushed a census",
 }
 
 // choices are the selections of variables to test, in addition to All.
@@ -36,10 +36,10 @@ var choices = map[string]grafanatest.Values{
 
 // lacking has the queries that may have no results for a selection.
 var lacking = map[string]string{
-	"cluster/Certificates by expiry/B": "this cluster does not use TLS",
-	"cluster/Certificates by expiry/A": "this cluster does not use TLS",
-	"native/etcd alarms/A":             "these members have raised none",
-	"native/Firing alerts/A":           "these members' alerts wait for minutes",
+	"cluster/Certificate expiry/B": "this cluster does not use TLS",
+	"cluster/Certificate expiry/A": "this cluster does not use TLS",
+	"native/etcd alarms/A":         "these members have raised none",
+	"native/Firing alerts/A":       "these members' alerts wait for minutes",
 }
 
 // TestDashboardsOnRealData runs every query of every panel on a Prometheus with data from a
@@ -60,9 +60,9 @@ func (s *stage) askDashboards(t *testing.T, began time.Time, histograms string) 
 	t.Helper()
 	empty := maps.Clone(quiet)
 	if histograms == converted || histograms == exponential {
-		empty["cluster/Linearizable reads, distribution/A"] = "there are no classic buckets"
+		empty["cluster/Read latency distribution/A"] = "there are no classic buckets"
 	} else {
-		empty["cluster/Linearizable reads, distribution/B"] = "the classic buckets have the same probes"
+		empty["cluster/Read latency distribution/B"] = "the classic buckets have the same probes"
 	}
 
 	for name, d := range allDashboards(t) {
@@ -71,6 +71,7 @@ func (s *stage) askDashboards(t *testing.T, began time.Time, histograms string) 
 		}
 		i := &interview{t: t, name: name, Dashboard: d, stage: s, began: began, empty: empty, excused: maps.Clone(empty)}
 		i.excused["fleet/Quorum lost/A"] = "the quorum of the unreachable cluster is unknown"
+		i.excused["cluster/Read p99/B"] = "it has only the clusters whose reads are too slow"
 		i.askAll()
 		i.chosen = choices[name]
 		maps.Copy(i.excused, lacking)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -40,7 +41,7 @@ func TestFirstPanelsAgreeWithDiagnose(t *testing.T) {
 	_, metrics, _ := get(serve(t, &stub{views: views}), "/metrics")
 	prom := prometheusWith(t, metrics)
 
-	for _, page := range grafanatest.See(t, firstPanel(t, prom, "cluster"), firstPanel(t, prom, "fleet")) {
+	for _, page := range grafanatest.See(t, findingsPanel(t, prom, "cluster"), findingsPanel(t, prom, "fleet")) {
 		got := map[string]string{}
 		for _, row := range page[0].Rows {
 			if name, finding, member := row[0].Text, row[2], row[3].Text; got[name] == "" {
@@ -56,7 +57,7 @@ func TestFirstPanelsAgreeWithDiagnose(t *testing.T) {
 	t.Logf("%d of %d examples have a present finding", len(want), len(views))
 }
 
-func firstPanel(t *testing.T, prom grafanatest.Prometheus, dashboard string) grafanatest.Page {
+func findingsPanel(t *testing.T, prom grafanatest.Prometheus, dashboard string) grafanatest.Page {
 	t.Helper()
 	text, err := dashboards.JSON(dashboard, "")
 	etcdtest.OK(t, err)
@@ -65,7 +66,8 @@ func firstPanel(t *testing.T, prom grafanatest.Prometheus, dashboard string) gra
 
 	view, err := d.Open(t.Context(), prom, nil, checktest.Now.Add(-time.Hour), checktest.Now, time.Minute)
 	etcdtest.OK(t, err)
-	page, err := view.Load(t.Context(), d.Drawn()[0])
+	firstTable := slices.IndexFunc(d.Panels, func(p grafanatest.Panel) bool { return p.Type == "table" })
+	page, err := view.Load(t.Context(), d.Panels[firstTable])
 	etcdtest.OK(t, err)
 	return page
 }

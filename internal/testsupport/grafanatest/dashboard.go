@@ -84,6 +84,7 @@ type FieldConfig struct {
 type Field struct {
 	Unit, NoValue string
 	Color         struct{ Mode string }
+	Thresholds    struct{ Steps []struct{ Value float64 } }
 	Custom        map[string]any
 }
 

@@ -1,0 +1,66 @@
+package main
+
+// overviewTiles is the first line of the Cluster dashboard.
+func overviewTiles() []*panel {
+	c := clusters
+	leaderless := c.gauge(perCluster, "etcd_monitor_cluster_has_leader") + " == 0"
+	tiles := []*panel{
+		stat("Quorum", "Whether the cluster has a quorum, confirmed by a linearizable read. If this is unknown, the Members row shows why.",
+			now("{{cluster}}", quorum())).words(quorumWords).runbooks("EtcdQuorumLost").id(2),
+		stat("Split brain", "Whether the cluster has split in two: its endpoints report different cluster IDs, or two leaders were confirmed twice in a row.",
+			now("{{cluster}}", eachCluster(c.gauge(perCluster, "etcd_monitor_cluster_split_brain")))).
+			words(says(0, "no", "green", 1, "YES", "red")).runbooks("EtcdSplitBrain", "EtcdClusterIDMismatch").id(8),
+		readLatencyTile().id(52),
+		stat("Time to quota", "Time until the first member reaches its quota at the current growth rate. Orange below two days. EtcdDatabaseFillingUp reports the same figure, but ignores a single burst of writes.",
+			now("{{cluster}}", eachCluster(timeToQuota()))).unit("dtdurations").colors("orange", fillingHorizon, "blue").
+			words(timeToQuotaWords).runbooks("EtcdDatabaseFillingUp").id(32),
+		leaderTile("The member that claims to be the leader and serves linearizable reads.", "member",
+			leader(), saying("member", noLeader, leaderless), saying("member", "unknown", knownClusters())).id(3),
+		stat("Fault tolerance", "How many more voting members can fail without losing the quorum. At 0, the next failure causes an outage.",
+			now("{{cluster}}", eachCluster(tolerance()))).words(toleranceWords).
+			colors("red", 0, "orange", 1, "green").runbooks("EtcdNoFaultTolerance").id(5),
+	}
+
+	for _, tile := range tiles {
+		tile.size(4, 4)
+	}
+	return tiles
+}
+
+// readLatencyTile has one query for each colour, because the threshold differs between clusters.
+func readLatencyTile() *panel {
+	p99 := slowestRead(alertWindow)
+	tooSlow := p99 + " > " + threshold("max_latency_seconds")
+
+	return stat("Read p99", "99th percentile of linearizable read latency on the slowest member, over five minutes. Orange above the alert threshold.",
+		now("{{cluster}}", "("+eachCluster(p99)+")\nunless\n"+tooSlow), now("{{cluster}}", tooSlow)).
+		unit("s").colors("blue").override("byFrameRefID", "B", property{"thresholds", steps("orange")}).runbooks("EtcdProbeLatencyHigh")
+}
+
+// overviewGraphs are open by default, so each must have data with default settings.
+func overviewGraphs() []*panel {
+	m := members
+	return []*panel{
+		graph("Read latency p99", aboutLinearizable+" Dashed line: the alert threshold.",
+			q("{{cluster}} {{member}}", m.probeQuantile("0.99", "read_linearizable", rateInterval))).
+			unit("s").logarithmic().limits(threshold("max_latency_seconds")).runbooks("EtcdProbeLatencyHigh").id(19),
+		walFsync().id(40),
+		graph("Request rate", "Unary gRPC requests per second by method, including etcd-monitor's probes. Requires the digest collector.",
+			q("{{cluster}} {{method}}", m.unaryRequests("cluster, method")+" > 0")).unit("reqps").empty(noDigest).id(44),
+
+		graph("Database size", "Size of the database file and the space in use, on the largest member. etcd reuses the difference, and defragmentation frees it.",
+			q("{{cluster}} total", m.gauge(perCluster, "etcd_monitor_member_db_size_bytes")),
+			q("{{cluster}} in use", m.gauge(perCluster, "etcd_monitor_member_db_in_use_bytes"))).
+			unit("bytes").runbooks("EtcdDatabaseFragmented").id(30),
+		graph("Database growth rate", "Growth over two minutes, on the fastest-growing member. Regular steps and compactions are averaged out. Time to quota is based on the total size.",
+			q("{{cluster}} total", m.gauge(perCluster, "etcd_monitor_member_db_growth_bytes_per_second")),
+			q("{{cluster}} in use", m.gauge(perCluster, "etcd_monitor_member_db_in_use_growth_bytes_per_second"))).
+			unit("binBps").runbooks("EtcdDatabaseFillingUp").empty("requires a minute of history").id(31),
+		graph("Quota used", "Size of the database file as a percentage of its quota. At 100%, etcd raises NOSPACE and rejects writes. Dashed lines: the alert thresholds.",
+			q("{{cluster}} {{member}}", m.quotaShare())).unit("percentunit").
+			limits(quotaWarningThreshold(), threshold("db_quota_ratio_critical")).runbooks("EtcdDatabaseNearQuota", "EtcdAlarmActive").id(29),
+
+		memberStates().size(12, 6).id(10),
+		ourFiring().size(12, 6).id(13),
+	}
+}
