@@ -153,7 +153,8 @@ func (c *changingCluster) loseQuorum() {
 	c.clients.Server(0).Isolate()
 }
 
-func (c *changingCluster) renewPeer()   { c.peers.Server(2).Secure(c.certificate("127.0.0.1", 500)) }
+func (c *changingCluster) renewPeer() { c.peers.Server(2).Secure(c.certificate("127.0.0.1", 500)) }
+
 func (c *changingCluster) misnamePeer() { c.peers.Server(2).Secure(c.certificate("127.0.0.9", 500)) }
 func (c *changingCluster) expirePeer()  { c.peers.Server(2).Secure(c.certificate("127.0.0.1", -1)) }
 

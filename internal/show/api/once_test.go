@@ -91,11 +91,13 @@ var restatedFaults = []struct {
 }{
 	{
 		"a partition", Of(Well, Well, Leaderless).With(cutOff("m3")),
-		"The cluster has a quorum, but cannot afford", []string{"cut off", "no leader", "another member|one more member"},
+		"The cluster has a quorum, but cannot afford",
+		[]string{"cut off", "no leader", "another member|one more member"},
 	},
 	{
 		"two of five cut off", Of(Well, Well, Well, Leaderless, Leaderless).With(cutOff("m4", "m5")),
-		"The cluster has a quorum, but cannot afford", []string{"cut off", "applies to m5"},
+		"The cluster has a quorum, but cannot afford",
+		[]string{"cut off", "applies to m5"},
 	},
 	{"a lost quorum", Of(Leaderless, Killed, Killed), "The quorum is lost", []string{"quorum is lost", "not responding", "member is back"}},
 	{"all down", Of(Killed, Killed, Killed), "No endpoint", []string{"responding", "m3:2379"}},
@@ -103,35 +105,43 @@ var restatedFaults = []struct {
 	{"locked out", Of(Well).Connects(cluster.ReasonTimeout), "No voting member", []string{"(?i)new connections", "m1:2379"}},
 	{
 		"a full database", Of(Alarms(cluster.Alarm{Member: 2, Type: cluster.NoSpace}), Holds(GiB), Holds(0.99*GiB)),
-		"Member m2 reached its space quota", []string{"space quota|The database of", "100%", "99%"},
+		"Member m2 reached its space quota",
+		[]string{"space quota|The database of", "100%", "99%"},
 	},
 	{
 		"a corrupt database that is also nearly full", Of(Alarms(cluster.Alarm{Member: 2, Type: cluster.Corrupt}), Holds(0.99*GiB), Well),
-		"etcd reports the data", []string{"CORRUPT", "The database of member m2"},
+		"etcd reports the data",
+		[]string{"CORRUPT", "The database of member m2"},
 	},
 	{
 		"a slow disk", SlowSyncs(cluster.DigestWALFsync).SlowFor(0, cause.Disk, "m2", "The disk of m2 is slow."),
-		"The disk of m2", []string{`\b[Dd]isk (of|syncs)`, "256 ms"},
+		"The disk of m2",
+		[]string{`\b[Dd]isk (of|syncs)`, "256 ms"},
 	},
 	{
 		"two slow disks", SlowSyncs(cluster.DigestWALFsync).SlowFor(0, cause.Disk, "m3", "The disk of m3 is slow."),
-		"Disk syncs on member m2", []string{"The disk of m3", "Disk syncs on member m2"},
+		"Disk syncs on member m2",
+		[]string{"The disk of m3", "Disk syncs on member m2"},
 	},
 	{
 		"slow syncs that outlast their cause", SlowSyncs(cluster.DigestWALFsync).SlowFor(2*time.Minute, cause.Disk, "m2", "The disk of m2 is slow."),
-		"Disk syncs on member m2", []string{"Last seen", "256 ms"},
+		"Disk syncs on member m2",
+		[]string{"Last seen", "256 ms"},
 	},
 	{
 		"a past stall", Three().With(Stalled(cluster.StallDisk, 6*time.Second, 2)).With(causeOfStall),
-		"Member m2 recently stalled", []string{"stalled for about"},
+		"Member m2 recently stalled",
+		[]string{"stalled for about"},
 	},
 	{
 		"stalls of a slow disk", Three().With(Stalled(cluster.StallDisk, 6*time.Second, 9, 5, 2)).SlowFor(0, cause.Disk, "m2", "The disk of m2 is slow."),
-		"Member m2 stalled 3 times", []string{"stalled 3 times", "The disk of m2 is slow"},
+		"Member m2 stalled 3 times",
+		[]string{"stalled 3 times", "The disk of m2 is slow"},
 	},
 	{
 		"an unknown cause", Three().With(ReadsTake(50, 0.4, "m2")).With(causeUnknown),
-		"Linearizable reads", []string{"reads through member m2", "The cause is unknown"},
+		"Linearizable reads",
+		[]string{"reads through member m2", "The cause is unknown"},
 	},
 }
 
