@@ -75,7 +75,8 @@ func (r Report) why(faults []check.Finding) display.Section {
 
 	room := firstScreenLines - len(faults)
 	for _, f := range faults {
-		if f.Text == r.Caution { // It was printed only a few lines earlier.
+		// The caution is only a few lines above. A chain of causes and effects has to stay whole, though.
+		if f.Text == r.Caution && len(faults) == 1 {
 			f.Text = "See the caution above."
 		}
 
