@@ -55,7 +55,7 @@ func TestDemo(t *testing.T) {
 	if code := run(t.Context(), args, stdin, out, out); code != 0 {
 		t.Errorf("exit code %d", code)
 	}
-	for _, want := range []string{"bottleneck:", "leader", "stopped", "kill needs a member: 0, 1 or 2", `"x" is not a number`, `unknown command "what"`, "Tested by restoring it", "2 of 7", "stopping"} {
+	for _, want := range []string{"bottleneck:", "leader", "stopped", "kill needs a member number: 0, 1 or 2", `"x" is not a number`, `unknown command "what"`, "Tested by restoring it", "2 of 7", "stopping"} {
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("the output lacks %q", want)
 		}

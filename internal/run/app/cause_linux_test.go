@@ -2,6 +2,8 @@ package app
 
 import (
 	"encoding/json"
+	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -49,9 +51,12 @@ func TestCauseOfAnElection(t *testing.T) {
 	etcdtest.OK(t, c.Member(leader).SlowDisk(0))
 
 	etcdtest.Eventually(t, time.Minute, "the disk is named", func() bool { return names(cause.Disk, leader) })
+
+	// The page merges the cause into the stall, if it reports both.
+	blamesDisk := regexp.MustCompile(fmt.Sprintf(`The disk of member %s|Member %[1]s recently stalled[^\n]*\s.*Its disk stalled`, c.Member(leader).Name()))
 	etcdtest.Eventually(t, time.Minute, "the page names it", func() bool {
 		_, page, _ := exporter.get("/clusters/default")
-		return strings.Contains(page, "The disk of member "+c.Member(leader).Name())
+		return blamesDisk.MatchString(page)
 	})
 
 	etcdtest.OK(t, c.Isolate(leader, etcdtest.Blackhole))
