@@ -53,7 +53,7 @@ func TestCauseOfAnElection(t *testing.T) {
 	etcdtest.Eventually(t, time.Minute, "the disk is named", func() bool { return names(cause.Disk, leader) })
 
 	// The page merges the cause into the stall, if it reports both.
-	blamesDisk := regexp.MustCompile(fmt.Sprintf(`The disk of member %s|Member %[1]s recently stalled[^\n]*\s.*Its disk stalled`, c.Member(leader).Name()))
+	blamesDisk := regexp.MustCompile(fmt.Sprintf(`The disk of member %s|Member %[1]s recently stalled.*\s.*Its disk stalled`, c.Member(leader).Name()))
 	etcdtest.Eventually(t, time.Minute, "the page names it", func() bool {
 		_, page, _ := exporter.get("/clusters/default")
 		return blamesDisk.MatchString(page)
