@@ -71,7 +71,6 @@ func (s *stage) askDashboards(t *testing.T, began time.Time, histograms string) 
 		}
 		i := &interview{t: t, name: name, Dashboard: d, stage: s, began: began, empty: empty, excused: maps.Clone(empty)}
 		i.excused["fleet/Quorum lost/A"] = "the quorum of the unreachable cluster is unknown"
-		i.excused["cluster/Read p99/B"] = "it has only the clusters whose reads are too slow"
 		i.askAll()
 		i.chosen = choices[name]
 		maps.Copy(i.excused, lacking)
@@ -118,6 +117,12 @@ func (i *interview) askAll() {
 		if p.Title == "Backups" { // The stage takes none, but the scenes in dashboards/ do.
 			continue
 		}
+		if p.Title == "Read p99" { // It has a query for each colour, and the machine's speed decides which one has data.
+			either := p.Targets[0]
+			either.Expr = "(" + either.Expr + ") or (" + p.Targets[1].Expr + ")"
+			p.Targets = []grafanatest.Target{either}
+		}
+
 		for _, q := range p.Targets {
 			key := i.name + "/" + p.Title + "/" + q.RefID
 			missing[key] = q
