@@ -268,8 +268,14 @@ func (k *controlPlane) runAlertmanager(t *testing.T, teams []*team) *alerttest.A
 func (k *controlPlane) runPrometheus(t *testing.T, alertmanager *alerttest.Alertmanager, teams []*team) *prometheus {
 	t.Helper()
 	p := &prometheus{dir: t.TempDir()}
-	list := awaitTeams(t, "the rules", teams, func() string {
-		return k.kubectl(t, "get", "configmaps", "--namespace=monitoring", "--selector=prometheus-name=stack", "--output=yaml")
+
+	// A release has several rule objects, which the operator may pick up at different times. It names
+	// each rule file after the object's UID.
+	uids := strings.Fields(k.get(t, "{.items[*].metadata.uid}", "prometheusrules", "--all-namespaces"))
+	var list string
+	etcdtest.Eventually(t, 3*startLimit, "the operator has all rule objects", func() bool {
+		list = k.kubectl(t, "get", "configmaps", "--namespace=monitoring", "--selector=prometheus-name=stack", "--output=yaml")
+		return !slices.ContainsFunc(uids, func(uid string) bool { return !strings.Contains(list, uid) })
 	})
 	for _, item := range in[[]any](t, decode(t, list), "items") {
 		files, _ := item.(object)["data"].(object)
