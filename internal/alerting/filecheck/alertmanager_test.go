@@ -43,10 +43,10 @@ var mistakes = map[string]struct {
 	"an empty secret":                      {"secrets/slack_url", "secrets/empty", "slack_api_url_file: ", true},
 	"a secret that is a directory":         {"secrets/watchdog_url", "templates", "not a regular file", true},
 	"a missing token":                      {"secrets/webhook_token", "secrets/webhook_tokens", "credentials_file: ", true},
-	"an undefined template":                {`template "etcd.slack.title"`, `template "etcd.slack.titel"`, `slack_configs[0].title: with an alert: `, true},
+	"an undefined template":                {`template "etcd.slack.title"`, `template "etcd.slack.titel"`, `slack_configs[0].title: the template fails with an alert: `, true},
 	"a template that fails":                {`{{ template "etcd.since" . }}`, `{{ (index .Alerts 9).StartsAt }}`, "out of range", true},
 	"a template that fails without labels": {`text: '{{ template "etcd.slack.text" . }}'`, `text: '{{ slice .CommonLabels.cluster 0 3 }}'`, "with several alerts: ", true},
-	"a template that fails in HTML":        {`{{ template "etcd.email.html" . }}`, `{{ .Receiver | urlquery | toUpper }}`, "html: with an alert: ", true},
+	"a template that fails in HTML":        {`{{ template "etcd.email.html" . }}`, `{{ .Receiver | urlquery | toUpper }}`, "html: the template fails with an alert: ", true},
 	"missing templates":                    {"templates/*.tmpl", "tmpl/*.tmpl", "file not found", true},
 	"a data retention that is too short":   {"repeat_interval: 24h", "repeat_interval: 168h", "longer than Alertmanager's --data.retention", true},
 
