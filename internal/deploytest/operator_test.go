@@ -246,13 +246,14 @@ func (k *controlPlane) operates(t *testing.T) {
 	status("Degraded 2/3", health, "billing")
 	inspections("billing-alarm=Passed billing-consistency=Unknown billing-healthy=Failed billing-request=Passed ")
 
-	// The condition and the page have the same summary, finding and first step.
+	// The condition and the page have the same finding and first step, and the same sentences in their
+	// summaries. Only the page puts the effect first.
 	condition := k.get(t, message, "etcdcluster", "billing", "--namespace=team")
 	parts := regexp.MustCompile(`^(.+) Findings: (member_down)\b.* Next: ([^:]+):`).FindStringSubmatch(condition)
 	if parts == nil {
 		t.Fatalf("the condition lacks its summary, finding or step: %s", condition)
 	}
-	for _, part := range parts[1:] {
+	for _, part := range slices.Concat(strings.Split(parts[1], ". "), parts[2:]) {
 		first.has(t, soon, "/?cluster=team%2Fbilling", part, true)
 	}
 
