@@ -101,7 +101,8 @@ func TestReleaseDebUpgradesTheLastRelease(t *testing.T) {
 	s.sh("systemctl enable --now etcd-monitor etcd-backup.timer")
 	s.seesQuorum("earlier")
 
-	const export = "etcd-monitor export --config.file=/etc/etcd-monitor/etcd-monitor.yml"
+	// Warnings about the test's own environment variables would be taken for rows.
+	const export = "env -i /usr/bin/etcd-monitor export --config.file=/etc/etcd-monitor/etcd-monitor.yml"
 	var before string
 	etcdtest.Eventually(t, startLimit, "the last release stores history", func() bool {
 		before = s.sh(export)
