@@ -6,7 +6,7 @@
 name: etcd-monitor
 
 x-etcd: &etcd
-  image: gcr.io/etcd-development/etcd:v3.7.3
+  image: gcr.io/etcd-development/etcd:v3.7.5
   restart: unless-stopped
   environment: &etcd-env
     ETCD_INITIAL_CLUSTER: etcd-1=http://etcd-1:2380,etcd-2=http://etcd-2:2380,etcd-3=http://etcd-3:2380
@@ -82,7 +82,7 @@ services:
     ports: ["127.0.0.1:9090:9090"]
 
   alertmanager:
-    image: prom/alertmanager:v0.34.2
+    image: prom/alertmanager:v0.35.1
     restart: unless-stopped
     command:
       - --config.file=/etc/alertmanager/alertmanager.yml

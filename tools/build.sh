@@ -79,16 +79,19 @@ if [[ $name == kubernetes ]]; then
   stamp="-X k8s.io/component-base/version.gitVersion=$(go list -m -f '{{.Version}}' k8s.io/kubernetes)"
 fi
 if [[ $name == alertmanager ]]; then
-  # The module lacks the web interface that the daemon embeds, and the module
-  # cache is read-only. So build from a copy with a placeholder page.
+  # The module lacks the web interface that the daemon embeds, and the module cache is read-only.
+  # So a copy with a placeholder page replaces it. Our pins still apply, so that the daemon shares
+  # its compiled packages with amtool.
   source=$(mktemp -d)
   trap 'rm -rf "$source"' EXIT
   go mod download github.com/prometheus/alertmanager >&2
-  cp -r "$(go list -m -f '{{.Dir}}' github.com/prometheus/alertmanager)/." "$source"
-  chmod -R u+w "$source"
-  mkdir -p "$source/ui/app/dist"
-  echo '<!doctype html><title>Alertmanager</title>Built without its web interface.' >"$source/ui/app/dist/index.html"
+  cp -r "$(go list -m -f '{{.Dir}}' github.com/prometheus/alertmanager)" "$source/copy"
+  cp go.mod go.sum "$source"
   cd "$source"
+  chmod -R u+w .
+  mkdir -p copy/ui/app/dist
+  echo '<!doctype html><title>Alertmanager</title>Built without its web interface.' >copy/ui/app/dist/index.html
+  go mod edit -replace github.com/prometheus/alertmanager=./copy
 fi
 total=$(CGO_ENABLED=0 go list -buildvcs=false -tags "$tags" -deps "$package" | wc -l)
 mkdir -p "$(dirname "$binary")"

@@ -19,8 +19,8 @@ var daemons = []struct {
 	name, tool string
 	args       []string
 }{
-	{"0.34", "alertmanager", nil},
-	{"0.34 strict", "alertmanager", []string{"--enable-feature=utf8-strict-mode"}},
+	{"0.35", "alertmanager", nil},
+	{"0.35 strict", "alertmanager", []string{"--enable-feature=utf8-strict-mode"}},
 	{"0.27", "alertmanager027", nil},
 	{"0.27 strict", "alertmanager027", []string{"--enable-feature=utf8-strict-mode"}},
 }

@@ -138,7 +138,7 @@ type sample struct {
 // several alerts with little in common, one without labels, and a resolved one.
 func samples(t *template.Template) []sample {
 	since := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
-	full := alert.Alert{Alert: model.Alert{
+	full := model.Alert{
 		StartsAt: since, GeneratorURL: "http://prometheus.example.com/graph?g0.expr=up",
 		Labels: model.LabelSet{
 			"alertname": "EtcdMemberDown", "cluster": "prod", "member": "m0", "severity": "warning",
@@ -148,19 +148,23 @@ func samples(t *template.Template) []sample {
 			"summary": "Member m0 of etcd cluster prod is down.", "description": "m0 has not responded for three minutes.",
 			"runbook_url": rulefile.RunbookBaseURL + "EtcdMemberDown.md", "dashboard_url": "/d/etcd-monitor-cluster?var-cluster=prod",
 		},
-	}}
-	bare := alert.Alert{Alert: model.Alert{StartsAt: since, Labels: model.LabelSet{"alertname": "Bare"}}}
+	}
+	bare := model.Alert{StartsAt: since, Labels: model.LabelSet{"alertname": "Bare"}}
 	ended := full
 	ended.EndsAt = since.Add(time.Minute)
 
 	group := model.LabelSet{"alertname": "EtcdMemberDown", "cluster": "prod"}
-	notification := func(group model.LabelSet, alerts ...*alert.Alert) *template.Data {
-		return t.Data("sample", group, nil, "", alerts...)
+	notification := func(group model.LabelSet, alerts ...model.Alert) *template.Data {
+		var received []*alert.Alert
+		for _, a := range alerts {
+			received = append(received, alert.New(a, since, false)) // Only New computes the fingerprint.
+		}
+		return t.Data("sample", group, nil, "", received...)
 	}
 	return []sample{
-		{name: "an alert", data: notification(group, &full)},
-		{name: "several alerts", data: notification(nil, &full, &bare, &ended)},
-		{name: "an alert without labels", data: notification(nil, &bare)},
-		{name: "a resolved alert", data: notification(group, &ended)},
+		{name: "an alert", data: notification(group, full)},
+		{name: "several alerts", data: notification(nil, full, bare, ended)},
+		{name: "an alert without labels", data: notification(nil, bare)},
+		{name: "a resolved alert", data: notification(group, ended)},
 	}
 }

@@ -111,6 +111,7 @@ var dataProblems = []problemType{
 		phrases: []string{
 			"Was the raft log corrupted, truncated, or lost", "is out of range [", "conflict with committed entry", "missing log entry [",
 			"is out of bound lastindex", "unexpected committed entry index", "first index of committed entry", "need non-empty snapshot",
+			"exceeds the last WAL entry index", // --force-new-cluster finds the database ahead of the log.
 		},
 	},
 	{
@@ -404,7 +405,10 @@ var lastResorts = []problemType{
 	},
 	{
 		id: check.DefragmentationFailed, level: etcdlog.Fatal, verb: hasStopped, text: "a defragmentation failed",
-		phrases: []string{"during defrag", "tmp database", "db.tmp", "cannot rename database", "failed to close database: ", "cannot close database"},
+		phrases: []string{
+			"during defrag", "tmp database", "db.tmp", "cannot rename database", "failed to close database: ", "cannot close database",
+			"failed to fsync database directory",
+		},
 	},
 	{
 		id: check.TransactionFailed, level: etcdlog.Fatal, verb: hasStopped, text: "it could not finish a transaction",

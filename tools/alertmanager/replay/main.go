@@ -25,7 +25,6 @@ import (
 	"github.com/prometheus/alertmanager/eventrecorder"
 	"github.com/prometheus/alertmanager/featurecontrol"
 	"github.com/prometheus/alertmanager/inhibit"
-	"github.com/prometheus/alertmanager/marker"
 	"github.com/prometheus/alertmanager/nflog"
 	"github.com/prometheus/alertmanager/notify"
 	"github.com/prometheus/alertmanager/provider/mem"
@@ -80,7 +79,7 @@ func replay(t *testing.T) {
 		// Each post is a little later, so that none races with a timer that an earlier one has set.
 		time.Sleep(time.Until(p.At) + time.Duration(i)*time.Microsecond)
 		for _, a := range p.Alerts {
-			check(t, store.Put(t.Context(), &alert.Alert{Alert: a, UpdatedAt: time.Now()}))
+			check(t, store.Put(t.Context(), alert.New(a, time.Now(), false)))
 			synctest.Wait()
 		}
 	}
@@ -112,10 +111,11 @@ func start(t *testing.T, conf *config.Config, box *inbox) (*mem.Alerts, *silence
 		routes.Walk(func(r *dispatch.Route) { r.RouteOpts.GroupInterval = *groupInterval })
 	}
 
-	groups, inhibitor := marker.NewGroupMarker(), inhibit.NewInhibitor(store, conf.InhibitRules, logger, events)
+	intervals := timeinterval.NewIntervener(nil)
+	inhibitor := inhibit.NewInhibitor(store, conf.InhibitRules, logger, events)
 	pipeline := notify.NewPipelineBuilder(registry, features, events).New(receivers, func() time.Duration { return 0 },
-		inhibitor, silence.NewSilencer(silences, logger, events), timeinterval.NewIntervener(nil), groups, sent, nil)
-	dispatcher := dispatch.NewDispatcher(store, routes, pipeline, groups, func(d time.Duration) time.Duration { return d },
+		inhibitor, silence.NewSilencer(silences, logger, events), intervals, sent, nil)
+	dispatcher := dispatch.NewDispatcher(store, routes, pipeline, intervals, func(d time.Duration) time.Duration { return d },
 		30*time.Second, nil, logger, events, dispatch.NewDispatcherMetrics(false, registry, features), box.templates)
 
 	go inhibitor.Run()
@@ -149,15 +149,19 @@ type message struct {
 	Silences     []pressed
 }
 
-func (b *inbox) Notify(ctx context.Context, alerts ...*alert.Alert) (retry bool, err error) {
+func (b *inbox) Notify(ctx context.Context, alerts ...*alert.Alert) notify.NotifyVerdict {
 	m := message{At: time.Now(), Data: notify.GetTemplateData(ctx, b.templates, alerts, logger)}
 	m.Group, _ = notify.GroupKey(ctx)
 	if b.ours {
-		m.Title, err = b.templates.ExecuteTextString(`{{ template "etcd.title" . }}`, m.Data)
+		title, err := b.templates.ExecuteTextString(`{{ template "etcd.title" . }}`, m.Data)
+		if err != nil {
+			return notify.Unrecoverable(err, notify.DefaultReason)
+		}
+		m.Title = title
 	}
 
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.messages = append(b.messages, m)
-	return false, err
+	return notify.Success()
 }

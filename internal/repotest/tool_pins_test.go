@@ -1,0 +1,44 @@
+package repotest
+
+import (
+	"regexp"
+	"testing"
+)
+
+// alignedTools are the modules in tools that .ci/run builds with our versions of shared libraries.
+// The older etcd and Alertmanager keep their own, because they stand for what users run.
+// actionlint does not compile with our YAML library.
+var alignedTools = []string{"alertmanager", "kubernetes", "lint", "prometheus", "pushgateway", "versitygw"}
+
+// prometheusModule may be newer in the tools: v0.316.0 needs Go 1.26.7, and the product builds with 1.26.0.
+const prometheusModule = "github.com/prometheus/prometheus"
+
+// Go compiles a package again if its version differs, or that of a package which it imports.
+func TestToolsPinOurVersionsOfSharedModules(t *testing.T) {
+	ours := requirements(t, "go.mod")
+	delete(ours, prometheusModule)
+
+	for _, tool := range alignedTools {
+		file := "tools/" + tool + "/go.mod"
+		for path, theirs := range requirements(t, file) {
+			if version, shared := ours[path]; shared && version != theirs {
+				t.Errorf("%s is %s in go.mod and %s in %s, so it is compiled twice: raise the lower one", path, version, theirs, file)
+			}
+		}
+	}
+}
+
+var requirement = regexp.MustCompile(`(?m)^(?:\t|require )(\S+) (v\S+)`)
+
+// requirements returns the versions in a go.mod file by the paths of their modules.
+func requirements(t *testing.T, file string) map[string]string {
+	t.Helper()
+	versions := map[string]string{}
+	for _, match := range requirement.FindAllStringSubmatch(read(t, file), -1) {
+		versions[match[1]] = match[2]
+	}
+	if len(versions) == 0 {
+		t.Fatalf("%s requires nothing", file)
+	}
+	return versions
+}
