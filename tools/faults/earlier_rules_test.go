@@ -32,11 +32,10 @@ var (
 )
 
 // TestEarlierRules lists the alerts that fire with only one version of the rules, or at other times.
-// Without -earlier-rules, there is nothing to compare.
 func TestEarlierRules(t *testing.T) {
 	suite.Rules(t)
 	if *earlierRules == "" {
-		return
+		t.Skip("nothing to compare: -earlier-rules names no directory")
 	}
 
 	earlier, present := withoutAnnotations(t, *earlierRules), withoutAnnotations(t, *rulesDir)
