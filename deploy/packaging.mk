@@ -155,10 +155,15 @@ run-custom: build ## monitor ENDPOINTS on API_PORT with HEALTH_INTERVAL and METR
 benchmark: build ## benchmark ENDPOINTS with 10000 mixed operations
 	bin/etcd-monitor --endpoints=$(ENDPOINTS) --run-benchmark --benchmark-type=mixed --benchmark-ops=10000
 
+# GitHub sets GITHUB_REPOSITORY in every workflow, also in one that only builds these sources. So unless
+# IMAGE is given, the image also gets the name that the chart and the manual use.
+DOCUMENTED_IMAGE = ghcr.io/etcd-monitor/etcd-monitor
+BUILT_IMAGES = $(sort $(IMAGE) $(if $(filter file,$(origin IMAGE)),$(DOCUMENTED_IMAGE)))
+
 .PHONY: docker-build docker-test docker-run docker-stop dev dev-stop
 docker-build: ## build the container image (needs docker)
 	$(MAKE) crossbuild linked-licenses PLATFORMS=linux/$(ARCH)
-	$(call pack_image,$(ARCH),-t $(IMAGE):$(VERSION) -t $(IMAGE):latest)
+	$(call pack_image,$(ARCH),$(foreach image,$(BUILT_IMAGES),-t $(image):$(VERSION) -t $(image):latest))
 
 docker-test: docker-build ## build the image and start both of its programs
 	docker run --rm --network none --read-only --cap-drop ALL $(IMAGE):$(VERSION) --version

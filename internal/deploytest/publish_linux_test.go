@@ -1,6 +1,9 @@
 package deploytest
 
 import (
+	"regexp"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
@@ -26,6 +29,31 @@ func TestForkPublishesUnderItsOwner(t *testing.T) {
 		".tgz oci://ghcr.io/some-team/charts\n",
 		"(https://github.com/Some-Team/monitor/blob/",
 	)
+}
+
+// GitHub sets GITHUB_REPOSITORY in every workflow, also in one that only builds these sources.
+func TestDockerBuildKeepsTheChartsImageNameInAnyWorkflow(t *testing.T) {
+	suite.Integration(t)
+	s := newFork(t)
+	documented := in[string](t, documents(t, read(t, "helm/etcd-monitor/values.yaml"))[0], "image", "repository")
+	version := strings.TrimSpace(string(read(t, "../VERSION")))
+
+	for script, images := range map[string][]string{
+		"make -s docker-build":                    {documented, "ghcr.io/some-team/etcd-monitor"},
+		"GITHUB_REPOSITORY= make -s docker-build": {documented},
+		"make -s docker-build IMAGE=mine":         {"mine"},
+		"IMAGE=mine make -s docker-build":         {"mine"},
+	} {
+		var want []string
+		for _, image := range images {
+			want = append(want, " -t "+image+":"+version, " -t "+image+":latest")
+		}
+
+		got := regexp.MustCompile(` -t \S+`).FindAllString(s.must(t, script), -1)
+		if !slices.Equal(got, want) {
+			t.Errorf("%s: the tags are %q, want %q", script, got, want)
+		}
+	}
 }
 
 func TestForkReleaseNamesItsImage(t *testing.T) {
