@@ -17,8 +17,14 @@ P ?= 4
 # For one process of tests.
 TIMEOUT ?= 30m
 PACKAGES ?= ./...
-# A regular expression for the names of the tests that test-rules and test-integration run.
+# Unless PACKAGES is given, make test leaves the operator to make test-race: its Kubernetes libraries
+# take minutes to compile.
+WITHOUT_OPERATOR = $$($(COMPILE) list -find ./... | grep -Ev '/api/etcd/|operator$$')
+BASIC_PACKAGES = $(if $(filter file,$(origin PACKAGES)),$(WITHOUT_OPERATOR),$(PACKAGES))
+# A regular expression for the names of the tests that test-rules, test-integration and golden run.
 RUN ?=
+# A part in .ci/parts.txt, to which test-race, test-rules, test-integration and test-kubernetes are limited.
+TEST_PART ?=
 FUZZTIME ?= 10s
 ARCH ?= $(shell $(GO) env GOARCH)
 
@@ -35,7 +41,7 @@ LDFLAGS = -s -w $(call stamp,Version,$(VERSION)) $(call stamp,BuildUser,$(BUILD_
 
 # The race detector needs cgo, a C compiler and its headers.
 RACE = $(shell [ "$$($(GO) env CGO_ENABLED)" = 1 ] && \
-	printf '\043include <stdlib.h>\n' | $$($(GO) env CC) -x c -fsyntax-only - 2>/dev/null && echo -race -gcflags=all=-dwarf=false $(UNWATCHED))
+	printf '\043include <stdlib.h>\n' | $$($(GO) env CC) -x c -fsyntax-only - 2>/dev/null && echo -race -trimpath -gcflags=all=-dwarf=false $(UNWATCHED))
 # The checks of pointers take most of the time of SQLite, which is translated C, and bcrypt shares
 # no memory. Leave no other package out: its copies of generic code would hide the locks of others.
 UNWATCHED = -gcflags=modernc.org/...=-d=checkptr=0 -gcflags=golang.org/x/crypto/blowfish=-race=false
@@ -85,28 +91,30 @@ demo: build ## run the whole system on this machine, with a menu of faults
 test check test-race test-rules test-promtool lint: export GOGC ?= 400
 
 # These call go themselves. With the flags of tools/compile.sh, they reuse what it has compiled.
-test-rules test-kubernetes lint: export CGO_ENABLED = 0
-test-rules test-kubernetes lint: export GOFLAGS := $(strip $(GOFLAGS) -trimpath -gcflags=all=-dwarf=false)
+test-rules test-kubernetes lint golden manifests: export CGO_ENABLED = 0
+test-rules test-kubernetes lint golden manifests: export GOFLAGS := $(strip $(GOFLAGS) -trimpath -gcflags=all=-dwarf=false)
 
-# With the flags of make run, nothing is compiled twice, and no C compiler is needed.
+# This reuses what make run has compiled, and needs no C compiler. make check and make lint run vet.
 test: ## run the tests that need only Go: table tests, simulated members and the basics on real etcd
-	$(COMPILE) test $(PACKAGES)
+	$(COMPILE) test -vet off $(BASIC_PACKAGES)
 
-check: ## check formatting, then run vet and make test without real etcd
+check: ## check formatting, then run vet and the basic tests of all packages without real etcd
 	@bad=$$(find . -name '*.go' -not -path './.cache/*' -exec gofmt -l {} +); \
 		[ -z "$$bad" ] || { echo "not formatted (make fmt): $$bad"; exit 1; }
 	$(COMPILE) test -short -vet all $(PACKAGES)
 
 TESTRUN = GO='$(GO)' ETCDTEST_MEMBER='$(CURDIR)/.build/member' ETCDTEST_EXPORTER='$(CURDIR)/.build/etcd-monitor' \
 	.build/testrun -timeout $(TIMEOUT) $(if $(CI),-skips .ci/skips.txt)
-# These wait for minutes. If they began late, a tier would end with idle processors.
-LONG = ^Test(Kubernetes|Node|TwoSitesWithTheirLabels|WatchingCostsNoProposal)$$
-tier = $(TESTRUN) -tier $(1) -first '$(LONG)' -run '$(value RUN)' -results .build/tests-$(1).txt
+# These take minutes. If they began late, a tier would end with idle processors.
+LONG = ^Test(Kubernetes|Node|SpoilOneThing|Recoveries|TwoSitesWithTheirLabels|WatchingCostsNoProposal|WitnessOnEtcd)$$
+in_part = -part '$(TEST_PART)' -results .build/tests-$(1)$(TEST_PART:%=-%).txt
+tier = $(TESTRUN) -tier $(1) $(call in_part,$(1)) -first '$(LONG)' -run '$(value RUN)'
+PROCESSORS = "$$(getconf _NPROCESSORS_ONLN)"
 # For targets that choose their tests by name.
 ALL_TIERS = ETCDTEST_TIER=all
 
-test-race: test-programs ## run make test with the race detector
-	@$(FIND_RACE); $(TESTRUN) -results .build/tests-race.txt $(PACKAGES) -- -count 1 -vet off $$race
+test-race: test-programs ## run the tests of make test and of the operator with the race detector
+	@$(FIND_RACE); $(TESTRUN) $(call in_part,race) -p $(PROCESSORS) $(PACKAGES) -- -count 1 -vet off $$race
 
 test-rules: rule-tools test-programs ## test the rules and dashboards (promtool, replays, Grafana's library) and run other CPU-heavy tests
 	@$(call tier,rules) -p 2 $(PACKAGES) -- -vet off
@@ -114,7 +122,7 @@ test-rules: rule-tools test-programs ## test the rules and dashboards (promtool,
 .PHONY: test-promtool
 test-promtool: ## run promtool test rules on rules/tests/*.yml, one file per processor; test-rules covers the same files
 	promtool=$$(tools/build.sh promtool) && \
-		printf '%s\n' rules/tests/*.yml | xargs -n 1 -P "$$(getconf _NPROCESSORS_ONLN)" "$$promtool" test rules
+		printf '%s\n' rules/tests/*.yml | xargs -n 1 -P $(PROCESSORS) "$$promtool" test rules
 
 test-integration: tools test-programs ## test against real etcd 3.4 to 3.7, Prometheus, Alertmanager and more, with the race detector
 	@$(FIND_RACE); rc=0; \
@@ -217,8 +225,7 @@ page-pictures: tools ## take status page screenshots from real data (a quarter o
 
 # One package at a time, because it records the metrics of etcd, which needs an idle machine.
 golden: ## update golden files and generated documents; review the diff
-	@packages=$$({ $(GREP_TESTS) -l '"update"' . || true; } | xargs -r -n1 dirname | sort -u); \
-		[ -z "$$packages" ] || $(ALL_TIERS) $(GO) test -p 1 -timeout $(TIMEOUT) $$packages -update
+	$(COMPILE) run ./tools/testrun -update -timeout $(TIMEOUT) -run '$(value RUN)' $(PACKAGES) -- -vet off
 
 .PHONY: check-generated
 check-generated: golden ## fail if a generated file in the last commit is outdated
@@ -229,7 +236,7 @@ RELEASE = $(shell git log -1 --format=%cs)_$(VERSION)
 record-release: ## record the interfaces that later versions must keep, in internal/testsupport/promise
 	@[ ! -e internal/testsupport/promise/released/$(RELEASE) ] || { echo "$(RELEASE) is recorded already, and never changes"; exit 1; }
 	@[ "$$(uname) $$(id -u)" = "Linux 0" ] || { echo "recording the behaviour needs Linux and root"; exit 1; }
-	$(GO) test -count 1 ./internal/repotest -run '^TestNoNewInternalTypeIsReachable$$'
+	$(ALL_TIERS) $(GO) test -count 1 ./internal/repotest -run '^TestNoNewInternalTypeIsReachable$$'
 	ETCD_MONITOR_RECORD_RELEASE=$(RELEASE) $(ALL_TIERS) $(GO) test -p 1 -count 1 $(PROMISES) -run '^TestPromise'
 	mv internal/testsupport/promise/corrections.txt internal/testsupport/promise/released/$(RELEASE)/lost.txt
 	grep '^#' internal/testsupport/promise/released/$(RELEASE)/lost.txt > internal/testsupport/promise/corrections.txt
@@ -258,7 +265,7 @@ soak: tools ## run the soak tests and all randomised tests with a new seed (hour
 
 FAULTS ?= all
 faults: tools ## test the bundled alerts against real faults and write docs/fault-matrix.md (half an hour; FAULTS="a,b" selects a subset)
-	ETCD_MONITOR_FAULTS="$(FAULTS)" $(ALL_TIERS) $(GO) test -count 1 -v -parallel 4 -timeout 2h ./tools/faults -run '^Test(Faults|Messages)$$' -update
+	ETCD_MONITOR_FAULTS="$(FAULTS)" $(ALL_TIERS) $(GO) test -count 1 -v -parallel 4 -timeout 2h ./tools/faults -run '^Test(Faults|Messages)$$' -update -update-matrix
 	$(ALL_TIERS) $(GO) test -count 1 ./tools/faults -run '^TestSecondMessagesHaveReasons$$'
 
 SCRAPES ?= .build/scrapes

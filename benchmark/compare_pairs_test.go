@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // simulatedRun describes a run against a server whose latency has a heavy tail, wanders
@@ -104,6 +105,8 @@ func (s simulatedRun) report(rng *rand.Rand) Report {
 
 // TestComparePairs counts the answers for pairs of simulated runs. Run it with -v to see the rates.
 func TestComparePairs(t *testing.T) {
+	suite.Rules(t)
+
 	const pairs = 200
 	for name, run := range map[string]simulatedRun{
 		"20 s at a fixed rate": {seconds: 20, rate: 150},

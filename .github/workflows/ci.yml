@@ -15,7 +15,11 @@ concurrency:
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 180 # without caches, the tools take as long as the tests
+    timeout-minutes: 120 # without caches, the tools take as long as the tests
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [gate, commands, exporter, kubernetes, race, rules]
     steps:
       - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
         with:
@@ -27,7 +31,20 @@ jobs:
           check-latest: true
           cache-dependency-path: "**/go.sum"
       # The tests of the host and of the node need root.
-      - run: tools/as-root.sh .ci/run
+      - run: tools/as-root.sh .ci/run ${{ matrix.part }}
+
+  sources:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
+        with:
+          persist-credentials: false
+      - uses: actions/setup-go@4a3601121dd01d1626a1e23e37211e3254c1c06c # v6.4.0
+        with:
+          go-version: "1.26"
+          check-latest: true
+          cache-dependency-path: "**/go.sum"
       - run: make check-generated
       - run: make vet-others
 

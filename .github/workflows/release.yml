@@ -10,7 +10,11 @@ jobs:
   # The tests run programs of others, so they get no permission to publish.
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 180
+    timeout-minutes: 120
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [gate, commands, exporter, kubernetes, race, rules]
     steps:
       - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
         with:
@@ -25,7 +29,7 @@ jobs:
         env:
           TAG: ${{ github.ref_name }}
       # The tests of the host and of the node need root.
-      - run: tools/as-root.sh .ci/run
+      - run: tools/as-root.sh .ci/run ${{ matrix.part }}
 
   install:
     runs-on: ubuntu-24.04

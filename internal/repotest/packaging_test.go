@@ -98,12 +98,13 @@ func TestWorkflowsOnlyCallMake(t *testing.T) {
 	for _, name := range workflows {
 		for _, step := range regexp.MustCompile(`(?m)^[ -]*run: (.*)$`).FindAllStringSubmatch(read(t, name), -1) {
 			command, asRoot := strings.CutPrefix(step[1], "tools/as-root.sh ")
-			if !asRoot && (command == ".ci/run" || strings.Contains(command, "test-kubernetes")) {
+			isCI := command == ".ci/run ${{ matrix.part }}"
+			if !asRoot && (isCI || strings.Contains(command, "test-kubernetes")) {
 				t.Errorf("%s: %q has tests that need root", name, command)
 			}
 
 			called, isMake := strings.CutPrefix(command, "make ")
-			if !isMake && command != ".ci/run" {
+			if !isMake && !isCI {
 				t.Errorf("%s: %q is no call of make", name, step[1])
 				continue
 			}

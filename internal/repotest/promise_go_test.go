@@ -15,6 +15,7 @@ import (
 	"testing"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/promise"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // TestPromiseOfGo: Go programs that use packages of released versions still compile.
@@ -55,6 +56,8 @@ type goPackages struct {
 
 func importable(t *testing.T) *goPackages {
 	t.Helper()
+	suite.Rules(t) // The types of the CRDs need Kubernetes' libraries, which make test does not compile.
+
 	p := &goPackages{files: token.NewFileSet()}
 	for line := range strings.Lines(string(goList(t, "-f", "{{.Name}} {{.ImportPath}}", "./..."))) {
 		name, path, _ := strings.Cut(strings.TrimSpace(line), " ")

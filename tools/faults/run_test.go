@@ -95,7 +95,7 @@ func TestFaults(t *testing.T) {
 			})
 		}
 	})
-	if some && *update { // not for make golden
+	if *updateMatrix {
 		writeMatrix(t, results)
 	}
 }

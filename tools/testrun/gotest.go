@@ -11,7 +11,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"sync"
 
@@ -39,7 +38,7 @@ func (g goTest) list(ctx context.Context) ([]*testPackage, error) {
 		if err := listed.Decode(p); err != nil {
 			return nil, fmt.Errorf("go list: %w", err)
 		}
-		if err := p.findTiers(); err != nil {
+		if err := p.classifyTests(); err != nil {
 			return nil, err
 		}
 		packages = append(packages, p)
@@ -73,34 +72,32 @@ func (g goTest) run(ctx context.Context, packages []*testPackage) error {
 	return errors.Join(err, g.report.readRaces(races))
 }
 
-// commands returns what runs the tests. Those of a tier are compiled into the directory first, so
+// commands returns what runs the tests. Selected tests are compiled into the directory first, so
 // that no compiler runs beside a cluster.
 func (g goTest) commands(ctx context.Context, packages []*testPackage, dir string) ([]*exec.Cmd, error) {
-	timeout := "-test.timeout=" + g.timeout.String()
-	if g.tier == "" {
-		return []*exec.Cmd{g.command(ctx, slices.Concat([]string{"test", "-json", timeout}, g.testFlags, g.packages)...)}, nil
+	if !g.selectsTests() {
+		return []*exec.Cmd{g.command(ctx, slices.Concat([]string{"test", "-json", g.timeoutFlag()}, g.testFlags, g.packages)...)}, nil
 	}
 
-	var builds, runs []*exec.Cmd
+	binaries := &testBinaries{dir: dir}
+	var runs []*exec.Cmd
 	place := map[*exec.Cmd]float64{} // in its package, from 0 to 1
-	for i, p := range packages {
-		tests := slices.DeleteFunc(slices.Clone(p.tiers[g.tier]), func(name string) bool { return !g.only.MatchString(name) })
+	for _, p := range packages {
+		tests, err := g.selected(p)
+		if err != nil {
+			return nil, err
+		}
 		if len(tests) == 0 {
 			continue
 		}
-
-		binary := filepath.Join(dir, fmt.Sprintf("%s-%d.test", filepath.Base(p.Dir), i))
-		builds = append(builds, g.command(ctx, slices.Concat([]string{"test", "-c", "-ldflags=-s", "-o", binary}, g.testFlags, []string{p.ImportPath})...))
+		binary := binaries.add(p.ImportPath)
 
 		perProcess := len(tests)
 		if g.apart {
 			perProcess = 1
 		}
 		for names := range slices.Chunk(tests, perProcess) {
-			cmd := g.command(ctx, "tool", "test2json", "-t", "-p", p.ImportPath,
-				binary, "-test.v=test2json", "-test.paniconexit0", timeout, "-test.run="+suite.Pattern(names...))
-			cmd.Dir = p.Dir
-			cmd.Env = append(cmd.Environ(), suite.TierVariable+"="+g.tier)
+			cmd := g.testCommand(ctx, p, binary, names)
 			place[cmd] = float64(slices.Index(tests, names[0])) / float64(len(tests))
 			if g.first.MatchString(names[0]) {
 				place[cmd] = -1
@@ -110,7 +107,7 @@ func (g goTest) commands(ctx context.Context, packages []*testPackage, dir strin
 		g.report.expect(p.ImportPath, tests)
 	}
 
-	if err := each(ctx, builds, runtime.GOMAXPROCS(0), (*exec.Cmd).Run); err != nil {
+	if err := g.compile(ctx, binaries); err != nil {
 		return nil, fmt.Errorf("compile the tests: %w", err)
 	}
 
@@ -118,6 +115,52 @@ func (g goTest) commands(ctx context.Context, packages []*testPackage, dir strin
 	slices.SortStableFunc(runs, func(a, b *exec.Cmd) int { return cmp.Compare(place[a], place[b]) })
 	return runs, nil
 }
+
+// selected returns the names of the package's tests that the options ask for.
+func (g goTest) selected(p *testPackage) ([]string, error) {
+	tier := cmp.Or(g.tier, raceTier)
+	candidates := p.tiers[tier]
+	if g.update {
+		candidates = p.writers
+	}
+
+	var names []string
+	for _, name := range candidates {
+		inPart, err := g.inPart(tier, test{p.ImportPath, name})
+		if err != nil {
+			return nil, err
+		}
+		if inPart && g.only.MatchString(name) {
+			names = append(names, name)
+		}
+	}
+	return names, nil
+}
+
+func (g goTest) inPart(tier string, t test) (bool, error) {
+	if g.part == "" {
+		return true, nil
+	}
+	part, err := g.partition.partOf(tier, t)
+	return part == g.part, err
+}
+
+// testCommand returns the command that runs the named tests of a compiled package.
+func (g goTest) testCommand(ctx context.Context, p *testPackage, binary string, names []string) *exec.Cmd {
+	cmd := g.command(ctx, "tool", "test2json", "-t", "-p", p.ImportPath,
+		binary, "-test.v=test2json", "-test.paniconexit0", g.timeoutFlag(), "-test.run="+suite.Pattern(names...))
+	cmd.Dir = p.Dir
+
+	tier := g.tier
+	if g.update {
+		tier = "all"
+		cmd.Args = append(cmd.Args, "-update")
+	}
+	cmd.Env = append(cmd.Environ(), suite.TierVariable+"="+tier)
+	return cmd
+}
+
+func (g goTest) timeoutFlag() string { return "-test.timeout=" + g.timeout.String() }
 
 func (g goTest) command(ctx context.Context, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, g.program, args...)

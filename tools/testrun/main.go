@@ -3,7 +3,7 @@
 //	testrun [flags] PACKAGES -- FLAGS OF GO TEST
 //
 // Beyond go test, it fails for a data race in a program that a test has started, for a test that
-// no tier would run, and with -skips for a skip that is not listed. It never repeats a test.
+// no tier or part would run, and with -skips for a skip that is not listed. It never repeats a test.
 package main
 
 import (
@@ -35,13 +35,20 @@ func main() {
 }
 
 type options struct {
-	tier                string
+	tier, part          string
+	partition           partition // nil without a part
+	update              bool
 	only, first         regexp.Regexp
 	processes           int
 	apart, verbose      bool
 	timeout             time.Duration
 	skips, results      string // files
 	packages, testFlags []string
+}
+
+// selectsTests reports whether we choose the tests by name. Otherwise, go test runs whole packages.
+func (o *options) selectsTests() bool {
+	return o.tier != "" || o.part != "" || o.update
 }
 
 func parse(args []string) (*options, error) {
@@ -52,9 +59,12 @@ func parse(args []string) (*options, error) {
 
 	flags := flag.NewFlagSet("testrun", flag.ContinueOnError)
 	flags.StringVar(&o.tier, "tier", "", "run the tests of this tier, and no others; the flags of go test then only compile them")
-	flags.TextVar(&o.only, "run", regexp.MustCompile(""), "with -tier, only the tests whose names match this `expression`")
+	flags.StringVar(&o.part, "part", "", "run only the tests of this part")
+	parts := flags.String("parts", ".ci/parts.txt", "the `file` that assigns tests to parts")
+	flags.BoolVar(&o.update, "update", false, "in place of -tier, run the tests that write generated files, with their flag -update")
+	flags.TextVar(&o.only, "run", regexp.MustCompile(""), "with -tier, -part or -update, only the tests whose names match this `expression`")
 	flags.TextVar(&o.first, "first", regexp.MustCompile("^$"), "with -apart, begin with the tests whose names match this `expression`")
-	flags.IntVar(&o.processes, "p", 1, "with -tier, how many processes run at a time")
+	flags.IntVar(&o.processes, "p", 1, "with -tier, -part or -update, how many processes run at a time")
 	flags.BoolVar(&o.apart, "apart", false, "with -tier, one process for each test instead of each package")
 	flags.DurationVar(&o.timeout, "timeout", 20*time.Minute, "the timeout of one process")
 	flags.StringVar(&o.skips, "skips", "", "fail for a skip that this `file` does not list")
@@ -70,8 +80,15 @@ func parse(args []string) (*options, error) {
 		return nil, fmt.Errorf("-tier %s: want one of %s", o.tier, strings.Join(suite.Tiers, ", "))
 	case o.processes < 1:
 		return nil, fmt.Errorf("-p %d: want at least 1", o.processes)
+	case o.update && (o.tier != "" || o.part != ""):
+		return nil, errors.New("-update selects among all tests: omit -tier and -part")
 	}
-	return o, nil
+
+	var err error
+	if o.part != "" {
+		o.partition, err = readPartition(*parts, o.part)
+	}
+	return o, err
 }
 
 func run(ctx context.Context, args []string, out io.Writer) error {

@@ -102,6 +102,19 @@ func TestWhatCannotBeTestedFails(t *testing.T) {
 	l.expect("want one of rules, integration", "-tier=rule", planted)
 }
 
+func TestUpdateRunsOnlyTheTestsThatWriteFiles(t *testing.T) {
+	suite.Rules(t)
+
+	l := newLab(t)
+	out := l.expect("", "-update", planted, "--", "-vet=off")
+	if !strings.Contains(out, "Tests: 1 passed, 0 failed, 0 skipped, 0 in other tiers") {
+		t.Errorf("want only TestGolden to run:\n%s", out)
+	}
+	if _, err := os.Stat(filepath.Join(l.dir, "golden")); err != nil {
+		t.Errorf("TestGolden has not written its file: %v", err)
+	}
+}
+
 func TestPrintedCommandRepeatsTheSeed(t *testing.T) {
 	suite.Rules(t)
 

@@ -1,8 +1,8 @@
 package main
 
 import (
+	"errors"
 	"fmt"
-	"os"
 	"path"
 	"regexp"
 	"slices"
@@ -11,45 +11,31 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-const module = "github.com/etcd-monitor/etcd-monitor"
-
 // allowedSkip lets tests or their subtests be skipped for one reason.
 type allowedSkip struct {
-	directory string // or * for all
-	tests     string // a pattern of path.Match
-	reason    string // a part of what the test gives as its reason
+	selector
+	reason string // a part of what the test gives as its reason
 }
 
 // readSkips reads the skips that are allowed. Without a file, all are.
 func readSkips(file string) ([]allowedSkip, error) {
 	if file == "" {
-		return []allowedSkip{{directory: "*", tests: "*"}}, nil
+		return []allowedSkip{{selector: selector{directory: "*", tests: "*"}}}, nil
 	}
-	text, err := os.ReadFile(file)
-	if err != nil {
-		return nil, err
+	return readTable(file, parseSkip)
+}
+
+func parseSkip(words []string) (allowedSkip, error) {
+	if len(words) < 3 {
+		return allowedSkip{}, errors.New("want a directory, a test and the reason")
 	}
 
-	var allowed []allowedSkip
-	for i, line := range strings.Split(string(text), "\n") {
-		words := strings.Fields(line)
-		if len(words) == 0 || strings.HasPrefix(words[0], "#") {
-			continue
-		}
-		if len(words) < 3 {
-			return nil, fmt.Errorf("%s:%d: want a directory, a test and the reason", file, i+1)
-		}
-		if _, err := path.Match(words[1], ""); err != nil || strings.Contains(words[1], "/") {
-			return nil, fmt.Errorf("%s:%d: %s is not a pattern for the names of whole tests", file, i+1, words[1])
-		}
-		allowed = append(allowed, allowedSkip{directory: words[0], tests: words[1], reason: strings.Join(words[2:], " ")})
-	}
-	return allowed, nil
+	tests, err := newSelector(words[0], words[1])
+	return allowedSkip{selector: tests, reason: strings.Join(words[2:], " ")}, err
 }
 
 func (a allowedSkip) covers(t test, reason string) bool {
-	named, _ := path.Match(a.tests, t.top().name) // readSkips has checked the pattern.
-	return named && (a.directory == "*" || t.pkg == module+"/"+a.directory) && strings.Contains(reason, a.reason)
+	return a.matches(t) && strings.Contains(reason, a.reason)
 }
 
 var otherTier = regexp.MustCompile(suite.OtherTier + `(\w+)`)

@@ -4,6 +4,7 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"go/types"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -16,12 +17,16 @@ type testPackage struct {
 	ImportPath, Dir           string
 	TestGoFiles, XTestGoFiles []string
 
-	tiers map[string][]string // the names of the tests in each tier
+	tiers   map[string][]string // the names of the tests in each tier
+	writers []string            // the names of the tests that write files with -update
 }
 
-// findTiers reads from the source which tests name a tier, because go test can select only by
-// name. A test that this misses is found by [wrongSkips].
-func (p *testPackage) findTiers() error {
+// updateFlag is how a test reads the flag that makes it write its generated files.
+const updateFlag = "*update"
+
+// classifyTests reads from the source which tests name a tier or write files, because go test can
+// select only by name. A test whose tier this misses is found by [wrongSkips].
+func (p *testPackage) classifyTests() error {
 	var tests []string
 	calls := map[string][]string{}
 	for _, name := range slices.Concat(p.TestGoFiles, p.XTestGoFiles) {
@@ -36,15 +41,22 @@ func (p *testPackage) findTiers() error {
 				continue
 			}
 			calls[f.Name.Name] = append(calls[f.Name.Name], callsOf(f)...)
+			if readsUpdateFlag(f) {
+				calls[f.Name.Name] = append(calls[f.Name.Name], updateFlag)
+			}
 			if isTest(f.Name.Name) {
 				tests = append(tests, f.Name.Name)
 			}
 		}
 	}
 
-	p.tiers = map[string][]string{}
+	// The run without a tier starts every test, so that it sees each one name its tier.
+	p.tiers = map[string][]string{raceTier: tests}
 	for _, name := range tests {
 		reached := reachable(name, calls)
+		if reached[updateFlag] {
+			p.writers = append(p.writers, name)
+		}
 		for _, tier := range suite.Tiers {
 			if reached["suite."+tier] {
 				p.tiers[tier] = append(p.tiers[tier], name)
@@ -77,6 +89,15 @@ func callsOf(f *ast.FuncDecl) (names []string) {
 		}
 	}
 	return names
+}
+
+func readsUpdateFlag(f *ast.FuncDecl) bool {
+	for node := range ast.Preorder(f) {
+		if star, ok := node.(*ast.StarExpr); ok && types.ExprString(star) == updateFlag {
+			return true
+		}
+	}
+	return false
 }
 
 func reachable(from string, calls map[string][]string) map[string]bool {

@@ -14,7 +14,10 @@ import (
 
 // TestModel: the decision does what the manual says (model_manual_test.go) in random sequences
 // of events (model_world_test.go). It acts if and only if the manual knows no blocker.
-func TestModel(t *testing.T) { compareWithModel(t, 2000) }
+func TestModel(t *testing.T) {
+	suite.Rules(t)
+	compareWithModel(t, 2000)
+}
 
 func TestSoakModel(t *testing.T) {
 	suite.Soak(t, "takes minutes")

@@ -9,7 +9,7 @@
 //	[Soak]          make soak
 //
 // tools/testrun finds these calls in the source: in a test, and in the functions of its package's
-// tests that it calls, but not in methods.
+// tests that it calls, but not in methods. .ci/parts.txt says which tests of a tier the gate runs.
 package suite
 
 import (

@@ -3,6 +3,7 @@
 package planted
 
 import (
+	"flag"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -83,6 +84,22 @@ func TestThroughFunction(t *testing.T) {
 	if planted("two tiers") {
 		t.Run("part", func(t *testing.T) { suite.Alone(t) })
 	}
+}
+
+var update = flag.Bool("update", false, "write the file named golden")
+
+func golden(t *testing.T) {
+	if !*update {
+		return
+	}
+	if err := os.WriteFile(filepath.Join(os.Getenv("PLANTED"), "golden"), nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func TestGolden(t *testing.T) {
+	suite.Rules(t)
+	golden(t)
 }
 
 var hidden = suite.Rules

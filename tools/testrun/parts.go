@@ -1,0 +1,82 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
+)
+
+// raceTier is the table's name for the run without a tier. Only make test-race divides that run.
+const raceTier = "race"
+
+var tiersOfParts = append([]string{raceTier}, suite.Tiers...)
+
+// assignment is a line of .ci/parts.txt. It puts tests of the given tiers into a part.
+type assignment struct {
+	part      string
+	tiers     []string
+	selectors []selector
+}
+
+func parseAssignment(words []string) (assignment, error) {
+	if len(words) < 4 {
+		return assignment{}, errors.New("want a part, its tiers, a directory and tests")
+	}
+
+	a := assignment{part: words[0], tiers: strings.Split(words[1], ",")}
+	for _, tier := range a.tiers {
+		if !slices.Contains(tiersOfParts, tier) {
+			return assignment{}, fmt.Errorf("tier %s: want one of %s", tier, strings.Join(tiersOfParts, ", "))
+		}
+	}
+
+	for _, tests := range words[3:] {
+		s, err := newSelector(words[2], tests)
+		if err != nil {
+			return assignment{}, err
+		}
+		a.selectors = append(a.selectors, s)
+	}
+	return a, nil
+}
+
+// partition divides the tests of the tiers among the gate and the parts of the full suite.
+type partition []assignment
+
+// names returns the names of the parts, sorted.
+func (p partition) names() []string {
+	var names []string
+	for _, a := range p {
+		names = append(names, a.part)
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+// partOf returns the part of the first line that matches, so that no test runs twice.
+func (p partition) partOf(tier string, t test) (string, error) {
+	for _, a := range p {
+		isNamed := slices.ContainsFunc(a.selectors, func(s selector) bool { return s.matches(t) })
+		if isNamed && slices.Contains(a.tiers, tier) {
+			return a.part, nil
+		}
+	}
+	return "", fmt.Errorf("%s of the tier %s belongs to no part", t, tier)
+}
+
+// readPartition reads the file, which must have the wanted part. A misspelt name would otherwise
+// pass without running a test.
+func readPartition(file, wanted string) (partition, error) {
+	lines, err := readTable(file, parseAssignment)
+	if err != nil {
+		return nil, err
+	}
+
+	if names := partition(lines).names(); !slices.Contains(names, wanted) {
+		return nil, fmt.Errorf("%s has no part %s: want one of %s", file, wanted, strings.Join(names, ", "))
+	}
+	return lines, nil
+}
