@@ -17,10 +17,12 @@ P ?= 4
 # For one process of tests.
 TIMEOUT ?= 30m
 PACKAGES ?= ./...
-# Unless PACKAGES is given, make test leaves the operator to make test-race: its Kubernetes libraries
-# take minutes to compile.
-WITHOUT_OPERATOR = $$($(COMPILE) list -find ./... | grep -Ev '/api/etcd/|operator$$')
-BASIC_PACKAGES = $(if $(filter file,$(origin PACKAGES)),$(WITHOUT_OPERATOR),$(PACKAGES))
+# Unless PACKAGES is given, make test leaves these to make test-race: the operator, whose Kubernetes
+# libraries take minutes to compile, and the harnesses of the other tiers.
+OPERATOR = /api/etcd/|operator$$
+HARNESSES = /testsupport/|/tools/(benchcompare|demo|faults|mutate|testrun)$$
+NEWCOMER_PACKAGES = $$($(COMPILE) list -find ./... | grep -Ev '$(OPERATOR)|$(HARNESSES)')
+BASIC_PACKAGES = $(if $(filter file,$(origin PACKAGES)),$(NEWCOMER_PACKAGES),$(PACKAGES))
 # A regular expression for the names of the tests that test-rules, test-integration and golden run.
 RUN ?=
 # A part in .ci/parts.txt, to which test-race, test-rules, test-integration and test-kubernetes are limited.
@@ -113,7 +115,7 @@ PROCESSORS = "$$(getconf _NPROCESSORS_ONLN)"
 # For targets that choose their tests by name.
 ALL_TIERS = ETCDTEST_TIER=all
 
-test-race: test-programs ## run the tests of make test and of the operator with the race detector
+test-race: test-programs ## run the basic tests of all packages with the race detector
 	@$(FIND_RACE); $(TESTRUN) $(call in_part,race) -p $(PROCESSORS) $(PACKAGES) -- -count 1 -vet off $$race
 
 test-rules: rule-tools test-programs ## test the rules and dashboards (promtool, replays, Grafana's library) and run other CPU-heavy tests
