@@ -62,7 +62,7 @@ func (e *Exporter) Handler(o HandlerOptions) http.Handler {
 		deadline := arrived.Add(timeout - responseMargin(timeout, e.lags.recent(arrived)))
 		format := expfmt.NegotiateAccept(r.Header, expfmt.DefaultOpenMetricsAcceptedFormats()...)
 
-		batch := batches.do(r.Context(), format, timeout, deadline)
+		batch := batches.do(fleet.ForScrape(r.Context(), arrived), format, timeout, deadline)
 		if batch == nil || r.Context().Err() != nil {
 			return // The client has disconnected.
 		}

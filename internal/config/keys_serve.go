@@ -8,7 +8,7 @@ var serveKeys = []key{
 	{path: "monitoring.health_check_interval", kind: kindDuration, def: "30s", check: durationWithin(time.Second, time.Hour), flag: "health-check-interval", needs: notAbove("watch_interval"), doc: "How often to check each cluster. Scrapes count as checks."},
 	{
 		path: "monitoring.metrics_interval", kind: kindDuration, def: "10s", check: durationWithin(time.Second, time.Hour), flag: "metrics-interval",
-		doc: "How often to add a point to each cluster's history and read the members' own metrics. " +
+		doc: "How often to add a point to each cluster's history, and how often at most to read the members' own metrics. " +
 			"Latency probes are spread over this interval.",
 	},
 	{

@@ -80,8 +80,8 @@ type Schedule struct {
 	// HealthInterval is the maximum time between two rounds of health requests. A round triggered by
 	// a caller, such as a scrape, postpones the next scheduled one.
 	HealthInterval time.Duration
-	// MetricsInterval is how often history is recorded and the members' metrics are fetched. Latency
-	// probes are spread evenly over this interval.
+	// MetricsInterval is how often history is recorded, and how often the members' metrics are fetched
+	// at most. Latency probes are spread evenly over this interval.
 	MetricsInterval time.Duration
 	// HashInterval is how often the members' hashes are compared. Zero disables the comparison.
 	HashInterval time.Duration

@@ -37,6 +37,7 @@ type monitor struct {
 	labels       memberLabels
 	quorum       quorumCache
 	readings     metricWindows
+	cadence      scrapeCadence
 	cache        viewCache
 	findings     findingTracker
 	mark         storedMark
@@ -169,6 +170,7 @@ func (m *monitor) config() config.Cluster {
 // the verdict is based on the responses so far. The verdict's Start is zero if the cluster is still
 // queued for its first round or its rounds are stuck.
 func (m *monitor) observe(ctx context.Context) cluster.Verdict {
+	m.noteScrape(ctx)
 	if !m.awaitAdmission(ctx) {
 		return cluster.Verdict{QuorumUnknown: cluster.UnknownDeadlineTooShort}
 	}
@@ -216,8 +218,7 @@ func (m *monitor) view(v cluster.Verdict) View {
 	m.mu.Unlock()
 
 	labels, sum := m.labels.all(), m.store.Summary(now)
-	// Member metrics are fetched once per interval, so treat them as stale after two intervals.
-	cutoff := now.Add(-2 * schedule.MetricsInterval)
+	cutoff := m.digestCutoff(now, schedule.MetricsInterval)
 	view := View{
 		Verdict: v, Track: sum.Track, Growth: sum.Growth, Rejected: sum.Rejected, Quotas: m.metrics.Quotas(v.Members, cfg.QuotaBytes),
 		Digests: m.digests(cutoff, labels), Kubernetes: kubernetes, Hash: hash.restrictedTo(labels),

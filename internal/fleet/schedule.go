@@ -50,9 +50,9 @@ func (m *monitor) start(sched Schedule) {
 }
 
 // run monitors the cluster until ctx ends. After the cluster's start offset, it runs a round at
-// least every HealthInterval. Every MetricsInterval, it records a history point, samples latency
-// and fetches the members' metrics. If configured, it also compares hashes, discovers endpoints and
-// checks backups.
+// least every HealthInterval. Every MetricsInterval, it records a history point and samples latency.
+// It fetches the members' metrics at most that often. If configured, it also compares hashes, discovers
+// endpoints and checks backups.
 func (m *monitor) run(ctx context.Context, sched Schedule) {
 	first := time.Now().Add(m.startOffset % sched.MetricsInterval)
 	var wg sync.WaitGroup
@@ -108,13 +108,13 @@ func probeOptions(sched Schedule, fleet *fleetSize) observe.ProbeOptions {
 }
 
 // refreshDigests fetches and processes the members' metrics, and returns the time until the next
-// refresh. It skips the fetch for members whose metrics were just proxied to a caller.
+// refresh. cadence.go explains the timing.
 func (m *monitor) refreshDigests(ctx context.Context, interval time.Duration) time.Duration {
 	began := time.Now()
 	done := make(chan struct{})
 	m.refs.Go(func() {
 		defer close(done)
-		m.metricsReader().RefreshIdle(ctx, interval*9/10, m.fetchSlots)
+		m.metricsReader().RefreshIdle(ctx, m.cadence.reusableAge(began, interval), m.fetchSlots)
 	})
 
 	// Do not wait longer than the interval for a hanging member. The other members' metrics may
@@ -139,13 +139,13 @@ func (m *monitor) refreshDigests(ctx context.Context, interval time.Duration) ti
 	if len(digests) == 0 {
 		return time.Until(began.Add(min(interval, time.Second))) // no member has responded yet
 	}
-	return time.Until(began.Add(interval))
+	return time.Until(m.cadence.nextFetch(began, interval, m.startOffset))
 }
 
 // recordHistoryPoint records a history point and starts any infrequent checks that are due.
 func (m *monitor) recordHistoryPoint(ctx context.Context, interval time.Duration) {
 	m.observeUnlessRecent(ctx, interval/pointAgeDivisor)
-	disks, _ := m.readings.since(time.Now().Add(-2 * interval))
+	disks, _ := m.readings.since(m.digestCutoff(time.Now(), interval))
 	if p, ok := m.store.Point(disks); ok && m.opts.Keeper != nil {
 		m.opts.Keeper.Point(m.name, m.labels.all(), interval, p)
 	}

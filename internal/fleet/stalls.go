@@ -203,7 +203,7 @@ func (m *monitor) findStalls(ctx context.Context, sched Schedule) []cluster.Stal
 	}
 
 	// The cause tracker needs the same up-to-date digests, so update it here.
-	m.causes.measure(members, digests, time.Now().Add(-2*sched.MetricsInterval), time.Now())
+	m.causes.measure(members, digests, m.digestCutoff(time.Now(), sched.MetricsInterval), time.Now())
 
 	newStalls := m.stalls.find(members, digests, waits)
 	if len(newStalls) > 0 {

@@ -33,6 +33,8 @@ type Script struct {
 	// Before is called before each response. It may block until ctx ends, or
 	// make the call fail. The method looks like KV/Range.
 	Before func(ctx context.Context, method string) error
+	// BeforeMetrics is called before the metrics are served.
+	BeforeMetrics func(context.Context)
 	// These functions modify the responses of a healthy member.
 	Status func(*pb.StatusResponse)
 	Range  func(*pb.RangeRequest, *pb.RangeResponse)
@@ -110,7 +112,11 @@ func (s *Server) either(w http.ResponseWriter, r *http.Request) {
 }
 
 // metrics serves the cluster's metrics with this member's own ID.
-func (s *Server) metrics(w http.ResponseWriter, _ *http.Request) {
+func (s *Server) metrics(w http.ResponseWriter, r *http.Request) {
+	if prepare := s.script().BeforeMetrics; prepare != nil {
+		prepare(r.Context())
+	}
+
 	before, after := s.cluster.exposition()
 	if before == "" {
 		http.Error(w, "the member has no metrics", http.StatusNotFound)
