@@ -58,6 +58,7 @@ var digestFamilies = []*family{
 		"The member does not respond until defragmentation finishes.", "cluster", "member"),
 	gauge("etcd_monitor_member_start_time_seconds", "When the member's process started, as Unix time. It shifts when the host's clock is adjusted.", "cluster", "member"),
 	gauge("etcd_monitor_member_gomaxprocs", "Number of CPUs that the member's Go runtime may use (GOMAXPROCS). Recent builds of etcd only.", "cluster", "member"),
+	requestDuration, requestP50, requestP95, requestP99,
 	fsyncFloor, commitFloor, digestTime, digestTruncated, digestError,
 }
 
@@ -89,6 +90,7 @@ var digestByName = func() map[string]*family {
 
 func collectDigest(s *sink, view *fleet.View) {
 	collectSyncFloors(s, view)
+	collectRequestPercentiles(s, view)
 
 	peers := map[string]string{}
 	for i := range view.Verdict.Members {
@@ -114,6 +116,11 @@ func collectDigest(s *sink, view *fleet.View) {
 
 		for j := range d.Histograms {
 			h := &d.Histograms[j]
+			if h.Name == cluster.DigestRequestDuration {
+				collectRequestDuration(s, d.Member, *h)
+				continue
+			}
+
 			labels := []string{d.Member}
 			for _, l := range h.Labels {
 				if peer, ok := peers[l]; ok {

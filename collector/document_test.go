@@ -54,7 +54,7 @@ func document() string {
 	for _, r := range collectorTable {
 		fmt.Fprintf(&b, "### %s\n\n", r.name)
 		if r.name == "digest" {
-			b.WriteString("The digest is a selection of the metrics that each etcd member serves at its own `/metrics`. The exporter reads them once per metrics interval (10 seconds by default) and serves them under the names below. Disks, requests and watchers can therefore be monitored even if Prometheus does not scrape the members.\n\n")
+			b.WriteString("The digest is a selection of the metrics that each etcd member serves at its own `/metrics`. The exporter reads them at most once per metrics interval (10 seconds by default) and serves them under the names below. Disks, requests and watchers can therefore be monitored even if Prometheus does not scrape the members.\n\n")
 		}
 		writeFamilies(&b, r.families)
 	}

@@ -212,13 +212,14 @@ func (v view) withDigest() view {
 		labels := map[int][]string{
 			2: {},
 			3: {m2.ID.String()}, // of a round trip: the peer
+			4: {cluster.RequestWrite, cluster.FromRequestHistogram},
 			5: {"KV", "Range", "OK"},
 		}[len(f.labels)]
 		if name == "client_requests_total" {
 			labels = []string{"3.6"}
 		}
 		switch {
-		case f == digestTime, f == digestTruncated, f == digestError:
+		case f == digestTime, f == digestTruncated, f == digestError, f == requestP50, f == requestP95, f == requestP99:
 		case f.kind == dto.MetricType_HISTOGRAM:
 			d.Histograms = append(d.Histograms, cluster.DigestHistogram{
 				Name: name, Labels: labels, Count: 3, Sum: 0.25,
@@ -230,6 +231,8 @@ func (v view) withDigest() view {
 	}
 	d.Values = append(d.Values, cluster.DigestValue{Name: "compact_revision", Value: 512})
 	v.Disks = map[cluster.ID]cluster.Disk{v.Verdict.Members[0].ID: {WALFsyncFloor: cluster.Known(0.003), BackendCommitFloor: cluster.Known(0.012)}}
+	writes := cluster.RequestLatencyBetween(nil, d.Histograms[len(d.Histograms)-1])
+	v.Usage = map[cluster.ID]fleet.Usage{v.Verdict.Members[0].ID: fleet.WithRequestLatencies(fleet.Usage{}, []cluster.RequestLatency{writes})}
 	v.Digests = []fleet.Digest{d, {Member: "m2", Endpoint: "http://m2:2379", Failure: cluster.ReasonDenied}}
 	v.BlindSpots = []cluster.BlindSpot{{Subject: cluster.SubjectMemberMetrics, Member: "m2", Where: "http://m2:2379", Reason: cluster.ReasonDenied}}
 	return v

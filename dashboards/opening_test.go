@@ -36,7 +36,9 @@ func TestClusterFirstScreen(t *testing.T) {
 		}
 	}
 
-	for _, title := range []string{"Read latency p99", "WAL fsync p99 (lower bound)", "Request rate", "Database growth rate"} {
+	for _, title := range []string{
+		"Read latency p99", "WAL fsync p99 (lower bound)", "Request rate", "Client write latency", "Client read latency", "Database growth rate",
+	} {
 		if len(titled(d, title).Panels) != 1 {
 			t.Errorf("%s is not open", title)
 		}

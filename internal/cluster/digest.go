@@ -112,6 +112,7 @@ func (d Digest) HistogramIncrease(since Digest, name string) DigestIncrease {
 // the same buckets.
 func (i *DigestIncrease) add(before, after DigestHistogram) {
 	if i.Buckets == nil {
+		i.Buckets = slices.Grow(i.Buckets, len(after.Buckets))
 		for _, b := range after.Buckets {
 			i.Buckets = append(i.Buckets, DigestBucket{Upper: b.Upper})
 		}

@@ -54,4 +54,7 @@ const (
 	DigestDefrag        = "defrag_duration_seconds"
 	DigestApply         = "apply_duration_seconds"
 	DigestPeerRoundTrip = "peer_round_trip_duration_seconds"
+
+	// DigestRequestDuration has two labels, such as RequestWrite and FromGRPCHistogram.
+	DigestRequestDuration = "request_duration_seconds"
 )

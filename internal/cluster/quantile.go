@@ -81,20 +81,28 @@ func QuantileBetween(q float64, before, after DigestHistogram) Opt[float64] {
 	if after.Count < before.Count+minP99Samples || len(before.Buckets) != len(after.Buckets) {
 		return Opt[float64]{}
 	}
-	rank := q * float64(after.Count-before.Count)
-	lower, below := 0.0, 0.0
 	for i, b := range after.Buckets {
 		if b.Upper != before.Buckets[i].Upper || b.Count < before.Buckets[i].Count {
 			return Opt[float64]{}
 		}
-		count := float64(b.Count - before.Buckets[i].Count)
+	}
+	return Known(interpolateQuantile(q, IncreaseBetween(before, after)))
+}
+
+// interpolateQuantile assumes that the observations are spread evenly within each bucket.
+func interpolateQuantile(q float64, i DigestIncrease) float64 {
+	rank := q * float64(i.Count)
+	lower, below := 0.0, 0.0
+	for _, b := range i.Buckets {
+		count := float64(b.Count)
 		if count >= rank {
-			return Known(lower + (b.Upper-lower)*(rank-below)/max(count-below, 1))
+			return lower + (b.Upper-lower)*(rank-below)/max(count-below, 1)
 		}
 		lower, below = b.Upper, count
 	}
+
 	// The quantile is in the +Inf bucket, so return the highest finite bound.
-	return Known(lower)
+	return lower
 }
 
 // SinceStart estimates quantile q over all of the histogram's observations since the member

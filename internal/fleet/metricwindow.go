@@ -27,11 +27,15 @@ type metricWindow struct {
 	// slowWatchers is the lowest number of slow watchers seen since the "base" snapshot.
 	// nextSlowWatchers is the lowest since the "next" snapshot.
 	slowWatchers, nextSlowWatchers cluster.Opt[float64]
+
+	latencies []cluster.RequestLatency // of client requests over the window
+	lastSlow  map[string]time.Time     // by kind of request, the last reading that showed a new slow one
 }
 
 type metricReading struct {
 	at                      time.Time
 	walFsync, backendCommit cluster.DigestHistogram
+	requestDurations        []cluster.DigestHistogram
 	methods, versions       []requestCount
 	fromMonitor             float64 // requests that we have sent
 
@@ -63,6 +67,8 @@ type Usage struct {
 	// SlowWatchers is the minimum number of slow watchers over the whole period. It is unknown until
 	// the period is at least 5 minutes long.
 	SlowWatchers cluster.Opt[float64]
+
+	latencies []cluster.RequestLatency // see RequestLatencies
 }
 
 func readingOf(d cluster.Digest, fromMonitor monitorRequests) metricReading {
@@ -73,6 +79,8 @@ func readingOf(d cluster.Digest, fromMonitor monitorRequests) metricReading {
 			r.walFsync = h
 		case cluster.DigestBackendCommit:
 			r.backendCommit = h
+		case cluster.DigestRequestDuration:
+			r.requestDurations = append(r.requestDurations, h)
 		}
 	}
 	r.cpu = d.Value(cluster.DigestCPU)
@@ -106,14 +114,18 @@ func (r *metricWindows) record(id cluster.ID, digest cluster.Digest, fromMonitor
 	defer r.mu.Unlock()
 	w := r.byMember[id]
 	if w.base.at.IsZero() || current.restartedSince(&w.last) {
-		w = metricWindow{base: current, next: current, slowWatchers: slowWatchers, nextSlowWatchers: slowWatchers}
+		w = metricWindow{base: current, next: current, last: current, slowWatchers: slowWatchers, nextSlowWatchers: slowWatchers}
 	}
 	w.slowWatchers, w.nextSlowWatchers = minOpt(w.slowWatchers, slowWatchers), minOpt(w.nextSlowWatchers, slowWatchers)
 	if current.at.Sub(w.next.at) >= readingWindow {
 		w.base, w.next = w.next, current
 		w.slowWatchers, w.nextSlowWatchers = w.nextSlowWatchers, slowWatchers
 	}
+
+	w.noteSlowRequests(&current)
 	w.last = current
+	w.latencies = w.requestLatencies()
+
 	seconds, sent := current.at.Sub(w.base.at).Seconds(), current.fromMonitor-w.base.fromMonitor
 	w.methods = clientRates(w.base.methods, current.methods, sent, seconds)
 	w.versions = clientRates(w.base.versions, current.versions, sent, seconds)
@@ -157,7 +169,7 @@ func (r *metricWindows) since(at time.Time) (map[cluster.ID]cluster.Disk, map[cl
 	return disks, usage
 }
 
-func (w metricWindow) disk() cluster.Disk {
+func (w *metricWindow) disk() cluster.Disk {
 	return cluster.Disk{
 		WALFsync:         cluster.QuantileBetween(0.99, w.base.walFsync, w.last.walFsync),
 		WALFsyncP95:      cluster.QuantileBetween(0.95, w.base.walFsync, w.last.walFsync),
@@ -172,7 +184,7 @@ func (w metricWindow) disk() cluster.Disk {
 	}
 }
 
-func (w metricWindow) usage() Usage {
+func (w *metricWindow) usage() Usage {
 	base, last := &w.base, &w.last
 	seconds := last.at.Sub(base.at).Seconds()
 	rate := func(from, to cluster.Opt[float64]) cluster.Opt[float64] {
@@ -190,5 +202,5 @@ func (w metricWindow) usage() Usage {
 	if seconds >= readingWindow.Seconds() {
 		u.SlowWatchers = w.slowWatchers
 	}
-	return u
+	return WithRequestLatencies(u, w.latencies)
 }

@@ -146,6 +146,10 @@ var mutes = []struct {
 	{known(diskPage), latencyPage, false},
 
 	// No warning repeats a page, but a warning mutes neither itself nor the cause.
+	{known(slowDisk), exporter("EtcdWritesSlow", "warning", "writes_slow"), true},
+	{latencyPage, native("EtcdServerWritesSlow", "warning", "writes_slow"), true},
+	{native("EtcdServerGRPCRequestsSlow", "warning", "latency_high", "method", "Put"), exporter("EtcdWritesSlow", "warning", "writes_slow"), true},
+	{native("EtcdServerGRPCRequestsSlow", "warning", "latency_high", "method", "Range"), exporter("EtcdWritesSlow", "warning", "writes_slow"), false},
 	{latencyPage, exporter("EtcdProbeLatencyHigh", "warning", "latency_high", "member", "m1"), true},
 	{known(latencyPage), slowBurn, true},
 	{known(slowBurn), slowBurn, false},

@@ -154,6 +154,10 @@ func (p *parser) addSeries(n native, rest []byte) {
 	if !ok || !selected || p.aboutFormerPeer(n) {
 		return
 	}
+	if n.requests != nil {
+		p.addRequests(n, value)
+		return
+	}
 
 	p.key = append(p.key[:0], n.name...)
 	for _, l := range n.from {
@@ -190,6 +194,9 @@ func (p *parser) value(n native) *cluster.DigestValue {
 // labelValues returns our labels of the current series. All members share the strings, as most have the same
 // few.
 func (p *parser) labelValues(n native) []string {
+	if n.requests != nil {
+		return []string{n.requests.op(p.labels), n.requests.name}
+	}
 	if len(n.from) == 0 {
 		return nil
 	}
@@ -262,6 +269,7 @@ func (p *parser) digest() cluster.Digest {
 		slices.SortStableFunc(h.Buckets, func(a, b cluster.DigestBucket) int { return cmp.Compare(a.Upper, b.Upper) })
 		out.Histograms = append(out.Histograms, *h)
 	}
+	out.Histograms = keepBestRequestSource(out.Histograms)
 
 	slices.SortFunc(out.Values, func(a, b cluster.DigestValue) int {
 		return cmp.Or(cmp.Compare(a.Name, b.Name), slices.Compare(a.Labels, b.Labels))

@@ -13,6 +13,8 @@ type native struct {
 	// only selects series by the value of one of etcd's labels.
 	only [2]string
 	sign float64 // factor for summing up; 0 means 1
+	// requests is set for a histogram of client requests, and determines our labels.
+	requests *requestSource
 }
 
 // part says which part of a histogram a line contains.
@@ -104,15 +106,20 @@ var natives = func() map[string][]native {
 			{name: cluster.DigestActiveSnapshots, only: snapshots, sign: -1},
 		},
 	}
-	histogram := func(full, name string, from ...string) {
-		m[full+"_bucket"] = []native{{name: name, part: bucket, from: from}}
-		m[full+"_sum"] = []native{{name: name, part: sum, from: from}}
-		m[full+"_count"] = []native{{name: name, part: count, from: from}}
+
+	histogram := func(metric string, n native) {
+		for suffix, part := range map[string]part{"_bucket": bucket, "_sum": sum, "_count": count} {
+			n.part = part
+			m[metric+suffix] = append(m[metric+suffix], n)
+		}
 	}
-	histogram("etcd_disk_wal_fsync_duration_seconds", cluster.DigestWALFsync)
-	histogram("etcd_disk_backend_commit_duration_seconds", cluster.DigestBackendCommit)
-	histogram("etcd_disk_backend_defrag_duration_seconds", cluster.DigestDefrag)
-	histogram("etcd_server_apply_duration_seconds", cluster.DigestApply) // all requests together, since 3.5
-	histogram("etcd_network_peer_round_trip_time_seconds", cluster.DigestPeerRoundTrip, "To")
+	histogram("etcd_disk_wal_fsync_duration_seconds", native{name: cluster.DigestWALFsync})
+	histogram("etcd_disk_backend_commit_duration_seconds", native{name: cluster.DigestBackendCommit})
+	histogram("etcd_disk_backend_defrag_duration_seconds", native{name: cluster.DigestDefrag})
+	histogram("etcd_server_apply_duration_seconds", native{name: cluster.DigestApply}) // all requests together, since 3.5
+	histogram("etcd_network_peer_round_trip_time_seconds", native{name: cluster.DigestPeerRoundTrip, from: []string{"To"}})
+	for _, source := range requestSources {
+		histogram(source.metric, native{name: cluster.DigestRequestDuration, requests: &source})
+	}
 	return m
 }()

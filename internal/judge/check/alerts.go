@@ -74,6 +74,7 @@ var alertKinds = []alertKind{
 	{kind: "slow_watchers", own: []ID{WatchersSlow}, ofMember: true},
 
 	{kind: "latency_high", own: []ID{ReadsSlow}, follows: delayed, ofMember: true, viaLeader: true, byProbes: true},
+	{kind: "writes_slow", own: []ID{WritesSlow}, follows: notServed},
 	{kind: "member_stalling", own: []ID{MemberStallsRepeatedly}, ofMember: true},
 	{kind: "backend_commit_slow", own: []ID{BackendCommitSlow}, follows: strained, ofMember: true},
 	{kind: "peer_round_trip_slow", follows: []ID{SlowNetwork}, ofMember: true},

@@ -31,7 +31,7 @@ const FromMonitor = "from_monitor"
 
 var (
 	// whenBusy is what follows if a member has too much to do.
-	whenBusy = []ID{WALFsyncSlow, BackendCommitSlow, ReadsSlow, MemberStalled, MemberStallsRepeatedly, MemberUnconfirmed, CauseUnknown}
+	whenBusy = []ID{WALFsyncSlow, BackendCommitSlow, ReadsSlow, WritesSlow, MemberStalled, MemberStallsRepeatedly, MemberUnconfirmed, CauseUnknown}
 	// whenHeldUp is what follows if it cannot work at all.
 	whenHeldUp = slices.Concat(whenBusy, []ID{MemberDown, PartitionSuspected})
 
@@ -56,7 +56,7 @@ var causes = subject{name: Causes, checks: []Check{
 	},
 	{
 		ID: SlowNetwork, Meaning: "The network between members, or to one of them, is slow or broken.", Needs: inMetricsOrLog, Traits: Cause,
-		Runbook: "EtcdPeerRoundTripSlow", Explains: []ID{ReadsSlow, MemberUnconfirmed, PartitionSuspected, CauseUnknown}, Steps: pingPeers,
+		Runbook: "EtcdPeerRoundTripSlow", Explains: []ID{ReadsSlow, WritesSlow, MemberUnconfirmed, PartitionSuspected, CauseUnknown}, Steps: pingPeers,
 		NoAlert: namedByEffects,
 	},
 	{

@@ -106,7 +106,7 @@ type subject struct {
 
 // subjects are in the order in which findings of equal rank are reported.
 var subjects = []subject{
-	quorum, data, members, newConnections, peers, access, spaces, causes, speed, memory, certificates, versions, clients, backups,
+	quorum, data, members, newConnections, peers, access, spaces, causes, speed, requests, memory, certificates, versions, clients, backups,
 	thisHost, leftovers, start, settings, lostData, disturbances, clientErrors, notices, monitoring,
 }
 

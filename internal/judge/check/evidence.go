@@ -46,6 +46,8 @@ type Evidence struct {
 
 	Certificates []cluster.Certificate
 	Backups      cluster.Opt[Backups] // known if they are configured, after their first check
+
+	requests map[cluster.ID][]cluster.RequestLatency // see SetRequestLatencies
 }
 
 // Limit returns a threshold in its base unit. It is 0 if there is none, and then it is not checked.

@@ -45,12 +45,12 @@ var speed = subject{name: Speed, detectors: []func(*search){eachMember(findSlowS
 	{
 		ID: WALFsyncSlow, Meaning: "The 99th percentile of a member's WAL fsyncs is above the limit.", Needs: []Source{MemberMetrics},
 		Traits: DecidesHealth | Slowness, Thresholds: []string{config.ThresholdWALFsyncWarning, config.ThresholdWALFsyncCritical},
-		Limits: fewSyncsLimit, Alert: "EtcdWALFsyncSlow", Explains: []ID{ReadsSlow, CauseUnknown}, Steps: lookAtSyncs,
+		Limits: fewSyncsLimit, Alert: "EtcdWALFsyncSlow", Explains: []ID{ReadsSlow, WritesSlow, CauseUnknown}, Steps: lookAtSyncs,
 	},
 	{
 		ID: BackendCommitSlow, Meaning: "The 99th percentile of a member's backend commits is above the limit.", Needs: []Source{MemberMetrics},
 		Traits: DecidesHealth | Slowness, Thresholds: []string{config.ThresholdBackendCommit},
-		Limits: fewSyncsLimit, Alert: "EtcdBackendCommitSlow", Explains: []ID{ReadsSlow, CauseUnknown}, Steps: lookAtSyncs,
+		Limits: fewSyncsLimit, Alert: "EtcdBackendCommitSlow", Explains: []ID{ReadsSlow, WritesSlow, CauseUnknown}, Steps: lookAtSyncs,
 	},
 	{
 		ID: MemberStallsRepeatedly, Meaning: "A member keeps stalling for seconds at a time.", Needs: []Source{ClientAPI, MemberMetrics},

@@ -259,7 +259,7 @@ func latencyWindowOf(view *fleet.View, op, why string) latencyWindow {
 	return w
 }
 
-// latencies returns the recent latencies of the probes.
+// latencies returns the recent latencies of the probes and of clients' requests.
 func (a *api) latencies(_ *apiRequest, view *fleet.View) (any, error) {
 	network := map[string]*float64{}
 	unavailable := unknownFields{}
@@ -268,16 +268,17 @@ func (a *api) latencies(_ *apiRequest, view *fleet.View) (any, error) {
 		network[s.Label] = nullable(&unavailable, "network_latency."+s.Label, s.rtt, "the member is not responding")
 	}
 	return struct {
-		Cluster      string              `json:"cluster"`
-		Read         latencyWindow       `json:"read_latency"`
-		Serializable latencyWindow       `json:"serializable_read_latency"`
-		Write        latencyWindow       `json:"write_latency"`
-		Network      map[string]*float64 `json:"network_latency"`
-		Unavailable  unknownFields       `json:"unavailable"`
-		Timestamp    time.Time           `json:"timestamp"`
+		Cluster      string                    `json:"cluster"`
+		Read         latencyWindow             `json:"read_latency"`
+		Serializable latencyWindow             `json:"serializable_read_latency"`
+		Write        latencyWindow             `json:"write_latency"`
+		Requests     []diagnose.RequestLatency `json:"request_latency"`
+		Network      map[string]*float64       `json:"network_latency"`
+		Unavailable  unknownFields             `json:"unavailable"`
+		Timestamp    time.Time                 `json:"timestamp"`
 	}{
 		Cluster: view.Verdict.Cluster, Read: latencyWindowOf(view, observe.OpReadLinearizable, tooFew),
 		Serializable: latencyWindowOf(view, observe.OpReadSerializable, tooFew), Write: latencyWindowOf(view, observe.OpWrite, noWrites),
-		Network: network, Unavailable: unavailable, Timestamp: timeOf(view.Verdict.Start),
+		Requests: diagnose.RequestLatenciesOf(view), Network: network, Unavailable: unavailable, Timestamp: timeOf(view.Verdict.Start),
 	}, nil
 }

@@ -1908,16 +1908,35 @@ components:
           type: array
           items: {$ref: '#/components/schemas/Gap'}
           description: Which of the fields above are null because they are unknown, and the reasons.
+    RequestLatency:
+      description: One kind of request in the last 5 to 10 minutes, as one member measured it. It includes failed requests and etcd-monitor's probes. The percentiles are in seconds, and null if there was no request.
+      type: object
+      additionalProperties: false
+      required: [member, op, source, period_seconds, requests, slow_requests, p50_seconds, p95_seconds, p99_seconds]
+      properties:
+        member: {type: string}
+        op: {type: string, enum: [read, write, transaction]}
+        source: {type: string, enum: [request_histogram, grpc_histogram, range_histogram]}
+        period_seconds: {type: number}
+        requests: {type: integer}
+        slow_requests: {type: integer, description: How many took more than a second.}
+        p50_seconds: {type: number, nullable: true}
+        p95_seconds: {type: number, nullable: true}
+        p99_seconds: {type: number, nullable: true}
     Latency:
       description: The latency of requests.
       type: object
       additionalProperties: false
-      required: [cluster, read_latency, serializable_read_latency, write_latency, network_latency, unavailable, timestamp]
+      required: [cluster, read_latency, serializable_read_latency, write_latency, request_latency, network_latency, unavailable, timestamp]
       properties:
         cluster: {type: string}
         read_latency: {$ref: '#/components/schemas/Window'}
         serializable_read_latency: {$ref: '#/components/schemas/Window'}
         write_latency: {$ref: '#/components/schemas/Window'}
+        request_latency:
+          type: array
+          items: {$ref: '#/components/schemas/RequestLatency'}
+          description: The latency of all clients' requests, where the other fields describe probes. What a member does not measure has no entry.
         network_latency:
           type: object
           description: Round trip to each member in milliseconds.

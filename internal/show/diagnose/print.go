@@ -49,7 +49,7 @@ func (r Report) forPeople() display.Report {
 		Title: fmt.Sprintf("%s is %s. %s", r.Cluster, r.Health, r.Time.Format("2006-01-02 15:04:05 UTC")),
 		Sections: []display.Section{
 			r.caution(), r.found(), r.why(faults), r.nextSteps(allFaults),
-			r.memberSection(), blindSection(r), r.failingEndpoints(), r.remarkSection(remarks), clientSection(r),
+			r.memberSection(), blindSection(r), r.failingEndpoints(), r.remarkSection(remarks), clientSection(r), requestSection(r),
 			r.dataSection(), r.certificateSection(), backupSection(r), r.defectSection(allRemarks), r.upgradeSection(), r.hostSection(), r.logSection(),
 		},
 	}

@@ -64,6 +64,8 @@ type Report struct {
 	Advice                []display.Step   `json:"advice"`              // on what does not change the health
 	LogNotes              []string         `json:"log_notes,omitempty"` // what was read of the logs
 	Host                  *Host            `json:"host,omitempty"`
+
+	RequestLatency []RequestLatency `json:"request_latency"` // as far as the members measure it
 }
 
 // Unreachable is an endpoint that did not answer, with the reason.
@@ -94,7 +96,7 @@ func New(in Input) Report {
 	v, e := &in.View, in.View.Evidence(in.Now)
 	r := Report{
 		Cluster: v.Verdict.Cluster, Time: in.Now.UTC().Truncate(time.Second),
-		BlindSpots: BlindSpotsOf(v), Members: []Member{}, Clients: ClientsOf(v), APIServers: e.APIServers(),
+		BlindSpots: BlindSpotsOf(v), Members: []Member{}, Clients: ClientsOf(v), APIServers: e.APIServers(), RequestLatency: RequestLatenciesOf(v),
 		Unreachable: unreachableOf(&v.Verdict), Certificates: certificatesOf(v), Backups: LocationOf(v),
 		Upgrades: UpgradesOf(e), VersionsAsOf: check.ReleasesAsOf, Data: dataOf(in), Environment: environment(in.Config),
 	}

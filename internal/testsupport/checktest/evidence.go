@@ -179,3 +179,18 @@ func endangeredBackup() fleet.Backups {
 	b.Hazards = []backup.Hazard{{Text: "k3s counts our records as snapshots.", Backups: []string{"/backups/etcd-snapshot-1"}}}
 	return b
 }
+
+// SlowRequests lets that many of the requests to m2 take 1.5 s. The others take a millisecond.
+func SlowRequests(op string, slow, all uint64) func(*fleet.View) {
+	fast := all - slow
+	latency := cluster.RequestLatency{
+		Op: op, Source: cluster.FromRequestHistogram, Period: 5 * time.Minute,
+		Durations: cluster.DigestIncrease{
+			Buckets: []cluster.DigestBucket{{Upper: 0.002, Count: fast}, {Upper: 1.024, Count: fast}, {Upper: 2.048, Count: all}},
+			Count:   all, Sum: 0.001*float64(fast) + 1.5*float64(slow),
+		},
+	}
+	return func(v *fleet.View) {
+		v.Usage = map[cluster.ID]fleet.Usage{2: fleet.WithRequestLatencies(fleet.Usage{}, []cluster.RequestLatency{latency})}
+	}
+}

@@ -94,6 +94,9 @@ var Examples = []Example{
 	{check.ReadsSlow, Three().With(ReadsTake(5, 0.37, "m2")), "at least half take 370 ms or longer, and the limit is 100 ms"},
 	{check.DiskWasSlow, Three().Metrics(2, nil, slowHistogram(cluster.DigestWALFsync)), "since it started, 1 in 100 WAL fsyncs took 256 ms"},
 
+	{check.WritesSlow, Three().With(SlowRequests(cluster.RequestWrite, 3, 4)), "more than a second for 3 of 4 writes in the last 5 minutes"},
+	{check.ClientReadsSlow, Three().With(SlowRequests(cluster.RequestRead, 15, 600)), "15 of 600 reads in the last 5 minutes. The slowest took about 1.5 s"},
+
 	{check.MemoryBeyondDatabase, Of(Holds(GiB/64)).Metrics(1, values{cluster.DigestResidentMemory: GiB}), "1.0 GiB of memory for a database of 16.0 MiB"},
 
 	{check.CertificateExpired, Expires(-3 * time.Minute), "The certificate CN=m1 of https://m1:2379 expired 3 minutes ago."},

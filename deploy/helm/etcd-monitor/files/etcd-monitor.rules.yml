@@ -1518,6 +1518,38 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorsSlowBurn.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
+  - name: etcd-monitor-writes
+    rules:
+      - record: etcd_monitor:writes:rate5m
+        expr: |-
+          max by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_member_request_duration_seconds_bucket{op!="read", le="+Inf"}[5m]))
+      - record: etcd_monitor:writes_slow:rate5m
+        expr: |-
+          etcd_monitor:writes:rate5m - on («cluster:», member, op«keep:, LABEL») max by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_member_request_duration_seconds_bucket{op!="read", le=~"1|1[.]0|1[.]024"}[5m]))
+      - record: etcd_monitor:writes_slow:ratio5m
+        expr: |-
+          etcd_monitor:writes_slow:rate5m / on («cluster:», member, op«keep:, LABEL») etcd_monitor:writes:rate5m or max by («cluster:», member, op«keep:, LABEL») (
+            1 - histogram_fraction(0, 1.024, rate(etcd_monitor_member_request_duration_seconds{op!="read"}[5m]))
+          )
+      - alert: EtcdWritesSlow
+        expr: |-
+          max by («cluster:»«keep:, LABEL») (
+            etcd_monitor:writes_slow:ratio5m > 0.1
+            unless on («cluster:», member«keep:, LABEL») max_over_time(etcd_monitor_member_defrag_inflight[6m]) == 1
+          ) unless on («cluster:»«keep:, LABEL») sum by («cluster:»«keep:, LABEL») (etcd_monitor:writes_slow:rate5m) < 3 / 300
+        for: 10m
+        keep_firing_for: 3m
+        labels: {severity: warning, origin: exporter, kind: writes_slow, type: high_latency}
+        annotations:
+          summary: 'Writes to etcd cluster {{ $labels.«cluster:» }} are slow.'
+          description: >-
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='writes_slow'} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='writes_slow'}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.«cluster:»«keep: $labels.LABEL» | query }}{{ .Labels.cause }} {{ end -}} On the slowest member of {{ $labels.«cluster:» }}, {{ $value | printf "%.2g" | humanizePercentage }} of recent writes or transactions took more than a second.
+          resolved: 'Writes to etcd cluster {{ $labels.«cluster:» }} were slow.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWritesSlow.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
   - name: etcd-monitor-resources
     rules:
       - record: etcd_monitor:watchers

@@ -745,6 +745,53 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorsSlowBurn.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
+  - name: etcd-native-writes
+    rules:
+      - record: etcd_server:write_duration_seconds_bucket:rate5m
+        expr: |-
+          max by («cluster:», job, via, instance, op, le«keep:, LABEL») (label_replace(label_join(
+            sum by («cluster:», job, via, instance, le«keep:, LABEL») (max by («cluster:», job, via, instance, type, success, le«keep:, LABEL») (
+              rate(etcd_server_request_duration_seconds_bucket{«selector:SELECTOR,»type=~"Put|DeleteRange|Txn", le=~"1[.]024|[+]Inf"}[5m])
+            ))
+            or on («cluster:», job, via, instance«keep:, LABEL»)
+            sum by («cluster:», job, via, instance, op, le«keep:, LABEL») (label_replace(max by («cluster:», job, via, instance, grpc_method, le«keep:, LABEL») (
+              rate(grpc_server_handling_seconds_bucket{«selector:SELECTOR,»grpc_service="etcdserverpb.KV", grpc_method=~"Put|DeleteRange|Txn", le=~"1|1[.]0|[+]Inf"}[5m])
+            ), "op", "transaction", "grpc_method", "Txn"))
+          , "was", "", "job"), "job", "", "«cluster:»", ".+"))
+      - record: etcd_server:writes_slow:rate5m
+        expr: |-
+          max by («cluster:», job, via, instance, op«keep:, LABEL») (etcd_server:write_duration_seconds_bucket:rate5m{le="+Inf"}) - max by («cluster:», job, via, instance, op«keep:, LABEL») (etcd_server:write_duration_seconds_bucket:rate5m{le!="+Inf"})
+      - record: etcd_server:writes_slow:ratio5m
+        expr: |-
+          etcd_server:writes_slow:rate5m / on («cluster:», job, via, instance, op«keep:, LABEL») etcd_server:write_duration_seconds_bucket:rate5m{le="+Inf"} or on («cluster:», job, via, instance«keep:, LABEL») max by («cluster:», job, via, instance, op«keep:, LABEL») (label_replace(label_join(
+            1 - histogram_fraction(0, 1.024,
+              sum by («cluster:», job, via, instance«keep:, LABEL») (rate(etcd_server_request_duration_seconds{«selector:SELECTOR,»type=~"Put|DeleteRange|Txn"}[5m]))
+              or on («cluster:», job, via, instance«keep:, LABEL»)
+              sum by («cluster:», job, via, instance, op«keep:, LABEL») (label_replace(
+                rate(grpc_server_handling_seconds{«selector:SELECTOR,»grpc_service="etcdserverpb.KV", grpc_method=~"Put|DeleteRange|Txn"}[5m])
+              , "op", "transaction", "grpc_method", "Txn"))
+            )
+          , "was", "", "job"), "job", "", "«cluster:»", ".+"))
+      - alert: EtcdServerWritesSlow
+        expr: |-
+          max by («cluster:», via«keep:, LABEL») (label_replace(label_join(
+            etcd_server:writes_slow:ratio5m > 0.1
+            unless on («cluster:», via, instance«keep:, LABEL») max_over_time(etcd_disk_defrag_inflight«selector:{SELECTOR}»[6m]) == 1
+            unless on («cluster:», job, via«keep:, LABEL») sum by («cluster:», job, via«keep:, LABEL») (etcd_server:writes_slow:rate5m) < 3 / 300
+          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)"))
+        for: 10m
+        keep_firing_for: 3m
+        labels: {severity: warning, origin: native, kind: writes_slow, type: high_latency}
+        annotations:
+          summary: 'Writes to etcd cluster {{ $labels.«cluster:» }} are slow.'
+          description: >-
+            On the slowest member of {{ $labels.«cluster:» }}, {{ $value | printf "%.2g" | humanizePercentage }} of recent writes or transactions took more than a second.
+          resolved: 'Writes to etcd cluster {{ $labels.«cluster:» }} were slow.'
+          command: etcd-monitor diagnose
+          run_on: any etcd host in {{ $labels.«cluster:» }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWritesSlow.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /
   - name: etcd-native-raft
     rules:
       - alert: EtcdServerProposalsPending

@@ -36,6 +36,7 @@ type clusterPage struct {
 	Topology       topology
 	Members        []memberRow
 	Failed         []failure
+	Requests       diagnose.RequestTable
 	Clients        []clientRow
 	APIServers     string // which versions of clients they are
 	Upgrades       []diagnose.Upgrade
@@ -114,6 +115,7 @@ func clusterPageOf(view *fleet.View, points []store.Point, events []store.Event,
 	}
 	slices.SortFunc(p.Members, func(a, b memberRow) int { return strings.Compare(a.Name, b.Name) })
 
+	p.Requests = diagnose.RequestTableOf(diagnose.RequestLatenciesOf(view))
 	p.APIServers = diagnose.DescribeAPIServers(evidence.APIServers())
 	for _, c := range diagnose.ClientsOf(view) {
 		p.Clients = append(p.Clients, clientRow{

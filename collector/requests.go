@@ -1,0 +1,47 @@
+package collector
+
+import (
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
+)
+
+// These metrics belong to the digest collector. The percentiles are gauges, because a summary would repeat the
+// histogram's sum and count.
+var (
+	requestDuration = histogram("etcd_monitor_member_request_duration_seconds",
+		"Latency of all clients' requests as the member measures it, including failed requests and etcd-monitor's probes. "+
+			"The op label is read, write or transaction. The source label names etcd's histogram, which determines the buckets. "+
+			"Before etcd 3.7, writes require --metrics=extensive.", "cluster", "member", "op", "source")
+
+	requestP50 = requestPercentile("etcd_monitor_member_request_latency_p50_seconds", "Median")
+	requestP95 = requestPercentile("etcd_monitor_member_request_latency_p95_seconds", "95th percentile")
+	requestP99 = requestPercentile("etcd_monitor_member_request_latency_p99_seconds", "99th percentile")
+)
+
+func requestPercentile(name, title string) *family {
+	help := title + " of etcd_monitor_member_request_duration_seconds over the last 5 to 10 minutes. Absent if there were no requests."
+	return gauge(name, help, "cluster", "member", "op", "source")
+}
+
+// maxGRPCBuckets omits the last of gRPC's eleven buckets, 10 s, which is beyond etcd's default request timeout.
+// This keeps the three kinds of request within 50 series per member.
+const maxGRPCBuckets = 10
+
+func collectRequestDuration(s *sink, member string, h cluster.DigestHistogram) {
+	op, source := h.Labels[0], h.Labels[1]
+	if source == cluster.FromGRPCHistogram {
+		h.Buckets = h.Buckets[:min(len(h.Buckets), maxGRPCBuckets)]
+	}
+	s.histogram(requestDuration, &h, member, op, source)
+}
+
+func collectRequestPercentiles(s *sink, view *fleet.View) {
+	for i := range view.Verdict.Members {
+		m := &view.Verdict.Members[i]
+		for _, l := range fleet.RequestLatencies(view.Usage[m.ID]) {
+			addOptionalNumber(s, requestP50, l.Quantile(0.5), m.Label, l.Op, l.Source)
+			addOptionalNumber(s, requestP95, l.Quantile(0.95), m.Label, l.Op, l.Source)
+			addOptionalNumber(s, requestP99, l.Quantile(0.99), m.Label, l.Op, l.Source)
+		}
+	}
+}

@@ -1,0 +1,62 @@
+package cluster
+
+import (
+	"slices"
+	"time"
+)
+
+// The kinds of client request. They are the first label of the histogram DigestRequestDuration.
+const (
+	RequestRead  = "read"
+	RequestWrite = "write"
+	// RequestTransaction is a Txn that may be a read or a write. Only FromGRPCHistogram cannot tell which.
+	RequestTransaction = "transaction"
+)
+
+// The histograms in which etcd measures client requests. They are the second label of DigestRequestDuration.
+const (
+	FromRequestHistogram = "request_histogram" // etcd 3.7
+	FromGRPCHistogram    = "grpc_histogram"    // any release with --metrics=extensive
+	FromRangeHistogram   = "range_histogram"   // etcd 3.6: reads only, without the wait for the quorum
+)
+
+// SlowRequestSeconds is the latency above which a request counts as slow, as in the bundled rules.
+const SlowRequestSeconds = 1
+
+// RequestLatency describes the recent requests of one kind to one member, as the member measured them.
+// They include etcd-monitor's probes, because etcd does not tell clients apart.
+type RequestLatency struct {
+	Op, Source string
+	Period     time.Duration  // the time that Durations covers
+	Durations  DigestIncrease // empty if there was no request
+	// SinceSlow is the time from the last reading that showed a new slow request to the end of the period.
+	// It has no meaning if there was none.
+	SinceSlow time.Duration
+}
+
+// RequestLatencyBetween returns the requests that a histogram has counted since an earlier reading of the
+// member's request histograms. If that reading lacks the histogram, all its requests are new, because etcd
+// creates a series with its first request.
+func RequestLatencyBetween(earlier []DigestHistogram, current DigestHistogram) RequestLatency {
+	var before DigestHistogram
+	for _, h := range earlier {
+		if slices.Equal(h.Labels, current.Labels) {
+			before = h
+		}
+	}
+	return RequestLatency{Op: current.Labels[0], Source: current.Labels[1], Durations: IncreaseBetween(before, current)}
+}
+
+// Slow counts the requests that are certain to have taken longer than SlowRequestSeconds.
+func (l RequestLatency) Slow() int { return l.Durations.Above(SlowRequestSeconds) }
+
+// Quantile estimates a quantile in seconds, as Prometheus does. It is unknown without requests.
+//
+// Unlike a quantile of probes, it needs no minimum count. These are all the requests, not a sample, and a
+// client that waits for each response sends the fewest when they are slowest.
+func (l RequestLatency) Quantile(q float64) Opt[float64] {
+	if l.Durations.Count == 0 {
+		return Opt[float64]{}
+	}
+	return Known(interpolateQuantile(q, l.Durations))
+}

@@ -1,0 +1,51 @@
+package fleet
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
+)
+
+// The member's first writes are 90 fast ones and 30 that fail after 1.5 s. Then its clients are idle.
+func TestSlowWritesAppearEndAndExpire(t *testing.T) {
+	t.Parallel()
+	const series = `etcd_server_request_duration_seconds_bucket{success="%[1]v",type="Put",le="1.024"} %[2]d
+etcd_server_request_duration_seconds_bucket{success="%[1]v",type="Put",le="2.048"} %[3]d
+etcd_server_request_duration_seconds_sum{success="%[1]v",type="Put"} 45
+etcd_server_request_duration_seconds_count{success="%[1]v",type="Put"} %[3]d
+`
+	simulated.Run(t, func(t *testing.T) {
+		s := newScheduleRig(t, 1, true)
+		s.members.Expose(s.activity.Metrics() + fmt.Sprintf(series, true, 90, 90) + fmt.Sprintf(series, false, 0, 30))
+		after := func(pause time.Duration) (cluster.RequestLatency, []check.Finding) {
+			time.Sleep(pause)
+			s.wantReasons()
+			view := s.Latest()[0]
+			others := func(f check.Finding) bool { return f.ID != check.WritesSlow }
+			return RequestLatencies(view.Usage[view.Verdict.Members[0].ID])[0], slices.DeleteFunc(view.Health.Findings, others)
+		}
+
+		writes, findings := after(20 * time.Second)
+		for q, want := range map[float64]float64{0.5: 1.024 * 60 / 90, 0.95: 1.024 * 1.8, 0.99: 1.024 * 1.96} {
+			if got := writes.Quantile(q).Or(0); math.Abs(got-want) > 1e-9 {
+				t.Errorf("quantile %v is %v, want %v", q, got, want)
+			}
+		}
+		if len(findings) != 1 || findings[0].Remark {
+			t.Errorf("just after the writes: %+v", findings)
+		}
+
+		if _, findings = after(time.Minute); len(findings) != 1 || findings[0].Ended.IsZero() {
+			t.Errorf("a minute later: %+v", findings)
+		}
+		if writes, findings = after(2 * readingWindow); len(findings) != 0 || writes.Quantile(0.5).OK {
+			t.Errorf("after the window: %+v, %+v", writes, findings)
+		}
+	})
+}

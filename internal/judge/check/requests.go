@@ -1,0 +1,92 @@
+package check
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+)
+
+// Requests is about the latency of real clients' requests, as etcd measures it.
+const Requests Subject = "Client requests"
+
+// The entries on client requests.
+const (
+	WritesSlow      ID = "writes_slow"
+	ClientReadsSlow ID = "client_reads_slow"
+)
+
+const (
+	// slowWriteShare is the share of slow writes that makes a warning, as in the bundled rules.
+	slowWriteShare = 0.1
+	// slowRequestsLast is how long after the last slow request the finding counts as present.
+	slowRequestsLast = time.Minute
+)
+
+var requests = subject{name: Requests, detectors: []func(*search){eachMember(findSlowWrites), eachMember(findSlowClientReads)}, checks: []Check{
+	{
+		ID: WritesSlow, Meaning: "Clients' writes or transactions are taking more than a second.", Needs: []Source{MemberMetrics},
+		Traits: Cause | Slowness, Alert: "EtcdWritesSlow",
+		Limits: fmt.Sprintf("A warning if more than %.0f %% of them are slow, and otherwise a remark. "+
+			"It requires etcd 3.7 or `--metrics=extensive`.", 100*slowWriteShare),
+		AlertDiffers: "The alert waits for ten minutes, because elections and maintenance also delay writes.",
+		Steps: func(s *Situation, _ Finding) []display.Step {
+			return do("A write waits for the disks of a majority and for the network between the members, and large values take longest. "+
+				"Find out what is being written:", s.ctl("census --live=30s"))
+		},
+	},
+	{
+		ID: ClientReadsSlow, Meaning: "Some reads are taking more than a second, which is normal for large lists.", Needs: []Source{MemberMetrics},
+		Limits: "It requires etcd 3.6 or `--metrics=extensive`.", Runbook: "EtcdSlowApplies", Steps: findTheReader,
+	},
+}}
+
+// SetRequestLatencies adds a member's recent client requests to the evidence.
+func SetRequestLatencies(e *Evidence, member cluster.ID, latencies []cluster.RequestLatency) {
+	if e.requests == nil {
+		e.requests = map[cluster.ID][]cluster.RequestLatency{}
+	}
+	e.requests[member] = latencies
+}
+
+// findSlowWrites reports a member's writes or its transactions, whichever are worse. It counts slow requests,
+// because a few of them among many fast ones do not move a percentile.
+func findSlowWrites(s *search, m *cluster.Member) {
+	var worst cluster.RequestLatency
+	for _, l := range s.requests[m.ID] {
+		if l.Op != cluster.RequestRead && slowShare(l) > slowShare(worst) {
+			worst = l
+		}
+	}
+
+	switch share := slowShare(worst); {
+	case share > slowWriteShare:
+		s.addSlowRequests(WritesSlow, cluster.Warning, m, worst)
+	case share > 0:
+		s.addSlowRequests(WritesSlow, cluster.Info, m, worst)
+	}
+}
+
+// findSlowClientReads says nothing if our own small reads were slow too. The slow reads may then be ours, and
+// their size is not the reason.
+func findSlowClientReads(s *search, m *cluster.Member) {
+	probesWereSlow := s.Reads[m.ID].Max > cluster.SlowRequestSeconds || !cluster.IsTrue(m.Confirmed)
+	for _, l := range s.requests[m.ID] {
+		if l.Op == cluster.RequestRead && l.Slow() > 0 && !probesWereSlow {
+			s.addSlowRequests(ClientReadsSlow, cluster.Info, m, l)
+		}
+	}
+}
+
+func slowShare(l cluster.RequestLatency) float64 {
+	return float64(l.Slow()) / float64(max(l.Durations.Count, 1))
+}
+
+func (s *search) addSlowRequests(id ID, severity cluster.Severity, m *cluster.Member, l cluster.RequestLatency) {
+	f := s.add(id, severity, m.Label, "Member %s took more than a second for %d of %s in the last %s. The slowest took about %s.",
+		m.Label, l.Slow(), display.Count(int(l.Durations.Count), l.Op), display.Duration(l.Period), display.Seconds(l.Durations.Longest()))
+	if l.SinceSlow > slowRequestsLast {
+		f.Ended = s.Now.Add(-l.SinceSlow)
+	}
+}
