@@ -42,7 +42,7 @@ var layouts = []layout{
 }
 
 // longFiles have hours or days of samples, and take nearly half of the time.
-var longFiles = regexp.MustCompile(`_(quiet|planned|days|slowly|slowburn)\.yml$`)
+var longFiles = regexp.MustCompile(`_(quiet|planned|days|slowly|slowburn|watchers)\.yml$`)
 
 func TestRulesInOtherLayouts(t *testing.T) {
 	suite.Rules(t)

@@ -25,7 +25,7 @@ func renderFor(t *testing.T, name string, site promql.Site) string {
 	return string(text)
 }
 
-func TestEveryNativeLimitStandsInOneRule(t *testing.T) {
+func TestEveryNativeLimitStandsInItsRules(t *testing.T) {
 	t.Parallel()
 	limits := map[string]float64{}
 	for i, limit := range config.NativeLimits() {
@@ -34,8 +34,13 @@ func TestEveryNativeLimitStandsInOneRule(t *testing.T) {
 
 	text := renderFor(t, rules.Native, promql.Site{Limits: limits})
 	for name, value := range limits {
-		if n := strings.Count(text, fmt.Sprint(value)); n != 1 {
-			t.Errorf("%s stands %d times in the rules", name, n)
+		want := 1
+		if name == config.ThresholdWatchers { // A jump and a steady leak share the limit.
+			want = 2
+		}
+
+		if n := strings.Count(text, fmt.Sprint(value)); n != want {
+			t.Errorf("%s stands %d times in the rules, want %d", name, n, want)
 		}
 	}
 }

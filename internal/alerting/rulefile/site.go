@@ -14,21 +14,21 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// limited names the native rule in which each limit stands: a recorded series, or an alert and its severity.
-var limited = map[string]string{
-	config.ThresholdMaxLeaderChangesPerHour: "EtcdServerLeaderFlapping warning",
-	config.ThresholdMaxPendingProposals:     "EtcdServerProposalsPending warning",
-	config.ThresholdDBQuotaRatioWarning:     "EtcdServerDatabaseNearQuota warning",
-	config.ThresholdDBQuotaRatioCritical:    "EtcdServerDatabaseNearQuota critical",
-	config.ThresholdWALFsyncWarning:         "EtcdServerWALFsyncSlow warning",
-	config.ThresholdWALFsyncCritical:        "EtcdServerWALFsyncSlow critical",
-	config.ThresholdBackendCommit:           "EtcdServerBackendCommitSlow warning",
-	config.ThresholdWatchers:                "EtcdServerWatcherExplosion warning",
-	config.ThresholdKeysFallRatio:           "etcd_server:keys_fell",
-	config.ThresholdKeysFallMin:             "etcd_server:keys_fell",
-	config.LimitLeasesPerHour:               "EtcdServerLeaseExplosion warning",
-	config.LimitPeerRoundTrip:               "EtcdServerPeerRoundTripSlow warning",
-	config.LimitRequestDuration:             "EtcdServerGRPCRequestsSlow warning",
+// limited names the native rules in which each limit stands: recorded series, or alerts with their severity.
+var limited = map[string][]string{
+	config.ThresholdMaxLeaderChangesPerHour: {"EtcdServerLeaderFlapping warning"},
+	config.ThresholdMaxPendingProposals:     {"EtcdServerProposalsPending warning"},
+	config.ThresholdDBQuotaRatioWarning:     {"EtcdServerDatabaseNearQuota warning"},
+	config.ThresholdDBQuotaRatioCritical:    {"EtcdServerDatabaseNearQuota critical"},
+	config.ThresholdWALFsyncWarning:         {"EtcdServerWALFsyncSlow warning"},
+	config.ThresholdWALFsyncCritical:        {"EtcdServerWALFsyncSlow critical"},
+	config.ThresholdBackendCommit:           {"EtcdServerBackendCommitSlow warning"},
+	config.ThresholdWatchers:                {"EtcdServerWatcherExplosion warning", "EtcdServerWatcherLeak warning"},
+	config.ThresholdKeysFallRatio:           {"etcd_server:keys_fell"},
+	config.ThresholdKeysFallMin:             {"etcd_server:keys_fell"},
+	config.LimitLeasesPerHour:               {"EtcdServerLeaseExplosion warning"},
+	config.LimitPeerRoundTrip:               {"EtcdServerPeerRoundTripSlow warning"},
+	config.LimitRequestDuration:             {"EtcdServerGRPCRequestsSlow warning"},
 }
 
 // statusURL is the annotation that links to the status page. In a form, it lacks the page's address.
@@ -95,7 +95,7 @@ func formExpression(name string, rule *yaml.Node) (err error) {
 	}
 	options := promql.Options{Native: name == Native, Limits: map[string]float64{}}
 	for _, limit := range config.NativeLimits() {
-		if limited[limit.Name] == id {
+		if slices.Contains(limited[limit.Name], id) {
 			options.Limits[limit.Name] = limit.Value
 		}
 	}

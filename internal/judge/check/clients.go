@@ -40,7 +40,7 @@ var clients = subject{name: Clients, detectors: []func(*search){eachMember(findS
 		ID: StreamsExhausted, Meaning: "A member has nearly as many watch streams as its release allows on one TLS connection.",
 		Needs: []Source{MemberMetrics}, Limits: fmt.Sprintf("Reported at 90 %% of %d streams.", StreamLimit), Steps: upgrade,
 	},
-	byRule("watcher_explosion", "EtcdWatcherExplosion", "The number of watchers has doubled within a day."),
+	byRule("watcher_explosion", "EtcdWatcherExplosion", "The number of watchers has doubled within a day, or has been growing for days."),
 	byRule("lease_explosion", "EtcdLeaseExplosion", "There are too many leases."),
 	byRule("grpc_error_budget_burn", "EtcdGRPCErrorBudgetBurn", "Many requests are failing."),
 	byRule("grpc_errors_slow_burn", "EtcdGRPCErrorsSlowBurn", "Too many requests have failed over several hours."),
