@@ -13,7 +13,7 @@ import (
 // as long as --strict-reconfig-check has its default, true. They were read in
 // mayAddMember (etcdserver/server.go), isConnectedToQuorumAfterAddingNewMemberSince
 // (etcdserver/util.go) and ValidateConfigurationChange (membership/cluster.go) of
-// 3.4.0 to 3.7.3. What etcd demands before it removes or promotes a member is the
+// 3.4.0 to 3.7.5. What etcd demands before it removes or promotes a member is the
 // same in all of them, and less than checkRemovable and checkPromotable do.
 type limits struct {
 	// allVoters is true if all voting members must be connected. Otherwise, as many as are a

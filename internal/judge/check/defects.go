@@ -7,9 +7,12 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// ReleasesAsOf is the date of the sources with which the tables of this file and of upgrades.go
-// were last compared: etcd's changelogs, announcements and upgrade guides, and kubeadm's constants.
-const ReleasesAsOf = "2026-08-20"
+// ReleasesAsOf is the date on which the tables of this file and of upgrades.go were last compared with
+// etcd's releases. Its changelogs, announcements and upgrade guides, and kubeadm's constants, are those of 2026-08-20.
+const ReleasesAsOf = "2027-01-01"
+
+// ReleasesCovered holds the newest release of each supported minor version whose fixes the tables cover.
+var ReleasesCovered = []cluster.Release{{3, 5, 37}, {3, 6, 18}, {3, 7, 5}}
 
 // Defect is a bug that can lose or leak data, or stall clients unnoticed. Each minor version has it
 // in all releases before the one in Fixed, if there is one, from Since on.
@@ -20,7 +23,7 @@ type Defect struct {
 	Link  string
 	// MayCause lists the findings by which the bug would show.
 	MayCause []ID
-	// Defragmenting: the bug strikes while a member is being defragmented.
+	// Defragmenting: the bug strikes while a member is being defragmented, so remedies do not defragment these releases.
 	Defragmenting bool
 	// Urgent: etcd's maintainers advise against running these releases at all.
 	Urgent bool
@@ -30,6 +33,7 @@ const (
 	withAuth = " This only matters if authentication is enabled."
 	pull     = "https://github.com/etcd-io/etcd/pull/"
 	advisory = "https://github.com/etcd-io/etcd/security/advisories/"
+	codeAt   = "https://github.com/etcd-io/etcd/blob/"
 )
 
 // StreamLimit is the number of streams that a TLS connection carries in releases with LimitedStreams.
@@ -48,6 +52,7 @@ func divergenceOr(crash ID) []ID { return append([]ID{crash}, divergence...) }
 
 // Defects are the known bugs of that kind. They come from etcd's changelog of each
 // release with a fix (such as CHANGELOG/CHANGELOG-3.5.md), the first one from CHANGELOG/README.md.
+// Those that link to the fixed code come from comparing versions of the module go.etcd.io/etcd/server/v3.
 // Since comes from tests/robustness/README.md. Bugs that only crash or exhaust a member are left out.
 var Defects = []Defect{
 	{Fixed: []cluster.Release{{3, 5, 3}}, Urgent: true, MayCause: divergence, Text: "A member that is killed under load can lose transactions that the others have.", Link: "https://github.com/etcd-io/etcd/issues/13766"},
@@ -75,6 +80,12 @@ var Defects = []Defect{
 	{Fixed: []cluster.Release{{3, 4, 44}, {3, 5, 30}, {3, 6, 11}}, Text: "A write in a transaction can read a key without permission, through PrevKv, or attach a lease." + withAuth, Link: pull + "21681"},
 	{Fixed: []cluster.Release{{3, 5, 32}, {3, 6, 13}}, Text: "With --listen-client-http-urls, the gRPC listener accepts certificates that are on the revocation list.", Link: advisory + "GHSA-3wh4-j44w-pg92"},
 	{Fixed: []cluster.Release{{3, 5, 33}, {3, 6, 14}, {3, 7, 1}}, Text: "A user who can read one key can watch all keys after it." + withAuth, Link: advisory + "GHSA-xg4h-6gfc-h4m8"},
+	{Fixed: []cluster.Release{{3, 5, 35}, {3, 6, 15}, {3, 7, 2}}, MayCause: []ID{MissingSnapshot}, Text: "A machine crash can lose a snapshot that a member has just received.", Link: codeAt + "v3.7.2/server/etcdserver/api/snap/db.go"},
+	{Fixed: []cluster.Release{{3, 5, 36}}, Text: "After an alarm is raised, requests can be applied without checking permissions." + withAuth, Link: codeAt + "v3.5.36/server/etcdserver/apply.go"},
+	// This one is not marked Defragmenting. The machine must crash before the renamed file reaches the disk,
+	// which is a smaller risk than leaving a full database without its remedy.
+	{Fixed: []cluster.Release{{3, 5, 37}, {3, 6, 18}, {3, 7, 5}}, MayCause: []ID{MissingSnapshot}, Text: "A machine crash soon after a defragmentation can bring back the old database file, without later writes.", Link: codeAt + "v3.7.5/server/storage/backend/backend.go"},
+	{Fixed: []cluster.Release{{3, 5, 37}, {3, 6, 18}, {3, 7, 5}}, Text: "A crafted request with an empty range end can reach all keys after the one that it names.", Link: codeAt + "v3.7.5/server/etcdserver/txn/delete.go"},
 }
 
 // FixedIn returns the release to which r must be upgraded, within its minor version, to be rid
@@ -88,7 +99,7 @@ func (d Defect) FixedIn(r cluster.Release) cluster.Opt[cluster.Release] {
 }
 
 // DefragmentationRisk returns what may happen to a member of that version if it is
-// defragmented, and "" if no risk is known. Versions that are not in the table are a risk.
+// defragmented, and "" if no known bug rules that out. Versions that are not in the table are a risk.
 func DefragmentationRisk(version string) string {
 	r, ok := cluster.ParseRelease(version)
 	if !ok || r.Compare(cluster.Release{3, 4}) < 0 {

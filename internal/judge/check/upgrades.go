@@ -18,7 +18,8 @@ const guide = "https://etcd.io/docs/latest/upgrades/"
 const DowngradeGuide = "https://etcd.io/docs/latest/downgrades/downgrading-etcd/"
 
 // minors are the minor versions of etcd, from the oldest that can be monitored, with what
-// etcd's upgrade guides say about the step to each.
+// etcd's upgrade guides say about the step to each. The fix for the panic of 3.7 is in
+// etcdserver/apply/apply.go of 3.7.4.
 var minors = []struct {
 	version    cluster.Release
 	last       cluster.Release // the first release from which the next minor version can be reached
@@ -28,7 +29,7 @@ var minors = []struct {
 	{cluster.Release{3, 4}, cluster.Release{3, 4, 0}, "2026-06-01", "", guide + "upgrade_3_4/"},
 	{cluster.Release{3, 5}, cluster.Release{3, 5, 32}, "", "If authentication is enabled, 3.4 and 3.5 members cannot run together: stop all of them first.", guide + "upgrade_3_5/"},
 	{cluster.Release{3, 6}, cluster.Release{3, 6, 11}, "", "If you upgrade from a release before 3.5.26, removed members can reappear, and voting members can become learners. 3.6 does not start with v2 API data, even after the keys are deleted and --enable-v2 is removed. First check each stopped member with etcdutl check v2store from 3.5. For the steps, see https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/tasks.md#v2-api-data", guide + "upgrade_3_6/"},
-	{cluster.Release{3, 7}, cluster.Release{3, 7, 0}, "", "If members have run 3.5, first restart each one once more with 3.6: otherwise, 3.7 can panic on entries that 3.5 left in the log. Replace flags that begin with --experimental-.", guide + "upgrade_3_7/"},
+	{cluster.Release{3, 7}, cluster.Release{3, 7, 0}, "", "Releases of 3.7 before 3.7.4 can panic on entries that 3.5 left in the log. Replace flags that begin with --experimental-.", guide + "upgrade_3_7/"},
 }
 
 // SupportEnded returns the date since which the minor version of this release gets no fixes, "" if

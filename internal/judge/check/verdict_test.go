@@ -121,8 +121,8 @@ func TestVerdict(t *testing.T) {
 			Of(Well, Well, Fails(timeout)).SlowFor(4*time.Minute, cause.Disk, "m3", ""), "member_down m3, no_fault_tolerance < member_down, (slow_disk m3)",
 		},
 		"the worse of two faults": {
-			Of(Alarms(cluster.Alarm{Member: 1, Type: cluster.NoSpace}), Runs("3.7.0"), Killed),
-			"alarm_active m1, member_down m3, no_fault_tolerance < member_down, (known_defect), (version_skew)",
+			Of(Alarms(cluster.Alarm{Member: 1, Type: cluster.NoSpace}), Runs("3.7.4"), Killed),
+			"alarm_active m1, member_down m3, no_fault_tolerance < member_down, (known_defect), (known_defect), (version_skew)",
 		},
 		"no login": {Of(Fails(cluster.ReasonAuth)), "login_rejected, member_unknown m1 < login_rejected, quorum_unknown < member_unknown"},
 	} {

@@ -29,22 +29,23 @@ func TestVersions(t *testing.T) {
 		says     []string // one for each finding
 		upgrades string
 	}{
-		{"3.7.3 3.7.3", nil, ""},
-		{"3.7.0", []string{"warning watch all"}, "3.7.1"},
-		{"3.6.16", nil, "3.7.1"},
-		{"3.5.36", nil, "3.6.14 3.7.1"},
-		{"3.6.8", []string{"warning stale data", "warning CVE-2026-33413", "warning CVE-2026-33343", "warning PrevKv", "warning revocation list", "warning watch all"}, "3.6.14 3.7.1"},
-		{"3.5.32", []string{"warning watch all"}, "3.5.33 3.6.14 3.7.1"},
+		{"3.7.5 3.7.5", nil, ""},
+		{"3.7.0", []string{"warning watch all", "warning just received", "warning old database file", "warning empty range end"}, "3.7.5"},
+		{"3.6.18", nil, "3.7.5"},
+		{"3.5.37", nil, "3.6.18 3.7.5"},
+		{"3.6.8", []string{"warning stale data", "warning CVE-2026-33413", "warning CVE-2026-33343", "warning PrevKv", "warning revocation list", "warning watch all", "warning just received", "warning old database file", "warning empty range end"}, "3.6.18 3.7.5"},
+		{"3.5.32", []string{"warning watch all", "warning just received", "warning alarm is raised", "warning old database file", "warning empty range end"}, "3.5.37 3.6.18 3.7.5"},
 		{"3.5.2", []string{
 			"critical lose transactions", "warning 250 streams", "warning single-member", "warning different revisions", "warning recovers from a snapshot",
 			"warning starve", "warning back in time", "warning CVE-2021-28235", "warning keys attached to a lease", "warning still being renewed", "warning lose events",
 			"warning revision can decrease", "warning hide that deletion", "warning partially", "warning miss a deletion", "warning future revision", "warning corrupted",
 			"warning stale data", "warning CVE-2026-33413", "warning CVE-2026-33343", "warning PrevKv", "warning revocation list", "warning watch all",
-		}, "3.5.33 3.6.14 3.7.1"},
-		{"3.4.44", []string{"info supported since"}, "3.5.33 3.6.14 3.7.1"},
-		{"3.4.41 3.4.44", []string{"warning stale data", "warning CVE-2026-33413", "warning CVE-2026-33343", "warning PrevKv", "info from 3.4.41 to 3.4.44", "info supported since"}, "3.4.44 3.5.33 3.6.14 3.7.1"},
-		{"3.5.36 3.6.16", []string{"info from 3.5.36 to 3.6.16"}, "3.6.14 3.7.1"},
-		{"3.6.16 3.4.44", []string{"critical skipped a minor version", "info supported since"}, "3.5.33 3.6.14 3.7.1"},
+			"warning just received", "warning alarm is raised", "warning old database file", "warning empty range end",
+		}, "3.5.37 3.6.18 3.7.5"},
+		{"3.4.44", []string{"info supported since"}, "3.5.37 3.6.18 3.7.5"},
+		{"3.4.41 3.4.44", []string{"warning stale data", "warning CVE-2026-33413", "warning CVE-2026-33343", "warning PrevKv", "info from 3.4.41 to 3.4.44", "info supported since"}, "3.4.44 3.5.37 3.6.18 3.7.5"},
+		{"3.5.37 3.6.18", []string{"info from 3.5.37 to 3.6.18"}, "3.6.18 3.7.5"},
+		{"3.6.18 3.4.44", []string{"critical skipped a minor version", "info supported since"}, "3.5.37 3.6.18 3.7.5"},
 		{"3.8.0-alpha.0", nil, ""},
 		{"rubbish 3.5 3.5.x -1.2.3", nil, ""},
 	} {
@@ -71,7 +72,7 @@ func TestVersions(t *testing.T) {
 
 // A downgrade that is still enabled is reported with its members.
 func TestDowngradeOpen(t *testing.T) {
-	v := running("3.6.16", "3.6.16")
+	v := running("3.6.18", "3.6.18")
 	v.Verdict.Members[1].Status.DowngradeEnabled = cluster.Known(true)
 	if found, steps := versionsOf(v); len(steps) > 0 || len(found) != 1 || found[0].Severity != cluster.Warning || !slices.Equal(found[0].Members, []string{"m2"}) {
 		t.Errorf("%+v", found)
@@ -88,10 +89,10 @@ func TestKubernetesVersions(t *testing.T) {
 		says    string // in the only finding about Kubernetes
 		next    string // about Kubernetes, in the next upgrade
 	}{
-		{"one version", "3.5.36", []fleet.Rate{{Name: "3.5", PerSecond: 80}}, false, "", "comes with Kubernetes 1.34 to 1.36; the API servers here are running 1.22 to 1.33."},
-		{"newer than etcd", "3.5.36", []fleet.Rate{{Name: "3.6", PerSecond: 80}}, false, "", ""},
-		{"two versions", "3.5.36", []fleet.Rate{{Name: "3.6", PerSecond: 80}, {Name: "3.5", PerSecond: 8}}, false, "Kubernetes 1.22 to 1.33 and 1.34 to 1.36", "here are running 1.22 to 1.33"},
-		{"a backup with another version", "3.5.36", []fleet.Rate{{Name: "3.6", PerSecond: 80}, {Name: "3.5", PerSecond: 0.1}, {Name: "unknown", PerSecond: 9}}, false, "", ""},
+		{"one version", "3.5.37", []fleet.Rate{{Name: "3.5", PerSecond: 80}}, false, "", "comes with Kubernetes 1.34 to 1.36; the API servers here are running 1.22 to 1.33."},
+		{"newer than etcd", "3.5.37", []fleet.Rate{{Name: "3.6", PerSecond: 80}}, false, "", ""},
+		{"two versions", "3.5.37", []fleet.Rate{{Name: "3.6", PerSecond: 80}, {Name: "3.5", PerSecond: 8}}, false, "Kubernetes 1.22 to 1.33 and 1.34 to 1.36", "here are running 1.22 to 1.33"},
+		{"a backup with another version", "3.5.37", []fleet.Rate{{Name: "3.6", PerSecond: 80}, {Name: "3.5", PerSecond: 0.1}, {Name: "unknown", PerSecond: 9}}, false, "", ""},
 		{"etcd is too old", "3.5.23", []fleet.Rate{{Name: "3.6", PerSecond: 80}}, false, "requires etcd 3.5.24", ""},
 		{"not Kubernetes", "3.5.23", []fleet.Rate{{Name: "3.6", PerSecond: 80}, {Name: "3.5", PerSecond: 8}}, true, "", ""},
 	} {

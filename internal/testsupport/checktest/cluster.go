@@ -127,7 +127,7 @@ func working(id cluster.ID) (cluster.Answer, cluster.ListedMember) {
 	answer := cluster.Answer{
 		Endpoint: "http://" + name + ":2379", Configured: true, Last: who,
 		Status: &cluster.Status{
-			ClusterID: clusterID, MemberID: id, Version: "3.7.3", Leader: 1, Term: 2, DBSize: cluster.Known[int64](1 << 20),
+			ClusterID: clusterID, MemberID: id, Version: "3.7.5", Leader: 1, Term: 2, DBSize: cluster.Known[int64](1 << 20),
 			RaftIndex: cluster.Known[uint64](100), Applied: cluster.Known[uint64](100), Revision: cluster.Known[int64](50),
 		},
 		Read: cluster.Read{Outcome: cluster.ReadServed, From: who, Term: 2, Revision: cluster.Known[int64](50)},

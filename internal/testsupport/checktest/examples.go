@@ -105,8 +105,8 @@ var Examples = []Example{
 	{check.CertificateWrongUsage, Three().Presents(clientCertificate), "does not allow server authentication"},
 	{check.CertificateOtherCA, Three().Presents(PeerCertificate("m1", "02"), PeerCertificate("m2", "01"), PeerCertificate("m3", "01")), "same name"},
 
-	{check.ReleaseLosesData, Of(Runs("3.5.2")), "Member m1 is running etcd 3.5.2, which can lose data: upgrade it now, to 3.5.33 or later."},
-	{check.VersionSkew, Of(Well, Well, Runs("3.6.16")), "from 3.6.16 to 3.7.3"},
+	{check.ReleaseLosesData, Of(Runs("3.5.2")), "Member m1 is running etcd 3.5.2, which can lose data: upgrade it now, to 3.5.37 or later."},
+	{check.VersionSkew, Of(Well, Well, Runs("3.6.18")), "from 3.6.18 to 3.7.5"},
 	{check.DowngradeOpen, Of(Reports(func(s *cluster.Status) { s.DowngradeEnabled = cluster.Known(true) })), "A downgrade is enabled."},
 	{check.VersionUnsupported, Of(Runs("3.4.44")), "etcd 3.4 has not been supported since"},
 	{check.KnownDefect, Of(Runs("3.7.0")), "Fixed in 3.7.1."},

@@ -147,7 +147,7 @@ func (c *Cluster) header(member uint64) *pb.ResponseHeader {
 func (c *Cluster) status(member uint64) *pb.StatusResponse {
 	h, v := c.header(member), c.viewOf(member)
 	return &pb.StatusResponse{
-		Header: h, Version: "3.7.3", StorageVersion: "3.7.0", Leader: v.leader,
+		Header: h, Version: "3.7.5", StorageVersion: "3.7.0", Leader: v.leader,
 		RaftIndex: 10, RaftAppliedIndex: 10, RaftTerm: v.term, Errors: c.statusErrors(v),
 		DbSize: 32 << 10, DbSizeInUse: 16 << 10, DbSizeQuota: 2 << 30,
 		DowngradeInfo: &pb.DowngradeInfo{},
