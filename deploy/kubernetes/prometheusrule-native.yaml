@@ -1552,6 +1552,66 @@ spec:
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWatcherExplosion.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
+        # etcd-monitor.rules.yml has the same records and the same alert, and explains them.
+        - record: etcd_server:cluster_watchers
+          expr: >-
+            sum by (cluster, job, via) (max by (cluster, job, via, instance) (label_replace(label_join(
+              last_over_time(etcd_debugging_mvcc_watcher_total[3m])
+            , "was", "", "job"), "job", "", "cluster", ".+")))
+
+        - record: etcd_server:cluster_watchers:avg1d
+          expr: avg_over_time(etcd_server:cluster_watchers[1d])
+
+        - record: etcd_server:cluster_watchers:delta1d
+          expr: etcd_server:cluster_watchers:avg1d - last_over_time(etcd_server:cluster_watchers:avg1d[1h] offset 1d)
+
+        - record: etcd_server:cluster_watchers:delta3d
+          expr: etcd_server:cluster_watchers:avg1d - last_over_time(etcd_server:cluster_watchers:avg1d[1h] offset 3d)
+
+        - record: etcd_server:watchers_growing
+          expr: >-
+            etcd_server:cluster_watchers:delta3d > 0.015 * etcd_server:cluster_watchers:avg1d
+            and etcd_server:cluster_watchers:delta1d > etcd_server:cluster_watchers:delta3d / 6
+            and last_over_time(etcd_server:cluster_watchers:delta1d[1h] offset 1d) > etcd_server:cluster_watchers:delta3d / 6
+            and last_over_time(etcd_server:cluster_watchers:delta1d[1h] offset 2d) > etcd_server:cluster_watchers:delta3d / 6
+            and etcd_server:cluster_watchers:avg1d > 1.05 * (
+              last_over_time(etcd_server:cluster_watchers:avg1d[1h] offset 7d)
+              or last_over_time(etcd_server:cluster_watchers:avg1d[1h] offset 3d)
+            )
+
+        - record: etcd_server:watchers_settled
+          expr: >-
+            etcd_server:cluster_watchers:avg1d < 1.003 * last_over_time(etcd_server:cluster_watchers:avg1d[1h] offset 2d)
+            or etcd_server:cluster_watchers < min_over_time(etcd_server:cluster_watchers[1h] offset 2d)
+
+        - alert: EtcdServerWatcherLeak
+          expr: >-
+            max by (cluster, via) (label_replace(label_join(
+              etcd_server:cluster_watchers unless etcd_server:watchers_settled
+            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+            and on (cluster, via) (
+              label_replace(label_join(
+                last_over_time(etcd_debugging_mvcc_watcher_total[3m]) > 10000
+              , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+              and on (cluster, via) label_replace(label_join(
+                etcd_server:watchers_growing
+              , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+              or on (cluster, via) last_over_time(ALERTS{alertname="EtcdServerWatcherLeak",alertstate="firing"}[15m])
+            )
+          for: 30m
+          keep_firing_for: 1h
+          labels: {severity: warning, origin: native, kind: watcher_explosion, type: resource}
+          annotations:
+            summary: 'The number of watchers in etcd cluster {{ $labels.cluster }} has been growing for days.'
+            description: >-
+              {{ $labels.cluster }} has {{ $value | printf "%.0f" }} watchers after days of steady growth. Either a client is
+              leaking watchers, or new clients keep arriving. Each watcher uses memory.
+            resolved: 'The number of watchers in etcd cluster {{ $labels.cluster }} was growing steadily.'
+            command: etcd-monitor diagnose
+            run_on: any etcd host in {{ $labels.cluster }}, as root
+            runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWatcherExplosion.md
+            dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
     # A revision never goes back. Members are scraped at different times, so these rules compare
     # with values that are older than a scrape interval, and miss a loss of less than three
     # minutes of writes.

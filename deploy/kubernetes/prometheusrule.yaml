@@ -2205,6 +2205,64 @@ spec:
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWatcherExplosion.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
+        # A slow leak is looked for in the total, because watchers move between members.
+        - record: etcd_monitor:cluster_watchers
+          expr: sum by (cluster) (etcd_monitor:watchers)
+
+        # The mean of a whole day has no daily rhythm, and little noise.
+        - record: etcd_monitor:cluster_watchers:avg1d
+          expr: avg_over_time(etcd_monitor:cluster_watchers[1d])
+
+        - record: etcd_monitor:cluster_watchers:delta1d
+          expr: etcd_monitor:cluster_watchers:avg1d - last_over_time(etcd_monitor:cluster_watchers:avg1d[1h] offset 1d)
+
+        - record: etcd_monitor:cluster_watchers:delta3d
+          expr: etcd_monitor:cluster_watchers:avg1d - last_over_time(etcd_monitor:cluster_watchers:avg1d[1h] offset 3d)
+
+        # A rollout raises the mean on two days at most, so each of three days must have added
+        # half of its share. The comparison with last week rules out a weekly rhythm.
+        - record: etcd_monitor:watchers_growing
+          expr: >-
+            etcd_monitor:cluster_watchers:delta3d > 0.015 * etcd_monitor:cluster_watchers:avg1d
+            and etcd_monitor:cluster_watchers:delta1d > etcd_monitor:cluster_watchers:delta3d / 6
+            and last_over_time(etcd_monitor:cluster_watchers:delta1d[1h] offset 1d) > etcd_monitor:cluster_watchers:delta3d / 6
+            and last_over_time(etcd_monitor:cluster_watchers:delta1d[1h] offset 2d) > etcd_monitor:cluster_watchers:delta3d / 6
+            and etcd_monitor:cluster_watchers:avg1d > 1.05 * (
+              last_over_time(etcd_monitor:cluster_watchers:avg1d[1h] offset 7d)
+              or last_over_time(etcd_monitor:cluster_watchers:avg1d[1h] offset 3d)
+            )
+
+        # The mean shows that the growth has stopped, but the current number shows a repair much sooner.
+        - record: etcd_monitor:watchers_settled
+          expr: >-
+            etcd_monitor:cluster_watchers:avg1d < 1.003 * last_over_time(etcd_monitor:cluster_watchers:avg1d[1h] offset 2d)
+            or etcd_monitor:cluster_watchers < min_over_time(etcd_monitor:cluster_watchers[1h] offset 2d)
+
+        # A slow leak stays near the limits for days, so the alert holds itself until the number
+        # has settled. keep_firing_for bridges the restart of a member.
+        - alert: EtcdWatcherLeak
+          expr: >-
+            max by (cluster) (etcd_monitor:cluster_watchers)
+            and on (cluster) (
+              etcd_monitor:watchers > on (cluster) group_left () etcd_monitor:threshold{name="watchers"}
+              and on (cluster) etcd_monitor:watchers_growing
+              or on (cluster) last_over_time(ALERTS{alertname="EtcdWatcherLeak",alertstate="firing"}[15m])
+            )
+            unless on (cluster) etcd_monitor:watchers_settled
+          for: 30m
+          keep_firing_for: 1h
+          labels: {severity: warning, origin: exporter, kind: watcher_explosion, type: resource}
+          annotations:
+            summary: 'The number of watchers in etcd cluster {{ $labels.cluster }} has been growing for days.'
+            description: >-
+              {{ $labels.cluster }} has {{ $value | printf "%.0f" }} watchers after days of steady growth. Either a client is
+              leaking watchers, or new clients keep arriving. Each watcher uses memory.
+            resolved: 'The number of watchers in etcd cluster {{ $labels.cluster }} was growing steadily.'
+            command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+            run_on: the exporter's host, as root
+            runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWatcherExplosion.md
+            dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
         # Leases granted minus leases revoked since the member started; an expired
         # lease counts as revoked. Leases from before the start are missing, so the
         # member that has been up longest is the most accurate.

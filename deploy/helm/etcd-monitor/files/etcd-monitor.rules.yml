@@ -1634,6 +1634,47 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWatcherExplosion.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
+      - record: etcd_monitor:cluster_watchers
+        expr: |-
+          sum by («cluster:»«keep:, LABEL») (etcd_monitor:watchers)
+      - record: etcd_monitor:cluster_watchers:avg1d
+        expr: |-
+          avg_over_time(etcd_monitor:cluster_watchers[1d])
+      - record: etcd_monitor:cluster_watchers:delta1d
+        expr: |-
+          etcd_monitor:cluster_watchers:avg1d - last_over_time(etcd_monitor:cluster_watchers:avg1d[1h] offset 1d)
+      - record: etcd_monitor:cluster_watchers:delta3d
+        expr: |-
+          etcd_monitor:cluster_watchers:avg1d - last_over_time(etcd_monitor:cluster_watchers:avg1d[1h] offset 3d)
+      - record: etcd_monitor:watchers_growing
+        expr: |-
+          etcd_monitor:cluster_watchers:delta3d > 0.015 * etcd_monitor:cluster_watchers:avg1d and etcd_monitor:cluster_watchers:delta1d > etcd_monitor:cluster_watchers:delta3d / 6 and last_over_time(etcd_monitor:cluster_watchers:delta1d[1h] offset 1d) > etcd_monitor:cluster_watchers:delta3d / 6 and last_over_time(etcd_monitor:cluster_watchers:delta1d[1h] offset 2d) > etcd_monitor:cluster_watchers:delta3d / 6 and etcd_monitor:cluster_watchers:avg1d > 1.05 * (
+            last_over_time(etcd_monitor:cluster_watchers:avg1d[1h] offset 7d)
+            or last_over_time(etcd_monitor:cluster_watchers:avg1d[1h] offset 3d)
+          )
+      - record: etcd_monitor:watchers_settled
+        expr: |-
+          etcd_monitor:cluster_watchers:avg1d < 1.003 * last_over_time(etcd_monitor:cluster_watchers:avg1d[1h] offset 2d) or etcd_monitor:cluster_watchers < min_over_time(etcd_monitor:cluster_watchers[1h] offset 2d)
+      - alert: EtcdWatcherLeak
+        expr: |-
+          max by («cluster:»«keep:, LABEL») (etcd_monitor:cluster_watchers) and on («cluster:»«keep:, LABEL») (
+            etcd_monitor:watchers > on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="watchers"}
+            and on («cluster:»«keep:, LABEL») etcd_monitor:watchers_growing
+            or on («cluster:»«keep:, LABEL») last_over_time(ALERTS{alertname="EtcdWatcherLeak",alertstate="firing"}[15m])
+          ) unless on («cluster:»«keep:, LABEL») etcd_monitor:watchers_settled
+        for: 30m
+        keep_firing_for: 1h
+        labels: {severity: warning, origin: exporter, kind: watcher_explosion, type: resource}
+        annotations:
+          summary: 'The number of watchers in etcd cluster {{ $labels.«cluster:» }} has been growing for days.'
+          description: >-
+            {{ $labels.«cluster:» }} has {{ $value | printf "%.0f" }} watchers after days of steady growth. Either a client is leaking watchers, or new clients keep arriving. Each watcher uses memory.
+          resolved: 'The number of watchers in etcd cluster {{ $labels.«cluster:» }} was growing steadily.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWatcherExplosion.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
       - alert: EtcdLeaseExplosion
         expr: |-
           max by («cluster:»«keep:, LABEL») (
