@@ -16,7 +16,7 @@ var layers = []struct {
 	packages []string
 }{
 	{"text", []string{"internal/base/textfile"}},
-	{"formats", []string{"internal/base/wire", "internal/base/display", "internal/collect/etcdlog", "internal/base/promql", "internal/alerting/yamlnode"}},
+	{"formats", []string{"internal/base/wire", "internal/base/display", "internal/collect/cgroup", "internal/collect/etcdlog", "internal/base/promql", "internal/alerting/yamlnode"}},
 	{"platforms", []string{"internal/base/platform"}},
 	{"basics", []string{
 		"docs", "internal/base/kubernetes", "internal/base/background", "internal/cluster", "internal/base/compress", "internal/config", "internal/base/disk", "internal/base/logging", "internal/base/webclient", "api/etcd/v1alpha1",
