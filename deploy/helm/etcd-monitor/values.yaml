@@ -136,6 +136,8 @@ replicas: 2
 # Port of the pods. With a preset, they use the node's network.
 port: 9379
 
+# If you must set a CPU limit, use at least 100m for three members, and more for larger
+# fleets. A lower limit delays the latency probes, which makes etcd look slow.
 resources:
   requests: {cpu: 20m, memory: 64Mi}
   limits: {memory: 256Mi}
