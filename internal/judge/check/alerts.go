@@ -49,7 +49,7 @@ var alertKinds = []alertKind{
 	{kind: "cluster_id_mismatch", own: []ID{ClusterIDMismatch}},
 	{kind: "data_inconsistent", own: []ID{DataInconsistent}},
 	{kind: "revision_went_back", own: []ID{RevisionWentBack}},
-	{kind: "latency_slo_burn", follows: notServed, byProbes: true},
+	{kind: "latency_slo_burn", follows: slices.Concat(notServed, []ID{MonitorThrottled}), byProbes: true},
 	{kind: "grpc_error_budget_burn", follows: slices.Concat(notServed, []ID{AlarmActive})},
 	{kind: "member_data_differs", own: []ID{MemberDataDiffers}, ofMember: true},
 	{kind: "alarm_active", own: []ID{AlarmActive}, ofMember: true, byDetail: true},
@@ -73,7 +73,7 @@ var alertKinds = []alertKind{
 	{kind: "snapshot_too_old", own: []ID{SnapshotTooOld}},
 	{kind: "slow_watchers", own: []ID{WatchersSlow}, ofMember: true},
 
-	{kind: "latency_high", own: []ID{ReadsSlow}, follows: delayed, ofMember: true, viaLeader: true, byProbes: true},
+	{kind: "latency_high", own: []ID{ReadsSlow}, follows: slices.Concat(delayed, []ID{MonitorThrottled}), ofMember: true, viaLeader: true, byProbes: true},
 	{kind: "writes_slow", own: []ID{WritesSlow}, follows: notServed},
 	{kind: "member_stalling", own: []ID{MemberStallsRepeatedly}, ofMember: true},
 	{kind: "backend_commit_slow", own: []ID{BackendCommitSlow}, follows: strained, ofMember: true},
@@ -102,7 +102,7 @@ func (f Finding) caught() bool {
 // HasExplanations reports whether Explain may return any. It spares a healthy cluster the work.
 func (h Health) HasExplanations() bool {
 	return slices.ContainsFunc(h.Findings, func(f Finding) bool {
-		return !f.Remark || f.caught() || f.ID.Check().Subject == Backup
+		return !f.Remark || f.caught() || f.ID.Check().Subject == Backup || f.ID == MonitorThrottled
 	})
 }
 
@@ -111,6 +111,8 @@ func (k *alertKind) causes(s *Situation, f *Finding, member string) bool {
 	switch {
 	case !slices.Contains(k.follows, f.ID), f.over(), f.Detail == FromMonitor && !k.byProbes:
 		return false
+	case f.ID == MonitorThrottled:
+		return f.throttlingExplains(s, member)
 	case f.Member == "", f.Member == member, f.ID == AlarmActive:
 		return true
 	case k.ofMember && (!k.viaLeader || f.Detail == FromMonitor):

@@ -13,7 +13,7 @@ type Explanation struct {
 	Kind, Member, Subject string
 
 	Cause  ID
-	Deeper bool   // otherwise, Cause only reports the fault of the alert itself
+	Deeper bool   // otherwise, Cause only reports the fault of the alert itself, or our own throttling
 	Text   string // fits a label, and has no measurements; it contains untrusted remote input
 }
 
@@ -105,6 +105,9 @@ func explainAlert(e Explanation, own, direct []*node) Explanation {
 
 	e.Cause = first.ID
 	e.Text = causeText(first.heading(e.Deeper), first, roots)
+
+	// If another exporter has found a cause in etcd, that must take precedence over our own throttling.
+	e.Deeper = e.Deeper && first.ID != MonitorThrottled
 	return e
 }
 
@@ -134,6 +137,8 @@ func (f Finding) heading(deeper bool) string {
 	switch {
 	case !deeper:
 		return "Found"
+	case f.ID == MonitorThrottled:
+		return "Possible cause"
 	case f.over():
 		return "Probable cause, no longer seen"
 	case f.ID.Has(Cause | Slowness):

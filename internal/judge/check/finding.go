@@ -68,6 +68,8 @@ type Finding struct {
 
 	harms bool // its member works, and may not after the next restart or connection
 
+	slowAnyway []string // the members whose slow probes our own throttling does not explain
+
 	presenter   string // the member that presents the certificate, if that is known
 	forClients  bool   // it does so at a client URL, which other members do not use
 	sparesPeers bool   // the members use other certificates between them

@@ -4,6 +4,7 @@ package check
 const Monitoring Subject = "Monitoring"
 
 var monitoring = subject{name: Monitoring, checks: []Check{
+	monitorThrottled,
 	byRule("monitor_down", "EtcdMonitorDown", "An exporter is not responding."),
 	byRule("monitor_never_up", "EtcdMonitorNeverUp", "Prometheus has never reached an exporter."),
 	byRule("target_never_up", "EtcdServerTargetNeverUp", "Prometheus has never reached a member."),

@@ -139,7 +139,11 @@ func working(id cluster.ID) (cluster.Answer, cluster.ListedMember) {
 type View = fleet.View
 
 // Cluster is the view of a cluster under construction.
-type Cluster struct{ fleet.View }
+type Cluster struct {
+	fleet.View
+
+	slowProbes []check.SlowProbes
+}
 
 // Of returns a cluster of these members.
 func Of(members ...Member) Cluster { return From(Observed(members...)) }
@@ -158,7 +162,7 @@ func From(o cluster.Observation) Cluster {
 			v.Quotas[a.Status.MemberID] = cluster.Quota{Bytes: 1 << 30, Source: cluster.QuotaFromStatus}
 		}
 	}
-	return Cluster{v}
+	return Cluster{View: v}
 }
 
 // With returns the cluster with more evidence. A change must replace maps and slices, not write to them.
@@ -243,6 +247,9 @@ func (c Cluster) Judged() fleet.View {
 	c.Health = check.Assess(c.Evidence(Now))
 	if c.Cause != nil {
 		c.Health = c.Health.With(check.CauseFindings(c.Cause, Now)...)
+	}
+	if found := check.ThrottlingFindings(c.slowProbes); len(found) > 0 {
+		c.Health = c.Health.With(found...)
 	}
 
 	for i := range c.Health.Findings {

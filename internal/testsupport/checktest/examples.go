@@ -22,7 +22,7 @@ const GiB = 1 << 30
 
 // Examples has one for each entry that the exporter can find. The first of an entry is the usual case.
 var Examples = []Example{
-	{check.NotObserved, Cluster{fleet.View{Verdict: cluster.Verdict{Cluster: "main"}}}, "has not been checked yet"},
+	{check.NotObserved, Cluster{View: fleet.View{Verdict: cluster.Verdict{Cluster: "main"}}}, "has not been checked yet"},
 	{check.SplitBrain, Of(Well, ledBy2, ledBy2), "Two leaders are serving at the same time"},
 	{check.ClusterIDMismatch, Of(Well, Well, ofAnotherCluster), "belong to 2 different clusters"},
 	{check.NotEtcd, Of(kine), "only emulates etcd"},
@@ -121,4 +121,6 @@ var Examples = []Example{
 	{check.SnapshotNeverTaken, BackedUp(fleet.Backups{OK: true}), "No backup was found."},
 	{check.SnapshotTooOld, BackedUp(BackupOf(72 * time.Hour)), "The newest backup is 3 days old"},
 	{check.BackupsEndangered, BackedUp(endangeredBackup()), "k3s counts our records"},
+
+	{check.MonitorThrottled, Three().Throttled(), "throttled by its own CPU limit"},
 }
