@@ -22,6 +22,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/collector"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/logging"
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/cgroup"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/httpserver"
 	"github.com/etcd-monitor/etcd-monitor/internal/run/app"
@@ -235,6 +236,7 @@ func (f *serveFlags) options(ctx context.Context, configuration app.Configuratio
 		Configuration: configuration, Collectors: f.collectorSwitches(), ExternalURL: c.ExternalURL(),
 		Events: c.KeptEvents(), Storage: c.Storage(), API: c.API(), Identity: c.Identity(), AuditLog: c.AuditLog(), Alertmanagers: c.Alertmanagers(), NoExport: !c.Export(),
 		Dashboards: c.Dashboards(), Path: f.settings.file, PollInterval: f.pollInterval,
+		Throttled: cgroup.NewThrottling(os.DirFS("/")).SinceLastCall,
 		Web: httpserver.Options{
 			ListenAddresses: addresses, ConfigFile: *f.web.WebConfigFile,
 			SystemdSocket: f.web.WebSystemdSocket != nil && *f.web.WebSystemdSocket,

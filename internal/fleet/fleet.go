@@ -49,6 +49,9 @@ type Options struct {
 	// default is cluster.FromAnywhere.
 	Vantages map[string]cluster.Vantage
 
+	// Throttled, if set, returns how long a CPU limit has throttled this process since the previous call.
+	Throttled func() (length time.Duration, known bool)
+
 	// LocalTimeout limits RPCs that a member can serve by itself, and defaults to 2s.
 	// LinearizableTimeout limits RPCs that need a quorum, and defaults to 5s.
 	LocalTimeout, LinearizableTimeout time.Duration
@@ -160,6 +163,7 @@ func (f *Fleet) Start() {
 	}
 	f.started = true
 	f.work.Go(func() { f.pauses.Watch(f.baseCtx) })
+	f.watchThrottling()
 	// Block history loads until the first rounds are done, because their TLS handshakes need the CPU.
 	for range maxHistoryLoads {
 		f.historyLoadSlots <- struct{}{}

@@ -45,6 +45,8 @@ func (m *monitor) recordRequest(r observe.ProbeResult) {
 // recordLatencies records a sample for each probe that shared the request. A timeout counts as a
 // latency sample, but other failures do not.
 func (m *monitor) recordLatencies(label string, r observe.ProbeResult) {
+	m.throttling.recordProbe(label, r)
+
 	for _, latency := range r.Latencies {
 		latency, measured := subtractPauses(m.pauses, latency, r.Ended)
 		if !measured {

@@ -45,6 +45,7 @@ type monitor struct {
 	stalls       *stallTracker
 	causes       causeTracker
 	terms        termTracker
+	throttling   throttlingTracker
 	pauses       *background.Pauses // pauses of this process; shared by all monitors
 
 	keyCounts keyCountTracker
@@ -268,6 +269,7 @@ func (m *monitor) view(v cluster.Verdict) View {
 	if view.Cause != nil {
 		view.Health = view.Health.With(check.CauseFindings(view.Cause, now)...)
 	}
+	view.Health = m.throttling.addFindings(view.Health)
 
 	if finished, _ := m.store.Latest(); finished.Start.Equal(v.Start) {
 		m.findings.forgetResolved(view.Health.Findings, v.Start)

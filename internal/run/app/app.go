@@ -63,6 +63,9 @@ type Options struct {
 	// probes collector is enabled if Watch.Probe is.
 	Collectors map[string]bool
 
+	// Throttled is passed on to the fleet; see fleet.Options. It may be nil.
+	Throttled func() (length time.Duration, known bool)
+
 	// LocalTimeout and LinearizableTimeout are the timeouts of requests to etcd; 0 means
 	// 2 s and 5 s.
 	LocalTimeout, LinearizableTimeout time.Duration
@@ -149,7 +152,7 @@ func assemble(o Options, naming *config.Naming, stored storage) (*App, error) {
 	events := store.NewEvents(o.Events, time.Now(), stored.records)
 	a := &App{opts: o, exporter: exporter, events: events, storage: stored, startTime: time.Now(), fleet: fleet.New(fleet.Options{
 		Logger: o.Logger, Sink: probes, Events: events, Keeper: stored.points, Records: stored.records, Archive: stored.archive,
-		LocalTimeout: o.LocalTimeout, LinearizableTimeout: o.LinearizableTimeout,
+		LocalTimeout: o.LocalTimeout, LinearizableTimeout: o.LinearizableTimeout, Throttled: o.Throttled,
 	})}
 	a.naming, naming.LabelsOf = naming, a.fleet.ConfiguredLabels
 	a.benchmarks = jobs.New(o.Logger, events, a.fleet.Configs)
