@@ -72,7 +72,7 @@ func someProbes() *Probes {
 // fromOldEtcd removes the quota, which old versions do not report.
 func fromOldEtcd(a answer) answer {
 	return a.status(func(st *cluster.Status) {
-		st.Version, st.StorageVersion = "3.5.35", ""
+		st.Version, st.StorageVersion = "3.5.37", ""
 		st.Quota, st.DowngradeEnabled = cluster.Opt[float64]{}, cluster.Opt[bool]{}
 	})
 }

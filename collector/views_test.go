@@ -40,7 +40,7 @@ func served(m cluster.ListedMember) answer {
 		Endpoint: m.ClientURLs[0], Configured: true, Last: who,
 		Status: &cluster.Status{
 			ClusterID: who.Cluster, MemberID: who.Member, Leader: m1.ID, Term: 4,
-			Version: "3.6.16", StorageVersion: "3.6.0",
+			Version: "3.6.18", StorageVersion: "3.6.0",
 			RaftIndex: cluster.Known[uint64](1000), Applied: cluster.Known[uint64](998),
 			Revision: cluster.Known[int64](700),
 			DBSize:   cluster.Known[int64](64 << 20), DBInUse: cluster.Known[int64](48 << 20),
