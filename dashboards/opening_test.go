@@ -37,7 +37,7 @@ func TestClusterFirstScreen(t *testing.T) {
 	}
 
 	for _, title := range []string{
-		"Read latency p99", "WAL fsync p99 (lower bound)", "Request rate", "Client write latency", "Client read latency", "Database growth rate",
+		"Read latency p99", "WAL fsync p99 (lower bound)", "Request rate", "Client read and write latency p99", "Database growth rate",
 	} {
 		if len(titled(d, title).Panels) != 1 {
 			t.Errorf("%s is not open", title)

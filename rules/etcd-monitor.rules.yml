@@ -2132,7 +2132,7 @@ groups:
           description: >-
             {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='writes_slow'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='writes_slow'}[2m]))"
             $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
-            On the slowest member of {{ $labels.cluster }}, {{ $value | printf "%.2g" | humanizePercentage }} of recent writes or
+            On the slowest member of {{ $labels.cluster }}, {{ $value | printf "%.3g" | humanizePercentage }} of recent writes or
             transactions took more than a second.
           resolved: 'Writes to etcd cluster {{ $labels.cluster }} were slow.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'

@@ -39,9 +39,14 @@ inhibit_rules:
       - 'kind =~ "quorum_lost|alarm_active|network_partition|wal_fsync_slow|peer_round_trip_slow"'
       - 'origin =~ "exporter|native"'
     target_matchers:
-      - 'alertname =~ "Etcd(Server)?(ProbeLatencyHigh|LatencySLOBurn|GRPCRequestsSlow|GRPCErrorBudgetBurn|GRPCErrorsSlowBurn|SlowApplies|SlowReadIndex|HeartbeatSendFailures|ProposalsPending|MonitorScrapeSlow)"'
+      - 'alertname =~ "Etcd(Server)?(ProbeLatencyHigh|LatencySLOBurn|GRPCRequestsSlow|WritesSlow|GRPCErrorBudgetBurn|GRPCErrorsSlowBurn|SlowApplies|SlowReadIndex|HeartbeatSendFailures|ProposalsPending|MonitorScrapeSlow)"'
       - 'origin =~ "exporter|native"'
       - 'severity =~ "warning|info"'
+    equal: [cluster]
+
+  # The percentile of a method that writes reports the same slow writes.
+  - source_matchers: ['alertname = "EtcdServerGRPCRequestsSlow"', 'method =~ "Put|DeleteRange|Txn"', 'origin = "native"']
+    target_matchers: ['alertname =~ "Etcd(Server)?(WritesSlow)"', 'origin =~ "exporter|native"', 'severity =~ "warning|info"']
     equal: [cluster]
 
   # A member that is down, cut off or kept busy by its disk is slow and falls behind.
@@ -86,7 +91,7 @@ inhibit_rules:
       - 'severity != "warning"'
       - 'fault_severity != "warning"'
     target_matchers:
-      - 'alertname =~ "Etcd(Server)?(ProbeLatencyHigh|LatencySLOBurn|GRPCRequestsSlow|GRPCErrorBudgetBurn|GRPCErrorsSlowBurn|SlowApplies|SlowReadIndex|RevisionLag)"'
+      - 'alertname =~ "Etcd(Server)?(ProbeLatencyHigh|LatencySLOBurn|GRPCRequestsSlow|WritesSlow|GRPCErrorBudgetBurn|GRPCErrorsSlowBurn|SlowApplies|SlowReadIndex|RevisionLag)"'
       - 'origin =~ "exporter|native"'
       - 'severity =~ "warning|info"'
     equal: [cluster]

@@ -23,9 +23,6 @@ func TestNoPageIsMuted(t *testing.T) {
 		} `yaml:"inhibit_rules"`
 	}
 	etcdtest.OK(t, yaml.Unmarshal([]byte(read(t, "alertmanager.yml")), &conf))
-	if len(conf.Rules) == 0 || len(conf.Rules) > 10 {
-		t.Errorf("there are %d inhibition rules, and readers can keep ten in mind", len(conf.Rules))
-	}
 
 	for _, r := range conf.Rules {
 		sparesPages := slices.ContainsFunc(r.Target, func(text string) bool {

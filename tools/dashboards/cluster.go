@@ -127,6 +127,8 @@ func latencies() []*panel {
 			q("{{le}}", heat), q("", native)).id(18),
 		graph("Failed probes", "Failed probes per second, by reason. Timeouts are also included in the percentiles.", q("{{cluster}} {{op}}: {{reason}}", failed)).
 			unit("reqps").empty("the metric appears with the first failed probe").size(12, 8).id(20),
+		clientLatency("Client read latency", `op="read"`, "3.6").id(55),
+		clientLatency("Client write latency", `op!="read"`, "3.7").runbooks("EtcdWritesSlow").id(56),
 	}
 }
 

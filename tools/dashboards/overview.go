@@ -43,13 +43,11 @@ func overviewGraphs() []*panel {
 	return []*panel{
 		graph("Read latency p99", aboutLinearizable+" Dashed line: the alert threshold.",
 			q("{{cluster}} {{member}}", m.probeQuantile("0.99", "read_linearizable", rateInterval))).
-			unit("s").logarithmic().limits(threshold("max_latency_seconds")).runbooks("EtcdProbeLatencyHigh").id(19),
-		walFsync().id(40),
+			unit("s").logarithmic().limits(threshold("max_latency_seconds")).runbooks("EtcdProbeLatencyHigh").size(12, 8).id(19),
+		clientLatencyP99().size(12, 8).id(54),
+		walFsync().size(12, 8).id(40),
 		graph("Request rate", "Unary gRPC requests per second by method, including etcd-monitor's probes. Requires the digest collector.",
-			q("{{cluster}} {{method}}", m.unaryRequests("cluster, method")+" > 0")).unit("reqps").empty(noDigest).id(44),
-
-		requestLatency("Client write latency", "writes", `op!="read"`, "3.7").runbooks("EtcdWritesSlow").id(54),
-		requestLatency("Client read latency", "reads", `op="read"`, "3.6").id(55),
+			q("{{cluster}} {{method}}", m.unaryRequests("cluster, method")+" > 0")).unit("reqps").empty(noDigest).size(12, 8).id(44),
 
 		graph("Database size", "Size of the database file and the space in use, on the largest member. etcd reuses the difference, and defragmentation frees it.",
 			q("{{cluster}} total", m.gauge(perCluster, "etcd_monitor_member_db_size_bytes")),
@@ -66,19 +64,4 @@ func overviewGraphs() []*panel {
 		memberStates().size(12, 6).id(10),
 		ourFiring().size(12, 6).id(13),
 	}
-}
-
-// requestLatency draws percentiles of clients' requests, which etcd measures by default since the given release.
-func requestLatency(title, requests, matcher, release string) *panel {
-	percentile := func(name, quantile string) target {
-		// Sources have different buckets, so they must stay apart while a member is upgraded.
-		ofMembers := members.quantile(quantile, "cluster, member, op, source", "etcd_monitor_member_request_duration_seconds", matcher)
-		return q("{{cluster}} {{op}} "+name, most("max", "cluster, op", positive(ofMembers)))
-	}
-
-	needs := "etcd " + release + " or --metrics=extensive"
-	description := "Latency of all clients' " + requests + " on the slowest member, as etcd measures it, including etcd-monitor's probes. " +
-		"Requires the digest collector, and " + needs + "."
-	return graph(title, description, percentile("p50", "0.5"), percentile("p95", "0.95"), percentile("p99", "0.99")).
-		unit("s").logarithmic().empty("requires "+requests+", the digest collector, and "+needs).size(12, 8)
 }

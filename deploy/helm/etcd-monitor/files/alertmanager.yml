@@ -137,7 +137,7 @@ inhibit_rules:
 
   # The percentile of a method that writes reports the same slow writes.
   - source_matchers: ['alertname = "EtcdServerGRPCRequestsSlow"', 'method =~ "Put|DeleteRange|Txn"', 'origin = "native"']
-    target_matchers: ['alertname =~ "Etcd(Server)?WritesSlow"', 'origin =~ "exporter|native"', 'severity =~ "warning|info"']
+    target_matchers: ['alertname =~ "Etcd(Server)?(WritesSlow)"', 'origin =~ "exporter|native"', 'severity =~ "warning|info"']
     equal: [cluster]
 
   # A member that is down, cut off or kept busy by its disk is slow and falls behind.

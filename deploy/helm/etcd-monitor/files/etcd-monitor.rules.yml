@@ -1543,7 +1543,7 @@ groups:
         annotations:
           summary: 'Writes to etcd cluster {{ $labels.«cluster:» }} are slow.'
           description: >-
-            {{ range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='writes_slow'} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='writes_slow'}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.«cluster:»«keep: $labels.LABEL» | query }}{{ .Labels.cause }} {{ end -}} On the slowest member of {{ $labels.«cluster:» }}, {{ $value | printf "%.2g" | humanizePercentage }} of recent writes or transactions took more than a second.
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='writes_slow'} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='writes_slow'}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.«cluster:»«keep: $labels.LABEL» | query }}{{ .Labels.cause }} {{ end -}} On the slowest member of {{ $labels.«cluster:» }}, {{ $value | printf "%.3g" | humanizePercentage }} of recent writes or transactions took more than a second.
           resolved: 'Writes to etcd cluster {{ $labels.«cluster:» }} were slow.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
           run_on: the exporter's host, as root

@@ -785,7 +785,7 @@ groups:
         annotations:
           summary: 'Writes to etcd cluster {{ $labels.«cluster:» }} are slow.'
           description: >-
-            On the slowest member of {{ $labels.«cluster:» }}, {{ $value | printf "%.2g" | humanizePercentage }} of recent writes or transactions took more than a second.
+            On the slowest member of {{ $labels.«cluster:» }}, {{ $value | printf "%.3g" | humanizePercentage }} of recent writes or transactions took more than a second.
           resolved: 'Writes to etcd cluster {{ $labels.«cluster:» }} were slow.'
           command: etcd-monitor diagnose
           run_on: any etcd host in {{ $labels.«cluster:» }}, as root

@@ -1,0 +1,25 @@
+package main
+
+const aboutClientLatency = "Latency of all clients' requests on the slowest member, as etcd measures it, including etcd-monitor's probes. " +
+	"Requires the digest collector. etcd measures reads since 3.6 and writes since 3.7, and both in any release with --metrics=extensive."
+
+// clientQuantile is a quantile for each kind of request, on the slowest member. Sources have different
+// buckets, so they must stay apart while a member is upgraded.
+func clientQuantile(quantile string, matchers ...string) string {
+	ofMembers := members.quantile(quantile, "cluster, member, op, source", "etcd_monitor_member_request_duration_seconds", matchers...)
+	return most("max", "cluster, op", positive(ofMembers))
+}
+
+func clientLatencyP99() *panel {
+	return graph("Client read and write latency p99", aboutClientLatency, q("{{cluster}} {{op}}", clientQuantile("0.99"))).
+		unit("s").logarithmic().runbooks("EtcdWritesSlow").empty("requires the digest collector, and etcd 3.6 or --metrics=extensive")
+}
+
+// clientLatency draws three percentiles of some requests, which etcd measures by default since the given release.
+func clientLatency(title, matcher, release string) *panel {
+	percentile := func(name, quantile string) target {
+		return q("{{cluster}} {{op}} "+name, clientQuantile(quantile, matcher))
+	}
+	return graph(title, aboutClientLatency, percentile("p50", "0.5"), percentile("p95", "0.95"), percentile("p99", "0.99")).
+		unit("s").logarithmic().empty("requires such requests, the digest collector, and etcd "+release+" or --metrics=extensive").size(12, 8)
+}
