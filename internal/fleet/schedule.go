@@ -137,7 +137,7 @@ func (m *monitor) refreshDigests(ctx context.Context, interval time.Duration) ti
 	m.readings.retain(m.labels.all())
 	m.triggerStallCheck()
 	if len(digests) == 0 {
-		return time.Until(began.Add(min(interval, time.Second))) // no member has responded yet
+		return time.Until(began.Add(min(interval/10, time.Second))) // no member has responded yet
 	}
 	return time.Until(m.cadence.nextFetch(began, interval, m.startOffset))
 }

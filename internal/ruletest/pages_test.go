@@ -23,6 +23,9 @@ func TestNoPageIsMuted(t *testing.T) {
 		} `yaml:"inhibit_rules"`
 	}
 	etcdtest.OK(t, yaml.Unmarshal([]byte(read(t, "alertmanager.yml")), &conf))
+	if len(conf.Rules) == 0 {
+		t.Error("there are no inhibition rules")
+	}
 
 	for _, r := range conf.Rules {
 		sparesPages := slices.ContainsFunc(r.Target, func(text string) bool {
