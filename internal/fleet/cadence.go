@@ -50,25 +50,28 @@ func (m *monitor) digestCutoff(now time.Time, interval time.Duration) time.Time 
 // scrapeCadence finds a regular series among a cluster's scrapes. The zero value is ready to use. The interval
 // argument of its methods is the metrics interval.
 type scrapeCadence struct {
-	mu       sync.Mutex    // guards the fields below
-	arrivals []time.Time   // the latest scrapes, oldest first
-	period   time.Duration // of the series that is being followed; 0 until one is found
-	last     time.Time     // the latest scrape of that series
+	mu        sync.Mutex    // guards the fields below
+	arrivals  []time.Time   // the latest scrapes, oldest first
+	period    time.Duration // of the series that is being followed; 0 until one is found
+	last      time.Time     // the latest scrape of that series
+	confirmed bool          // three scrapes have shown the period
 }
 
-// record takes note of a scrape. Only a more frequent series replaces the current one, so that the fetches
+// record takes note of a scrape. Only a more frequent series replaces a confirmed one, so that the fetches
 // do not alternate between two Prometheus replicas.
 func (c *scrapeCadence) record(arrived time.Time, interval time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
-	following := c.following(arrived, interval)
+	following := c.confirmed && c.following(arrived, interval)
 	period, regular := c.periodEndingAt(arrived, interval)
 	elapsed := arrived.Sub(c.last)
 	switch {
 	case regular && (!following || period < c.period):
-		c.period, c.last = period, arrived
-	case following && elapsed > c.period/2 && onTime(elapsed, elapsed.Round(c.period), interval):
+		c.period, c.last, c.confirmed = period, arrived, true
+	case !following:
+		c.guess(arrived, interval)
+	case elapsed > c.period/2 && onTime(elapsed, elapsed.Round(c.period), interval):
 		c.last = arrived
 	}
 
@@ -76,6 +79,19 @@ func (c *scrapeCadence) record(arrived time.Time, interval time.Duration) {
 		c.arrivals = slices.Delete(c.arrivals, 0, 1)
 	}
 	c.arrivals = append(c.arrivals, arrived)
+}
+
+// guess follows a series from its second scrape, if the spacing is a usual scrape interval. Otherwise, the
+// rates would be uneven for longer after each start. The caller must hold mu.
+func (c *scrapeCadence) guess(arrived time.Time, interval time.Duration) {
+	if len(c.arrivals) == 0 {
+		return
+	}
+
+	elapsed := arrived.Sub(c.arrivals[len(c.arrivals)-1])
+	if period := elapsed.Round(5 * time.Second); period >= interval && onTime(elapsed, period, interval) {
+		c.period, c.last, c.confirmed = period, arrived, false
+	}
 }
 
 func onTime(elapsed, expected, interval time.Duration) bool {

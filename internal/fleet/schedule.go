@@ -68,7 +68,7 @@ func (m *monitor) run(ctx context.Context, sched Schedule) {
 		m.observer.Probe(ctx, &wg, o, m)
 	}
 	if cfg, _ := m.settings(); sched.Digest && !cfg.NoMemberMetrics {
-		background.Repeat(ctx, &wg, startOffset, func() time.Duration { return m.refreshDigests(ctx, sched.MetricsInterval) })
+		m.scheduleDigests(ctx, &wg, startOffset, sched.MetricsInterval)
 	}
 
 	background.Repeat(ctx, &wg, firstConnectionCheck(m.startOffset), func() time.Duration { return m.observer.CheckNewConnections(ctx) })
@@ -107,14 +107,32 @@ func probeOptions(sched Schedule, fleet *fleetSize) observe.ProbeOptions {
 	return o
 }
 
-// refreshDigests fetches and processes the members' metrics, and returns the time until the next
-// refresh. cadence.go explains the timing.
-func (m *monitor) refreshDigests(ctx context.Context, interval time.Duration) time.Duration {
-	began := time.Now()
+// scheduleDigests refreshes the members' metrics until ctx ends. cadence.go explains the timing.
+func (m *monitor) scheduleDigests(ctx context.Context, wg *sync.WaitGroup, first, interval time.Duration) {
+	var previous time.Time
+	untilDue := func() time.Duration { return time.Until(m.cadence.nextFetch(previous, interval, m.startOffset)) }
+
+	background.Repeat(ctx, wg, first, func() time.Duration {
+		// A scrape may have postponed the fetch since the timer was set.
+		if !previous.IsZero() && untilDue() > 0 {
+			return untilDue()
+		}
+
+		began := time.Now()
+		if found := m.refreshDigests(ctx, interval); !found {
+			return min(interval/10, time.Second)
+		}
+		previous = began
+		return untilDue()
+	})
+}
+
+// refreshDigests fetches and processes the members' metrics. It returns false if no member has responded yet.
+func (m *monitor) refreshDigests(ctx context.Context, interval time.Duration) bool {
 	done := make(chan struct{})
 	m.refs.Go(func() {
 		defer close(done)
-		m.metricsReader().RefreshIdle(ctx, m.cadence.reusableAge(began, interval), m.fetchSlots)
+		m.metricsReader().RefreshIdle(ctx, m.cadence.reusableAge(time.Now(), interval), m.fetchSlots)
 	})
 
 	// Do not wait longer than the interval for a hanging member. The other members' metrics may
@@ -136,10 +154,7 @@ func (m *monitor) refreshDigests(ctx context.Context, interval time.Duration) ti
 	}
 	m.readings.retain(m.labels.all())
 	m.triggerStallCheck()
-	if len(digests) == 0 {
-		return time.Until(began.Add(min(interval/10, time.Second))) // no member has responded yet
-	}
-	return time.Until(m.cadence.nextFetch(began, interval, m.startOffset))
+	return len(digests) > 0
 }
 
 // recordHistoryPoint records a history point and starts any infrequent checks that are due.

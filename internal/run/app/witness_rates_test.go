@@ -36,9 +36,9 @@ func startSteadyLoad(t *testing.T, random *rand.Rand, metricsInterval, pageDelay
 }
 
 // wantSteadyRate scrapes with some jitter, and checks the rate between any two scrapes once the exporter has
-// had time to adapt. The function between is called at a random moment after every other scrape.
-func (l steadyLoad) wantSteadyRate(scrapeInterval time.Duration, between func()) {
-	const warmUp, scrapes = 6, 14
+// had warmUp scrapes to adapt. The function between is called at a random moment after every other scrape.
+func (l steadyLoad) wantSteadyRate(scrapeInterval time.Duration, warmUp int, between func()) {
+	const scrapes = 14
 	first, previous := time.Now(), 0.0
 	for i := range scrapes {
 		time.Sleep(time.Until(first.Add(time.Duration(i)*scrapeInterval + drawSeconds(l.random, 0.001, 0.2))))
@@ -77,7 +77,12 @@ func TestSteadyLoadHasASteadyRate(t *testing.T) {
 			simulated.Run(t, func(t *testing.T) {
 				began := time.Now()
 				l := startSteadyLoad(t, random, c.metrics, c.pageDelay)
-				l.wantSteadyRate(c.scrape, nil)
+				// From the third scrape on, the copy has the same age. A slow page makes it one fetch older.
+				warmUp := 3
+				if c.pageDelay > 0 {
+					warmUp++
+				}
+				l.wantSteadyRate(c.scrape, warmUp, nil)
 
 				// At the start, one more fetch reads the quota.
 				allowed := float64(time.Since(began)/c.metrics) + 2
@@ -97,8 +102,8 @@ func TestRateStaysSteadyBesideOtherRequests(t *testing.T) {
 	random := suite.Random(t)
 	simulated.Run(t, func(t *testing.T) {
 		l := startSteadyLoad(t, random, 10*time.Second, 0)
-		l.wantSteadyRate(30*time.Second, nil)
-		l.wantSteadyRate(15*time.Second, func() { l.exposition() })
-		l.wantSteadyRate(15*time.Second, func() { l.get(fmt.Sprintf("/proxy?cluster=test&member=%x", l.member.ID)) })
+		l.wantSteadyRate(30*time.Second, 3, nil)
+		l.wantSteadyRate(15*time.Second, 6, func() { l.exposition() })
+		l.wantSteadyRate(15*time.Second, 6, func() { l.get(fmt.Sprintf("/proxy?cluster=test&member=%x", l.member.ID)) })
 	})
 }
