@@ -53,6 +53,8 @@ type diagnoseFlags struct {
 	hash     bool
 	duration time.Duration
 	logFiles []string
+
+	listenAddresses []string // of the exporter
 }
 
 func addDiagnose(a *kingpin.Application) command {
@@ -69,6 +71,8 @@ func addDiagnose(a *kingpin.Application) command {
 	cli.SetFlag(cmd, &f.duration, "duration", "5s", "How long to observe the clusters.", cli.Duration(2*time.Second)).NoEnvar()
 	cmd.Flag("log", "Use a member's log as additional evidence, in any format that the explain command accepts; - for standard input. "+
 		"Can be repeated. A log can reveal a cause but never changes the reported health.").PlaceHolder("FILE").NoEnvar().StringsVar(&f.logFiles)
+	cmd.Flag("web.listen-address", "Listen address of the exporter on this host, which is asked for its findings and recent events. "+
+		"By default, it is taken from "+serviceDefaults+" or the configuration.").PlaceHolder("ADDRESS").StringsVar(&f.listenAddresses)
 	return command{name: cmd.FullCommand(), run: f.run}
 }
 
@@ -96,9 +100,15 @@ func (f *diagnoseFlags) run(ctx context.Context, stdout, stderr io.Writer) error
 	defer monitor.Stop()
 	monitor.AwaitAdmission(ctx)
 
+	awaitExporter := f.askExporter(ctx, file, monitor)
+	defer awaitExporter()
+
 	reports, err := f.observe(ctx, reporter{monitor: monitor, settings: f.settings, logEvidence: logEvidence, observedSince: observedSince, hosts: hosts})
 	if err != nil {
 		return err
+	}
+	for i := range reports {
+		reports[i].AddExporter(*awaitExporter()[reports[i].Cluster])
 	}
 
 	colours := f.format == "text" && useColour(stdout)

@@ -108,3 +108,9 @@ func IncreaseBetween(before, after DigestHistogram) (increase DigestIncrease) {
 	}
 	return increase
 }
+
+// LongSyncs counts the WAL fsyncs of over a second since a member started, and the commits of over two.
+// A commit syncs twice.
+func LongSyncs(d Digest) int {
+	return d.HistogramIncrease(Digest{}, DigestWALFsync).Above(1) + d.HistogramIncrease(Digest{}, DigestBackendCommit).Above(2)
+}

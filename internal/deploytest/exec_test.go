@@ -141,3 +141,16 @@ func TestChartPodsRunCommands(t *testing.T) {
 		}
 	}
 }
+
+// The commands in alerts run in the exporter's container, where diagnose asks the exporter.
+func TestChartTellsDiagnoseTheExportersPort(t *testing.T) {
+	suite.Kubernetes(t)
+	daemons := objects(t, template(t, "workload.yaml", "preset=kubeadm", "port=9555"))["DaemonSet"]
+	variables := in[[]any](t, daemons, "spec", "template", "spec", "containers", 0, "env")
+	isAddress := func(v any) bool {
+		return v.(object)["name"] == "ETCD_MONITOR_WEB_LISTEN_ADDRESS" && v.(object)["value"] == ":9555"
+	}
+	if !slices.ContainsFunc(variables, isAddress) {
+		t.Errorf("the variables are %v", variables)
+	}
+}

@@ -39,6 +39,7 @@ var layers = []struct {
 	{"features", []string{
 		"collector", "benchmark", "rules", "dashboards", "internal/show/alert",
 		"internal/change/ops", "internal/change/ops/snapshot", "internal/show/diagnose", "internal/show/diagnose/top", "internal/show/explain",
+		"internal/show/diagnose/exporter",
 	}},
 	{"benchmark jobs", []string{"benchmark/jobs", "benchmark/h2", "internal/diskbench"}},
 	{"Prometheus check", []string{"internal/promcheck"}},

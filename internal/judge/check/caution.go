@@ -95,18 +95,19 @@ func (e *Evidence) signOfSlowness(m *cluster.Member) string {
 		return fmt.Sprintf("Linearizable reads through member %s are slow: at least half took %s or longer.", m.Label, display.Seconds(median))
 	}
 
-	// A member that writes little has too few syncs for a percentile, even since its start.
-	if e.Digests[m.ID].SinceStart(0.99, cluster.DigestWALFsync).OK {
-		return ""
-	}
 	return e.longSyncsSinceStart(m)
 }
 
-// longSyncsSinceStart returns a sentence if several of a member's WAL fsyncs took over a second.
+// longSyncsSinceStart returns a sentence if a member has had enough long syncs to raise the alert about stalls.
 func (e *Evidence) longSyncsSinceStart(m *cluster.Member) string {
-	syncs := e.Digests[m.ID].HistogramIncrease(cluster.Digest{}, cluster.DigestWALFsync)
-	if long := syncs.Above(1); long >= fewSamples {
-		return fmt.Sprintf("Since member %s started, %d of its %d disk syncs took longer than 1 s.", m.Label, long, syncs.Count)
+	if long := cluster.LongSyncs(e.Digests[m.ID]); long >= repeatedStalls {
+		return DescribeLongSyncs(m.Label, long)
 	}
 	return ""
+}
+
+// DescribeLongSyncs returns the sentence for a result of cluster.LongSyncs.
+func DescribeLongSyncs(member string, count int) string {
+	return fmt.Sprintf("Member %s has had %s since it started, of unknown age. Each such sync took longer than 1 s.",
+		member, display.Count(count, "long disk sync"))
 }

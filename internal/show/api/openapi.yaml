@@ -1638,6 +1638,7 @@ components:
       required: [name, default, labels, endpoints, state, healthy, summary, has_quorum, member_count, version, alerts, unavailable, last_check]
       properties:
         name: {type: string}
+        cluster_id: {type: string, pattern: '^[0-9a-f]{1,16}$', description: etcd's ID of the cluster. Absent if it is unknown.}
         default: {type: boolean, description: Used for requests that name no cluster.}
         labels:
           type: object

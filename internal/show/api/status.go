@@ -279,6 +279,7 @@ func countSince(changes []cluster.Change, since time.Time) int {
 // clusterSummary is a cluster in the list of clusters.
 type clusterSummary struct {
 	Name        string              `json:"name"`
+	ClusterID   string              `json:"cluster_id,omitempty"`
 	Default     bool                `json:"default"`
 	Labels      map[string]string   `json:"labels"`
 	Endpoints   []string            `json:"endpoints"`
@@ -343,6 +344,9 @@ func (a *api) summaryOf(view *fleet.View, endpoints []string, alerts cluster.Opt
 		Name: v.Cluster, Default: v.Cluster == a.DefaultCluster(), Labels: view.Labels, Endpoints: orEmpty(endpoints),
 		State: view.Health.State, Healthy: view.Health.State == cluster.Healthy, Summary: view.Health.Summary(),
 		Unavailable: unknownFields{}, LastCheck: nullableTime(v.Start),
+	}
+	if v.MainCluster != 0 {
+		line.ClusterID = v.MainCluster.String()
 	}
 	if line.Labels == nil {
 		line.Labels = map[string]string{}

@@ -182,8 +182,13 @@ func TestLeaderlessMembersLeadToTheirDisks(t *testing.T) {
 
 	for stalled, peer := range map[bool]checktest.Member{true: checktest.Leaderless, false: checktest.Killed} {
 		text := textOf(t, reportOf(checktest.Of(checktest.Leaderless, peer, peer).Metrics(1, nil, syncs)))
-		for _, part := range []string{"10 of its 1000 disk syncs", "Stalled disks or a lack of CPU time"} {
-			if strings.Contains(text, part) != stalled {
+		if strings.Count(text, "10 long disk syncs") != 1 {
+			t.Errorf("want the long syncs once:\n%s", text)
+		}
+
+		answer, _, _ := strings.Cut(text, "\nMEMBERS")
+		for _, part := range []string{"10 long disk syncs", "Stalled disks or a lack of CPU time"} {
+			if strings.Contains(answer, part) != stalled {
 				t.Errorf("want %q only if the peers are running:\n%s", part, text)
 			}
 		}

@@ -28,7 +28,8 @@ type Member struct {
 	Lag         *uint64  `json:"raft_lag_entries"`
 	WALFsync    *Slow    `json:"wal_fsync_p99"`
 	Commit      *Slow    `json:"backend_commit_p99"`
-	ReadMedian  *float64 `json:"read_median_seconds"` // of linearizable reads
+	LongSyncs   int      `json:"long_syncs,omitempty"` // since the member started
+	ReadMedian  *float64 `json:"read_median_seconds"`  // of linearizable reads
 	ReadSlowest *float64 `json:"read_slowest_seconds"`
 	Alarms      []string `json:"alarms,omitempty"`
 }
@@ -68,6 +69,7 @@ func memberOf(e *check.Evidence, m *cluster.Member, health cluster.HealthState) 
 
 	disk, digest := e.Disks[m.ID], e.Digests[m.ID]
 	out.Memory = digest.Value(cluster.DigestResidentMemory).Ptr()
+	out.LongSyncs = cluster.LongSyncs(digest)
 	out.WALFsync = slow(disk.WALFsync, digest.SinceStart(0.99, cluster.DigestWALFsync))
 	out.Commit = slow(disk.BackendCommit, digest.SinceStart(0.99, cluster.DigestBackendCommit))
 
@@ -117,6 +119,15 @@ func (r Report) memberSection() display.Section {
 	sinceStart := func(s *Slow) bool { return s != nil && s.SinceStart }
 	if slices.ContainsFunc(r.Members, func(m Member) bool { return sinceStart(m.WALFsync) || sinceStart(m.Commit) }) {
 		s.Items = append(s.Items, display.Item{Text: "* since the member started, because there was too little activity during the diagnosis"})
+	}
+
+	for _, m := range r.Members {
+		text := check.DescribeLongSyncs(m.Name, m.LongSyncs)
+		quotes := func(f check.Finding) bool { return slices.Contains(f.Figures, text) }
+		stated := strings.Contains(r.Caution, text) || slices.ContainsFunc(r.Findings, quotes)
+		if m.LongSyncs > 0 && !stated {
+			s.Items = append(s.Items, display.Item{Text: text})
+		}
 	}
 	return s
 }

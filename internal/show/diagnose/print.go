@@ -48,7 +48,7 @@ func (r Report) forPeople() display.Report {
 	return display.Report{
 		Title: fmt.Sprintf("%s is %s. %s", r.Cluster, r.Health, r.Time.Format("2006-01-02 15:04:05 UTC")),
 		Sections: []display.Section{
-			r.caution(), r.found(), r.why(faults), r.nextSteps(allFaults),
+			r.caution(), r.found(), r.why(faults), r.nextSteps(allFaults), r.exporterSection(),
 			r.memberSection(), blindSection(r), r.failingEndpoints(), r.remarkSection(remarks), clientSection(r), requestSection(r),
 			r.dataSection(), r.certificateSection(), backupSection(r), r.defectSection(allRemarks), r.upgradeSection(), r.hostSection(), r.logSection(),
 		},
@@ -76,7 +76,7 @@ func (r Report) why(faults []check.Finding) display.Section {
 	room := firstScreenLines - len(faults)
 	for _, f := range faults {
 		// The caution is only a few lines above. A chain of causes and effects has to stay whole, though.
-		if f.Text == r.Caution && len(faults) == 1 {
+		if strings.HasSuffix(r.Caution, f.Text) && len(faults) == 1 {
 			f.Text = "See the caution above."
 		}
 

@@ -66,6 +66,7 @@ type Report struct {
 	Host                  *Host            `json:"host,omitempty"`
 
 	RequestLatency []RequestLatency `json:"request_latency"` // as far as the members measure it
+	Exporter       *Exporter        `json:"exporter,omitempty"`
 }
 
 // Unreachable is an endpoint that did not answer, with the reason.

@@ -161,9 +161,10 @@ spec:
             - {{ print "--web.config.file=/etc/etcd-monitor/access/" . | toJson }}
             {{- end }}
             {{- with .Values.extraArgs }}{{ toYaml . | nindent 12 }}{{ end }}
-          # Commands in kubectl exec find the configuration, and a directory for their files.
+          # Commands in kubectl exec find the configuration, the exporter, and a directory for their files.
           env:
             - {name: ETCD_MONITOR_CONFIG_FILE, value: {{ $configFile }}}
+            - {name: ETCD_MONITOR_WEB_LISTEN_ADDRESS, value: ":{{ .Values.port }}"}
             {{- if ((.Values.resources).limits).memory }}
             # Near its limit, Go then collects garbage sooner instead of being killed.
             - {name: GOMEMLIMIT, valueFrom: {resourceFieldRef: {resource: limits.memory, divisor: "1"}}}

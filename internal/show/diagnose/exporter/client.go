@@ -1,0 +1,116 @@
+package exporter
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/netip"
+	"slices"
+	"syscall"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+)
+
+// maxResponse is the size limit of a response in bytes. It is enough for a list of several thousand clusters.
+const maxResponse = 4 << 20
+
+// These errors never quote a response, because any program may be listening on the port.
+var (
+	errOtherHost  = errors.New("that is not an address of this host")
+	errNoResponse = errors.New("no exporter responds there")
+	errTooSlow    = errors.New("it did not respond in time")
+	errTLS        = errors.New("it seems to require TLS")
+	errLogin      = errors.New("it requires a login")
+	errNotOurAPI  = errors.New("the response is not that of etcd-monitor's API")
+)
+
+// client reads the API of an exporter on this host. It has no credentials, and follows no proxy or redirect.
+type client struct {
+	api       string // the URL of /api/v1
+	transport *http.Transport
+}
+
+func newClient(root string, network config.Network) client {
+	dialer := &net.Dialer{Control: onlyThisHost}
+	return client{api: root + "/api/v1", transport: &http.Transport{
+		DialContext: func(ctx context.Context, protocol, address string) (net.Conn, error) {
+			return etcd.DialHost(ctx, network, dialer, protocol, address)
+		},
+		DisableKeepAlives: true, DisableCompression: true, MaxResponseHeaderBytes: 64 << 10,
+	}}
+}
+
+// dialAddress returns where this host reaches a listener.
+func dialAddress(listenAddress string) string {
+	host, port, err := net.SplitHostPort(listenAddress)
+	if err == nil && (host == "" || net.ParseIP(host).IsUnspecified()) {
+		// Go listens on both IP versions for any wildcard address.
+		return net.JoinHostPort("127.0.0.1", port)
+	}
+	return listenAddress
+}
+
+// onlyThisHost rejects other hosts, which a configuration file that was copied from there may name.
+func onlyThisHost(_, address string, _ syscall.RawConn) error {
+	target, err := netip.ParseAddrPort(address)
+	if err != nil || target.Addr().IsLoopback() {
+		return err
+	}
+
+	own, err := net.InterfaceAddrs()
+	if err != nil {
+		return err
+	}
+	isTarget := func(a net.Addr) bool {
+		network, isIP := a.(*net.IPNet)
+		return isIP && network.IP.Equal(target.Addr().AsSlice())
+	}
+	if !slices.ContainsFunc(own, isTarget) {
+		return errOtherHost
+	}
+	return nil
+}
+
+// get decodes the response to a request for a path below /api/v1.
+func (c client) get(ctx context.Context, path string, result any) error {
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, c.api+path, nil)
+	if err != nil {
+		return errOtherHost
+	}
+
+	response, err := c.transport.RoundTrip(request)
+	if errors.Is(err, errOtherHost) {
+		return errOtherHost
+	}
+	if err != nil {
+		return unlessTooSlow(ctx, errNoResponse)
+	}
+	defer func() { _ = response.Body.Close() }()
+
+	switch response.StatusCode {
+	case http.StatusOK:
+	case http.StatusBadRequest: // This is how Go's TLS server responds to plain HTTP.
+		return errTLS
+	case http.StatusUnauthorized, http.StatusForbidden:
+		return errLogin
+	default:
+		return fmt.Errorf("the HTTP status is %d", response.StatusCode)
+	}
+
+	if err := json.NewDecoder(io.LimitReader(response.Body, maxResponse)).Decode(result); err != nil {
+		return unlessTooSlow(ctx, errNotOurAPI)
+	}
+	return nil
+}
+
+func unlessTooSlow(ctx context.Context, err error) error {
+	if ctx.Err() != nil {
+		return errTooSlow
+	}
+	return err
+}

@@ -1,0 +1,194 @@
+// Package exporter asks the exporter on this host for its findings and events, on behalf of diagnose.
+package exporter
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
+	"github.com/etcd-monitor/etcd-monitor/internal/show/diagnose"
+)
+
+const (
+	// maxEntries limits the events and the findings of one cluster, and maxText the characters in each.
+	maxEntries, maxText = 500, 500
+	// concurrentClusters stays far below the API's limit of concurrent requests.
+	concurrentClusters = 4
+)
+
+var errNotMonitored = errors.New("none of its clusters matches this one")
+
+// routineEvents say nothing about a cluster's health, or repeat what an alert has said.
+var routineEvents = []store.EventType{
+	store.ClusterConnected, store.EndpointsFound, store.KeysChanged, store.AlertFiring, store.AlertResolved, store.ConfigReloaded, store.RemedyProposed,
+}
+
+// Options says which exporter to ask about which clusters.
+type Options struct {
+	ListenAddress string
+	ExternalURL   *url.URL // provides the prefix of all paths and the link for people; may be nil
+	Network       config.Network
+	Clusters      []config.Cluster
+	// ClusterID returns the ID that our own look has found for the named cluster, or 0.
+	ClusterID func(ctx context.Context, name string) cluster.ID
+}
+
+// listedCluster is an entry of the exporter's list of clusters.
+type listedCluster struct {
+	Name      string   `json:"name"`
+	ID        string   `json:"cluster_id"` // empty if no member responds, and before version 1.5.0
+	Endpoints []string `json:"endpoints"`
+}
+
+// Ask returns what the exporter has seen of each cluster, by our name for the cluster. When ctx ends, it
+// returns what it has so far.
+func Ask(ctx context.Context, o Options) map[string]*diagnose.Exporter {
+	root := url.URL{Scheme: "http", Host: dialAddress(o.ListenAddress)}
+	if o.ExternalURL != nil {
+		root.Path = strings.TrimRight(o.ExternalURL.Path, "/")
+	}
+	c := newClient(root.String(), o.Network)
+
+	listed, listErr := c.clusters(ctx)
+	if errors.Is(listErr, errTLS) {
+		root.Scheme = "https"
+	}
+
+	results := map[string]*diagnose.Exporter{}
+	slots := make(chan struct{}, concurrentClusters)
+	var wg sync.WaitGroup
+	for _, own := range o.Clusters {
+		seen := &diagnose.Exporter{StatusPage: cmp.Or(o.ExternalURL, &root).Redacted()}
+		results[own.Name] = seen
+
+		slots <- struct{}{}
+		wg.Go(func() {
+			defer func() { <-slots }()
+			err := listErr
+			if err == nil {
+				err = c.read(ctx, match(listed, own, func() cluster.ID { return o.ClusterID(ctx, own.Name) }), seen)
+			}
+			if err != nil {
+				seen.Failure = fmt.Sprintf("Could not ask %s: %v.", root.Host, err)
+			}
+		})
+	}
+	wg.Wait()
+	return results
+}
+
+func (c client) clusters(ctx context.Context) ([]listedCluster, error) {
+	var list struct {
+		Clusters []listedCluster `json:"clusters"`
+	}
+	err := c.get(ctx, "/clusters", &list)
+	if err == nil && list.Clusters == nil {
+		return nil, errNotOurAPI
+	}
+	return list.Clusters, err
+}
+
+// match returns the exporter's name for a cluster, or "". The name and an endpoint come first, because they
+// also fit a cluster that is down or was replaced.
+func match(listed []listedCluster, own config.Cluster, ownID func() cluster.ID) string {
+	sharesEndpoint := func(l listedCluster) bool {
+		return slices.ContainsFunc(l.Endpoints, func(e string) bool { return slices.Contains(own.Endpoints, e) })
+	}
+	if slices.ContainsFunc(listed, func(l listedCluster) bool { return l.Name == own.Name && sharesEndpoint(l) }) {
+		return own.Name
+	}
+
+	id := ownID()
+	sameID := slices.DeleteFunc(slices.Clone(listed), func(l listedCluster) bool { return id == 0 || l.ID != id.String() })
+	for _, l := range sameID {
+		// Clusters that were started with the same peer URLs and token have the same ID.
+		if len(sameID) == 1 || sharesEndpoint(l) {
+			return l.Name
+		}
+	}
+	return ""
+}
+
+// read fills in the findings and events of a cluster. Either request can be slow without the other: the
+// findings wait for etcd, and the events for the history database.
+func (c client) read(ctx context.Context, name string, seen *diagnose.Exporter) error {
+	if name == "" {
+		return errNotMonitored
+	}
+
+	var findingsErr, eventsErr error
+	var wg sync.WaitGroup
+	wg.Go(func() { seen.Findings, findingsErr = c.findings(ctx, name) })
+	wg.Go(func() { seen.Events, eventsErr = c.events(ctx, name) })
+	wg.Wait()
+	return cmp.Or(findingsErr, eventsErr)
+}
+
+func (c client) findings(ctx context.Context, name string) ([]diagnose.ExporterFinding, error) {
+	var status struct {
+		Findings []diagnose.ExporterFinding `json:"findings"`
+	}
+	if err := c.get(ctx, "/clusters/"+url.PathEscape(name)+"/cluster/status", &status); err != nil {
+		return nil, err
+	}
+
+	findings := status.Findings[:min(len(status.Findings), maxEntries)]
+	for i := range findings {
+		f := &findings[i]
+		f.ID, f.Severity = plain(f.ID), knownSeverity(f.Severity)
+		f.Member, f.Text = plain(f.Member), plain(f.Text)
+	}
+	return findings, nil
+}
+
+func (c client) events(ctx context.Context, name string) ([]diagnose.ExporterEvent, error) {
+	var types []string
+	for _, t := range store.EventTypes {
+		if !slices.Contains(routineEvents, t) {
+			types = append(types, string(t))
+		}
+	}
+
+	// With the parameter since, the request would fail while the history database is down.
+	query := url.Values{"type": {strings.Join(types, ",")}, "limit": {strconv.Itoa(maxEntries)}}
+	var list struct {
+		Events []diagnose.ExporterEvent `json:"events"`
+	}
+	if err := c.get(ctx, "/clusters/"+url.PathEscape(name)+"/events?"+query.Encode(), &list); err != nil {
+		return nil, err
+	}
+
+	var events []diagnose.ExporterEvent
+	for _, e := range list.Events[:min(len(list.Events), maxEntries)] {
+		if time.Since(e.Time) <= time.Hour {
+			e.Type, e.Severity = plain(e.Type), knownSeverity(e.Severity)
+			e.Member, e.Message = plain(e.Member), plain(e.Message)
+			events = append(events, e)
+		}
+	}
+	return events, nil
+}
+
+// plain makes untrusted text one short line without control characters.
+func plain[T ~string](text T) T {
+	short := fmt.Sprintf("%.*s", maxText, text)
+	return T(textfile.Visible(strings.Join(strings.Fields(short), " ")))
+}
+
+func knownSeverity(s cluster.Severity) cluster.Severity {
+	if s == cluster.Critical || s == cluster.Warning || s == cluster.SeverityUnknown {
+		return s
+	}
+	return cluster.Info
+}

@@ -1,0 +1,179 @@
+package diagnose
+
+// This file shows what a running exporter has seen. An alert is usually about something that a look of a few
+// seconds misses. None of it affects the health or the next steps.
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
+)
+
+const (
+	// The text report shows this many findings and kinds of events, the most severe first.
+	maxRecentFindings, maxRecentEvents = 5, 8
+	// frequentElections is the number of leader changes in an hour that deserves a caution.
+	frequentElections = 3
+)
+
+// Exporter is what the exporter on this host knows about a cluster.
+type Exporter struct {
+	StatusPage string            `json:"status_page"`
+	Failure    string            `json:"failure,omitempty"` // why the lists are empty or incomplete
+	Findings   []ExporterFinding `json:"findings"`
+	Events     []ExporterEvent   `json:"events"` // of the last hour, newest first
+}
+
+// ExporterFinding is a finding of the exporter, without its steps.
+type ExporterFinding struct {
+	ID       check.ID         `json:"id"`
+	Severity cluster.Severity `json:"severity"`
+	Member   string           `json:"member,omitempty"`
+	Text     string           `json:"text"`
+	Since    time.Time        `json:"since,omitzero"`
+	Ended    time.Time        `json:"ended,omitzero"`
+}
+
+// ExporterEvent is an event that the exporter has recorded.
+type ExporterEvent struct {
+	Time     time.Time        `json:"time"`
+	Type     store.EventType  `json:"type"`
+	Severity cluster.Severity `json:"severity"`
+	Member   string           `json:"member,omitempty"`
+	Message  string           `json:"message"`
+}
+
+// AddExporter adds the events, and those findings that the report does not have yet.
+func (r *Report) AddExporter(seen Exporter) {
+	r.Exporter = &Exporter{
+		StatusPage: seen.StatusPage, Failure: seen.Failure, Findings: []ExporterFinding{}, Events: append([]ExporterEvent{}, seen.Events...),
+	}
+	for _, f := range seen.Findings {
+		informative := f.Severity != cluster.SeverityUnknown && f.ID.Check().Subject != check.Versions
+		if informative && !slices.ContainsFunc(r.Findings, f.coveredBy) {
+			r.Exporter.Findings = append(r.Exporter.Findings, f)
+		}
+	}
+	slices.SortStableFunc(r.Exporter.Findings, func(a, b ExporterFinding) int { return a.Severity.Compare(b.Severity) })
+
+	r.Caution = strings.TrimSpace(r.Exporter.caution(r.Health, r.Time) + " " + r.Caution)
+}
+
+func (f ExporterFinding) coveredBy(own check.Finding) bool {
+	return own.ID == f.ID && own.Member == f.Member && own.Ended.IsZero() && own.Severity.Compare(f.Severity) <= 0
+}
+
+// caution returns the worst that the exporter has seen, if the cluster's state gives no hint of it.
+func (e *Exporter) caution(state cluster.HealthState, now time.Time) string {
+	worst := ExporterFinding{Severity: cluster.Info}
+	if len(e.Findings) > 0 {
+		worst = e.Findings[0]
+	}
+	fromFinding := "The exporter reports: " + worst.sentence(now)
+
+	if worst.Severity == cluster.Critical && state != cluster.Unhealthy {
+		return fromFinding
+	}
+	if state != cluster.Healthy {
+		return ""
+	}
+
+	if groups := groupEvents(e.Events); len(groups) > 0 && groups[0].Severity.Compare(worst.Severity) < 0 {
+		return "The exporter saw this at " + groups[0].sentence(now)
+	}
+	if worst.Severity == cluster.Warning {
+		return fromFinding
+	}
+	return ""
+}
+
+func (f ExporterFinding) sentence(now time.Time) string {
+	switch {
+	case !f.Ended.IsZero():
+		return f.Text + " Last seen at " + clockTime(f.Ended, now) + "."
+	case !f.Since.IsZero():
+		return f.Text + " First seen at " + clockTime(f.Since, now) + "."
+	}
+	return f.Text
+}
+
+// clockTime omits the date if it is that of the report.
+func clockTime(t, now time.Time) string {
+	return strings.TrimPrefix(t.UTC().Format(time.DateTime), now.Format(time.DateOnly)+" ") + " UTC"
+}
+
+// eventGroup is the latest of the events of one type about one member.
+type eventGroup struct {
+	ExporterEvent
+
+	count int
+	first time.Time
+}
+
+// groupEvents returns the groups with the most severe first, and then the newest.
+func groupEvents(newestFirst []ExporterEvent) []eventGroup {
+	var groups []eventGroup
+	for _, e := range newestFirst {
+		// Elections are counted together, whichever member won them.
+		election := e.Type == store.LeaderChanged
+		i := slices.IndexFunc(groups, func(g eventGroup) bool { return g.Type == e.Type && (election || g.Member == e.Member) })
+		if i < 0 {
+			i = len(groups)
+			groups = append(groups, eventGroup{ExporterEvent: e})
+		}
+
+		groups[i].count++
+		groups[i].first = e.Time
+		if election && groups[i].count >= frequentElections {
+			groups[i].Severity = cluster.Warning
+		}
+	}
+
+	slices.SortStableFunc(groups, func(a, b eventGroup) int { return a.Severity.Compare(b.Severity) })
+	return groups
+}
+
+func (g eventGroup) sentence(now time.Time) string {
+	text := clockTime(g.Time, now) + ": " + strings.TrimSuffix(g.Message, ".")
+	if g.count > 1 {
+		text += fmt.Sprintf(" (%d such events since %s)", g.count, clockTime(g.first, now))
+	}
+	return text + "."
+}
+
+func (r Report) exporterSection() display.Section {
+	s, e := display.Section{Title: "Seen by the exporter"}, r.Exporter
+	if e == nil {
+		return s
+	}
+
+	for _, f := range e.Findings[:min(len(e.Findings), maxRecentFindings)] {
+		s.Items = append(s.Items, display.Item{Word: string(f.Severity), Text: f.sentence(r.Time) + " [" + string(f.ID) + "]"})
+	}
+
+	groups := groupEvents(e.Events)
+	shown := groups[:min(len(groups), maxRecentEvents)]
+	slices.SortStableFunc(shown, func(a, b eventGroup) int { return a.Time.Compare(b.Time) })
+	for _, g := range shown {
+		s.Items = append(s.Items, display.Item{Word: string(g.Severity), Text: g.sentence(r.Time)})
+	}
+
+	note := e.Failure
+	if omitted := len(e.Findings) + len(groups) - len(s.Items); omitted > 0 {
+		note = cmp.Or(note, fmt.Sprintf("This list omits %d more.", omitted))
+	}
+	switch {
+	case note != "":
+		s.Items = append(s.Items, display.Item{Text: note + " Recent events are on the exporter's status page: " + e.StatusPage})
+	case len(s.Items) == 0:
+		s.Items = []display.Item{{Text: "It has no other findings, and has recorded no changes in the last hour."}}
+	}
+	return s
+}
