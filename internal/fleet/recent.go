@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
@@ -21,9 +22,14 @@ const (
 	// round. Such a round takes five seconds or more, so the latest finished one may have started ten seconds
 	// ago.
 	maxUnhealthyAge = 12 * time.Second
-	// maxHealthyAge is how long a View that shows a quorum may be reused. It also limits how long a caller
-	// waits for a new round. The value keeps results less than 2s old, even with response caching.
+	// maxHealthyAge is how long a View that shows a quorum may be reused. It also limits how long a polling
+	// caller waits for a new round. The value keeps results less than 2s old, even with response caching.
 	maxHealthyAge = 1500 * time.Millisecond
+	// maxQuorumWait is how long an occasional caller waits for a round to prove that the quorum is lost. The
+	// wait for the reads starts again if a scheduled round begins meanwhile, because only the newest round is shown.
+	maxQuorumWait = 2*cluster.MinReadWait + time.Second
+	// A caller is occasional if the last round began more than occasionalAfter ago.
+	occasionalAfter = 2 * maxHealthyAge
 	// UnresponsiveAfter is how long a request may be pending before the View of an unfinished round shows the
 	// member as not responding. A healthy member responds in milliseconds.
 	UnresponsiveAfter = time.Second
@@ -47,7 +53,8 @@ type viewCache struct {
 //
 // If the new round is slow, Recent may return a View up to 12 s old, provided that the View shows
 // no quorum or the new round's partial results confirm it. Otherwise it returns the partial
-// results, after at most 1.5 s or when ctx ends. Verdict.Start shows when the returned round began.
+// results, after at most 1.5 s or when ctx ends. If the last round is not recent, it waits up to 5 s to
+// learn whether there is a quorum. Verdict.Start shows when the returned round began.
 func (f *Fleet) Recent(ctx context.Context, maxAge time.Duration) []View {
 	monitors, release := f.acquire()
 	defer release()
@@ -75,6 +82,25 @@ func (m *monitor) recentView(ctx context.Context, maxAge time.Duration) View {
 		return v
 	}
 
+	// A caller that polls gets the news as it arrives. An occasional one starts a new round each time, so it
+	// would never see a lost quorum unless it waited for the reads.
+	last, _ := m.store.Latest()
+	occasional := time.Since(last.Start) > occasionalAfter
+
+	ctx, cancel := context.WithTimeout(ctx, maxQuorumWait)
+	defer cancel()
+	v := m.promptView(ctx)
+	for occasional && v.Verdict.QuorumUnknown == cluster.UnknownDeadlineTooShort {
+		if !background.Sleep(ctx, pollInterval) {
+			break
+		}
+		v = m.promptView(ctx)
+	}
+	return v
+}
+
+// promptView returns the best View that is available within maxHealthyAge.
+func (m *monitor) promptView(ctx context.Context) View {
 	ctx, cancel := context.WithTimeout(ctx, maxHealthyAge)
 	defer cancel()
 	requestedAt := time.Now()

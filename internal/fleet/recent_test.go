@@ -157,3 +157,31 @@ func TestDistantMembersBesideADeadOne(t *testing.T) {
 		}
 	})
 }
+
+// Without scrapes, the last round is usually too old to show, and a new one needs two seconds to prove the loss.
+func TestOccasionalVisitsShowALostQuorum(t *testing.T) {
+	t.Parallel()
+	for name, fault := range map[string]func(*fake.Server){"killed": (*fake.Server).Kill, "frozen": (*fake.Server).Freeze} {
+		t.Run(name, func(t *testing.T) {
+			simulated.Run(t, func(t *testing.T) {
+				c := fake.New(t, 3)
+				f := New(Options{})
+				defer f.Stop()
+				s := settings(t, map[string]*fake.Cluster{"red": c})
+				s.Schedule = Schedule{HealthInterval: 30 * time.Second, MetricsInterval: 30 * time.Second}
+				etcdtest.OK(t, f.Apply(s))
+				f.Start()
+				f.Views(t.Context())
+
+				fault(c.Server(1))
+				fault(c.Server(2))
+				for pause := 4 * time.Second; pause < 40*time.Second; pause += 700 * time.Millisecond {
+					time.Sleep(pause)
+					if v := f.Recent(t.Context(), time.Second)[0]; !cluster.IsFalse(v.Verdict.HasQuorum) {
+						t.Fatalf("after a pause of %v: %s", pause, v.Health.Summary())
+					}
+				}
+			})
+		})
+	}
+}
