@@ -250,7 +250,7 @@ func startFleet(
 	}
 
 	log := slog.New(slog.DiscardHandler) // Problems appear in the reports, so no log is needed.
-	f := fleet.New(fleet.Options{Logger: log, Vantages: vantages})
+	f := fleet.New(fleet.Options{Logger: log, Vantages: vantages, UsePeerLinks: true})
 	if err := f.Apply(fleet.Settings{Clusters: settings.Clusters, Schedule: options, History: settings.History}); err != nil {
 		f.Stop()
 		return nil, err

@@ -45,6 +45,11 @@ const (
 	DigestWatchEvents           = "watch_events_total"
 	DigestClientSentBytes       = "client_sent_bytes_total"
 	DigestCompactionPauseMillis = "compaction_pause_milliseconds_total"
+	DigestIsLeader              = "is_leader"
+
+	// These two have the peer's ID as their label.
+	DigestPeerActive    = "peer_active"
+	DigestBytesFromPeer = "bytes_from_peer_total"
 )
 
 // The names of the histograms in a Digest.

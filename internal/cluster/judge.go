@@ -9,6 +9,7 @@ import (
 // same verdict, whatever the order of the configured endpoints.
 func Judge(o Observation) Verdict {
 	o.Answers = applyVantage(o)
+	o.Answers = applyDisconnected(o)
 	o.Answers = identifyAnswers(o)
 	main, ids := mainCluster(o.Answers, o.Rivals)
 	list := chooseList(o, main)
@@ -68,6 +69,8 @@ func memberOf(e rosterEntry) Member {
 		Status:    e.best.Status,
 		Failure:   e.best.StatusFailure,
 		Read:      e.best.Read,
+
+		presumption: e.best.presumption,
 	}
 	if st := e.best.Status; st != nil {
 		m.IsLeader = Known(st.Leader != 0 && st.Leader == st.MemberID)

@@ -26,6 +26,8 @@ type Observation struct {
 	// an endpoint of one of these clusters stops responding, we assume that it still belongs to that cluster.
 	Rivals  []ID
 	Vantage Vantage
+	// Disconnected lists the members that a peer has lost, according to that peer's metrics.
+	Disconnected []ID
 }
 
 // Answer holds one endpoint's responses in one pass of a round. If Status and StatusFailure are
@@ -44,6 +46,8 @@ type Answer struct {
 	Former ID
 	// Reached is true if the Wanted member has responded before, at any of its advertised URLs.
 	Reached bool
+	// presumption is set if Judge treats the member as reached although it has never responded.
+	presumption Presumption
 	// Balanced is true if different members respond at this endpoint, which indicates a load
 	// balancer.
 	Balanced bool

@@ -16,8 +16,8 @@ const (
 	// network, so failing to reach them proves nothing.
 	FromAnywhere Vantage = iota
 	// OnDefaultMemberHost means that a member is running on this host and listens on the default endpoint. If
-	// there is no route to a peer, the peer counts as down only if the quorum appears to be lost. Otherwise
-	// its state stays unknown, because existing scripts expect exit code 5 in that case.
+	// there is no route to a peer, the peer counts as down only if the quorum appears to be lost, or if
+	// it is in Observation.Disconnected.
 	OnDefaultMemberHost
 	// OnMemberHost means that a member is running on this host and listens on a non-default endpoint. Its
 	// peers are expected to be reachable.
@@ -31,7 +31,7 @@ const (
 // applyVantage returns the answers with Reached set for each advertised address that should be
 // reachable from our vantage point. A failure at such an address then counts against the member.
 //
-// A timeout never counts while the cluster has a quorum, because many firewalls open the client
+// A timeout alone never counts while the cluster has a quorum, because many firewalls open the client
 // port only to certain hosts.
 func applyVantage(o Observation) []Answer {
 	if o.Vantage == FromAnywhere {
@@ -50,7 +50,7 @@ func applyVantage(o Observation) []Answer {
 		return refuses(a) && a.StatusFailure.Reason == ReasonWrongMember
 	})
 	for i, a := range answers {
-		if a.Configured || a.StatusFailure == nil {
+		if a.Configured || a.Reached || a.StatusFailure == nil {
 			continue
 		}
 
@@ -60,7 +60,7 @@ func applyVantage(o Observation) []Answer {
 		case refuses(a),
 			withoutQuorum && reason.suggestsQuorumLoss() && o.Vantage != OnUnverifiedMemberHost,
 			connectFailed && o.Vantage == OnMemberHost:
-			answers[i].Reached = true
+			answers[i].Reached, answers[i].presumption = true, ByVantage
 		}
 	}
 	return answers

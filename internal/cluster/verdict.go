@@ -74,7 +74,8 @@ type Member struct {
 	covered    bool // at least one such endpoint is not down
 	// Unreached is true if the member has no direct configured endpoint and has never responded at an
 	// advertised one. Failed requests then do not mean that it is down.
-	Unreached bool
+	Unreached   bool
+	presumption Presumption // see PresumedDown
 
 	Up Opt[bool]
 	// Confirmed is true if the member served a linearizable read. It is unknown for learners.

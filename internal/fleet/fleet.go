@@ -48,6 +48,9 @@ type Options struct {
 	// Vantages describes where etcd-monitor runs relative to each cluster, keyed by cluster name. The
 	// default is cluster.FromAnywhere.
 	Vantages map[string]cluster.Vantage
+	// UsePeerLinks makes a member that has never responded count as down if a peer's metrics show it as
+	// disconnected. The exporter leaves it unset, so that its alerts do not depend on the members' metrics.
+	UsePeerLinks bool
 
 	// Throttled, if set, returns how long a CPU limit has throttled this process since the previous call.
 	Throttled func() (length time.Duration, known bool)
@@ -225,13 +228,13 @@ func (f *Fleet) Views(ctx context.Context) []View {
 	monitors, release := f.acquire()
 	defer release()
 	views := make([]View, len(monitors))
-	runPaced(ctx, len(monitors), func(i int) { views[i] = monitors[i].view(monitors[i].observe(ctx)) })
+	runPaced(ctx, len(monitors), func(i int) { views[i] = monitors[i].view(monitors[i].observeWithPeerLinks(ctx)) })
 	return views
 }
 
 // View is like Views, for one cluster. Its only error is ErrUnknownCluster.
 func (f *Fleet) View(ctx context.Context, name string) (View, error) {
-	v, err := withMonitor(f, name, func(m *monitor) View { return m.view(m.observe(ctx)) })
+	v, err := withMonitor(f, name, func(m *monitor) View { return m.view(m.observeWithPeerLinks(ctx)) })
 	v.LabelNames = f.labelNames()
 	return v, err
 }

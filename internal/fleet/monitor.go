@@ -37,6 +37,7 @@ type monitor struct {
 	labels       memberLabels
 	quorum       quorumCache
 	readings     metricWindows
+	links        peerLinks
 	cadence      scrapeCadence
 	cache        viewCache
 	findings     findingTracker
@@ -101,10 +102,15 @@ func (f *Fleet) newMonitor(cfg config.Cluster, history config.History) (*monitor
 		stalls: newStallTracker(), pauses: &f.pauses,
 		quorum: quorumCache{wake: make(chan struct{}, 1)},
 	}
-	observer, err := observe.New(observe.Options{
+
+	options := observe.Options{
 		Cluster: cfg, Logger: o.Logger, Vantage: o.Vantages[cfg.Name], OnRound: m.record, Handshakes: f.handshakes,
 		LocalTimeout: o.LocalTimeout, LinearizableTimeout: o.LinearizableTimeout,
-	})
+	}
+	if o.UsePeerLinks {
+		options.Disconnected = m.links.disconnected
+	}
+	observer, err := observe.New(options)
 	if err != nil {
 		return nil, err
 	}
@@ -170,14 +176,17 @@ func (m *monitor) config() config.Cluster {
 // observe waits for a round that starts after the call and returns its verdict. If ctx ends first,
 // the verdict is based on the responses so far. The verdict's Start is zero if the cluster is still
 // queued for its first round or its rounds are stuck.
-func (m *monitor) observe(ctx context.Context) cluster.Verdict {
+func (m *monitor) observe(ctx context.Context) cluster.Verdict { return m.observeRound(ctx).Verdict }
+
+// observeRound is like observe, but also returns the responses.
+func (m *monitor) observeRound(ctx context.Context) observe.Round {
 	m.noteScrape(ctx)
 	if !m.awaitAdmission(ctx) {
-		return cluster.Verdict{QuorumUnknown: cluster.UnknownDeadlineTooShort}
+		return observe.Round{Verdict: cluster.Verdict{QuorumUnknown: cluster.UnknownDeadlineTooShort}}
 	}
 	m.discovery.await(ctx)
 	m.awaitMark(ctx)
-	return m.observer.Observe(ctx).Verdict
+	return m.observer.Observe(ctx)
 }
 
 // record processes a finished round, whether it came from the schedule or from a

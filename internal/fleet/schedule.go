@@ -147,6 +147,9 @@ func (m *monitor) refreshDigests(ctx context.Context, interval time.Duration) bo
 	for _, d := range digests {
 		m.readings.record(d.Member, d.Digest, fromMonitor)
 	}
+	if m.opts.UsePeerLinks && len(digests) > 0 {
+		m.links.record(m.metrics.Digests())
+	}
 	m.checkKeyCount()
 	due := m.kubernetesDue.Load() || time.Since(m.kubernetesCheckedAt) >= kubernetesRefresh
 	if len(digests) > 0 && due {

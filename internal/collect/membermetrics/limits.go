@@ -41,16 +41,16 @@ func (p *parser) reserveSeries(n native) bool {
 // noteLoss records that a line of a metric was left out.
 func (p *parser) noteLoss(n native) {
 	p.truncated = true
-	p.lacksValues = p.lacksValues || n.part == whole
+	p.lacksValues = p.lacksValues || n.part == whole && !n.byPeer // No sum is taken over the series of peers.
 }
 
 // aboutFormerPeer reports whether the current line is about a peer that has left the cluster. etcd
 // exposes those until it restarts.
 func (p *parser) aboutFormerPeer(n native) bool {
-	if n.name != cluster.DigestPeerRoundTrip || len(p.members) == 0 {
+	if !n.byPeer || len(p.members) == 0 {
 		return false
 	}
 
-	id, err := strconv.ParseUint(string(p.labels.get("To")), 16, 64)
+	id, err := strconv.ParseUint(string(p.labels.get(n.from[0])), 16, 64)
 	return err != nil || !slices.Contains(p.members, cluster.ID(id))
 }

@@ -8,6 +8,8 @@ type native struct {
 	part part
 	// from lists the labels of etcd whose values become our labels, in this order.
 	from []string
+	// byPeer is true if the only label is a peer's ID.
+	byPeer bool
 	// clientSupplied: the label's value was chosen by clients, see clientVersion.
 	clientSupplied bool
 	// only selects series by the value of one of etcd's labels.
@@ -88,7 +90,14 @@ var natives = func() map[string][]native {
 
 		"etcd_network_client_grpc_received_bytes_total": {{name: cluster.DigestClientReceivedBytes}},
 		"etcd_network_peer_sent_bytes_total":            {{name: cluster.DigestPeerSentBytes}},
-		"etcd_network_peer_received_bytes_total":        {{name: cluster.DigestPeerReceivedBytes}},
+
+		// These show which peers a member has lost.
+		"etcd_server_is_leader":     {{name: cluster.DigestIsLeader}},
+		"etcd_network_active_peers": {{name: cluster.DigestPeerActive, from: []string{"Remote"}, byPeer: true}},
+		"etcd_network_peer_received_bytes_total": {
+			{name: cluster.DigestPeerReceivedBytes},
+			{name: cluster.DigestBytesFromPeer, from: []string{"From"}, byPeer: true},
+		},
 
 		"etcd_server_client_requests_total": {{name: cluster.DigestClientRequests, from: []string{"client_api_version"}, clientSupplied: true}},
 
@@ -117,7 +126,7 @@ var natives = func() map[string][]native {
 	histogram("etcd_disk_backend_commit_duration_seconds", native{name: cluster.DigestBackendCommit})
 	histogram("etcd_disk_backend_defrag_duration_seconds", native{name: cluster.DigestDefrag})
 	histogram("etcd_server_apply_duration_seconds", native{name: cluster.DigestApply}) // all requests together, since 3.5
-	histogram("etcd_network_peer_round_trip_time_seconds", native{name: cluster.DigestPeerRoundTrip, from: []string{"To"}})
+	histogram("etcd_network_peer_round_trip_time_seconds", native{name: cluster.DigestPeerRoundTrip, from: []string{"To"}, byPeer: true})
 	for _, source := range requestSources {
 		histogram(source.metric, native{name: cluster.DigestRequestDuration, requests: &source})
 	}

@@ -33,6 +33,8 @@ type Options struct {
 	Cluster config.Cluster
 	Logger  *slog.Logger
 	Vantage cluster.Vantage
+	// Disconnected, if set, supplies cluster.Observation.Disconnected. It must not call the Observer.
+	Disconnected func() []cluster.ID
 
 	// OnRound, if set, is called once at the end of each round, before the
 	// callers that wait for the round continue. Rounds may overlap.
@@ -47,6 +49,11 @@ type Options struct {
 	// resolver lets tests replace the system's DNS resolver.
 	resolver *net.Resolver
 	control  etcd.Control // see etcd.Options
+}
+
+// judgesUnreached reports whether a failure can count against a member that has never responded.
+func (o *Options) judgesUnreached() bool {
+	return o.Vantage != cluster.FromAnywhere || o.Disconnected != nil
 }
 
 // Round is the result of one round of requests: the responses and the verdict.

@@ -72,8 +72,8 @@ func (o *Observer) startRound() startedRound {
 // show it as unanswered.
 //
 // If the endpoint is still being retried in the background, the query is filled in with the endpoint's last
-// failure and should not be sent. The exception is when we are running on a member's host. From there, an
-// unreachable address counts against its member, so we need a fresh result.
+// failure and should not be sent. The exception is when the failure can count against the member, which
+// requires a fresh result.
 func (r *round) newQuery(e *endpoint) *query {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -84,7 +84,7 @@ func (r *round) newQuery(e *endpoint) *query {
 			Reached: e.search.found, Balanced: e.balanced, Scattered: e.balancedPerCall,
 		},
 	}
-	if f := e.search.failure; e.Advertised && f != nil && r.observer.opts.Vantage == cluster.FromAnywhere {
+	if f := e.search.failure; e.Advertised && f != nil && !r.observer.opts.judgesUnreached() {
 		q.answer.StatusFailure = f
 		q.answer.Read = cluster.Read{Outcome: cluster.ReadFailed, Failure: *f}
 		return q
@@ -133,7 +133,7 @@ func (r *round) firstPass(ctx context.Context) {
 
 	// Without a quorum, the reads use up the diagnose command's whole deadline. So if the reads are slow,
 	// start querying the other members in the list before the reads finish.
-	if r.observer.opts.Vantage != cluster.FromAnywhere {
+	if r.observer.opts.judgesUnreached() {
 		done := make(chan struct{})
 		timer := time.AfterFunc(roundGrace, func() {
 			defer close(done)
@@ -274,6 +274,9 @@ func (r *round) observation() cluster.Observation {
 	obs := cluster.Observation{
 		Cluster: r.observer.opts.Cluster.Name, Start: r.start, End: now,
 		Lists: slices.Clone(r.lists), Remembered: r.prevMembers, Rivals: r.conflictingIDs, Vantage: r.observer.opts.Vantage,
+	}
+	if disconnected := r.observer.opts.Disconnected; disconnected != nil {
+		obs.Disconnected = disconnected()
 	}
 	for _, q := range r.queries {
 		if !q.checkOnly {

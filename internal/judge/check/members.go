@@ -35,7 +35,7 @@ var members = subject{name: Members, detectors: []func(*search){eachMember(findM
 		Explains: slices.Concat(withoutAVote, []ID{QuorumUnknown, CauseUnknown}), Steps: startOrRemove,
 	},
 	{
-		ID: MemberDown, Meaning: "A member that responded before, or has a configured endpoint, is not responding.", Needs: []Source{ClientAPI},
+		ID: MemberDown, Meaning: "A member that should be reachable, or that a peer has lost too, is not responding.", Needs: []Source{ClientAPI},
 		Traits: DecidesHealth | Outage | Connection | Steady, Alert: "EtcdMemberDown",
 		Explains: slices.Concat(withoutAVote, []ID{CauseUnknown, PeerDown}), Steps: findOutWhyItIsDown,
 	},
@@ -169,6 +169,9 @@ func addDown(s *search, m *cluster.Member) {
 	f.runs = peerPortOpen || leads
 	if s.Verdict.Up { // Otherwise, the finding about the whole cluster has the same figures.
 		f.Figures = slices.Concat(failures(failed), s.peerPortFigures(m))
+	}
+	if cluster.PresumedDown(m) == cluster.ByPeerMetrics {
+		f.Figures = append(f.Figures, "The metrics of another member show that it has lost contact with "+m.Label+" too.")
 	}
 }
 

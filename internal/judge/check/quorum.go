@@ -166,12 +166,22 @@ func findQuorum(s *search) {
 	case cluster.IsFalse(v.HasQuorum):
 		f := s.add(QuorumLost, cluster.Critical, "", "The quorum is lost: no voting member can serve a linearizable read, as seen from here.")
 		f.briefs = []string{"Members respond, but our linearizable reads fail."}
+		if presumesVoterDown(v, cluster.ByVantage, cluster.ByPeerMetrics) {
+			f.Text += " This host may be the one that is cut off."
+		}
 		voters, known := v.Voters.Get()
 		f.byOutage = known && 2*len(votersDown(v)) >= voters
 		if !f.byOutage {
 			f.Figures = s.longSyncFigures()
 		}
 	}
+}
+
+// presumesVoterDown reports whether a voting member that we have never reached counts as down on one of the given grounds.
+func presumesVoterDown(v *cluster.Verdict, grounds ...cluster.Presumption) bool {
+	return slices.ContainsFunc(v.Members, func(m cluster.Member) bool {
+		return !m.Learner && slices.Contains(grounds, cluster.PresumedDown(&m))
+	})
 }
 
 // longSyncFigures covers the members' whole uptime, because a stalled disk may finish no sync while we observe it.
@@ -351,6 +361,11 @@ func regainQuorum(s *Situation, _ Finding) []display.Step {
 	switch {
 	case s.tooManyWithoutData():
 		return []display.Step{look} // The findings about their data say how to go on.
+	case presumesVoterDown(&s.Verdict, cluster.ByPeerMetrics): // If the others have a quorum, a repair would split the cluster.
+		elsewhere := display.Do("Check on the missing members' hosts whether they still have a quorum. " +
+			"If they do, repair the network. Otherwise, bring them back with their existing data. " +
+			"This report alone is no reason to remove a member or force a new cluster.")
+		return []display.Step{elsewhere, look}
 	case len(down) == 0 && s.stallMayPreventElection():
 		stalled := display.Do("Stalled disks or a lack of CPU time also prevent an election. Check both on each member's host:", showDisk, showCPU)
 		return []display.Step{stalled, look, repair}

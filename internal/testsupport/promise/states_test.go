@@ -47,6 +47,11 @@ var states = []state{
 		lines: []line{{name: "diagnose without flags", run: "diagnose", want: map[string]string{"exit code": "3"}}},
 	},
 	{
+		name:  "silent peer",
+		setup: "member 1; member 2; member 3; ready; ready 2479; ready 2579; kill -STOP $(cat /run/m3.pid); ready; put /a; ready 2479",
+		lines: []line{{name: "diagnose without flags", run: "diagnose", want: map[string]string{"exit code": "3"}}},
+	},
+	{
 		name:  "one member",
 		setup: "single; put /a /b /c",
 		lines: []line{

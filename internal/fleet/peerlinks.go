@@ -1,0 +1,108 @@
+package fleet
+
+// A command that starts during an outage has never seen the missing members respond, so it cannot tell them
+// from members in another network. The metrics of the remaining members settle that question.
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+)
+
+// maxPeerLinkWait limits how long a View waits for the members' metrics after its round.
+const maxPeerLinkWait = 2 * cluster.MinPeerSilence
+
+// peerLinks keeps enough of the members' recent metrics to tell which peers they have lost. The zero value
+// is ready to use.
+type peerLinks struct {
+	mu sync.Mutex // guards readings
+	// readings holds at least one reading of each member whose last fetch succeeded, oldest first. It is nil
+	// until a fetch has ended.
+	readings map[cluster.ID][]linkReading
+}
+
+type linkReading struct {
+	digest cluster.Digest
+	// received is when we had the response. A slow member may take its figures long after our request.
+	received time.Time
+}
+
+// longBefore reports whether the time until a later digest is long enough to show a peer's silence.
+func (r linkReading) longBefore(later cluster.Digest) bool {
+	return later.At.Sub(r.received) >= cluster.MinPeerSilence
+}
+
+// record adds the members' latest digests, and forgets the members that have none.
+func (l *peerLinks) record(digests map[cluster.ID]cluster.Digest) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+
+	next := map[cluster.ID][]linkReading{}
+	for member, d := range digests {
+		readings := append(l.readings[member], linkReading{digest: d, received: time.Now()})
+		for len(readings) > 1 && readings[1].longBefore(d) {
+			readings = readings[1:]
+		}
+		next[member] = readings
+	}
+	l.readings = next
+}
+
+// disconnected returns the peers that any member has lost.
+func (l *peerLinks) disconnected() (peers []cluster.ID) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+
+	for _, readings := range l.readings {
+		var before cluster.Digest
+		latest := readings[len(readings)-1].digest
+		if readings[0].longBefore(latest) {
+			before = readings[0].digest
+		}
+		peers = append(peers, cluster.DisconnectedPeers(before, latest)...)
+	}
+	return peers
+}
+
+// settled reports whether all readable metrics have been followed for long enough to show a peer's silence.
+func (l *peerLinks) settled() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+
+	for _, readings := range l.readings {
+		if !readings[0].longBefore(readings[len(readings)-1].digest) {
+			return false
+		}
+	}
+	return l.readings != nil
+}
+
+// observeWithPeerLinks is like observe, but waits for the members' metrics if they may yet show that a member
+// is down. During an outage, the first round takes seconds, and no metrics are read until it has ended.
+func (m *monitor) observeWithPeerLinks(ctx context.Context) cluster.Verdict {
+	round := m.observeRound(ctx)
+	cfg, _ := m.settings()
+	if !m.opts.UsePeerLinks || cfg.NoMemberMetrics || !hasUnreachedMember(&round.Verdict) {
+		return round.Verdict
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, maxPeerLinkWait)
+	defer cancel()
+	for !m.links.settled() && ctx.Err() == nil {
+		background.Sleep(ctx, pollInterval)
+	}
+
+	round.Disconnected = m.links.disconnected()
+	return cluster.Judge(round.Observation)
+}
+
+// hasUnreachedMember reports whether requests have failed at the address of a member that we have never reached.
+func hasUnreachedMember(v *cluster.Verdict) bool {
+	return slices.ContainsFunc(v.Members, func(m cluster.Member) bool {
+		return m.Unreached && slices.ContainsFunc(v.Failed, func(f cluster.EndpointFailure) bool { return f.Member == m.Label })
+	})
+}
