@@ -51,6 +51,10 @@ type listedCluster struct {
 	Endpoints []string `json:"endpoints"`
 }
 
+func (l listedCluster) sharesEndpointWith(own config.Cluster) bool {
+	return slices.ContainsFunc(l.Endpoints, func(e string) bool { return slices.Contains(own.Endpoints, e) })
+}
+
 // Ask returns what the exporter has seen of each cluster, by our name for the cluster. When ctx ends, it
 // returns what it has so far.
 func Ask(ctx context.Context, o Options) map[string]*diagnose.Exporter {
@@ -60,7 +64,7 @@ func Ask(ctx context.Context, o Options) map[string]*diagnose.Exporter {
 	}
 	c := newClient(root.String(), o.Network)
 
-	listed, listErr := c.clusters(ctx)
+	listed, listErr := c.candidates(ctx, o.Clusters)
 	if errors.Is(listErr, errTLS) {
 		root.Scheme = "https"
 	}
@@ -88,7 +92,17 @@ func Ask(ctx context.Context, o Options) map[string]*diagnose.Exporter {
 	return results
 }
 
-func (c client) clusters(ctx context.Context) ([]listedCluster, error) {
+// candidates returns the exporter's clusters that may be ours. The whole list takes seconds while any
+// cluster has lost its quorum, so a single cluster is first looked up by its name.
+func (c client) candidates(ctx context.Context, own []config.Cluster) ([]listedCluster, error) {
+	if len(own) == 1 {
+		var namesake listedCluster
+		err := c.get(ctx, "/clusters/"+url.PathEscape(own[0].Name), &namesake)
+		if err == nil && namesake.sharesEndpointWith(own[0]) {
+			return []listedCluster{namesake}, nil
+		}
+	}
+
 	var list struct {
 		Clusters []listedCluster `json:"clusters"`
 	}
@@ -102,10 +116,7 @@ func (c client) clusters(ctx context.Context) ([]listedCluster, error) {
 // match returns the exporter's name for a cluster, or "". The name and an endpoint come first, because they
 // also fit a cluster that is down or was replaced.
 func match(listed []listedCluster, own config.Cluster, ownID func() cluster.ID) string {
-	sharesEndpoint := func(l listedCluster) bool {
-		return slices.ContainsFunc(l.Endpoints, func(e string) bool { return slices.Contains(own.Endpoints, e) })
-	}
-	if slices.ContainsFunc(listed, func(l listedCluster) bool { return l.Name == own.Name && sharesEndpoint(l) }) {
+	if slices.ContainsFunc(listed, func(l listedCluster) bool { return l.Name == own.Name && l.sharesEndpointWith(own) }) {
 		return own.Name
 	}
 
@@ -113,7 +124,7 @@ func match(listed []listedCluster, own config.Cluster, ownID func() cluster.ID) 
 	sameID := slices.DeleteFunc(slices.Clone(listed), func(l listedCluster) bool { return id == 0 || l.ID != id.String() })
 	for _, l := range sameID {
 		// Clusters that were started with the same peer URLs and token have the same ID.
-		if len(sameID) == 1 || sharesEndpoint(l) {
+		if len(sameID) == 1 || l.sharesEndpointWith(own) {
 			return l.Name
 		}
 	}
