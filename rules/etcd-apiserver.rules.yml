@@ -218,7 +218,7 @@ groups:
         annotations:
           summary: 'The database{{ with $labels.storage }} {{ . }}{{ end }} of etcd cluster {{ $labels.cluster }} will be full within a day.'
           description: >-
-            At its current growth rate, the database of {{ $labels.cluster }} will reach its quota in
+            At its recent growth rate, the database of {{ $labels.cluster }} will reach its quota in
             {{ $value | humanizeDuration | reReplaceAll "([dhm]( [1-9].?[hm])?) .*|[.][0-9]+" "$1" }} {{- with printf
             "topk(1, label_replace(etcd_apiserver:writes:rate5m > 0, \"cluster\", \"$1\", \"job\", \"(.+)\") and on (cluster) ALERTS{cluster=%q,origin=\"apiserver\"})"
             $labels.cluster | query }}. The most frequently written resource is {{ . | first | label "resource" }}{{ end }}.

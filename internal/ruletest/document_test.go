@@ -98,6 +98,7 @@ func lasting(r rule) string {
 var (
 	either = regexp.MustCompile(`\{\{ if [^{}]* \}\}(.*?)\{\{ else \}\}(.*?)\{\{ end \}\}`)
 	gauged = regexp.MustCompile(`\{\{ if \$value \}\}(.*?)(?:\{\{ else \}\}.*?)?\{\{ end \}\}`)
+	recurs = regexp.MustCompile(`\{\{ if printf .*?\{\{ else \}\}(.*?)\{\{ end \}\}`)
 	maybe  = regexp.MustCompile(`\{\{ with \$labels\.(\w+) \}\} \{\{ \. \}\}\{\{ end \}\}`)
 	looked = regexp.MustCompile(`\{\{ with printf .*\{\{ end \}\}`)
 	first  = regexp.MustCompile(`\{\{ or \$labels\.(\w+)(?: \$labels\.\w+)+ \}\}`)
@@ -108,6 +109,7 @@ var (
 // summaryOf returns the summary, with names in place of the template actions.
 func summaryOf(r rule) string {
 	text := gauged.ReplaceAllString(looked.ReplaceAllString(r.Annotations["summary"], ""), "$1")
+	text = recurs.ReplaceAllString(text, "$1")
 	text = either.ReplaceAllString(strings.ReplaceAll(text, "{{ else if $value }}", " or "), "$1 or $2")
 	text = maybe.ReplaceAllString(text, " *$1*")
 	text = first.ReplaceAllString(text, "*$1*")

@@ -130,11 +130,11 @@ func TestPageAboutAnExporterNamesTheClustersOfItsTeam(t *testing.T) {
 	const page = `
           - exp_labels: {team: TEAM, instance: HOST, job: j, severity: critical, origin: exporter, kind: monitor_down, type: monitoring}
             exp_annotations:
-              summary: etcd-monitor HOST is down, so nothing is monitoring etcd cluster TEAM-HOST.
+              summary: etcd-monitor HOST is down, so no exporter is monitoring etcd cluster TEAM-HOST.
               description: >-
                 Prometheus cannot scrape etcd-monitor at HOST. Clusters that only this exporter monitors could fail
-                without an alert. Currently unmonitored: TEAM-HOST.
-              resolved: etcd-monitor HOST was down, so nothing was monitoring etcd cluster TEAM-HOST.
+                without an alert. Without an exporter: TEAM-HOST.
+              resolved: etcd-monitor HOST was down, so no exporter was monitoring etcd cluster TEAM-HOST.
               command: journalctl -u etcd-monitor | tail -20
               run_on: the exporter's host, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorDown.md

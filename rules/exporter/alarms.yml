@@ -23,17 +23,17 @@ groups:
         keep_firing_for: 5m
         labels: {severity: critical, origin: exporter, kind: alarm_active, type: system_alarm}
         annotations:
-          summary: '{{ if eq $labels.alarm "NOSPACE" }}The database of etcd cluster {{ $labels.cluster }} is full{{ else }}The {{ $labels.alarm }} alarm is active in etcd cluster {{ $labels.cluster }}{{ end }}.'
+          summary: '{{ if eq $labels.alarm "NOSPACE" }}The database of etcd cluster {{ $labels.cluster }} became full{{ else }}The {{ $labels.alarm }} alarm is active in etcd cluster {{ $labels.cluster }}{{ end }}.'
           description: >-
             {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='alarm_active',member=%q,subject=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='alarm_active',member=%q,subject=%q}[2m]))"
             $labels.cluster $labels.member $labels.alarm $labels.cluster $labels.member $labels.alarm | query }}{{ .Labels.cause }} {{ end -}}
             {{ $labels.cluster }} rejects writes until the {{ $labels.alarm }} alarm{{ with $labels.member }} on
             {{ . }}{{ end }} is disarmed. {{- if eq $labels.alarm "NOSPACE" }} {{- range printf
-            "max(etcd_monitor_member_db_size_bytes{cluster=%q,member=%q}) or max(last_over_time(etcd_monitor_member_db_size_bytes{cluster=%q}[1h]))"
-            $labels.cluster $labels.member $labels.cluster | query }} Size: {{ .Value | humanize1024 }}B {{- range printf
-            "min(etcd_monitor_member_db_quota_bytes{cluster=%q,member=%q}) or min(last_over_time(etcd_monitor_member_db_quota_bytes{cluster=%q}[1h]))"
-            $labels.cluster $labels.member $labels.cluster | query }}, quota: {{ .Value | humanize1024 }}B{{ end }}.{{ end }}
-            Reclaim database space, then disarm the alarm {{- else }} Do not disarm it until the cause is fixed{{ end }}.
+            "max(etcd_monitor_member_db_size_bytes{cluster=%q,member=%q})"
+            $labels.cluster $labels.member | query }} Size: {{ .Value | humanize1024 }}B {{- range printf
+            "min(etcd_monitor_member_db_quota_bytes{cluster=%q,member=%q})"
+            $labels.cluster $labels.member | query }}, quota: {{ .Value | humanize1024 }}B{{ end }}.{{ end }}
+            Reclaim space if needed, then disarm the alarm {{- else }} Do not disarm it until the cause is fixed{{ end }}.
           resolved: '{{ if eq $labels.alarm "NOSPACE" }}The database of etcd cluster {{ $labels.cluster }} was full{{ else }}The {{ $labels.alarm }} alarm was active in etcd cluster {{ $labels.cluster }}{{ end }}.'
           command: etcd-monitor {{ if eq $labels.alarm "NOSPACE" }}ctl repair nospace{{ else }}diagnose{{ end }} --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root

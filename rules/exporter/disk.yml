@@ -164,7 +164,7 @@ groups:
           description: >-
             {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='member_stalling',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='member_stalling',member=%q}[2m]))"
             $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
-            {{ $labels.member }} in {{ $labels.cluster }} stalled {{ $value | printf "%.0f" }} times in the last hour, for
+            {{ $labels.member }} in {{ $labels.cluster }} stalled at least {{ $value | printf "%.0f" }} times in the last hour, for
             seconds at a time. Each stall can expire leases and cause an election.
           resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} stalled repeatedly.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'

@@ -99,8 +99,10 @@ groups:
           description: >-
             {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='database_filling_up',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='database_filling_up',member=%q}[2m]))"
             $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
-            At its current growth rate, {{ $labels.member }} will reach its quota in about
-            {{ $value | humanizeDuration | reReplaceAll "([dhm]( [1-9].?[hm])?) .*|[.][0-9]+" "$1" }}. Then {{ $labels.cluster }} will reject writes.
+            {{ if $value }}At its recent growth rate, {{ $labels.member }} will reach its quota in about
+            {{ $value | humanizeDuration | reReplaceAll "([dhm]( [1-9].?[hm])?) .*|[.][0-9]+" "$1" }}
+            {{- else }}{{ $labels.member }} has little or no room left{{ end }}.
+            At the quota, {{ $labels.cluster }} will reject writes.
           resolved: 'The database on member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was filling up.'
           command: etcd-monitor ctl census --live=30s --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -144,7 +146,7 @@ groups:
           description: >-
             {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='database_filling_up',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='database_filling_up',member=%q}[2m]))"
             $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
-            {{ if $value }}At its current growth rate, {{ $labels.member }} will be full in about
+            {{ if $value }}At its recent growth rate, {{ $labels.member }} will be full in about
             {{ $value | humanizeDuration | reReplaceAll "([dhm]( [1-9].?[hm])?) .*|[.][0-9]+" "$1" }}{{ else }}Recovery of {{ $labels.member }} has not
             been confirmed{{ end }}. At the quota, {{ $labels.cluster }} will reject writes.
           resolved: 'The database on member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was about to reach its quota.'

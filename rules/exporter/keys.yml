@@ -10,8 +10,9 @@ groups:
         annotations:
           summary: 'The number of keys in etcd cluster {{ $labels.cluster }} has dropped sharply.'
           description: >-
-            {{ $labels.cluster }} lost {{ $value | printf "%.0f" }} keys within minutes. If this could be a mistake, save a
-            snapshot now: deleted keys stay in the history only until the next compaction.
+            {{ $labels.cluster }} lost {{ $value | printf "%.0f" }} keys within minutes. If they were deleted by mistake,
+            save a snapshot now: they stay in the history only until the next compaction. If the cluster has lost its data,
+            only a backup has them.
           resolved: 'The number of keys in etcd cluster {{ $labels.cluster }} dropped sharply. The alert has expired, but the keys may still be missing.'
           command: etcd-monitor ctl snapshot save now.db --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root

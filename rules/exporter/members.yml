@@ -32,11 +32,11 @@ groups:
           description: >-
             {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='member_down',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='member_down',member=%q}[2m]))"
             $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
-            {{ $labels.member }} in {{ $labels.cluster }} has not responded for more than three minutes. {{ range printf
-            "max by (cluster) (last_over_time(etcd_monitor_cluster_failure_tolerance{cluster=%q}[3m]))" $labels.cluster |
+            {{ $labels.member }} in {{ $labels.cluster }} is not responding to etcd-monitor. {{ range printf
+            "max by (cluster) (etcd_monitor_cluster_failure_tolerance{cluster=%q})" $labels.cluster |
             query -}} {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure
             {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum {{- else }}The cluster has lost
-            its quorum. Do not remove members{{ end }} {{- else }}One more failure may cost the cluster its quorum{{ end }}.
+            its quorum. Do not remove members{{ end }} {{- else }}Check the quorum before you stop another member{{ end }}.
           resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was down.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -75,10 +75,10 @@ groups:
             $labels.cluster $labels.endpoint $labels.cluster $labels.endpoint | query | sortByLabel "reason" }}
             ({{ range $i, $e := . }}{{ if $i }}, {{ end }}{{ .Labels.reason }}{{ end }}){{ end }}. A member of
             {{ $labels.cluster }} is down or never joined, or the address is out of date. {{ range printf
-            "max by (cluster) (last_over_time(etcd_monitor_cluster_failure_tolerance{cluster=%q}[3m]))" $labels.cluster |
+            "max by (cluster) (etcd_monitor_cluster_failure_tolerance{cluster=%q})" $labels.cluster |
             query -}} {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure
             {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum {{- else }}The cluster has lost
-            its quorum. Do not remove members{{ end }} {{- else }}One more failure may cost the cluster its quorum{{ end }}.
+            its quorum. Do not remove members{{ end }} {{- else }}Check the quorum before you stop another member{{ end }}.
           resolved: 'The endpoint {{ $labels.endpoint }} of etcd cluster {{ $labels.cluster }} was not responding.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -93,7 +93,8 @@ groups:
         annotations:
           summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} keeps restarting.'
           description: >-
-            {{ $labels.member }} in {{ $labels.cluster }} restarted {{ $value | printf "%.0f" }} times within an hour.
+            {{ $labels.member }} in {{ $labels.cluster }} restarted at least
+            {{ $value | printf "%.0f" }} times within an hour.
           resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} restarted repeatedly.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -113,10 +114,10 @@ groups:
             $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
             Members of {{ $labels.cluster }} that have never started: {{ $value | humanize }}. If they
             are voting members, they raise the quorum size. {{ range printf
-            "max by (cluster) (last_over_time(etcd_monitor_cluster_failure_tolerance{cluster=%q}[3m]))" $labels.cluster |
+            "max by (cluster) (etcd_monitor_cluster_failure_tolerance{cluster=%q})" $labels.cluster |
             query -}} {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure
             {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum {{- else }}The cluster has lost
-            its quorum. Do not remove members{{ end }} {{- else }}One more failure may cost the cluster its quorum{{ end }}.
+            its quorum. Do not remove members{{ end }} {{- else }}Check the quorum before you stop another member{{ end }}.
           resolved: 'etcd cluster {{ $labels.cluster }} had a member that was added but not started.'
           command: etcd-monitor ctl --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}' member list -w table
           run_on: the exporter's host, as root

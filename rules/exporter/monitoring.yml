@@ -188,14 +188,14 @@ groups:
         keep_firing_for: 3m
         labels: {severity: critical, origin: exporter, kind: monitor_down, type: monitoring}
         annotations:
-          summary: 'etcd-monitor{{ with $labels.instance }} {{ . }}{{ end }} is down{{ with printf "etcd_monitor:exporter_missed{job=%q,instance=%q,cluster!=%q}" $labels.job $labels.instance $labels.cluster | query | sortByLabel "cluster" }}, so nothing is monitoring etcd cluster {{ (first .).Labels.cluster }}{{ if gt (len .) 1 }} and others{{ end }}{{ end }}.'
+          summary: 'etcd-monitor{{ with $labels.instance }} {{ . }}{{ end }} is down{{ with printf "etcd_monitor:exporter_missed{job=%q,instance=%q,cluster!=%q}" $labels.job $labels.instance $labels.cluster | query | sortByLabel "cluster" }}, so no exporter is monitoring etcd cluster {{ (first .).Labels.cluster }}{{ if gt (len .) 1 }} and others{{ end }}{{ end }}.'
           description: >-
             Prometheus cannot scrape etcd-monitor{{ with $labels.instance }} at {{ . }}{{ end }}. Clusters that only
             this exporter monitors could fail without an
-            alert{{ with printf "etcd_monitor:exporter_missed{job=%q,instance=%q,cluster!=%q}" $labels.job $labels.instance $labels.cluster | query | sortByLabel "cluster" }}. Currently unmonitored:
+            alert{{ with printf "etcd_monitor:exporter_missed{job=%q,instance=%q,cluster!=%q}" $labels.job $labels.instance $labels.cluster | query | sortByLabel "cluster" }}. Without an exporter:
             {{ range $i, $c := . }}{{ if lt $i 20 }}{{ if $i }}, {{ end }}{{ .Labels.cluster }}{{ end }}{{ end }}{{ if gt (len .) 20 }}
             and others, {{ len . }} in total{{ end }}{{ end }}.
-          resolved: 'etcd-monitor{{ with $labels.instance }} {{ . }}{{ end }} was down{{ with printf "etcd_monitor:exporter_missed{job=%q,instance=%q,cluster!=%q}" $labels.job $labels.instance $labels.cluster | query | sortByLabel "cluster" }}, so nothing was monitoring etcd cluster {{ (first .).Labels.cluster }}{{ if gt (len .) 1 }} and others{{ end }}{{ end }}.'
+          resolved: 'etcd-monitor{{ with $labels.instance }} {{ . }}{{ end }} was down{{ with printf "etcd_monitor:exporter_missed{job=%q,instance=%q,cluster!=%q}" $labels.job $labels.instance $labels.cluster | query | sortByLabel "cluster" }}, so no exporter was monitoring etcd cluster {{ (first .).Labels.cluster }}{{ if gt (len .) 1 }} and others{{ end }}{{ end }}.'
           command: journalctl -u etcd-monitor | tail -20
           run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorDown.md

@@ -38,16 +38,14 @@ groups:
         keep_firing_for: 5m
         labels: {severity: critical, origin: exporter, kind: quorum_lost, type: cluster_health}
         annotations:
-          summary: 'etcd cluster {{ $labels.cluster }} has lost its quorum.'
+          summary: 'etcd cluster {{ $labels.cluster }} {{ if printf "resets(etcd_monitor_cluster_has_quorum{cluster=%q}[20m]) >= 4" $labels.cluster | query }}keeps losing{{ else }}has lost{{ end }} its quorum.'
           description: >-
             {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='quorum_lost'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='quorum_lost'}[2m]))"
             $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
-            Writes to {{ $labels.cluster }} are failing {{- range printf
-            "max by (cluster) (last_over_time(etcd_monitor_cluster_voters_up{cluster=%q}[3m]))" $labels.cluster | query }}.
-            Voting members up: {{ .Value | humanize }} {{- range printf
-            "max by (cluster) (last_over_time(etcd_monitor_cluster_quorum_size{cluster=%q}[3m]))" $labels.cluster | query }},
-            needed: {{ .Value | humanize }}{{ end }}{{ end }}. Do not remove members or use --force-new-cluster
-            {{- if printf "etcd_monitor_cluster_has_quorum{cluster=%q} == 1" $labels.cluster | query }}. The quorum comes and goes{{ end }}.
+            {{ if $value }}{{ $labels.cluster }} cannot be checked right now. The alert keeps firing until recovery is confirmed
+            {{- else if printf "etcd_monitor_cluster_has_quorum{cluster=%q} == 1" $labels.cluster | query }}The quorum is back for now, but
+            writes to {{ $labels.cluster }} fail in each outage
+            {{- else }}Writes to {{ $labels.cluster }} are failing{{ end }}. Do not remove members or use --force-new-cluster.
           resolved: 'etcd cluster {{ $labels.cluster }} had lost its quorum.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -76,12 +74,14 @@ groups:
         keep_firing_for: 5m
         labels: {severity: critical, origin: exporter, kind: cluster_unreachable, type: cluster_health}
         annotations:
-          summary: 'No member of etcd cluster {{ $labels.cluster }} is responding.'
+          summary: '{{ if printf "resets(etcd_monitor_cluster_up{cluster=%q}[20m]) >= 4" $labels.cluster | query }}etcd cluster {{ $labels.cluster }} keeps becoming unreachable{{ else }}No member of etcd cluster {{ $labels.cluster }} is responding{{ end }}.'
           description: >-
             {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='cluster_unreachable'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='cluster_unreachable'}[2m]))"
             $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
-            etcd-monitor cannot reach {{ $labels.cluster }}. Clients may or may not be affected
-            {{- if printf "etcd_monitor_cluster_has_quorum{cluster=%q} == 1" $labels.cluster | query }}. It comes and goes{{ end }}.
+            {{ if $value }}{{ $labels.cluster }} cannot be checked right now. The alert keeps firing until recovery is confirmed
+            {{- else if printf "etcd_monitor_cluster_up{cluster=%q} == 1" $labels.cluster | query }}{{ $labels.cluster }} is responding
+            for now, after repeated outages
+            {{- else }}etcd-monitor cannot reach {{ $labels.cluster }}{{ end }}. Clients may or may not be affected.
           resolved: 'etcd cluster {{ $labels.cluster }} was unreachable.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -104,7 +104,7 @@ groups:
           summary: 'etcd cluster {{ $labels.cluster }} is no longer monitored.'
           description: >-
             {{ $labels.cluster }} is no longer being monitored. It was removed from the
-            configuration, or its exporter is gone. No other alert can fire for this cluster.
+            configuration, or its exporter is gone. Alerts that need the exporter cannot fire for this cluster.
           resolved: 'etcd cluster {{ $labels.cluster }} was not monitored.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -144,12 +144,9 @@ groups:
           description: >-
             {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='no_fault_tolerance'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='no_fault_tolerance'}[2m]))"
             $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
-            Voting members of {{ $labels.cluster }} serving linearizable reads: {{ $value | humanize }} {{- range printf
-            "max by (cluster) (last_over_time(etcd_monitor_cluster_voters{cluster=%q}[3m]))" $labels.cluster | query }} of
-            {{ .Value | humanize }}{{ end }}. {{- range printf
-            "max by (cluster) (last_over_time(etcd_monitor_cluster_failure_tolerance{cluster=%q}[3m])) >= 0" $labels.cluster
-            | query }} {{ if value . }}Fewer members are up than min_available_nodes requires{{ else }}One more failure would
-            cost the cluster its quorum{{ end }}.{{ end }} Do not restart or defragment a working member.
+            {{ range printf "max by (cluster) (etcd_monitor_cluster_failure_tolerance{cluster=%q}) >= 0" $labels.cluster | query -}}
+            {{ if value . }}Fewer members are up than min_available_nodes requires{{ else }}One more failure would
+            cost the cluster its quorum{{ end }}. {{ end }}Do not restart or defragment a working member of {{ $labels.cluster }}.
           resolved: 'Too few voting members of etcd cluster {{ $labels.cluster }} were working.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -175,10 +172,10 @@ groups:
             {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='network_partition',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='network_partition',member=%q}[2m]))"
             $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
             {{ $labels.member }} in {{ $labels.cluster }} has no current leader, so its clients cannot write. {{ range printf
-            "max by (cluster) (last_over_time(etcd_monitor_cluster_failure_tolerance{cluster=%q}[3m]))" $labels.cluster |
+            "max by (cluster) (etcd_monitor_cluster_failure_tolerance{cluster=%q})" $labels.cluster |
             query -}} {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure
             {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum {{- else }}The cluster has lost
-            its quorum. Do not remove members{{ end }} {{- else }}One more failure may cost the cluster its quorum{{ end }}.
+            its quorum. Do not remove members{{ end }} {{- else }}Check the quorum before you stop another member{{ end }}.
           resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was cut off from its peers.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -227,8 +224,9 @@ groups:
           description: >-
             {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='clients_locked_out'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='clients_locked_out'}[2m]))"
             $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
-            etcd-monitor cannot open new connections to {{ $labels.cluster }}, so clients may be
-            unable to reconnect. Do not restart clients.
+            {{ if $value }}{{ $labels.cluster }} cannot be checked right now. The alert keeps firing until recovery is confirmed
+            {{- else }}etcd-monitor cannot open new connections to {{ $labels.cluster }}, so clients may be
+            unable to reconnect{{ end }}. Do not restart clients.
           resolved: 'New connections to etcd cluster {{ $labels.cluster }} were failing.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root

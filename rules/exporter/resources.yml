@@ -55,7 +55,7 @@ groups:
             {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='cpu_high',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='cpu_high',member=%q}[2m]))"
             $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
             {{ $labels.member }} in {{ $labels.cluster }} is using {{ $value | printf "%.3g" | humanizePercentage }} of the CPUs
-            available to it. Heartbeats will soon be late, and the cluster may lose its leader.
+            available to it. Heartbeats may be late, and the cluster may lose its leader.
           resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was short of CPU.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -153,7 +153,7 @@ groups:
         annotations:
           summary: 'The number of watchers in etcd cluster {{ $labels.cluster }} has been growing for days.'
           description: >-
-            {{ $labels.cluster }} has {{ $value | printf "%.0f" }} watchers after days of steady growth. Either a client is
+            {{ $labels.cluster }} reached {{ $value | printf "%.0f" }} watchers after days of steady growth. Either a client is
             leaking watchers, or new clients keep arriving. Each watcher uses memory.
           resolved: 'The number of watchers in etcd cluster {{ $labels.cluster }} was growing steadily.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'

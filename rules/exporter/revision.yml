@@ -31,9 +31,7 @@ groups:
           description: >-
             {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='revision_went_back'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='revision_went_back'}[2m]))"
             $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
-            Within the last hour, {{ $labels.cluster }} lost data or was restored.
-            {{ range printf "max(max_over_time(etcd_monitor:revision_mark{cluster=%q}[13h]))"
-            $labels.cluster | query }}It had reached revision {{ .Value | printf "%.0f" }}. {{ end -}}
+            {{ $labels.cluster }} lost data or was restored.
             If this was unplanned, stop all writers. Otherwise, restart clients that use watches.
           resolved: 'The revision of etcd cluster {{ $labels.cluster }} went backwards. The alert has expired, but clients may still need a restart.'
           command: curl -fsSG http://localhost:8080/api/v1/events -d type=revision_went_back,cluster_connected -d format=csv -d 'cluster={{ $labels.cluster | urlquery }}'

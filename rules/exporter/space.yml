@@ -169,7 +169,7 @@ groups:
             {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='compaction_stalled'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='compaction_stalled'}[2m]))"
             $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
             {{ $labels.cluster }} added {{ $value | printf "%.0f" }} revisions within two hours, and none were compacted.
-            Compaction worked before, so whatever ran it has stopped. Old revisions will fill the database.
+            Compaction worked before, so whatever ran it has stopped or runs rarely. Old revisions take up space until it runs.
           resolved: 'etcd cluster {{ $labels.cluster }} was not being compacted.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root

@@ -56,8 +56,8 @@ groups:
         annotations:
           summary: 'The leader of etcd cluster {{ $labels.cluster }} keeps changing.'
           description: >-
-            The leader of {{ $labels.cluster }} changed {{ $value | printf "%.0f" }} times within an hour. Each change blocks
-            writes for a few seconds.
+            The leader of {{ $labels.cluster }} changed at least {{ $value | printf "%.0f" }} times within an hour. Each change blocks
+            writes until there is a new leader.
           resolved: 'The leader of etcd cluster {{ $labels.cluster }} changed too often.'
           command: journalctl -u etcd --since=-1h | etcd-monitor explain
           run_on: any etcd host in {{ $labels.cluster }}, as root
@@ -77,7 +77,7 @@ groups:
         annotations:
           summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} keeps restarting.'
           description: >-
-            {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} restarted
+            {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} restarted at least
             {{ $value | printf "%.0f" }} times within an hour.
           resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} restarted repeatedly.'
           command: journalctl -u etcd --since=-2h | etcd-monitor explain

@@ -80,8 +80,10 @@ groups:
         annotations:
           summary: 'The database on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is filling up.'
           description: >-
-            At its current growth rate, {{ or $labels.member $labels.pod $labels.instance }} will reach its quota in about
-            {{ $value | humanizeDuration | reReplaceAll "([dhm]( [1-9].?[hm])?) .*|[.][0-9]+" "$1" }}. Then {{ $labels.cluster }} will reject writes.
+            {{ if $value }}At its recent growth rate, {{ or $labels.member $labels.pod $labels.instance }} will reach its quota in about
+            {{ $value | humanizeDuration | reReplaceAll "([dhm]( [1-9].?[hm])?) .*|[.][0-9]+" "$1" }}
+            {{- else }}{{ or $labels.member $labels.pod $labels.instance }} has little or no room left{{ end }}.
+            At the quota, {{ $labels.cluster }} will reject writes.
           resolved: 'The database on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was filling up.'
           command: etcd-monitor ctl --local census --live=30s
           run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
@@ -121,7 +123,7 @@ groups:
         annotations:
           summary: 'The database on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is about to reach its quota.'
           description: >-
-            {{ if $value }}At its current growth rate, {{ or $labels.member $labels.pod $labels.instance }} will be full in about
+            {{ if $value }}At its recent growth rate, {{ or $labels.member $labels.pod $labels.instance }} will be full in about
             {{ $value | humanizeDuration | reReplaceAll "([dhm]( [1-9].?[hm])?) .*|[.][0-9]+" "$1" }}{{ else }}Recovery of
             {{ or $labels.member $labels.pod $labels.instance }} has not been confirmed{{ end }}. At the quota, {{ $labels.cluster }}
             will reject writes.

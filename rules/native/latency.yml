@@ -145,7 +145,7 @@ groups:
           summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} keeps stalling.'
           description: >-
             WAL syncs on {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} took more than
-            a second on {{ $value | printf "%.0f" }} occasions in the last hour. Each stall can expire leases and cause an
+            a second on at least {{ $value | printf "%.0f" }} occasions in the last hour. Each stall can expire leases and cause an
             election.
           resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} stalled repeatedly.'
           command: journalctl -u etcd --since=-1h | etcd-monitor explain

@@ -96,10 +96,11 @@ groups:
         keep_firing_for: 4m
         labels: {severity: critical, origin: native, kind: quorum_lost, type: cluster_health}
         annotations:
-          summary: 'etcd cluster {{ $labels.cluster }} has no leader.'
+          summary: 'etcd cluster {{ $labels.cluster }} {{ if printf "label_replace(resets(etcd_server:has_quorum[10m]) >= 4, \"cluster\", \"$1\", \"job\", \"(.+)\") and on (cluster, via) ALERTS{cluster=%q,alertname=\"EtcdServerQuorumLost\"}" $labels.cluster | query }}keeps losing its{{ else }}has no{{ end }} leader.'
           description: >-
-            No scraped voting member of {{ $labels.cluster }} sees a leader, so writes and linearizable reads are failing. Do not
-            remove members or use --force-new-cluster.
+            {{ if $value }}{{ $labels.cluster }} cannot be checked right now. The alert keeps firing until recovery is confirmed
+            {{- else }}Without a leader, writes and linearizable reads fail on all scraped members of {{ $labels.cluster }}{{ end }}.
+            Do not remove members or use --force-new-cluster.
           resolved: 'etcd cluster {{ $labels.cluster }} had lost its quorum.'
           command: etcd-monitor diagnose
           run_on: any etcd host in {{ $labels.cluster }}, as root
@@ -155,9 +156,9 @@ groups:
         keep_firing_for: 3m
         labels: {severity: critical, origin: native, kind: cluster_unreachable, type: cluster_health}
         annotations:
-          summary: 'No voting member of etcd cluster {{ $labels.cluster }} can be scraped.'
+          summary: '{{ if printf "label_replace(resets(etcd_server:reachable[20m]) >= 4, \"cluster\", \"$1\", \"job\", \"(.+)\") and on (cluster, via) ALERTS{cluster=%q,alertname=\"EtcdServerClusterUnreachable\"}" $labels.cluster | query }}etcd cluster {{ $labels.cluster }} keeps becoming unreachable{{ else }}No voting member of etcd cluster {{ $labels.cluster }} can be scraped{{ end }}.'
           description: >-
-            Prometheus cannot reach the voting members of {{ $labels.cluster }}. Clients may or may not be affected.
+            The fault is in {{ $labels.cluster }}, or between it and Prometheus. Clients may or may not be affected.
           resolved: 'etcd cluster {{ $labels.cluster }} was unreachable.'
           command: etcd-monitor diagnose
           run_on: any etcd host in {{ $labels.cluster }}, as root
@@ -179,11 +180,12 @@ groups:
           summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} sees no leader.'
           description: >-
             Other members of {{ $labels.cluster }} have a leader, but
-            {{ or $labels.member $labels.pod $labels.instance }} does not: it is cut off from its peers. Clients
+            {{ or $labels.member $labels.pod $labels.instance }} does not: it is stalled, or cut off from its peers. Clients
             connected to it cannot write.
-            {{ if printf "label_replace(etcd_server:failure_tolerance > 0, \"cluster\", \"$1\", \"job\", \"(.+)\") and on (cluster, via) ALERTS{cluster=%q,alertname=\"EtcdServerMemberNoLeader\"}" $labels.cluster | query -}}
-            The cluster would keep its quorum after one more failure
-            {{- else }}One more failure may cost the cluster its quorum{{ end }}.
+            {{ range printf "max(label_replace(etcd_server:failure_tolerance, \"cluster\", \"$1\", \"job\", \"(.+)\") and on (cluster, via) ALERTS{cluster=%q,alertname=\"EtcdServerMemberNoLeader\"})" $labels.cluster | query -}}
+            {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure
+            {{- else }}One more failure may cost the cluster its quorum{{ end }}
+            {{- else }}Check the quorum before you stop another member{{ end }}.
           resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was cut off from its peers.'
           command: etcd-monitor diagnose
           run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
@@ -205,9 +207,10 @@ groups:
           summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is down.'
           description: >-
             Prometheus cannot scrape {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }}.
-            {{ if printf "label_replace(etcd_server:failure_tolerance > 0, \"cluster\", \"$1\", \"job\", \"(.+)\") and on (cluster, via) ALERTS{cluster=%q,alertname=\"EtcdServerMemberDown\"}" $labels.cluster | query -}}
-            The cluster would keep its quorum after one more failure
-            {{- else }}One more failure may cost the cluster its quorum{{ end }}.
+            {{ range printf "max(label_replace(etcd_server:failure_tolerance, \"cluster\", \"$1\", \"job\", \"(.+)\") and on (cluster, via) ALERTS{cluster=%q,alertname=\"EtcdServerMemberDown\"})" $labels.cluster | query -}}
+            {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure
+            {{- else }}One more failure may cost the cluster its quorum{{ end }}
+            {{- else }}Check the quorum before you stop another member{{ end }}.
           resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was down.'
           command: etcd-monitor diagnose
           run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
@@ -226,10 +229,11 @@ groups:
           summary: 'Member {{ $labels.server_id }} of etcd cluster {{ $labels.cluster }} is not being scraped.'
           description: >-
             Members of {{ $labels.cluster }} have a peer with the ID {{ $labels.server_id }} that is not a Prometheus target.
-            Either it was never started, or it is running unmonitored and could fail without an alert.
-            {{ if printf "label_replace(etcd_server:failure_tolerance > 0, \"cluster\", \"$1\", \"job\", \"(.+)\") and on (cluster, via) ALERTS{cluster=%q,alertname=\"EtcdServerMemberMissing\"}" $labels.cluster | query -}}
-            The cluster would keep its quorum after one more failure
-            {{- else }}One more failure may cost the cluster its quorum{{ end }}.
+            It is down, was never started, or is running unmonitored.
+            {{ range printf "max(label_replace(etcd_server:failure_tolerance, \"cluster\", \"$1\", \"job\", \"(.+)\") and on (cluster, via) ALERTS{cluster=%q,alertname=\"EtcdServerMemberMissing\"})" $labels.cluster | query -}}
+            {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure
+            {{- else }}One more failure may cost the cluster its quorum{{ end }}
+            {{- else }}Check the quorum before you stop another member{{ end }}.
           resolved: 'Member {{ $labels.server_id }} of etcd cluster {{ $labels.cluster }} was not being scraped.'
           command: etcd-monitor ctl --local member list -w table
           run_on: any etcd host in {{ $labels.cluster }}, as root
@@ -276,7 +280,7 @@ groups:
           summary: 'etcd cluster {{ $labels.cluster }} has {{ if $value }}{{ $value | humanize }}{{ else }}several{{ end }} leaders.'
           description: >-
             {{ if $value }}If more than one leader is accepting writes, the data in
-            {{ $labels.cluster }} is diverging{{ else }}{{ $labels.cluster }} cannot be measured right now.
+            {{ $labels.cluster }} is diverging{{ else }}Not all members of {{ $labels.cluster }} can be checked right now.
             The alert keeps firing until recovery is confirmed{{ end }}.
           resolved: 'etcd cluster {{ $labels.cluster }} had more than one leader.'
           command: etcd-monitor diagnose

@@ -17,8 +17,7 @@ groups:
           summary: 'Writes are queuing up on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }}.'
           description: >-
             At least {{ $value | printf "%.0f" }} writes have been pending on
-            {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} for several minutes: the leader cannot
-            commit them as fast as they arrive.
+            {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} for several minutes.
           resolved: 'Writes were queuing up on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }}.'
           command: etcd-monitor diagnose
           run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
@@ -83,7 +82,7 @@ groups:
         annotations:
           summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} cannot send a snapshot to {{ $labels.peer }}.'
           description: >-
-            {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} has repeatedly failed to send
+            {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} has recently failed to send
             a snapshot to the member with the ID {{ $labels.peer }}, which cannot catch up without it.
           resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} failed to send a snapshot to {{ $labels.peer }}.'
           command: journalctl -u etcd | grep -E 'snapshot' | tail -20

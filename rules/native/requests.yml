@@ -141,10 +141,10 @@ groups:
         for: 2m
         labels: {severity: critical, origin: native, kind: grpc_error_budget_burn, type: errors}
         annotations:
-          summary: 'etcd cluster {{ $labels.cluster }} is failing {{ if $value }}{{ $value | printf "%.3g" | humanizePercentage }}{{ else }}many{{ end }} of its requests.'
+          summary: 'Requests to etcd cluster {{ $labels.cluster }} are failing.'
           description: >-
-            {{ if $value }}Clients of {{ $labels.cluster }} are getting errors, which have used up at least 2% of the month's error budget
-            within an hour{{ else }}{{ $labels.cluster }} cannot be measured right now. The alert keeps firing until recovery is
+            {{ if $value }}In the last five minutes, {{ $value | printf "%.3g" | humanizePercentage }} of the requests to
+            {{ $labels.cluster }} failed. The objective allows 0.1%{{ else }}{{ $labels.cluster }} cannot be measured right now. The alert keeps firing until recovery is
             confirmed{{ end }}.
           resolved: 'Too many requests to etcd cluster {{ $labels.cluster }} were failing.'
           command: etcd-monitor diagnose

@@ -34,7 +34,7 @@ groups:
           summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is short of CPU.'
           description: >-
             {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} is
-            using {{ $value | printf "%.3g" | humanizePercentage }} of the CPUs available to it. Heartbeats will soon be late, and
+            using {{ $value | printf "%.3g" | humanizePercentage }} of the CPUs available to it. Heartbeats may be late, and
             the cluster may lose its leader.
           resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was short of CPU.'
           command: etcd-monitor diagnose
@@ -138,7 +138,7 @@ groups:
         annotations:
           summary: 'The number of watchers in etcd cluster {{ $labels.cluster }} has been growing for days.'
           description: >-
-            {{ $labels.cluster }} has {{ $value | printf "%.0f" }} watchers after days of steady growth. Either a client is
+            {{ $labels.cluster }} reached {{ $value | printf "%.0f" }} watchers after days of steady growth. Either a client is
             leaking watchers, or new clients keep arriving. Each watcher uses memory.
           resolved: 'The number of watchers in etcd cluster {{ $labels.cluster }} was growing steadily.'
           command: etcd-monitor diagnose

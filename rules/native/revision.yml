@@ -76,8 +76,9 @@ groups:
         annotations:
           summary: 'The number of keys in etcd cluster {{ $labels.cluster }} has dropped sharply.'
           description: >-
-            {{ $labels.cluster }} lost at least {{ $value | printf "%.0f" }} keys within minutes. If this could be a mistake,
-            save a snapshot now: deleted keys stay in the history only until the next compaction.
+            {{ $labels.cluster }} lost at least {{ $value | printf "%.0f" }} keys within minutes. If they were deleted by mistake,
+            save a snapshot now: they stay in the history only until the next compaction. If the cluster has lost its data,
+            only a backup has them.
           resolved: 'The number of keys in etcd cluster {{ $labels.cluster }} dropped sharply. The alert has expired, but the keys may still be missing.'
           command: etcd-monitor ctl --local snapshot save now.db
           run_on: any etcd host in {{ $labels.cluster }}, as root
@@ -101,9 +102,7 @@ groups:
         annotations:
           summary: 'The revision of etcd cluster {{ $labels.cluster }} has gone backwards.'
           description: >-
-            Within the last hour, {{ $labels.cluster }} lost data or was restored.
-            {{ range printf "max(max_over_time(etcd_server:revision{cluster=%q}[13h]) or max_over_time(etcd_server:revision{job=%q}[13h]) and on (cluster, job, via) last_over_time(etcd_server:revision_fell[1h]))"
-            $labels.cluster $labels.cluster | query }}It had reached revision {{ .Value | printf "%.0f" }}. {{ end -}}
+            {{ $labels.cluster }} lost data or was restored.
             If this was unplanned, stop all writers. Otherwise, restart clients that use watches.
           resolved: 'The revision of etcd cluster {{ $labels.cluster }} went backwards. The alert has expired, but clients may still need a restart.'
           command: etcd-monitor ctl --local get '' --prefix --count-only -w fields

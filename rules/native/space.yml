@@ -144,7 +144,7 @@ groups:
         keep_firing_for: 3m
         labels: {severity: critical, origin: native, kind: alarm_active, type: system_alarm}
         annotations:
-          summary: '{{ if eq $labels.alarm "NOSPACE" }}The database of etcd cluster {{ $labels.cluster }} is full{{ else }}The {{ $labels.alarm }} alarm is active in etcd cluster {{ $labels.cluster }}{{ end }}.'
+          summary: '{{ if eq $labels.alarm "NOSPACE" }}The database of etcd cluster {{ $labels.cluster }} became full{{ else }}The {{ $labels.alarm }} alarm is active in etcd cluster {{ $labels.cluster }}{{ end }}.'
           description: >-
             {{ $labels.cluster }} rejects writes until the {{ $labels.alarm }} alarm on {{ $labels.server_id }} is disarmed.
             {{- if eq $labels.alarm "NOSPACE" }} {{- range printf
@@ -152,7 +152,7 @@ groups:
             $labels.cluster $labels.cluster $labels.server_id | query }} Size: {{ .Value | humanize1024 }}B {{- range printf
             "min(etcd_server_quota_backend_bytes > 0 and on (cluster, job, instance) (etcd_debugging_server_alarms{cluster=%q} or etcd_debugging_server_alarms{job=%q,server_id=%q}))"
             $labels.cluster $labels.cluster $labels.server_id | query }}, quota:
-            {{ .Value | humanize1024 }}B{{ end }}.{{ end }} Reclaim database space, then disarm the alarm {{- else }} Do not disarm it until the cause is
+            {{ .Value | humanize1024 }}B{{ end }}.{{ end }} Reclaim space if needed, then disarm the alarm {{- else }} Do not disarm it until the cause is
             fixed{{ end }}.
           resolved: '{{ if eq $labels.alarm "NOSPACE" }}The database of etcd cluster {{ $labels.cluster }} was full{{ else }}The {{ $labels.alarm }} alarm was active in etcd cluster {{ $labels.cluster }}{{ end }}.'
           command: etcd-monitor diagnose
@@ -191,7 +191,7 @@ groups:
         annotations:
           summary: 'Leases are piling up in etcd cluster {{ $labels.cluster }}.'
           description: >-
-            {{ $labels.cluster }} has {{ $value | printf "%.0f" }} more leases than an hour ago. Clients are creating leases
+            {{ $labels.cluster }} has {{ $value | printf "%.0f" }} more leases than an hour ago. Clients may be creating leases
             without reusing or revoking them.
           resolved: 'Leases were piling up in etcd cluster {{ $labels.cluster }}.'
           command: etcd-monitor ctl --local lease list | head -1

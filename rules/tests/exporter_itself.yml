@@ -40,11 +40,11 @@ tests:
               dashboard_url: /d/etcd-monitor-cluster
           - exp_labels: {instance: 'a:8080', job: monitoring, severity: critical, origin: exporter, kind: monitor_down, type: monitoring}
             exp_annotations:
-              summary: etcd-monitor a:8080 is down, so nothing is monitoring etcd cluster prod.
+              summary: etcd-monitor a:8080 is down, so no exporter is monitoring etcd cluster prod.
               description: >-
-                Prometheus cannot scrape etcd-monitor at a:8080. Clusters that only this exporter monitors could fail
-                without an alert. Currently unmonitored: prod.
-              resolved: etcd-monitor a:8080 was down, so nothing was monitoring etcd cluster prod.
+                Prometheus cannot scrape etcd-monitor at a:8080. Clusters that only this exporter monitors could fail without an
+                alert. Without an exporter: prod.
+              resolved: etcd-monitor a:8080 was down, so no exporter was monitoring etcd cluster prod.
               command: journalctl -u etcd-monitor | tail -20
               run_on: the exporter's host, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorDown.md

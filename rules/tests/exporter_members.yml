@@ -30,8 +30,7 @@ tests:
             exp_annotations:
               summary: Member m2 of etcd cluster prod is down.
               description: >-
-                m2 in prod has not responded for more than three minutes.
-                One more failure would cost the cluster its quorum.
+                m2 in prod is not responding to etcd-monitor. One more failure would cost the cluster its quorum.
               resolved: Member m2 of etcd cluster prod was down.
               command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='prod'
               run_on: the exporter's host, as root
@@ -120,9 +119,8 @@ tests:
             exp_annotations:
               summary: The endpoint https://etcd-3.example:2379 of etcd cluster prod is not responding.
               description: >-
-                https://etcd-3.example:2379 has not responded since etcd-monitor was started (refused). A member of prod
-                is down or never joined, or the address is out of date. One more failure may cost the cluster its
-                quorum.
+                https://etcd-3.example:2379 has not responded since etcd-monitor was started (refused). A member of prod is down
+                or never joined, or the address is out of date. Check the quorum before you stop another member.
               resolved: The endpoint https://etcd-3.example:2379 of etcd cluster prod was not responding.
               command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='prod'
               run_on: the exporter's host, as root
@@ -249,7 +247,7 @@ tests:
             exp_annotations:
               summary: Member m1 of etcd cluster prod keeps restarting.
               description: >-
-                m1 in prod restarted 4 times within an hour.
+                m1 in prod restarted at least 4 times within an hour.
               resolved: Member m1 of etcd cluster prod restarted repeatedly.
               command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='prod'
               run_on: the exporter's host, as root

@@ -56,8 +56,7 @@ tests:
             exp_annotations:
               summary: Too few voting members of etcd cluster no tolerance are working.
               description: >-
-                Voting members of no tolerance serving linearizable reads: 2 of 3. One more failure would cost the
-                cluster its quorum. Do not restart or defragment a working member.
+                One more failure would cost the cluster its quorum. Do not restart or defragment a working member of no tolerance.
               resolved: Too few voting members of etcd cluster no tolerance were working.
               command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='no tolerance'
               run_on: the exporter's host, as root

@@ -59,7 +59,7 @@ tests:
             exp_annotations:
               summary: etcd cluster prod has lost its quorum.
               description: >-
-                Writes to prod are failing. Voting members up: 1, needed: 2. Do not remove members or use --force-new-cluster.
+                Writes to prod are failing. Do not remove members or use --force-new-cluster.
               resolved: etcd cluster prod had lost its quorum.
               command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='prod'
               run_on: the exporter's host, as root
@@ -150,8 +150,7 @@ tests:
             exp_annotations:
               summary: Too few voting members of etcd cluster prod are working.
               description: >-
-                Voting members of prod serving linearizable reads: 2 of 3. One more failure would cost the cluster
-                its quorum. Do not restart or defragment a working member.
+                One more failure would cost the cluster its quorum. Do not restart or defragment a working member of prod.
               resolved: Too few voting members of etcd cluster prod were working.
               command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='prod'
               run_on: the exporter's host, as root
@@ -206,8 +205,7 @@ tests:
             exp_annotations:
               summary: Too few voting members of etcd cluster five are working.
               description: >-
-                Voting members of five serving linearizable reads: 3 of 5. Fewer members are up than
-                min_available_nodes requires. Do not restart or defragment a working member.
+                Fewer members are up than min_available_nodes requires. Do not restart or defragment a working member of five.
               resolved: Too few voting members of etcd cluster five were working.
               command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='five'
               run_on: the exporter's host, as root

@@ -22,9 +22,9 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: c, alarm: NOSPACE, member: m1, origin: exporter, severity: critical, kind: alarm_active, type: system_alarm}
             exp_annotations:
-              summary: The database of etcd cluster c is full.
+              summary: The database of etcd cluster c became full.
               description: >-
-                c rejects writes until the NOSPACE alarm on m1 is disarmed. Size: 2.25GiB, quota: 2GiB. Reclaim database space,
+                c rejects writes until the NOSPACE alarm on m1 is disarmed. Size: 2.25GiB, quota: 2GiB. Reclaim space if needed,
                 then disarm the alarm.
               resolved: The database of etcd cluster c was full.
               command: etcd-monitor ctl repair nospace --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='c'
@@ -56,8 +56,7 @@ tests:
             exp_annotations:
               summary: Member m1 of etcd cluster five is down.
               description: >-
-                m1 in five has not responded for more than three minutes. The cluster would keep its quorum after
-                one more failure.
+                m1 in five is not responding to etcd-monitor. The cluster would keep its quorum after one more failure.
               resolved: Member m1 of etcd cluster five was down.
               command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='five'
               run_on: the exporter's host, as root
@@ -67,8 +66,7 @@ tests:
             exp_annotations:
               summary: Member m1 of etcd cluster three is down.
               description: >-
-                m1 in three has not responded for more than three minutes. One more failure would cost the cluster
-                its quorum.
+                m1 in three is not responding to etcd-monitor. One more failure would cost the cluster its quorum.
               resolved: Member m1 of etcd cluster three was down.
               command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='three'
               run_on: the exporter's host, as root
@@ -78,8 +76,7 @@ tests:
             exp_annotations:
               summary: Member m1 of etcd cluster two is down.
               description: >-
-                m1 in two has not responded for more than three minutes. The cluster has lost its quorum. Do not remove
-                members.
+                m1 in two is not responding to etcd-monitor. The cluster has lost its quorum. Do not remove members.
               resolved: Member m1 of etcd cluster two was down.
               command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='two'
               run_on: the exporter's host, as root

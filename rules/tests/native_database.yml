@@ -143,9 +143,9 @@ tests:
         exp_alerts:
           - exp_labels: {alarm: "NOSPACE", cluster: "east", server_id: "aa", severity: critical, origin: native, kind: alarm_active, type: system_alarm}
             exp_annotations:
-              summary: The database of etcd cluster east is full.
+              summary: The database of etcd cluster east became full.
               description: >-
-                east rejects writes until the NOSPACE alarm on aa is disarmed. Reclaim database space, then disarm the alarm.
+                east rejects writes until the NOSPACE alarm on aa is disarmed. Reclaim space if needed, then disarm the alarm.
               resolved: The database of etcd cluster east was full.
               command: etcd-monitor diagnose
               run_on: any etcd host in east, as root
@@ -153,9 +153,9 @@ tests:
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {alarm: "NOSPACE", cluster: "prod", server_id: "aa", via: "proxy", severity: critical, origin: native, kind: alarm_active, type: system_alarm}
             exp_annotations:
-              summary: The database of etcd cluster prod is full.
+              summary: The database of etcd cluster prod became full.
               description: >-
-                prod rejects writes until the NOSPACE alarm on aa is disarmed. Reclaim database space, then disarm the alarm.
+                prod rejects writes until the NOSPACE alarm on aa is disarmed. Reclaim space if needed, then disarm the alarm.
               resolved: The database of etcd cluster prod was full.
               command: etcd-monitor diagnose
               run_on: any etcd host in prod, as root

@@ -36,7 +36,7 @@ tests:
             exp_annotations:
               summary: The database on member m1 of etcd cluster prod is filling up.
               description: >-
-                At its current growth rate, m1 will reach its quota in about 11m. Then prod will reject writes.
+                At its recent growth rate, m1 will reach its quota in about 11m. At the quota, prod will reject writes.
               resolved: The database on member m1 of etcd cluster prod was filling up.
               command: etcd-monitor ctl --local census --live=30s
               run_on: the host of m1 in prod, as root
@@ -46,7 +46,7 @@ tests:
             exp_annotations:
               summary: The database on member m1 of etcd cluster prod is about to reach its quota.
               description: >-
-                At its current growth rate, m1 will be full in about 11m. At the quota, prod will reject writes.
+                At its recent growth rate, m1 will be full in about 11m. At the quota, prod will reject writes.
               resolved: The database on member m1 of etcd cluster prod was about to reach its quota.
               command: etcd-monitor ctl --local census --live=30s
               run_on: the host of m1 in prod, as root

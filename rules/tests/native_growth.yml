@@ -40,7 +40,8 @@ tests:
             exp_annotations:
               summary: 'The database on member 10.0.0.1:2379 of etcd cluster east is filling up.'
               description: >-
-                At its current growth rate, 10.0.0.1:2379 will reach its quota in about 22h 30m. Then east will reject writes.
+                At its recent growth rate, 10.0.0.1:2379 will reach its quota in about 22h 30m. At the quota, east will reject
+                writes.
               resolved: The database on member 10.0.0.1:2379 of etcd cluster east was filling up.
               command: etcd-monitor ctl --local census --live=30s
               run_on: the host of 10.0.0.1:2379 in east, as root
@@ -50,7 +51,7 @@ tests:
             exp_annotations:
               summary: The database on member m1 of etcd cluster prod is filling up.
               description: >-
-                At its current growth rate, m1 will reach its quota in about 23h 19m. Then prod will reject writes.
+                At its recent growth rate, m1 will reach its quota in about 23h 19m. At the quota, prod will reject writes.
               resolved: The database on member m1 of etcd cluster prod was filling up.
               command: etcd-monitor ctl --local census --live=30s
               run_on: the host of prod/m1 in prod, as root
@@ -178,7 +179,7 @@ tests:
             exp_annotations:
               summary: Leases are piling up in etcd cluster east.
               description: >-
-                east has 102000 more leases than an hour ago. Clients are creating leases without reusing or revoking them.
+                east has 102000 more leases than an hour ago. Clients may be creating leases without reusing or revoking them.
               resolved: Leases were piling up in etcd cluster east.
               command: etcd-monitor ctl --local lease list | head -1
               run_on: any etcd host in east, as root
@@ -188,7 +189,7 @@ tests:
             exp_annotations:
               summary: Leases are piling up in etcd cluster prod.
               description: >-
-                prod has 103200 more leases than an hour ago. Clients are creating leases without reusing or revoking them.
+                prod has 103200 more leases than an hour ago. Clients may be creating leases without reusing or revoking them.
               resolved: Leases were piling up in etcd cluster prod.
               command: etcd-monitor ctl --local lease list | head -1
               run_on: any etcd host in prod, as root

@@ -29,7 +29,7 @@ tests:
             exp_annotations:
               summary: 'Member 10.0.0.1:2379 of etcd cluster east is down.'
               description: >-
-                Prometheus cannot scrape 10.0.0.1:2379 in east. One more failure may cost the cluster its quorum.
+                Prometheus cannot scrape 10.0.0.1:2379 in east. Check the quorum before you stop another member.
               resolved: Member 10.0.0.1:2379 of etcd cluster east was down.
               command: etcd-monitor diagnose
               run_on: the host of 10.0.0.1:2379 in east, as root
@@ -39,7 +39,7 @@ tests:
             exp_annotations:
               summary: Member m1 of etcd cluster prod is down.
               description: >-
-                Prometheus cannot scrape m1 in prod. One more failure may cost the cluster its quorum.
+                Prometheus cannot scrape m1 in prod. Check the quorum before you stop another member.
               resolved: Member m1 of etcd cluster prod was down.
               command: etcd-monitor diagnose
               run_on: the host of prod/m1 in prod, as root
@@ -169,9 +169,8 @@ tests:
             exp_annotations:
               summary: Member bb of etcd cluster east is not being scraped.
               description: >-
-                Members of east have a peer with the ID bb that is not a Prometheus target. Either it was never started,
-                or it is running unmonitored and could fail without an alert.
-                One more failure may cost the cluster its quorum.
+                Members of east have a peer with the ID bb that is not a Prometheus target. It is down, was never started, or is
+                running unmonitored. Check the quorum before you stop another member.
               resolved: Member bb of etcd cluster east was not being scraped.
               command: etcd-monitor ctl --local member list -w table
               run_on: any etcd host in east, as root
@@ -181,9 +180,8 @@ tests:
             exp_annotations:
               summary: Member bb of etcd cluster prod is not being scraped.
               description: >-
-                Members of prod have a peer with the ID bb that is not a Prometheus target. Either it was never started,
-                or it is running unmonitored and could fail without an alert.
-                One more failure may cost the cluster its quorum.
+                Members of prod have a peer with the ID bb that is not a Prometheus target. It is down, was never started, or is
+                running unmonitored. Check the quorum before you stop another member.
               resolved: Member bb of etcd cluster prod was not being scraped.
               command: etcd-monitor ctl --local member list -w table
               run_on: any etcd host in prod, as root
@@ -311,7 +309,7 @@ tests:
             exp_annotations:
               summary: 'Member 10.0.0.1:2379 of etcd cluster east keeps restarting.'
               description: >-
-                10.0.0.1:2379 in east restarted 3 times within an hour.
+                10.0.0.1:2379 in east restarted at least 3 times within an hour.
               resolved: Member 10.0.0.1:2379 of etcd cluster east restarted repeatedly.
               command: journalctl -u etcd --since=-2h | etcd-monitor explain
               run_on: the host of 10.0.0.1:2379 in east, as root
@@ -321,7 +319,7 @@ tests:
             exp_annotations:
               summary: Member m1 of etcd cluster prod keeps restarting.
               description: >-
-                m1 in prod restarted 4 times within an hour.
+                m1 in prod restarted at least 4 times within an hour.
               resolved: Member m1 of etcd cluster prod restarted repeatedly.
               command: journalctl -u etcd --since=-2h | etcd-monitor explain
               run_on: the host of prod/m1 in prod, as root

@@ -36,8 +36,8 @@ tests:
             exp_annotations:
               summary: etcd cluster east has no leader.
               description: >-
-                No scraped voting member of east sees a leader, so writes and linearizable reads are failing. Do not remove
-                members or use --force-new-cluster.
+                Without a leader, writes and linearizable reads fail on all scraped members of east. Do not remove members or use
+                --force-new-cluster.
               resolved: etcd cluster east had lost its quorum.
               command: etcd-monitor diagnose
               run_on: any etcd host in east, as root
@@ -47,8 +47,8 @@ tests:
             exp_annotations:
               summary: etcd cluster prod has no leader.
               description: >-
-                No scraped voting member of prod sees a leader, so writes and linearizable reads are failing. Do not remove
-                members or use --force-new-cluster.
+                Without a leader, writes and linearizable reads fail on all scraped members of prod. Do not remove members or use
+                --force-new-cluster.
               resolved: etcd cluster prod had lost its quorum.
               command: etcd-monitor diagnose
               run_on: any etcd host in prod, as root
@@ -189,7 +189,7 @@ tests:
             exp_annotations:
               summary: No voting member of etcd cluster east can be scraped.
               description: >-
-                Prometheus cannot reach the voting members of east. Clients may or may not be affected.
+                The fault is in east, or between it and Prometheus. Clients may or may not be affected.
               resolved: etcd cluster east was unreachable.
               command: etcd-monitor diagnose
               run_on: any etcd host in east, as root
@@ -199,7 +199,7 @@ tests:
             exp_annotations:
               summary: No voting member of etcd cluster prod can be scraped.
               description: >-
-                Prometheus cannot reach the voting members of prod. Clients may or may not be affected.
+                The fault is in prod, or between it and Prometheus. Clients may or may not be affected.
               resolved: etcd cluster prod was unreachable.
               command: etcd-monitor diagnose
               run_on: any etcd host in prod, as root
@@ -286,9 +286,8 @@ tests:
             exp_annotations:
               summary: 'Member 10.0.0.1:2379 of etcd cluster east sees no leader.'
               description: >-
-                Other members of east have a leader, but 10.0.0.1:2379 does not: it is cut off from its peers. Clients
-                connected to it cannot write.
-                One more failure may cost the cluster its quorum.
+                Other members of east have a leader, but 10.0.0.1:2379 does not: it is stalled, or cut off from its peers. Clients
+                connected to it cannot write. One more failure may cost the cluster its quorum.
               resolved: Member 10.0.0.1:2379 of etcd cluster east was cut off from its peers.
               command: etcd-monitor diagnose
               run_on: the host of 10.0.0.1:2379 in east, as root
@@ -298,9 +297,8 @@ tests:
             exp_annotations:
               summary: Member m1 of etcd cluster prod sees no leader.
               description: >-
-                Other members of prod have a leader, but m1 does not: it is cut off from its peers. Clients connected
-                to it cannot write.
-                One more failure may cost the cluster its quorum.
+                Other members of prod have a leader, but m1 does not: it is stalled, or cut off from its peers. Clients connected
+                to it cannot write. One more failure may cost the cluster its quorum.
               resolved: Member m1 of etcd cluster prod was cut off from its peers.
               command: etcd-monitor diagnose
               run_on: the host of prod/m1 in prod, as root
@@ -341,9 +339,8 @@ tests:
             exp_annotations:
               summary: Member etcd-1 of etcd cluster kube-etcd sees no leader.
               description: >-
-                Other members of kube-etcd have a leader, but etcd-1 does not: it is cut off from its peers. Clients
-                connected to it cannot write.
-                One more failure may cost the cluster its quorum.
+                Other members of kube-etcd have a leader, but etcd-1 does not: it is stalled, or cut off from its peers. Clients
+                connected to it cannot write. One more failure may cost the cluster its quorum.
               resolved: Member etcd-1 of etcd cluster kube-etcd was cut off from its peers.
               command: etcd-monitor diagnose
               run_on: the host of 10.0.0.1:2381 in kube-etcd, as root

@@ -29,8 +29,7 @@ tests:
             exp_annotations:
               summary: Writes are queuing up on member 10.0.0.1:2379 of etcd cluster east.
               description: >-
-                At least 101 writes have been pending on 10.0.0.1:2379 in east for several minutes: the leader cannot commit
-                them as fast as they arrive.
+                At least 101 writes have been pending on 10.0.0.1:2379 in east for several minutes.
               resolved: Writes were queuing up on member 10.0.0.1:2379 of etcd cluster east.
               command: etcd-monitor diagnose
               run_on: the host of 10.0.0.1:2379 in east, as root
@@ -40,8 +39,7 @@ tests:
             exp_annotations:
               summary: Writes are queuing up on member m1 of etcd cluster prod.
               description: >-
-                At least 105 writes have been pending on m1 in prod for several minutes: the leader cannot commit them as fast
-                as they arrive.
+                At least 105 writes have been pending on m1 in prod for several minutes.
               resolved: Writes were queuing up on member m1 of etcd cluster prod.
               command: etcd-monitor diagnose
               run_on: the host of prod/m1 in prod, as root
@@ -177,8 +175,8 @@ tests:
             exp_annotations:
               summary: Member 10.0.0.1:2379 of etcd cluster east cannot send a snapshot to bb.
               description: >-
-                10.0.0.1:2379 in east has repeatedly failed to send a snapshot to the member with the ID bb, which
-                cannot catch up without it.
+                10.0.0.1:2379 in east has recently failed to send a snapshot to the member with the ID bb, which cannot catch up
+                without it.
               resolved: Member 10.0.0.1:2379 of etcd cluster east failed to send a snapshot to bb.
               command: journalctl -u etcd | grep -E 'snapshot' | tail -20
               run_on: the host of 10.0.0.1:2379 in east, as root
@@ -188,8 +186,7 @@ tests:
             exp_annotations:
               summary: Member m1 of etcd cluster prod cannot send a snapshot to bb.
               description: >-
-                m1 in prod has repeatedly failed to send a snapshot to the member with the ID bb, which cannot catch
-                up without it.
+                m1 in prod has recently failed to send a snapshot to the member with the ID bb, which cannot catch up without it.
               resolved: Member m1 of etcd cluster prod failed to send a snapshot to bb.
               command: journalctl -u etcd | grep -E 'snapshot' | tail -20
               run_on: the host of prod/m1 in prod, as root

@@ -67,9 +67,9 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "east", severity: critical, origin: native, kind: grpc_error_budget_burn, type: errors}
             exp_annotations:
-              summary: etcd cluster east is failing 1.5% of its requests.
+              summary: Requests to etcd cluster east are failing.
               description: >-
-                Clients of east are getting errors, which have used up at least 2% of the month's error budget within an hour.
+                In the last five minutes, 1.5% of the requests to east failed. The objective allows 0.1%.
               resolved: Too many requests to etcd cluster east were failing.
               command: etcd-monitor diagnose
               run_on: any etcd host in east, as root
@@ -77,9 +77,9 @@ tests:
               dashboard_url: /d/etcd-monitor-native?var-cluster=east
           - exp_labels: {cluster: "prod", via: "proxy", severity: critical, origin: native, kind: grpc_error_budget_burn, type: errors}
             exp_annotations:
-              summary: etcd cluster prod is failing 1.5% of its requests.
+              summary: Requests to etcd cluster prod are failing.
               description: >-
-                Clients of prod are getting errors, which have used up at least 2% of the month's error budget within an hour.
+                In the last five minutes, 1.5% of the requests to prod failed. The objective allows 0.1%.
               resolved: Too many requests to etcd cluster prod were failing.
               command: etcd-monitor diagnose
               run_on: any etcd host in prod, as root

@@ -22,9 +22,10 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: c, alarm: NOSPACE, server_id: '1', origin: native, severity: critical, kind: alarm_active, type: system_alarm}
             exp_annotations:
-              summary: The database of etcd cluster c is full.
+              summary: The database of etcd cluster c became full.
               description: >-
-                c rejects writes until the NOSPACE alarm on 1 is disarmed. Size: 2.25GiB, quota: 2GiB. Reclaim database space, then disarm the alarm.
+                c rejects writes until the NOSPACE alarm on 1 is disarmed. Size: 2.25GiB, quota: 2GiB. Reclaim space if needed,
+                then disarm the alarm.
               resolved: The database of etcd cluster c was full.
               command: etcd-monitor diagnose
               run_on: any etcd host in c, as root

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/prometheus/alertmanager/template"
 
@@ -34,6 +35,7 @@ type pageScene struct {
 	members []string
 	alarm   string
 	value   float64
+	held    float64 // the value while the page is held
 }
 
 // pageScenes returns the situations for the pages of a kind.
@@ -44,7 +46,7 @@ func pageScenes(kind string) []pageScene {
 
 	switch kind {
 	case "quorum_lost":
-		return []pageScene{{cluster: checktest.Of(alone, killed, killed), members: one, value: 1}}
+		return []pageScene{{cluster: checktest.Of(alone, killed, killed), members: one, held: 1}}
 	case "network_partition":
 		return []pageScene{{cluster: checktest.Of(alone, alone, alone), members: all, value: 1}}
 	case "database_near_quota", "apiserver_database_near_quota", "apiserver_writes_failing":
@@ -59,6 +61,9 @@ func pageScenes(kind string) []pageScene {
 
 	values := map[string]float64{"certificate_expiring": 200_000.5, "database_filling_up": 754.3}
 	scene := pageScene{cluster: checktest.Three(), members: one, value: cmp.Or(values[kind], 2)}
+	if kind == "cluster_unreachable" || kind == "clients_locked_out" {
+		scene.value, scene.held = 0, 1
+	}
 	if i := slices.IndexFunc(checktest.Examples, func(e checktest.Example) bool { return e.ID == check.OfKind(kind) }); i >= 0 {
 		scene.cluster = checktest.Examples[i].Cluster
 		scene.members = []string{cmp.Or(scene.cluster.Findings()[0].Member, "m1")}
@@ -100,7 +105,7 @@ func TestTextsOfPages(t *testing.T) {
 			if bare != alerts[0].Annotations["description"] {
 				got = fmt.Appendf(got, "# without query: %s\n", bare)
 			}
-			if held := r.fire(t, subjects, 0, nil)[0].Annotations["description"]; held != bare {
+			if held := r.fire(t, subjects, scene.held, nil)[0].Annotations["description"]; held != bare {
 				got = fmt.Appendf(got, "# while held: %s\n", held)
 			}
 		}
@@ -203,5 +208,18 @@ func TestMembersWithOneCauseShareAParagraph(t *testing.T) {
 				t.Errorf("%s has %q %d times, want %d:\n%s", name, part, got, want, text)
 			}
 		}
+	}
+}
+
+func TestSinceIsTheStartOfTheOldestFiringAlert(t *testing.T) {
+	alerts := template.Alerts{
+		{Status: "resolved", StartsAt: epoch},
+		{Status: "firing", StartsAt: epoch.Add(2 * time.Hour)},
+		{Status: "firing", StartsAt: epoch.Add(time.Hour)},
+	}
+
+	const want = "2000-01-01 02:00:00 UTC"
+	if got := renderer(t)(`{{ template "etcd.since" . }}`, alerts); got != want {
+		t.Errorf("since %s, want %s", got, want)
 	}
 }
