@@ -162,10 +162,11 @@ spec:
           keep_firing_for: 4m
           labels: {severity: critical, origin: native, kind: quorum_lost, type: cluster_health}
           annotations:
-            summary: 'etcd cluster {{ $labels.cluster }} has no leader.'
+            summary: 'etcd cluster {{ $labels.cluster }} {{ if printf "label_replace(resets(etcd_server:has_quorum[10m]) >= 4, \"cluster\", \"$1\", \"job\", \"(.+)\") and on (cluster, via) ALERTS{cluster=%q,alertname=\"EtcdServerQuorumLost\"}" $labels.cluster | query }}keeps losing its{{ else }}has no{{ end }} leader.'
             description: >-
-              No scraped voting member of {{ $labels.cluster }} sees a leader, so writes and linearizable reads are failing. Do not
-              remove members or use --force-new-cluster.
+              {{ if $value }}{{ $labels.cluster }} cannot be checked right now. The alert keeps firing until recovery is confirmed
+              {{- else }}Without a leader, writes and linearizable reads fail on all scraped members of {{ $labels.cluster }}{{ end }}.
+              Do not remove members or use --force-new-cluster.
             resolved: 'etcd cluster {{ $labels.cluster }} had lost its quorum.'
             command: etcd-monitor diagnose
             run_on: any etcd host in {{ $labels.cluster }}, as root
@@ -221,9 +222,9 @@ spec:
           keep_firing_for: 3m
           labels: {severity: critical, origin: native, kind: cluster_unreachable, type: cluster_health}
           annotations:
-            summary: 'No voting member of etcd cluster {{ $labels.cluster }} can be scraped.'
+            summary: '{{ if printf "label_replace(resets(etcd_server:reachable[20m]) >= 4, \"cluster\", \"$1\", \"job\", \"(.+)\") and on (cluster, via) ALERTS{cluster=%q,alertname=\"EtcdServerClusterUnreachable\"}" $labels.cluster | query }}etcd cluster {{ $labels.cluster }} keeps becoming unreachable{{ else }}No voting member of etcd cluster {{ $labels.cluster }} can be scraped{{ end }}.'
             description: >-
-              Prometheus cannot reach the voting members of {{ $labels.cluster }}. Clients may or may not be affected.
+              The fault is in {{ $labels.cluster }}, or between it and Prometheus. Clients may or may not be affected.
             resolved: 'etcd cluster {{ $labels.cluster }} was unreachable.'
             command: etcd-monitor diagnose
             run_on: any etcd host in {{ $labels.cluster }}, as root
@@ -245,11 +246,12 @@ spec:
             summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} sees no leader.'
             description: >-
               Other members of {{ $labels.cluster }} have a leader, but
-              {{ or $labels.member $labels.pod $labels.instance }} does not: it is cut off from its peers. Clients
+              {{ or $labels.member $labels.pod $labels.instance }} does not: it is stalled, or cut off from its peers. Clients
               connected to it cannot write.
-              {{ if printf "label_replace(etcd_server:failure_tolerance > 0, \"cluster\", \"$1\", \"job\", \"(.+)\") and on (cluster, via) ALERTS{cluster=%q,alertname=\"EtcdServerMemberNoLeader\"}" $labels.cluster | query -}}
-              The cluster would keep its quorum after one more failure
-              {{- else }}One more failure may cost the cluster its quorum{{ end }}.
+              {{ range printf "max(label_replace(etcd_server:failure_tolerance, \"cluster\", \"$1\", \"job\", \"(.+)\") and on (cluster, via) ALERTS{cluster=%q,alertname=\"EtcdServerMemberNoLeader\"})" $labels.cluster | query -}}
+              {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure
+              {{- else }}One more failure may cost the cluster its quorum{{ end }}
+              {{- else }}Check the quorum before you stop another member{{ end }}.
             resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was cut off from its peers.'
             command: etcd-monitor diagnose
             run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
@@ -271,9 +273,10 @@ spec:
             summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is down.'
             description: >-
               Prometheus cannot scrape {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }}.
-              {{ if printf "label_replace(etcd_server:failure_tolerance > 0, \"cluster\", \"$1\", \"job\", \"(.+)\") and on (cluster, via) ALERTS{cluster=%q,alertname=\"EtcdServerMemberDown\"}" $labels.cluster | query -}}
-              The cluster would keep its quorum after one more failure
-              {{- else }}One more failure may cost the cluster its quorum{{ end }}.
+              {{ range printf "max(label_replace(etcd_server:failure_tolerance, \"cluster\", \"$1\", \"job\", \"(.+)\") and on (cluster, via) ALERTS{cluster=%q,alertname=\"EtcdServerMemberDown\"})" $labels.cluster | query -}}
+              {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure
+              {{- else }}One more failure may cost the cluster its quorum{{ end }}
+              {{- else }}Check the quorum before you stop another member{{ end }}.
             resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was down.'
             command: etcd-monitor diagnose
             run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
@@ -292,10 +295,11 @@ spec:
             summary: 'Member {{ $labels.server_id }} of etcd cluster {{ $labels.cluster }} is not being scraped.'
             description: >-
               Members of {{ $labels.cluster }} have a peer with the ID {{ $labels.server_id }} that is not a Prometheus target.
-              Either it was never started, or it is running unmonitored and could fail without an alert.
-              {{ if printf "label_replace(etcd_server:failure_tolerance > 0, \"cluster\", \"$1\", \"job\", \"(.+)\") and on (cluster, via) ALERTS{cluster=%q,alertname=\"EtcdServerMemberMissing\"}" $labels.cluster | query -}}
-              The cluster would keep its quorum after one more failure
-              {{- else }}One more failure may cost the cluster its quorum{{ end }}.
+              It is down, was never started, or is running unmonitored.
+              {{ range printf "max(label_replace(etcd_server:failure_tolerance, \"cluster\", \"$1\", \"job\", \"(.+)\") and on (cluster, via) ALERTS{cluster=%q,alertname=\"EtcdServerMemberMissing\"})" $labels.cluster | query -}}
+              {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure
+              {{- else }}One more failure may cost the cluster its quorum{{ end }}
+              {{- else }}Check the quorum before you stop another member{{ end }}.
             resolved: 'Member {{ $labels.server_id }} of etcd cluster {{ $labels.cluster }} was not being scraped.'
             command: etcd-monitor ctl --local member list -w table
             run_on: any etcd host in {{ $labels.cluster }}, as root
@@ -342,7 +346,7 @@ spec:
             summary: 'etcd cluster {{ $labels.cluster }} has {{ if $value }}{{ $value | humanize }}{{ else }}several{{ end }} leaders.'
             description: >-
               {{ if $value }}If more than one leader is accepting writes, the data in
-              {{ $labels.cluster }} is diverging{{ else }}{{ $labels.cluster }} cannot be measured right now.
+              {{ $labels.cluster }} is diverging{{ else }}Not all members of {{ $labels.cluster }} can be checked right now.
               The alert keeps firing until recovery is confirmed{{ end }}.
             resolved: 'etcd cluster {{ $labels.cluster }} had more than one leader.'
             command: etcd-monitor diagnose
@@ -505,8 +509,8 @@ spec:
           annotations:
             summary: 'The leader of etcd cluster {{ $labels.cluster }} keeps changing.'
             description: >-
-              The leader of {{ $labels.cluster }} changed {{ $value | printf "%.0f" }} times within an hour. Each change blocks
-              writes for a few seconds.
+              The leader of {{ $labels.cluster }} changed at least {{ $value | printf "%.0f" }} times within an hour. Each change blocks
+              writes until there is a new leader.
             resolved: 'The leader of etcd cluster {{ $labels.cluster }} changed too often.'
             command: journalctl -u etcd --since=-1h | etcd-monitor explain
             run_on: any etcd host in {{ $labels.cluster }}, as root
@@ -526,7 +530,7 @@ spec:
           annotations:
             summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} keeps restarting.'
             description: >-
-              {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} restarted
+              {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} restarted at least
               {{ $value | printf "%.0f" }} times within an hour.
             resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} restarted repeatedly.'
             command: journalctl -u etcd --since=-2h | etcd-monitor explain
@@ -696,7 +700,7 @@ spec:
             summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} keeps stalling.'
             description: >-
               WAL syncs on {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} took more than
-              a second on {{ $value | printf "%.0f" }} occasions in the last hour. Each stall can expire leases and cause an
+              a second on at least {{ $value | printf "%.0f" }} occasions in the last hour. Each stall can expire leases and cause an
               election.
             resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} stalled repeatedly.'
             command: journalctl -u etcd --since=-1h | etcd-monitor explain
@@ -972,10 +976,10 @@ spec:
           for: 2m
           labels: {severity: critical, origin: native, kind: grpc_error_budget_burn, type: errors}
           annotations:
-            summary: 'etcd cluster {{ $labels.cluster }} is failing {{ if $value }}{{ $value | printf "%.3g" | humanizePercentage }}{{ else }}many{{ end }} of its requests.'
+            summary: 'Requests to etcd cluster {{ $labels.cluster }} are failing.'
             description: >-
-              {{ if $value }}Clients of {{ $labels.cluster }} are getting errors, which have used up at least 2% of the month's error budget
-              within an hour{{ else }}{{ $labels.cluster }} cannot be measured right now. The alert keeps firing until recovery is
+              {{ if $value }}In the last five minutes, {{ $value | printf "%.3g" | humanizePercentage }} of the requests to
+              {{ $labels.cluster }} failed. The objective allows 0.1%{{ else }}{{ $labels.cluster }} cannot be measured right now. The alert keeps firing until recovery is
               confirmed{{ end }}.
             resolved: 'Too many requests to etcd cluster {{ $labels.cluster }} were failing.'
             command: etcd-monitor diagnose
@@ -1104,8 +1108,7 @@ spec:
             summary: 'Writes are queuing up on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }}.'
             description: >-
               At least {{ $value | printf "%.0f" }} writes have been pending on
-              {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} for several minutes: the leader cannot
-              commit them as fast as they arrive.
+              {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} for several minutes.
             resolved: 'Writes were queuing up on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }}.'
             command: etcd-monitor diagnose
             run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
@@ -1170,7 +1173,7 @@ spec:
           annotations:
             summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} cannot send a snapshot to {{ $labels.peer }}.'
             description: >-
-              {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} has repeatedly failed to send
+              {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} has recently failed to send
               a snapshot to the member with the ID {{ $labels.peer }}, which cannot catch up without it.
             resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} failed to send a snapshot to {{ $labels.peer }}.'
             command: journalctl -u etcd | grep -E 'snapshot' | tail -20
@@ -1323,7 +1326,7 @@ spec:
           keep_firing_for: 3m
           labels: {severity: critical, origin: native, kind: alarm_active, type: system_alarm}
           annotations:
-            summary: '{{ if eq $labels.alarm "NOSPACE" }}The database of etcd cluster {{ $labels.cluster }} is full{{ else }}The {{ $labels.alarm }} alarm is active in etcd cluster {{ $labels.cluster }}{{ end }}.'
+            summary: '{{ if eq $labels.alarm "NOSPACE" }}The database of etcd cluster {{ $labels.cluster }} became full{{ else }}The {{ $labels.alarm }} alarm is active in etcd cluster {{ $labels.cluster }}{{ end }}.'
             description: >-
               {{ $labels.cluster }} rejects writes until the {{ $labels.alarm }} alarm on {{ $labels.server_id }} is disarmed.
               {{- if eq $labels.alarm "NOSPACE" }} {{- range printf
@@ -1331,7 +1334,7 @@ spec:
               $labels.cluster $labels.cluster $labels.server_id | query }} Size: {{ .Value | humanize1024 }}B {{- range printf
               "min(etcd_server_quota_backend_bytes > 0 and on (cluster, job, instance) (etcd_debugging_server_alarms{cluster=%q} or etcd_debugging_server_alarms{job=%q,server_id=%q}))"
               $labels.cluster $labels.cluster $labels.server_id | query }}, quota:
-              {{ .Value | humanize1024 }}B{{ end }}.{{ end }} Reclaim database space, then disarm the alarm {{- else }} Do not disarm it until the cause is
+              {{ .Value | humanize1024 }}B{{ end }}.{{ end }} Reclaim space if needed, then disarm the alarm {{- else }} Do not disarm it until the cause is
               fixed{{ end }}.
             resolved: '{{ if eq $labels.alarm "NOSPACE" }}The database of etcd cluster {{ $labels.cluster }} was full{{ else }}The {{ $labels.alarm }} alarm was active in etcd cluster {{ $labels.cluster }}{{ end }}.'
             command: etcd-monitor diagnose
@@ -1370,7 +1373,7 @@ spec:
           annotations:
             summary: 'Leases are piling up in etcd cluster {{ $labels.cluster }}.'
             description: >-
-              {{ $labels.cluster }} has {{ $value | printf "%.0f" }} more leases than an hour ago. Clients are creating leases
+              {{ $labels.cluster }} has {{ $value | printf "%.0f" }} more leases than an hour ago. Clients may be creating leases
               without reusing or revoking them.
             resolved: 'Leases were piling up in etcd cluster {{ $labels.cluster }}.'
             command: etcd-monitor ctl --local lease list | head -1
@@ -1475,8 +1478,10 @@ spec:
           annotations:
             summary: 'The database on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is filling up.'
             description: >-
-              At its current growth rate, {{ or $labels.member $labels.pod $labels.instance }} will reach its quota in about
-              {{ $value | humanizeDuration | reReplaceAll "([dhm]( [1-9].?[hm])?) .*|[.][0-9]+" "$1" }}. Then {{ $labels.cluster }} will reject writes.
+              {{ if $value }}At its recent growth rate, {{ or $labels.member $labels.pod $labels.instance }} will reach its quota in about
+              {{ $value | humanizeDuration | reReplaceAll "([dhm]( [1-9].?[hm])?) .*|[.][0-9]+" "$1" }}
+              {{- else }}{{ or $labels.member $labels.pod $labels.instance }} has little or no room left{{ end }}.
+              At the quota, {{ $labels.cluster }} will reject writes.
             resolved: 'The database on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was filling up.'
             command: etcd-monitor ctl --local census --live=30s
             run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
@@ -1516,7 +1521,7 @@ spec:
           annotations:
             summary: 'The database on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is about to reach its quota.'
             description: >-
-              {{ if $value }}At its current growth rate, {{ or $labels.member $labels.pod $labels.instance }} will be full in about
+              {{ if $value }}At its recent growth rate, {{ or $labels.member $labels.pod $labels.instance }} will be full in about
               {{ $value | humanizeDuration | reReplaceAll "([dhm]( [1-9].?[hm])?) .*|[.][0-9]+" "$1" }}{{ else }}Recovery of
               {{ or $labels.member $labels.pod $labels.instance }} has not been confirmed{{ end }}. At the quota, {{ $labels.cluster }}
               will reject writes.
@@ -1561,7 +1566,7 @@ spec:
             summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is short of CPU.'
             description: >-
               {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} is
-              using {{ $value | printf "%.3g" | humanizePercentage }} of the CPUs available to it. Heartbeats will soon be late, and
+              using {{ $value | printf "%.3g" | humanizePercentage }} of the CPUs available to it. Heartbeats may be late, and
               the cluster may lose its leader.
             resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was short of CPU.'
             command: etcd-monitor diagnose
@@ -1665,7 +1670,7 @@ spec:
           annotations:
             summary: 'The number of watchers in etcd cluster {{ $labels.cluster }} has been growing for days.'
             description: >-
-              {{ $labels.cluster }} has {{ $value | printf "%.0f" }} watchers after days of steady growth. Either a client is
+              {{ $labels.cluster }} reached {{ $value | printf "%.0f" }} watchers after days of steady growth. Either a client is
               leaking watchers, or new clients keep arriving. Each watcher uses memory.
             resolved: 'The number of watchers in etcd cluster {{ $labels.cluster }} was growing steadily.'
             command: etcd-monitor diagnose
@@ -1750,8 +1755,9 @@ spec:
           annotations:
             summary: 'The number of keys in etcd cluster {{ $labels.cluster }} has dropped sharply.'
             description: >-
-              {{ $labels.cluster }} lost at least {{ $value | printf "%.0f" }} keys within minutes. If this could be a mistake,
-              save a snapshot now: deleted keys stay in the history only until the next compaction.
+              {{ $labels.cluster }} lost at least {{ $value | printf "%.0f" }} keys within minutes. If they were deleted by mistake,
+              save a snapshot now: they stay in the history only until the next compaction. If the cluster has lost its data,
+              only a backup has them.
             resolved: 'The number of keys in etcd cluster {{ $labels.cluster }} dropped sharply. The alert has expired, but the keys may still be missing.'
             command: etcd-monitor ctl --local snapshot save now.db
             run_on: any etcd host in {{ $labels.cluster }}, as root
@@ -1775,9 +1781,7 @@ spec:
           annotations:
             summary: 'The revision of etcd cluster {{ $labels.cluster }} has gone backwards.'
             description: >-
-              Within the last hour, {{ $labels.cluster }} lost data or was restored.
-              {{ range printf "max(max_over_time(etcd_server:revision{cluster=%q}[13h]) or max_over_time(etcd_server:revision{job=%q}[13h]) and on (cluster, job, via) last_over_time(etcd_server:revision_fell[1h]))"
-              $labels.cluster $labels.cluster | query }}It had reached revision {{ .Value | printf "%.0f" }}. {{ end -}}
+              {{ $labels.cluster }} lost data or was restored.
               If this was unplanned, stop all writers. Otherwise, restart clients that use watches.
             resolved: 'The revision of etcd cluster {{ $labels.cluster }} went backwards. The alert has expired, but clients may still need a restart.'
             command: etcd-monitor ctl --local get '' --prefix --count-only -w fields
