@@ -15,7 +15,7 @@ const (
 	nightQuota = 1 << 31
 )
 
-// scraper collects the series of a night. They are those that pages read.
+// scraper collects the series of a night. They are those that pages and their texts read.
 type scraper struct {
 	round, rounds int
 	interval      time.Duration
@@ -155,6 +155,9 @@ func (m moment) reportCluster(s sampler, i int) {
 		s.gauge("etcd_monitor_cluster_voters", float64(m.voters()))
 		s.gauge("etcd_monitor_cluster_quorum_size", float64(m.quorum()))
 		s.gauge("etcd_monitor_cluster_voters_up", float64(m.howMany(m.runs)))
+		s.gauge("etcd_monitor_cluster_voters_confirmed", float64(m.howMany(m.serves)))
+		s.gauge("etcd_monitor_cluster_failure_tolerance", float64(m.tolerance()))
+		s.flag("etcd_monitor_cluster_revision_went_back", m.anyHas(restored))
 	}
 
 	replacement, replaced := m.done(memberReplaced, m.cluster)
@@ -323,7 +326,7 @@ func TestNightsAgreeWithRecordings(t *testing.T) {
 	metrics := strings.Fields(`etcd_monitor_cluster_up etcd_monitor_cluster_has_quorum etcd_monitor_cluster_quorum_unknown
 		etcd_monitor_member_up etcd_monitor_member_partition_suspected etcd_monitor_member_alarm_active
 		etcd_monitor_member_data_differs etcd_monitor_member_info etcd_monitor_cluster_ids etcd_monitor_cluster_voters
-		etcd_server_has_leader etcd_server_is_leader`)
+		etcd_monitor_cluster_voters_confirmed etcd_monitor_cluster_failure_tolerance etcd_server_has_leader etcd_server_is_leader`)
 
 	for name, f := range staged {
 		r := readRecording(t, "testdata/recordings/"+name+".idle.gz")

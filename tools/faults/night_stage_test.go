@@ -29,6 +29,7 @@ const (
 	slowSyncs    trouble = "slow disks"
 	slowReads    trouble = "slow reads, without a known cause"
 	otherData    trouble = "members with other data"
+	restored     trouble = "members at an earlier revision"
 	twoLeaders   trouble = "split brain"
 	expiringSoon trouble = "certificates near their end"
 	refusing     trouble = "members refuse new connections"
@@ -220,6 +221,9 @@ func (m moment) serves(member int) bool    { return m.connected(member) && m.has
 func (m moment) hasQuorum() bool           { return m.howMany(m.connected) >= m.quorum() }
 func (m moment) writable() bool            { return m.hasQuorum() && !m.anyHas(full) }
 
+// tolerance returns how many more members may fail. It is negative without a quorum.
+func (m moment) tolerance() int { return m.howMany(m.serves) - m.quorum() }
+
 // leads is true for the first member that serves, and in a split brain for the second too.
 func (m moment) leads(member int) bool {
 	before := m.howMany(func(other int) bool { return other < member && m.serves(other) })
@@ -247,7 +251,7 @@ func (m moment) database(member int) (size, growth float64) {
 
 // revision rises whenever data begins to differ. The member with other data lacks those writes until its repair.
 func (m moment) revision(member int) float64 {
-	revision := 1000.0
+	revision := 1000 - 500*oneIf(m.has(member, restored))
 	for _, f := range m.faults {
 		written := f.trouble == otherData && f.owner == m.cluster && f.from <= m.at
 		lacking := f.active(m.at) && slices.Contains(f.hit, member)

@@ -39,12 +39,13 @@ const (
 	relapseWakesNobody requirement = "a short recovery keeps the incident"
 	fillingPages       requirement = "a filling database pages before writes stop"
 	noWarningFollows   requirement = "no warning repeats an open page"
+	textsAreTrue       requirement = "titles and texts are true"
 )
 
 var requirements = []requirement{
 	pageHasReason, seenOutagePages, blindOutagePages, downtimePages, lockoutPages, splitBrainPages, otherDataPages, slowDiskPages,
 	openUntilRepair, outlastsSilence, outlastsVanishing, outlastsMove, incidentsClose, independent, endsWithMember, endsWithCluster,
-	endsWithSuccessor, secondOutageWakes, relapseWakesNobody, fillingPages, noWarningFollows,
+	endsWithSuccessor, secondOutageWakes, relapseWakesNobody, fillingPages, noWarningFollows, textsAreTrue,
 }
 
 // fewestNights is the number of nights to which each requirement must apply.
@@ -148,6 +149,7 @@ func (n night) replay(t *testing.T) judge {
 	}
 	j.checkIncidentsClose()
 	j.checkNoWarningFollowsPage()
+	j.checkTextsAreTrue()
 	return j
 }
 
