@@ -1,11 +1,24 @@
 groups:
   # Results of `etcd-monitor benchmark`, from a Pushgateway that is scraped with
   # honor_labels. Their label `type` names the benchmark. It is renamed to
-  # `benchmark` here, because `type` is the category of an alert.
+  # `benchmark` here, because `type` is the category of an alert. Each job is judged
+  # by itself, so that a good result of one does not hide a bad result of another.
   - name: etcd-monitor-benchmark
     rules:
       # A result expires after twice the expected interval between runs, or after a
       # day if no interval is known.
+      - record: etcd_monitor:benchmark_job_age_limit_seconds
+        expr: >-
+          2 * (max by (cluster, benchmark, job) (
+            label_replace(etcd_monitor_benchmark_expected_interval_seconds, "benchmark", "$1", "type", "(.*)")
+          ) > 0)
+      - record: etcd_monitor:benchmark_job_age_seconds
+        expr: >-
+          time() - max by (cluster, benchmark, job) (
+            label_replace(etcd_monitor_benchmark_last_run_timestamp_seconds, "benchmark", "$1", "type", "(.*)")
+          )
+
+      # No alert reads these two summaries of all jobs.
       - record: etcd_monitor:benchmark_age_limit_seconds
         expr: >-
           2 * (max by (cluster, benchmark) (
@@ -18,23 +31,25 @@ groups:
           )
 
       # A failed run leaves a missed objective in the Pushgateway and renews its age, so
-      # it does not resolve this alert.
-      - alert: EtcdBenchmarkSLOViolated
+      # it does not resolve the alert.
+      - record: etcd_monitor:benchmark_job_slo_missed
         expr: >-
-          max by (cluster, benchmark, slo) (
+          max by (cluster, benchmark, job, slo) (
             label_replace(etcd_monitor_benchmark_slo_met, "benchmark", "$1", "type", "(.*)")
           ) == 0
-          and on (cluster, benchmark) (
-            etcd_monitor:benchmark_age_seconds
-            < on (cluster, benchmark) (etcd_monitor:benchmark_age_limit_seconds or etcd_monitor:benchmark_age_seconds * 0 + 86400)
+          and on (cluster, benchmark, job) (
+            etcd_monitor:benchmark_job_age_seconds
+            < on (cluster, benchmark, job) (etcd_monitor:benchmark_job_age_limit_seconds or etcd_monitor:benchmark_job_age_seconds * 0 + 86400)
           )
+      - alert: EtcdBenchmarkSLOViolated
+        expr: max by (cluster, benchmark, slo) (etcd_monitor:benchmark_job_slo_missed)
         labels: {severity: warning, origin: exporter, kind: benchmark_slo_violated, type: benchmark}
         annotations:
           summary: 'The {{ $labels.benchmark }} benchmark of etcd cluster {{ $labels.cluster }} missed its {{ $labels.slo }} objective.'
           description: >-
             When last measured, the {{ $labels.benchmark }} benchmark against {{ $labels.cluster }} missed the {{ $labels.slo }}
-            objective{{ range printf "max by (slo) (etcd_monitor_benchmark_slo_target{cluster=%q,type=%q,slo=%q})"
-            $labels.cluster $labels.benchmark $labels.slo | query }}; the target is
+            objective{{ range printf "max by (slo) (etcd_monitor_benchmark_slo_target{cluster=%q,type=%q,slo=%q} and on (job, slo) etcd_monitor:benchmark_job_slo_missed{cluster=%q,benchmark=%q})"
+            $labels.cluster $labels.benchmark $labels.slo $labels.cluster $labels.benchmark | query }}; the target is
             {{ if match "latency" $labels.slo }}{{ .Value | humanizeDuration }}
             {{- else if eq $labels.slo "error_rate" }}{{ .Value | humanizePercentage }}
             {{- else }}{{ .Value | printf "%.0f" }} operations per second{{ end }}{{ end }}.
@@ -49,14 +64,13 @@ groups:
       - alert: EtcdBenchmarkFailing
         expr: >-
           max by (cluster, benchmark) (label_replace(
-            (max by (cluster, type) (etcd_monitor_benchmark_last_run_success) == 0)
-            unless on (cluster, type) (
-              max by (cluster, type) (etcd_monitor_benchmark_last_run_timestamp_seconds)
-              - on (cluster, type) max by (cluster, type) (etcd_monitor_benchmark_last_success_timestamp_seconds)
-              < on (cluster, type) 1.5 * max by (cluster, type) (etcd_monitor_benchmark_expected_interval_seconds)
+            (max by (cluster, type, job) (etcd_monitor_benchmark_last_run_success) == 0)
+            unless on (cluster, type, job) (
+              max by (cluster, type, job) (etcd_monitor_benchmark_last_run_timestamp_seconds)
+              - on (cluster, type, job) max by (cluster, type, job) (etcd_monitor_benchmark_last_success_timestamp_seconds)
+              < on (cluster, type, job) 1.5 * max by (cluster, type, job) (etcd_monitor_benchmark_expected_interval_seconds)
             ), "benchmark", "$1", "type", "(.*)"
-          ))
-          and on (cluster, benchmark) etcd_monitor:benchmark_age_limit_seconds
+          ) and on (cluster, benchmark, job) etcd_monitor:benchmark_job_age_limit_seconds)
         for: 5m
         keep_firing_for: 5m
         labels: {severity: warning, origin: exporter, kind: benchmark_failing, type: benchmark}
@@ -74,7 +88,10 @@ groups:
       # Only for benchmarks that run at a known interval. This compares two clocks, which
       # matters only for runs minutes apart.
       - alert: EtcdBenchmarkStale
-        expr: etcd_monitor:benchmark_age_seconds > on (cluster, benchmark) etcd_monitor:benchmark_age_limit_seconds
+        expr: >-
+          max by (cluster, benchmark) (
+            etcd_monitor:benchmark_job_age_seconds > on (cluster, benchmark, job) etcd_monitor:benchmark_job_age_limit_seconds
+          )
         for: 5m
         labels: {severity: warning, origin: exporter, kind: benchmark_stale, type: benchmark}
         annotations:

@@ -112,3 +112,41 @@ tests:
         expr: ALERTS{alertname="EtcdBenchmarkFailing",alertstate="firing"}
         exp_samples:
           - {value: 1, labels: 'ALERTS{alertname="EtcdBenchmarkFailing",alertstate="firing",cluster="prod",benchmark="write",severity="warning",origin="exporter",kind="benchmark_failing",type="benchmark"}'}
+
+  - name: one job neither hides the alert of another, nor lends it a schedule or an age
+    interval: 5m
+    input_series:
+      - {series: 'etcd_monitor_benchmark_last_run_timestamp_seconds{cluster="stale",type="write",instance="",job="etcd-monitor-benchmark-a"}', values: '-200000x4'}
+      - {series: 'etcd_monitor_benchmark_last_run_success{cluster="stale",type="write",instance="",job="etcd-monitor-benchmark-a"}', values: '1x4'}
+      - {series: 'etcd_monitor_benchmark_slo_met{cluster="stale",type="write",slo="throughput",instance="",job="etcd-monitor-benchmark-a"}', values: '0x4'}
+      - {series: 'etcd_monitor_benchmark_expected_interval_seconds{cluster="stale",type="write",instance="",job="etcd-monitor-benchmark-a"}', values: '3600x4'}
+      - {series: 'etcd_monitor_benchmark_last_run_timestamp_seconds{cluster="stale",type="write",instance="",job="etcd-monitor-benchmark-b"}', values: '0+300x4'}
+      - {series: 'etcd_monitor_benchmark_last_run_success{cluster="stale",type="write",instance="",job="etcd-monitor-benchmark-b"}', values: '1x4'}
+      - {series: 'etcd_monitor_benchmark_slo_met{cluster="stale",type="write",slo="throughput",instance="",job="etcd-monitor-benchmark-b"}', values: '1x4'}
+      - {series: 'etcd_monitor_benchmark_expected_interval_seconds{cluster="stale",type="write",instance="",job="etcd-monitor-benchmark-b"}', values: '3600x4'}
+      - {series: 'etcd_monitor_benchmark_last_run_timestamp_seconds{cluster="missed",type="write",instance="",job="etcd-monitor-benchmark-a"}', values: '0+300x4'}
+      - {series: 'etcd_monitor_benchmark_last_run_success{cluster="missed",type="write",instance="",job="etcd-monitor-benchmark-a"}', values: '1x4'}
+      - {series: 'etcd_monitor_benchmark_slo_met{cluster="missed",type="write",slo="throughput",instance="",job="etcd-monitor-benchmark-a"}', values: '0x4'}
+      - {series: 'etcd_monitor_benchmark_expected_interval_seconds{cluster="missed",type="write",instance="",job="etcd-monitor-benchmark-a"}', values: '3600x4'}
+      - {series: 'etcd_monitor_benchmark_last_run_timestamp_seconds{cluster="missed",type="write",instance="",job="etcd-monitor-benchmark-b"}', values: '-200000x4'}
+      - {series: 'etcd_monitor_benchmark_last_run_success{cluster="missed",type="write",instance="",job="etcd-monitor-benchmark-b"}', values: '1x4'}
+      - {series: 'etcd_monitor_benchmark_slo_met{cluster="missed",type="write",slo="throughput",instance="",job="etcd-monitor-benchmark-b"}', values: '1x4'}
+      - {series: 'etcd_monitor_benchmark_last_run_timestamp_seconds{cluster="failing",type="write",instance="",job="etcd-monitor-benchmark-a"}', values: '0+300x4'}
+      - {series: 'etcd_monitor_benchmark_last_run_success{cluster="failing",type="write",instance="",job="etcd-monitor-benchmark-a"}', values: '0x4'}
+      - {series: 'etcd_monitor_benchmark_slo_met{cluster="failing",type="write",slo="throughput",instance="",job="etcd-monitor-benchmark-a"}', values: '1x4'}
+      - {series: 'etcd_monitor_benchmark_expected_interval_seconds{cluster="failing",type="write",instance="",job="etcd-monitor-benchmark-a"}', values: '3600x4'}
+      - {series: 'etcd_monitor_benchmark_last_run_timestamp_seconds{cluster="failing",type="write",instance="",job="etcd-monitor-benchmark-b"}', values: '0+300x4'}
+      - {series: 'etcd_monitor_benchmark_last_run_success{cluster="failing",type="write",instance="",job="etcd-monitor-benchmark-b"}', values: '1x4'}
+      - {series: 'etcd_monitor_benchmark_slo_met{cluster="failing",type="write",slo="throughput",instance="",job="etcd-monitor-benchmark-b"}', values: '1x4'}
+      - {series: 'etcd_monitor_benchmark_last_success_timestamp_seconds{cluster="failing",type="write",instance="",job="etcd-monitor-benchmark-b"}', values: '0+300x4'}
+      - {series: 'etcd_monitor_benchmark_last_run_timestamp_seconds{cluster="fine",type="write",instance="",job="etcd-monitor-benchmark-a"}', values: '0+300x4'}
+      - {series: 'etcd_monitor_benchmark_last_run_success{cluster="fine",type="write",instance="",job="etcd-monitor-benchmark-a"}', values: '1x4'}
+      - {series: 'etcd_monitor_benchmark_slo_met{cluster="fine",type="write",slo="throughput",instance="",job="etcd-monitor-benchmark-a"}', values: '1x4'}
+      - {series: 'etcd_monitor_benchmark_expected_interval_seconds{cluster="fine",type="write",instance="",job="etcd-monitor-benchmark-a"}', values: '3600x4'}
+      - {series: 'etcd_monitor_benchmark_last_run_timestamp_seconds{cluster="fine",type="write",instance="",job="etcd-monitor-benchmark-b"}', values: '-200000x4'}
+      - {series: 'etcd_monitor_benchmark_last_run_success{cluster="fine",type="write",instance="",job="etcd-monitor-benchmark-b"}', values: '0x4'}
+      - {series: 'etcd_monitor_benchmark_slo_met{cluster="fine",type="write",slo="throughput",instance="",job="etcd-monitor-benchmark-b"}', values: '0x4'}
+    promql_expr_test:
+      - {eval_time: 15m, expr: 'count by (cluster) (ALERTS{alertname="EtcdBenchmarkStale",alertstate="firing"})', exp_samples: [{value: 1, labels: '{cluster="stale"}'}]}
+      - {eval_time: 15m, expr: 'count by (cluster) (ALERTS{alertname="EtcdBenchmarkSLOViolated",alertstate="firing"})', exp_samples: [{value: 1, labels: '{cluster="missed"}'}]}
+      - {eval_time: 15m, expr: 'count by (cluster) (ALERTS{alertname="EtcdBenchmarkFailing",alertstate="firing"})', exp_samples: [{value: 1, labels: '{cluster="failing"}'}]}
