@@ -373,3 +373,53 @@ groups:
           run_on: the Prometheus host
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAPIServerMetricsMissing.md
           dashboard_url: /d/etcd-monitor-apiserver?var-cluster={{ $labels.cluster | urlquery }}
+
+  # Alertmanager does not notice the end of a muted warning, and takes its return as already sent.
+  - name: etcd-apiserver-returns
+    rules:
+      # This is 0 after the end, for as long as Alertmanager may wait to send the resolution.
+      - record: etcd_apiserver:warning_firing
+        expr: >-
+          max by (cluster, alertname, warning, kind, storage) (label_replace(
+            ALERTS{alertname=~"Etcd.+",origin="apiserver",severity="warning",kind!="warning_returned",alertstate="firing"}
+            or 0 * last_over_time(ALERTS{alertname=~"Etcd.+",origin="apiserver",severity="warning",kind!="warning_returned",alertstate="firing"}[7m])
+          , "warning", "$1", "alertname", "(.*)"))
+
+      # Generated from the inhibition rules by `go test ./internal/ruletest -run TestMutedRecords -update`.
+      - record: etcd_apiserver:warning_muted
+        expr: |-
+          group by (cluster, alertname, warning, kind, storage) (
+            etcd_apiserver:warning_firing
+              and on (alertname, cluster, member, instance, pod, kind, op, endpoint, file, subject, storage) ALERTS{alertname=~"Etcd.+",severity="critical",origin=~"exporter|native|apiserver",alertstate="firing"}
+          )
+
+      # The last sample is 1 if the resolution may have been muted, and 0 if it was not.
+      - record: etcd_apiserver:warning_ended_muted
+        expr: >-
+          max by (cluster, alertname, warning, kind, storage) (
+            (last_over_time(etcd_apiserver:warning_muted[7m]) or etcd_apiserver:warning_firing)
+            and etcd_apiserver:warning_firing == 0
+          )
+
+      # After twelve hours, Alertmanager repeats the warning itself. This alert lasts as long as the
+      # warning, even if that is muted again. Like group_wait, `for` gives a cause time to fire.
+      - alert: EtcdAPIServerWarningReturned
+        expr: >-
+          group by (cluster, warning, storage) (
+            etcd_apiserver:warning_firing == 1 and last_over_time(etcd_apiserver:warning_ended_muted[12h]) == 1
+            unless etcd_apiserver:warning_muted
+            or etcd_apiserver:warning_firing == 1
+            and on (cluster, warning, storage) ALERTS{alertname="EtcdAPIServerWarningReturned",alertstate="firing"}
+          )
+        for: 1m
+        labels: {severity: warning, origin: apiserver, kind: warning_returned, type: monitoring}
+        annotations:
+          summary: '{{ $labels.warning }} is firing again in etcd cluster {{ $labels.cluster }}.'
+          description: >-
+            {{ $labels.warning }} has returned{{ with $labels.storage }} on {{ . }}{{ end }} in {{ $labels.cluster }}.
+            Another alert covered it when it last ended, so Alertmanager may not send it this time.
+          resolved: '{{ $labels.warning }} was firing again in etcd cluster {{ $labels.cluster }}.'
+          command: kubectl get --raw /readyz/etcd
+          run_on: a machine with kubectl access to {{ $labels.cluster }}
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWarningReturned.md
+          dashboard_url: /d/etcd-monitor-apiserver?var-cluster={{ $labels.cluster | urlquery }}

@@ -24,7 +24,8 @@ func TestOneScrapeDoesNotOutlastFor(t *testing.T) {
 		if r.For == "" || r.Alert == "EtcdSplitBrain" || r.Alert == "EtcdWALFsyncSlow" {
 			continue
 		}
-		if duration(r.For) < longestInterval && !checksAge {
+		readsOnlyAlerts := r.Labels["kind"] == "warning_returned"
+		if duration(r.For) < longestInterval && !checksAge && !readsOnlyAlerts {
 			t.Errorf("%s waits for %s, which a single scrape may outlast: see the conventions at the top of its file", r.Alert, r.For)
 		}
 	}

@@ -80,6 +80,7 @@ var mutes = []struct {
 	{native("EtcdServerClusterUnreachable", "critical", "cluster_unreachable"), native("EtcdServerMemberDown", "warning", "member_down"), true},
 
 	// Several severities of the same alert.
+	{exporter("EtcdNewConnectionsFailing", "critical", "clients_locked_out"), exporter("EtcdNewConnectionsFailing", "warning", "connections_failing", "member", "m0"), true},
 	{exporter("EtcdDatabaseNearQuota", "critical", "database_near_quota", "member", "m0"), exporter("EtcdDatabaseNearQuota", "warning", "database_near_quota", "member", "m0"), true},
 	{exporter("EtcdDatabaseNearQuota", "critical", "database_near_quota", "member", "m0"), exporter("EtcdDatabaseNearQuota", "warning", "database_near_quota", "member", "m1"), false},
 	{exporter("EtcdDatabaseNearQuota", "critical", "database_near_quota", "member", "m0"), exporter("EtcdDatabaseNearQuota", "warning", "database_too_large", "member", "m0"), false},
@@ -89,7 +90,8 @@ var mutes = []struct {
 	{native("EtcdServerWALFsyncSlow", "critical", "wal_fsync_slow", "instance", "a"), native("EtcdServerWALFsyncSlow", "warning", "wal_fsync_slow", "instance", "b"), false},
 
 	// Symptoms of a cluster without a quorum.
-	{quorumLost, memberDown, true},
+	{quorumLost, memberDown, false},
+	{quorumLost, exporter("EtcdWarningReturned", "warning", "warning_returned"), false},
 	{quorumLost, exporter("EtcdNoFaultTolerance", "warning", "no_fault_tolerance"), true},
 	{quorumLost, exporter("EtcdProbeLatencyHigh", "warning", "latency", "member", "m0"), true},
 	{quorumLost, exporter("EtcdGRPCErrorBudgetBurn", "critical", "grpc_error_budget"), false},

@@ -13,7 +13,7 @@ const nativeRules = "etcd-native.rules.yml"
 // nativeAlerts lists the alerts in the file. If you add an alert, add it here
 // too.
 const nativeAlerts = `
-EtcdServerFaultKnown EtcdServerKeysFell EtcdServerMemberDataDiffers EtcdServerRevisionWentBack
+EtcdServerFaultKnown EtcdServerWarningReturned EtcdServerKeysFell EtcdServerMemberDataDiffers EtcdServerRevisionWentBack
 EtcdServerAlarmActive EtcdServerApplyLag EtcdServerBackendCommitSlow EtcdServerCPUHigh EtcdServerClusterUnreachable
 EtcdServerDatabaseFillingUp EtcdServerDatabaseFragmented EtcdServerDatabaseNearQuota EtcdServerDefragRunning
 EtcdServerFileDescriptorsNearLimit EtcdServerGRPCErrorBudgetBurn EtcdServerGRPCErrorsSlowBurn

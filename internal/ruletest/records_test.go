@@ -61,6 +61,7 @@ func TestRecordsInventNoCluster(t *testing.T) {
 		query := fmt.Sprintf("group by (cluster, job) (count_over_time(%s[1h]))", r.Record)
 		switch {
 		case slices.Contains(ofRareFaults, r.Record):
+		case strings.Contains(r.Record, ":warning_"): // They have the labels of ALERTS, and exist only around a warning.
 		case slices.Contains(ofOneTarget, r.Record):
 			expected += expectation("12m", query, targets...)
 		case strings.HasSuffix(r.Record, "_unseen"), r.Record == "etcd_server:quorum_unsettled": // They appear once the input has ended.
@@ -75,7 +76,7 @@ func TestRecordsInventNoCluster(t *testing.T) {
 // Every alert uses the job if there is no label cluster. Otherwise one cluster would have two names.
 func TestAlertsKnowTheCluster(t *testing.T) {
 	for _, r := range slices.Concat(rulesOf(t, nativeRules), rulesOf(t, apiServerRules)) {
-		if r.Alert == "EtcdServerFaultKnown" { // It has the labels of the other alerts.
+		if r.Alert == "EtcdServerFaultKnown" || r.Labels["kind"] == "warning_returned" { // They have the labels of the other alerts.
 			continue
 		}
 		if r.Record == "etcd_server:partly_unseen" { // It removes the copy again, as TestRecordsInventNoCluster shows.

@@ -79,7 +79,7 @@ EtcdMonitorScrapeSlow EtcdMonitorStorageDropping EtcdMonitorStorageFailing EtcdM
 EtcdMonitorWatchdog EtcdNetworkPartition EtcdNoFaultTolerance EtcdPeerRoundTripSlow
 EtcdProbeLatencyHigh EtcdProposalsFailing EtcdProposalsPending EtcdQuorumLost EtcdRemedyFailed EtcdRemedyProposed EtcdRevisionLag EtcdSlowApplies
 EtcdSlowWatchers EtcdSnapshotNeverTaken EtcdSnapshotTooOld EtcdSnapshotUnproven EtcdSplitBrain EtcdVersionSkew EtcdWALFsyncSlow EtcdWatcherExplosion
-EtcdWatcherLeak EtcdWritesSlow
+EtcdWatcherLeak EtcdWritesSlow EtcdWarningReturned
 `
 
 func TestAlertsAreTheList(t *testing.T) {
@@ -391,7 +391,8 @@ func TestMetricsExist(t *testing.T) {
 		known[m[1]] = true
 	}
 	all := rulesOf(t, exporterRules)
-	used := map[string]bool{}
+	// These two were released, and remain for people's own queries.
+	used := map[string]bool{"etcd_monitor:benchmark_age_seconds": true, "etcd_monitor:benchmark_age_limit_seconds": true}
 	for _, r := range all {
 		if r.Record != "" {
 			known[r.Record] = true

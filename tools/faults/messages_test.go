@@ -42,7 +42,7 @@ func TestSoakMessages(t *testing.T) {
 func TestOneAlertForOneFault(t *testing.T) {
 	suite.Rules(t)
 	want := map[string]string{
-		"leader killed": "EtcdMemberDown", "two of three killed": "EtcdQuorumLost",
+		"leader killed": "EtcdMemberDown", "all killed": "EtcdClusterUnreachable",
 		"no space": "EtcdAlarmActive", "exporter killed": "EtcdMonitorDown",
 	}
 

@@ -13,6 +13,7 @@ var monitoring = subject{name: Monitoring, checks: []Check{
 	byRule("metrics_missing", "EtcdMetricsMissing", "Exporter metrics are missing, so some alerts cannot fire."),
 	byRule("server_metrics_missing", "EtcdServerMetricsMissing", "Member metrics are missing, so some alerts cannot fire."),
 	byRule("apiserver_metrics_missing", "EtcdAPIServerMetricsMissing", "API server metrics are missing, so some alerts cannot fire."),
+	byRule("warning_returned", "EtcdWarningReturned", "A warning that was muted when it ended is firing again."),
 	byRule("config_rejected", "EtcdMonitorConfigRejected", "An exporter has rejected its new configuration."),
 	byRule("collector_failed", "EtcdMonitorScrapeErrors", "A collector is failing."),
 	byRule("digest_failed", "EtcdMonitorScrapeErrors", "The exporter cannot read a member's metrics."),

@@ -74,15 +74,15 @@ func breakAndMend(t *testing.T, p pace) {
 	took("EtcdAlarmActive", a.notified(a.scaled(2*time.Minute), "EtcdAlarmActive", "full", false, onCritical...), noSpaceWithin)
 	took("EtcdQuorumLost", a.notified(a.scaled(4*time.Minute), "EtcdQuorumLost", "two", false, onCritical...), quorumWithin)
 	took("EtcdMemberDown", a.notified(a.scaled(8*time.Minute), "EtcdMemberDown", "one", false, onWarning...), memberWithin)
+	a.notified(a.scaled(8*time.Minute), "EtcdMemberDown", "two", false, onWarning...)
 	// Notifications that are suppressed because of another alert.
-	a.muted("EtcdMemberDown", "two")
 	a.muted("EtcdNoFaultTolerance", "one")
 	a.muted("EtcdServerMemberDown", "one")
 	// No page is muted, so the native rules send theirs too.
 	a.notified(a.scaled(4*time.Minute), "EtcdServerQuorumLost", "two", false, onCritical...)
 	a.notified(a.scaled(4*time.Minute), "EtcdServerAlarmActive", "full", false, onCritical...)
 	faults := []string{
-		"EtcdAlarmActive full", "EtcdQuorumLost two", "EtcdMemberDown one",
+		"EtcdAlarmActive full", "EtcdQuorumLost two", "EtcdMemberDown one", "EtcdMemberDown two",
 		"EtcdServerAlarmActive full", "EtcdServerDatabaseNearQuota full", "EtcdServerQuorumLost two",
 	}
 	slow := a.slow("one", "two", "full", "")
@@ -96,6 +96,7 @@ func breakAndMend(t *testing.T, p pace) {
 	a.notified(resolution, "EtcdAlarmActive", "full", true, onCritical...)
 	a.notified(resolution, "EtcdQuorumLost", "two", true, onCritical...)
 	a.notified(resolution, "EtcdMemberDown", "one", true, onWarning...)
+	a.notified(resolution, "EtcdMemberDown", "two", true, onWarning...)
 	a.notified(resolution, "EtcdServerAlarmActive", "full", true, onCritical...)
 	a.notified(resolution, "EtcdServerQuorumLost", "two", true, onCritical...)
 	a.nothingElse("resolution", slow, faults...)

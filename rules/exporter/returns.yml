@@ -1,0 +1,70 @@
+groups:
+  # Alertmanager does not notice the end of a muted warning, and takes its return as already sent.
+  - name: etcd-monitor-returns
+    rules:
+      # This is 0 after the end, for as long as Alertmanager may wait to send the resolution.
+      - record: etcd_monitor:warning_firing
+        expr: >-
+          max by (cluster, alertname, warning, origin, kind, type, member, job, instance, op, endpoint, file, subject, code, collector, missing, peer, reason) (label_replace(
+            ALERTS{alertname=~"Etcd.+",origin="exporter",severity="warning",kind!="warning_returned",alertstate="firing"}
+            or 0 * last_over_time(ALERTS{alertname=~"Etcd.+",origin="exporter",severity="warning",kind!="warning_returned",alertstate="firing"}[7m])
+          , "warning", "$1", "alertname", "(.*)"))
+
+      # Generated from the inhibition rules by `go test ./internal/ruletest -run TestMutedRecords -update`.
+      - record: etcd_monitor:warning_muted
+        expr: |-
+          group by (cluster, alertname, warning, origin, kind, type, member, job, instance, op, endpoint, file, subject, code, collector, missing, peer, reason) (
+            etcd_monitor:warning_firing
+              and on (alertname, cluster, member, instance, pod, kind, op, endpoint, file, subject, storage) ALERTS{alertname=~"Etcd.+",severity="critical",origin=~"exporter|native|apiserver",alertstate="firing"}
+            or etcd_monitor:warning_firing{alertname="EtcdNewConnectionsFailing"}
+              and on (cluster) ALERTS{alertname="EtcdNewConnectionsFailing",origin="exporter",severity="critical",alertstate="firing"}
+            or etcd_monitor:warning_firing{alertname=~"Etcd.+",alertname!="EtcdMemberDown",kind!="warning_returned",type=~"cluster_health|network_partition|leader_election|high_latency|proposal_queue|errors|monitoring"}
+              and on (cluster, origin, via) ALERTS{alertname=~"Etcd(Server)?(QuorumLost|ClusterUnreachable)",origin=~"exporter|native",alertstate="firing"}
+            or etcd_monitor:warning_firing{alertname="EtcdMemberDown"}
+              and on (cluster) ALERTS{alertname="EtcdClusterUnreachable",origin="exporter",alertstate="firing"}
+            or etcd_monitor:warning_firing{alertname=~"Etcd(Server)?(ProbeLatencyHigh|LatencySLOBurn|GRPCRequestsSlow|WritesSlow|GRPCErrorBudgetBurn|GRPCErrorsSlowBurn|SlowApplies|SlowReadIndex|HeartbeatSendFailures|ProposalsPending|MonitorScrapeSlow)"}
+              and on (cluster) ALERTS{alertname=~"Etcd.+",kind=~"quorum_lost|alarm_active|network_partition|wal_fsync_slow|peer_round_trip_slow",origin=~"exporter|native",alertstate="firing"}
+            or etcd_monitor:warning_firing{alertname=~"Etcd(Server)?(WritesSlow)"}
+              and on (cluster) ALERTS{alertname="EtcdServerGRPCRequestsSlow",method=~"Put|DeleteRange|Txn",origin="native",alertstate="firing"}
+            or etcd_monitor:warning_firing{alertname=~"Etcd(Server)?(RevisionLag|ProposalsPending|ProposalsFailing|SlowApplies|SlowReadIndex|PeerRoundTripSlow|SnapshotSendFailing|HeartbeatSendFailures|ProbeLatencyHigh|BackendCommitSlow)"}
+              and on (cluster, member, instance, pod) ALERTS{alertname=~"Etcd.+",kind=~"member_down|network_partition|defrag_running|wal_fsync_slow",origin=~"exporter|native",alertstate="firing"}
+            or etcd_monitor:warning_firing{alertname=~"Etcd(Server)?(NoFaultTolerance|MemberMissing|MonitorScrapeSlow)"}
+              and on (cluster) ALERTS{alertname=~"Etcd.+",kind=~"member_down|endpoint_down|member_unstarted|network_partition",origin="exporter",alertstate="firing"}
+            or etcd_monitor:warning_firing{alertname=~"Etcd(Server)?(DatabaseNearQuota|DatabaseFragmented)"}
+              and on (cluster) ALERTS{alertname=~"Etcd(Server)?(AlarmActive|DatabaseFillingUp)",alarm!="CORRUPT",origin=~"exporter|native",severity="critical",alertstate="firing"}
+            or etcd_monitor:warning_firing{alertname=~"Etcd(Server)?(ProbeLatencyHigh|LatencySLOBurn|GRPCRequestsSlow|WritesSlow|GRPCErrorBudgetBurn|GRPCErrorsSlowBurn|SlowApplies|SlowReadIndex|RevisionLag)"}
+              and on (cluster) ALERTS{alertname=~"Etcd.+",kind=~"latency_slo_burn|grpc_error_budget_burn|split_brain|cluster_id_mismatch",origin=~"exporter|native",severity!="warning",fault_severity!="warning",alertstate="firing"}
+            or etcd_monitor:warning_firing{alertname="EtcdClusterNoLongerObserved",instance!=""}
+              and on (job, instance) ALERTS{alertname="EtcdMonitorDown",origin="exporter",alertstate="firing"}
+          )
+
+      # The last sample is 1 if the resolution may have been muted, and 0 if it was not.
+      - record: etcd_monitor:warning_ended_muted
+        expr: >-
+          max by (cluster, alertname, warning, origin, kind, type, member, job, instance, op, endpoint, file, subject, code, collector, missing, peer, reason) (
+            (last_over_time(etcd_monitor:warning_muted[7m]) or etcd_monitor:warning_firing)
+            and etcd_monitor:warning_firing == 0
+          )
+
+      # After twelve hours, Alertmanager repeats the warning itself. This alert lasts as long as the
+      # warning, even if that is muted again. Like group_wait, `for` gives a cause time to fire.
+      - alert: EtcdWarningReturned
+        expr: >-
+          group by (cluster, warning, member) (
+            etcd_monitor:warning_firing == 1 and last_over_time(etcd_monitor:warning_ended_muted[12h]) == 1
+            unless etcd_monitor:warning_muted
+            or etcd_monitor:warning_firing == 1
+            and on (cluster, warning, member) ALERTS{alertname="EtcdWarningReturned",alertstate="firing"}
+          )
+        for: 1m
+        labels: {severity: warning, origin: exporter, kind: warning_returned, type: monitoring}
+        annotations:
+          summary: '{{ $labels.warning }} is firing again in etcd cluster {{ $labels.cluster }}.'
+          description: >-
+            {{ $labels.warning }} has returned{{ with $labels.member }} on {{ . }}{{ end }} in {{ $labels.cluster }}.
+            Another alert covered it when it last ended, so Alertmanager may not send it this time.
+          resolved: '{{ $labels.warning }} was firing again in etcd cluster {{ $labels.cluster }}.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWarningReturned.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}

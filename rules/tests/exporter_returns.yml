@@ -1,0 +1,23 @@
+# A warning that returns after it ended muted.
+rule_files: [../exporter/thresholds.yml, ../exporter/quorum.yml, ../exporter/partition.yml, ../exporter/members.yml, ../exporter/alarms.yml, ../exporter/revision.yml, ../exporter/keys.yml, ../exporter/space.yml, ../exporter/growth.yml, ../exporter/certificates.yml, ../exporter/backups.yml, ../exporter/latency.yml, ../exporter/disk.yml, ../exporter/raft.yml, ../exporter/requests.yml, ../exporter/writes.yml, ../exporter/resources.yml, ../exporter/benchmark.yml, ../exporter/monitoring.yml, ../exporter/endpoints.yml, ../exporter/duties.yml, ../exporter/input.yml, ../exporter/causes.yml, ../exporter/returns.yml]
+group_eval_order: [etcd-monitor-thresholds, etcd-monitor-quorum, etcd-monitor-partition, etcd-monitor-members, etcd-monitor-alarms, etcd-monitor-revision, etcd-monitor-keys, etcd-monitor-database, etcd-monitor-growth, etcd-monitor-certificates, etcd-monitor-backups, etcd-monitor-latency-bounds, etcd-monitor-probes, etcd-monitor-disk, etcd-monitor-raft, etcd-monitor-requests, etcd-monitor-writes, etcd-monitor-resources, etcd-monitor-benchmark, etcd-monitor-itself, etcd-monitor-endpoints, etcd-monitor-duties, etcd-monitor-input, etcd-monitor-causes, etcd-monitor-returns]
+evaluation_interval: 1m
+
+tests:
+  - name: only the return after a muted end is reported, for as long as it lasts
+    interval: 1m
+    input_series:
+      - {series: 'ALERTS{alertname="EtcdExample",alertstate="firing",cluster="prod",kind="example",member="m1",origin="exporter",severity="warning"}', values: '1x5 stale _x9 1x15 stale _x9 1x5'}
+      - {series: 'ALERTS{alertname="EtcdExample",alertstate="firing",cluster="prod",kind="example",member="m1",origin="exporter",severity="critical"}', values: '_x2 1x3 stale _x15 1x1 stale'}
+      - {series: 'ALERTS{alertname="EtcdExample",alertstate="firing",cluster="alone",kind="example",member="m1",origin="exporter",severity="warning"}', values: '1x5 stale _x9 1x15 stale'}
+      - {series: 'ALERTS{alertname="EtcdExample",alertstate="firing",cluster="covered",kind="example",member="m1",origin="exporter",severity="warning"}', values: '1x5 stale _x9 1x15 stale'}
+      - {series: 'ALERTS{alertname="EtcdExample",alertstate="firing",cluster="covered",kind="example",member="m1",origin="exporter",severity="critical"}', values: '1x31 stale'}
+    promql_expr_test:
+      - {eval_time: 16m, expr: 'ALERTS{alertname="EtcdWarningReturned",alertstate="firing"}', exp_samples: []}
+      - eval_time: 17m
+        expr: ALERTS{alertname="EtcdWarningReturned",alertstate="firing"}
+        exp_samples:
+          - {value: 1, labels: 'ALERTS{alertname="EtcdWarningReturned",alertstate="firing",cluster="prod",warning="EtcdExample",member="m1",severity="warning",origin="exporter",kind="warning_returned",type="monitoring"}'}
+      - {eval_time: 23m, expr: 'count by (cluster) (ALERTS{alertname="EtcdWarningReturned",alertstate="firing"})', exp_samples: [{value: 1, labels: '{cluster="prod"}'}]}
+      - {eval_time: 32m, expr: 'ALERTS{alertname="EtcdWarningReturned",alertstate="firing"}', exp_samples: []}
+      - {eval_time: 46m, expr: 'ALERTS{alertname="EtcdWarningReturned",alertstate="firing"}', exp_samples: []}
