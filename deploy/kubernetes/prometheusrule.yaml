@@ -2338,11 +2338,24 @@ spec:
 
     # Results of `etcd-monitor benchmark`, from a Pushgateway that is scraped with
     # honor_labels. Their label `type` names the benchmark. It is renamed to
-    # `benchmark` here, because `type` is the category of an alert.
+    # `benchmark` here, because `type` is the category of an alert. Each job is judged
+    # by itself, so that a good result of one does not hide a bad result of another.
     - name: etcd-monitor-benchmark
       rules:
         # A result expires after twice the expected interval between runs, or after a
         # day if no interval is known.
+        - record: etcd_monitor:benchmark_job_age_limit_seconds
+          expr: >-
+            2 * (max by (cluster, benchmark, job) (
+              label_replace(etcd_monitor_benchmark_expected_interval_seconds, "benchmark", "$1", "type", "(.*)")
+            ) > 0)
+        - record: etcd_monitor:benchmark_job_age_seconds
+          expr: >-
+            time() - max by (cluster, benchmark, job) (
+              label_replace(etcd_monitor_benchmark_last_run_timestamp_seconds, "benchmark", "$1", "type", "(.*)")
+            )
+
+        # No alert reads these two summaries of all jobs.
         - record: etcd_monitor:benchmark_age_limit_seconds
           expr: >-
             2 * (max by (cluster, benchmark) (
@@ -2355,23 +2368,25 @@ spec:
             )
 
         # A failed run leaves a missed objective in the Pushgateway and renews its age, so
-        # it does not resolve this alert.
-        - alert: EtcdBenchmarkSLOViolated
+        # it does not resolve the alert.
+        - record: etcd_monitor:benchmark_job_slo_missed
           expr: >-
-            max by (cluster, benchmark, slo) (
+            max by (cluster, benchmark, job, slo) (
               label_replace(etcd_monitor_benchmark_slo_met, "benchmark", "$1", "type", "(.*)")
             ) == 0
-            and on (cluster, benchmark) (
-              etcd_monitor:benchmark_age_seconds
-              < on (cluster, benchmark) (etcd_monitor:benchmark_age_limit_seconds or etcd_monitor:benchmark_age_seconds * 0 + 86400)
+            and on (cluster, benchmark, job) (
+              etcd_monitor:benchmark_job_age_seconds
+              < on (cluster, benchmark, job) (etcd_monitor:benchmark_job_age_limit_seconds or etcd_monitor:benchmark_job_age_seconds * 0 + 86400)
             )
+        - alert: EtcdBenchmarkSLOViolated
+          expr: max by (cluster, benchmark, slo) (etcd_monitor:benchmark_job_slo_missed)
           labels: {severity: warning, origin: exporter, kind: benchmark_slo_violated, type: benchmark}
           annotations:
             summary: 'The {{ $labels.benchmark }} benchmark of etcd cluster {{ $labels.cluster }} missed its {{ $labels.slo }} objective.'
             description: >-
               When last measured, the {{ $labels.benchmark }} benchmark against {{ $labels.cluster }} missed the {{ $labels.slo }}
-              objective{{ range printf "max by (slo) (etcd_monitor_benchmark_slo_target{cluster=%q,type=%q,slo=%q})"
-              $labels.cluster $labels.benchmark $labels.slo | query }}; the target is
+              objective{{ range printf "max by (slo) (etcd_monitor_benchmark_slo_target{cluster=%q,type=%q,slo=%q} and on (job, slo) etcd_monitor:benchmark_job_slo_missed{cluster=%q,benchmark=%q})"
+              $labels.cluster $labels.benchmark $labels.slo $labels.cluster $labels.benchmark | query }}; the target is
               {{ if match "latency" $labels.slo }}{{ .Value | humanizeDuration }}
               {{- else if eq $labels.slo "error_rate" }}{{ .Value | humanizePercentage }}
               {{- else }}{{ .Value | printf "%.0f" }} operations per second{{ end }}{{ end }}.
@@ -2386,14 +2401,13 @@ spec:
         - alert: EtcdBenchmarkFailing
           expr: >-
             max by (cluster, benchmark) (label_replace(
-              (max by (cluster, type) (etcd_monitor_benchmark_last_run_success) == 0)
-              unless on (cluster, type) (
-                max by (cluster, type) (etcd_monitor_benchmark_last_run_timestamp_seconds)
-                - on (cluster, type) max by (cluster, type) (etcd_monitor_benchmark_last_success_timestamp_seconds)
-                < on (cluster, type) 1.5 * max by (cluster, type) (etcd_monitor_benchmark_expected_interval_seconds)
+              (max by (cluster, type, job) (etcd_monitor_benchmark_last_run_success) == 0)
+              unless on (cluster, type, job) (
+                max by (cluster, type, job) (etcd_monitor_benchmark_last_run_timestamp_seconds)
+                - on (cluster, type, job) max by (cluster, type, job) (etcd_monitor_benchmark_last_success_timestamp_seconds)
+                < on (cluster, type, job) 1.5 * max by (cluster, type, job) (etcd_monitor_benchmark_expected_interval_seconds)
               ), "benchmark", "$1", "type", "(.*)"
-            ))
-            and on (cluster, benchmark) etcd_monitor:benchmark_age_limit_seconds
+            ) and on (cluster, benchmark, job) etcd_monitor:benchmark_job_age_limit_seconds)
           for: 5m
           keep_firing_for: 5m
           labels: {severity: warning, origin: exporter, kind: benchmark_failing, type: benchmark}
@@ -2411,7 +2425,10 @@ spec:
         # Only for benchmarks that run at a known interval. This compares two clocks, which
         # matters only for runs minutes apart.
         - alert: EtcdBenchmarkStale
-          expr: etcd_monitor:benchmark_age_seconds > on (cluster, benchmark) etcd_monitor:benchmark_age_limit_seconds
+          expr: >-
+            max by (cluster, benchmark) (
+              etcd_monitor:benchmark_job_age_seconds > on (cluster, benchmark, job) etcd_monitor:benchmark_job_age_limit_seconds
+            )
           for: 5m
           labels: {severity: warning, origin: exporter, kind: benchmark_stale, type: benchmark}
           annotations:
@@ -3118,4 +3135,74 @@ spec:
             summary: 'A fault in etcd cluster {{ $labels.cluster }} has its own alert ({{ $labels.kind }}).'
             description: That alert is firing, is pending or has just resolved. Alerts on its consequences are muted.
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdFaultKnown.md
+            dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+    # Alertmanager does not notice the end of a muted warning, and takes its return as already sent.
+    - name: etcd-monitor-returns
+      rules:
+        # This is 0 after the end, for as long as Alertmanager may wait to send the resolution.
+        - record: etcd_monitor:warning_firing
+          expr: >-
+            max by (cluster, alertname, warning, origin, kind, type, member, job, instance, op, endpoint, file, subject, code, collector, missing, peer, reason) (label_replace(
+              ALERTS{alertname=~"Etcd.+",origin="exporter",severity="warning",kind!="warning_returned",alertstate="firing"}
+              or 0 * last_over_time(ALERTS{alertname=~"Etcd.+",origin="exporter",severity="warning",kind!="warning_returned",alertstate="firing"}[7m])
+            , "warning", "$1", "alertname", "(.*)"))
+
+        # Generated from the inhibition rules by `go test ./internal/ruletest -run TestMutedRecords -update`.
+        - record: etcd_monitor:warning_muted
+          expr: |-
+            group by (cluster, alertname, warning, origin, kind, type, member, job, instance, op, endpoint, file, subject, code, collector, missing, peer, reason) (
+              etcd_monitor:warning_firing
+                and on (alertname, cluster, member, instance, pod, kind, op, endpoint, file, subject, storage) ALERTS{alertname=~"Etcd.+",severity="critical",origin=~"exporter|native|apiserver",alertstate="firing"}
+              or etcd_monitor:warning_firing{alertname="EtcdNewConnectionsFailing"}
+                and on (cluster) ALERTS{alertname="EtcdNewConnectionsFailing",origin="exporter",severity="critical",alertstate="firing"}
+              or etcd_monitor:warning_firing{alertname=~"Etcd.+",alertname!="EtcdMemberDown",kind!="warning_returned",type=~"cluster_health|network_partition|leader_election|high_latency|proposal_queue|errors|monitoring"}
+                and on (cluster, origin, via) ALERTS{alertname=~"Etcd(Server)?(QuorumLost|ClusterUnreachable)",origin=~"exporter|native",alertstate="firing"}
+              or etcd_monitor:warning_firing{alertname="EtcdMemberDown"}
+                and on (cluster) ALERTS{alertname="EtcdClusterUnreachable",origin="exporter",alertstate="firing"}
+              or etcd_monitor:warning_firing{alertname=~"Etcd(Server)?(ProbeLatencyHigh|LatencySLOBurn|GRPCRequestsSlow|WritesSlow|GRPCErrorBudgetBurn|GRPCErrorsSlowBurn|SlowApplies|SlowReadIndex|HeartbeatSendFailures|ProposalsPending|MonitorScrapeSlow)"}
+                and on (cluster) ALERTS{alertname=~"Etcd.+",kind=~"quorum_lost|alarm_active|network_partition|wal_fsync_slow|peer_round_trip_slow",origin=~"exporter|native",alertstate="firing"}
+              or etcd_monitor:warning_firing{alertname=~"Etcd(Server)?(WritesSlow)"}
+                and on (cluster) ALERTS{alertname="EtcdServerGRPCRequestsSlow",method=~"Put|DeleteRange|Txn",origin="native",alertstate="firing"}
+              or etcd_monitor:warning_firing{alertname=~"Etcd(Server)?(RevisionLag|ProposalsPending|ProposalsFailing|SlowApplies|SlowReadIndex|PeerRoundTripSlow|SnapshotSendFailing|HeartbeatSendFailures|ProbeLatencyHigh|BackendCommitSlow)"}
+                and on (cluster, member, instance, pod) ALERTS{alertname=~"Etcd.+",kind=~"member_down|network_partition|defrag_running|wal_fsync_slow",origin=~"exporter|native",alertstate="firing"}
+              or etcd_monitor:warning_firing{alertname=~"Etcd(Server)?(NoFaultTolerance|MemberMissing|MonitorScrapeSlow)"}
+                and on (cluster) ALERTS{alertname=~"Etcd.+",kind=~"member_down|endpoint_down|member_unstarted|network_partition",origin="exporter",alertstate="firing"}
+              or etcd_monitor:warning_firing{alertname=~"Etcd(Server)?(DatabaseNearQuota|DatabaseFragmented)"}
+                and on (cluster) ALERTS{alertname=~"Etcd(Server)?(AlarmActive|DatabaseFillingUp)",alarm!="CORRUPT",origin=~"exporter|native",severity="critical",alertstate="firing"}
+              or etcd_monitor:warning_firing{alertname=~"Etcd(Server)?(ProbeLatencyHigh|LatencySLOBurn|GRPCRequestsSlow|WritesSlow|GRPCErrorBudgetBurn|GRPCErrorsSlowBurn|SlowApplies|SlowReadIndex|RevisionLag)"}
+                and on (cluster) ALERTS{alertname=~"Etcd.+",kind=~"latency_slo_burn|grpc_error_budget_burn|split_brain|cluster_id_mismatch",origin=~"exporter|native",severity!="warning",fault_severity!="warning",alertstate="firing"}
+              or etcd_monitor:warning_firing{alertname="EtcdClusterNoLongerObserved",instance!=""}
+                and on (job, instance) ALERTS{alertname="EtcdMonitorDown",origin="exporter",alertstate="firing"}
+            )
+
+        # The last sample is 1 if the resolution may have been muted, and 0 if it was not.
+        - record: etcd_monitor:warning_ended_muted
+          expr: >-
+            max by (cluster, alertname, warning, origin, kind, type, member, job, instance, op, endpoint, file, subject, code, collector, missing, peer, reason) (
+              (last_over_time(etcd_monitor:warning_muted[7m]) or etcd_monitor:warning_firing)
+              and etcd_monitor:warning_firing == 0
+            )
+
+        # After twelve hours, Alertmanager repeats the warning itself. This alert lasts as long as the
+        # warning, even if that is muted again. Like group_wait, `for` gives a cause time to fire.
+        - alert: EtcdWarningReturned
+          expr: >-
+            group by (cluster, warning, member) (
+              etcd_monitor:warning_firing == 1 and last_over_time(etcd_monitor:warning_ended_muted[12h]) == 1
+              unless etcd_monitor:warning_muted
+              or etcd_monitor:warning_firing == 1
+              and on (cluster, warning, member) ALERTS{alertname="EtcdWarningReturned",alertstate="firing"}
+            )
+          for: 1m
+          labels: {severity: warning, origin: exporter, kind: warning_returned, type: monitoring}
+          annotations:
+            summary: '{{ $labels.warning }} is firing again in etcd cluster {{ $labels.cluster }}.'
+            description: >-
+              {{ $labels.warning }} has returned{{ with $labels.member }} on {{ . }}{{ end }} in {{ $labels.cluster }}.
+              Another alert covered it when it last ended, so Alertmanager may not send it this time.
+            resolved: '{{ $labels.warning }} was firing again in etcd cluster {{ $labels.cluster }}.'
+            command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+            run_on: the exporter's host, as root
+            runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWarningReturned.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}

@@ -1,6 +1,6 @@
 # The database as the API server reports it. The quota is 1000 bytes.
 rule_files: [../etcd-apiserver.rules.yml]
-group_eval_order: [etcd-apiserver]
+group_eval_order: [etcd-apiserver, etcd-apiserver-returns]
 evaluation_interval: 1m
 
 tests:

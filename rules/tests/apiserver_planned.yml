@@ -1,6 +1,6 @@
 # A new Prometheus, new rules, and a repair.
 rule_files: [../etcd-apiserver.rules.yml]
-group_eval_order: [etcd-apiserver]
+group_eval_order: [etcd-apiserver, etcd-apiserver-returns]
 evaluation_interval: 1m
 
 tests:

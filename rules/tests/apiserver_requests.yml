@@ -1,6 +1,6 @@
 # Requests to etcd as the API server sees them, and what it does not report.
 rule_files: [../etcd-apiserver.rules.yml]
-group_eval_order: [etcd-apiserver]
+group_eval_order: [etcd-apiserver, etcd-apiserver-returns]
 evaluation_interval: 1m
 
 tests:

@@ -1,7 +1,7 @@
 # Pages stay while the API server is away, and end when the repair is seen.
 # count_over_time shows that a page fired in every evaluation.
 rule_files: [../etcd-apiserver.rules.yml]
-group_eval_order: [etcd-apiserver]
+group_eval_order: [etcd-apiserver, etcd-apiserver-returns]
 evaluation_interval: 1m
 
 tests:

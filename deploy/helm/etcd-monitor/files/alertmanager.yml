@@ -98,7 +98,8 @@ route:
         - routes: *info
 
 # These are optional, and only spare you warnings. None may mute a page: a source mutes
-# even if it is silenced, and a muted alert can lose its resolution.
+# even if it is silenced, and a muted alert can lose its resolution. Alertmanager then takes
+# its return as already sent, so none may mute the kind warning_returned, which reports that.
 #
 # Every side names an origin, so that no rule touches other people's alerts. A label that
 # both alerts lack counts as equal. A source that is chosen by its kind includes
@@ -106,7 +107,7 @@ route:
 inhibit_rules:
   # The exporter reports the same fault.
   - source_matchers: ['alertname =~ "Etcd.+"', 'origin = "exporter"']
-    target_matchers: ['alertname =~ "Etcd.+"', 'origin = "native"', 'severity =~ "warning|info"']
+    target_matchers: ['alertname =~ "Etcd.+"', 'kind != "warning_returned"', 'origin = "native"', 'severity =~ "warning|info"']
     equal: [cluster, kind]
 
   # The same alert pages.
@@ -114,15 +115,28 @@ inhibit_rules:
     target_matchers: ['origin =~ "exporter|native|apiserver"', 'severity =~ "warning|info"']
     equal: [alertname, cluster, member, instance, pod, kind, op, endpoint, file, subject, storage]
 
+  # The page about new connections names no member, and covers them all.
+  - source_matchers: ['alertname = "EtcdNewConnectionsFailing"', 'origin = "exporter"', 'severity = "critical"']
+    target_matchers: ['alertname = "EtcdNewConnectionsFailing"', 'origin = "exporter"', 'severity = "warning"']
+    equal: [cluster]
+
   # An outage covers the members, their speed and their errors. Perhaps only the observer is
   # cut off, so this applies only to what comes the same way.
   - source_matchers: ['alertname =~ "Etcd(Server)?(QuorumLost|ClusterUnreachable)"', 'origin =~ "exporter|native"']
     target_matchers:
       - 'alertname =~ "Etcd.+"'
+      - 'alertname != "EtcdMemberDown"'
+      - 'kind != "warning_returned"'
       - 'type =~ "cluster_health|network_partition|leader_election|high_latency|proposal_queue|errors|monitoring"'
       - 'origin =~ "exporter|native"'
       - 'severity = "warning"'
     equal: [cluster, origin, via]
+
+  # An exporter that reaches no member cannot tell which are down. A lost quorum does not mute
+  # this warning: it has often been sent before, and would lose its resolution.
+  - source_matchers: ['alertname = "EtcdClusterUnreachable"', 'origin = "exporter"']
+    target_matchers: ['alertname = "EtcdMemberDown"', 'origin = "exporter"', 'severity = "warning"']
+    equal: [cluster]
 
   # A known cause covers slow and failing requests.
   - source_matchers:

@@ -1695,6 +1695,16 @@ groups:
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
   - name: etcd-monitor-benchmark
     rules:
+      - record: etcd_monitor:benchmark_job_age_limit_seconds
+        expr: |-
+          2 * (max by («cluster:», benchmark, job«keep:, LABEL») (
+            label_replace(etcd_monitor_benchmark_expected_interval_seconds, "benchmark", "$1", "type", "(.*)")
+          ) > 0)
+      - record: etcd_monitor:benchmark_job_age_seconds
+        expr: |-
+          time() - max by («cluster:», benchmark, job«keep:, LABEL») (
+            label_replace(etcd_monitor_benchmark_last_run_timestamp_seconds, "benchmark", "$1", "type", "(.*)")
+          )
       - record: etcd_monitor:benchmark_age_limit_seconds
         expr: |-
           2 * (max by («cluster:», benchmark«keep:, LABEL») (
@@ -1705,19 +1715,22 @@ groups:
           time() - max by («cluster:», benchmark«keep:, LABEL») (
             label_replace(etcd_monitor_benchmark_last_run_timestamp_seconds, "benchmark", "$1", "type", "(.*)")
           )
+      - record: etcd_monitor:benchmark_job_slo_missed
+        expr: |-
+          max by («cluster:», benchmark, job, slo«keep:, LABEL») (
+            label_replace(etcd_monitor_benchmark_slo_met, "benchmark", "$1", "type", "(.*)")
+          ) == 0 and on («cluster:», benchmark, job«keep:, LABEL») (
+            etcd_monitor:benchmark_job_age_seconds
+            < on («cluster:», benchmark, job«keep:, LABEL») (etcd_monitor:benchmark_job_age_limit_seconds or etcd_monitor:benchmark_job_age_seconds * 0 + 86400)
+          )
       - alert: EtcdBenchmarkSLOViolated
         expr: |-
-          max by («cluster:», benchmark, slo«keep:, LABEL») (
-            label_replace(etcd_monitor_benchmark_slo_met, "benchmark", "$1", "type", "(.*)")
-          ) == 0 and on («cluster:», benchmark«keep:, LABEL») (
-            etcd_monitor:benchmark_age_seconds
-            < on («cluster:», benchmark«keep:, LABEL») (etcd_monitor:benchmark_age_limit_seconds or etcd_monitor:benchmark_age_seconds * 0 + 86400)
-          )
+          max by («cluster:», benchmark, slo«keep:, LABEL») (etcd_monitor:benchmark_job_slo_missed)
         labels: {severity: warning, origin: exporter, kind: benchmark_slo_violated, type: benchmark}
         annotations:
           summary: 'The {{ $labels.benchmark }} benchmark of etcd cluster {{ $labels.«cluster:» }} missed its {{ $labels.slo }} objective.'
           description: >-
-            When last measured, the {{ $labels.benchmark }} benchmark against {{ $labels.«cluster:» }} missed the {{ $labels.slo }} objective{{ range printf "max by (slo«keep:, LABEL») (etcd_monitor_benchmark_slo_target{«cluster:»=%q«keep:,LABEL=%q»,type=%q,slo=%q})" $labels.«cluster:»«keep: $labels.LABEL» $labels.benchmark $labels.slo | query }}; the target is {{ if match "latency" $labels.slo }}{{ .Value | humanizeDuration }} {{- else if eq $labels.slo "error_rate" }}{{ .Value | humanizePercentage }} {{- else }}{{ .Value | printf "%.0f" }} operations per second{{ end }}{{ end }}.
+            When last measured, the {{ $labels.benchmark }} benchmark against {{ $labels.«cluster:» }} missed the {{ $labels.slo }} objective{{ range printf "max by (slo«keep:, LABEL») (etcd_monitor_benchmark_slo_target{«cluster:»=%q«keep:,LABEL=%q»,type=%q,slo=%q} and on (job, slo) etcd_monitor:benchmark_job_slo_missed{«cluster:»=%q«keep:,LABEL=%q»,benchmark=%q})" $labels.«cluster:»«keep: $labels.LABEL» $labels.benchmark $labels.slo $labels.«cluster:»«keep: $labels.LABEL» $labels.benchmark | query }}; the target is {{ if match "latency" $labels.slo }}{{ .Value | humanizeDuration }} {{- else if eq $labels.slo "error_rate" }}{{ .Value | humanizePercentage }} {{- else }}{{ .Value | printf "%.0f" }} operations per second{{ end }}{{ end }}.
           resolved: 'The {{ $labels.benchmark }} benchmark of etcd cluster {{ $labels.«cluster:» }} missed its {{ $labels.slo }} objective.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
           run_on: the exporter's host, as root
@@ -1727,13 +1740,13 @@ groups:
       - alert: EtcdBenchmarkFailing
         expr: |-
           max by («cluster:», benchmark«keep:, LABEL») (label_replace(
-            (max by («cluster:», type«keep:, LABEL») (etcd_monitor_benchmark_last_run_success) == 0)
-            unless on («cluster:», type«keep:, LABEL») (
-              max by («cluster:», type«keep:, LABEL») (etcd_monitor_benchmark_last_run_timestamp_seconds)
-              - on («cluster:», type«keep:, LABEL») max by («cluster:», type«keep:, LABEL») (etcd_monitor_benchmark_last_success_timestamp_seconds)
-              < on («cluster:», type«keep:, LABEL») 1.5 * max by («cluster:», type«keep:, LABEL») (etcd_monitor_benchmark_expected_interval_seconds)
+            (max by («cluster:», type, job«keep:, LABEL») (etcd_monitor_benchmark_last_run_success) == 0)
+            unless on («cluster:», type, job«keep:, LABEL») (
+              max by («cluster:», type, job«keep:, LABEL») (etcd_monitor_benchmark_last_run_timestamp_seconds)
+              - on («cluster:», type, job«keep:, LABEL») max by («cluster:», type, job«keep:, LABEL») (etcd_monitor_benchmark_last_success_timestamp_seconds)
+              < on («cluster:», type, job«keep:, LABEL») 1.5 * max by («cluster:», type, job«keep:, LABEL») (etcd_monitor_benchmark_expected_interval_seconds)
             ), "benchmark", "$1", "type", "(.*)"
-          )) and on («cluster:», benchmark«keep:, LABEL») etcd_monitor:benchmark_age_limit_seconds
+          ) and on («cluster:», benchmark, job«keep:, LABEL») etcd_monitor:benchmark_job_age_limit_seconds)
         for: 5m
         keep_firing_for: 5m
         labels: {severity: warning, origin: exporter, kind: benchmark_failing, type: benchmark}
@@ -1749,7 +1762,9 @@ groups:
           status_url: /
       - alert: EtcdBenchmarkStale
         expr: |-
-          etcd_monitor:benchmark_age_seconds > on («cluster:», benchmark«keep:, LABEL») etcd_monitor:benchmark_age_limit_seconds
+          max by («cluster:», benchmark«keep:, LABEL») (
+            etcd_monitor:benchmark_job_age_seconds > on («cluster:», benchmark, job«keep:, LABEL») etcd_monitor:benchmark_job_age_limit_seconds
+          )
         for: 5m
         labels: {severity: warning, origin: exporter, kind: benchmark_stale, type: benchmark}
         annotations:
@@ -2315,5 +2330,65 @@ groups:
           summary: 'A fault in etcd cluster {{ $labels.«cluster:» }} has its own alert ({{ $labels.kind }}).'
           description: That alert is firing, is pending or has just resolved. Alerts on its consequences are muted.
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdFaultKnown.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /
+  - name: etcd-monitor-returns
+    rules:
+      - record: etcd_monitor:warning_firing
+        expr: |-
+          max by («cluster:», alertname, warning, origin, kind, type, member, job, instance, op, endpoint, file, subject, code, collector, missing, peer, reason«keep:, LABEL») (label_replace(
+            ALERTS{alertname=~"Etcd.+",origin="exporter",severity="warning",kind!="warning_returned",alertstate="firing"}
+            or 0 * last_over_time(ALERTS{alertname=~"Etcd.+",origin="exporter",severity="warning",kind!="warning_returned",alertstate="firing"}[7m])
+          , "warning", "$1", "alertname", "(.*)"))
+      - record: etcd_monitor:warning_muted
+        expr: |-
+          group by («cluster:», alertname, warning, origin, kind, type, member, job, instance, op, endpoint, file, subject, code, collector, missing, peer, reason«keep:, LABEL») (
+            etcd_monitor:warning_firing
+              and on (alertname, «cluster:», member, instance, pod, kind, op, endpoint, file, subject, storage«keep:, LABEL») ALERTS{alertname=~"Etcd.+",severity="critical",origin=~"exporter|native|apiserver",alertstate="firing"}
+            or etcd_monitor:warning_firing{alertname="EtcdNewConnectionsFailing"}
+              and on («cluster:»«keep:, LABEL») ALERTS{alertname="EtcdNewConnectionsFailing",origin="exporter",severity="critical",alertstate="firing"}
+            or etcd_monitor:warning_firing{alertname=~"Etcd.+",alertname!="EtcdMemberDown",kind!="warning_returned",type=~"cluster_health|network_partition|leader_election|high_latency|proposal_queue|errors|monitoring"}
+              and on («cluster:», origin, via«keep:, LABEL») ALERTS{alertname=~"Etcd(Server)?(QuorumLost|ClusterUnreachable)",origin=~"exporter|native",alertstate="firing"}
+            or etcd_monitor:warning_firing{alertname="EtcdMemberDown"}
+              and on («cluster:»«keep:, LABEL») ALERTS{alertname="EtcdClusterUnreachable",origin="exporter",alertstate="firing"}
+            or etcd_monitor:warning_firing{alertname=~"Etcd(Server)?(ProbeLatencyHigh|LatencySLOBurn|GRPCRequestsSlow|WritesSlow|GRPCErrorBudgetBurn|GRPCErrorsSlowBurn|SlowApplies|SlowReadIndex|HeartbeatSendFailures|ProposalsPending|MonitorScrapeSlow)"}
+              and on («cluster:»«keep:, LABEL») ALERTS{alertname=~"Etcd.+",kind=~"quorum_lost|alarm_active|network_partition|wal_fsync_slow|peer_round_trip_slow",origin=~"exporter|native",alertstate="firing"}
+            or etcd_monitor:warning_firing{alertname=~"Etcd(Server)?(WritesSlow)"}
+              and on («cluster:»«keep:, LABEL») ALERTS{alertname="EtcdServerGRPCRequestsSlow",method=~"Put|DeleteRange|Txn",origin="native",alertstate="firing"}
+            or etcd_monitor:warning_firing{alertname=~"Etcd(Server)?(RevisionLag|ProposalsPending|ProposalsFailing|SlowApplies|SlowReadIndex|PeerRoundTripSlow|SnapshotSendFailing|HeartbeatSendFailures|ProbeLatencyHigh|BackendCommitSlow)"}
+              and on («cluster:», member, instance, pod«keep:, LABEL») ALERTS{alertname=~"Etcd.+",kind=~"member_down|network_partition|defrag_running|wal_fsync_slow",origin=~"exporter|native",alertstate="firing"}
+            or etcd_monitor:warning_firing{alertname=~"Etcd(Server)?(NoFaultTolerance|MemberMissing|MonitorScrapeSlow)"}
+              and on («cluster:»«keep:, LABEL») ALERTS{alertname=~"Etcd.+",kind=~"member_down|endpoint_down|member_unstarted|network_partition",origin="exporter",alertstate="firing"}
+            or etcd_monitor:warning_firing{alertname=~"Etcd(Server)?(DatabaseNearQuota|DatabaseFragmented)"}
+              and on («cluster:»«keep:, LABEL») ALERTS{alertname=~"Etcd(Server)?(AlarmActive|DatabaseFillingUp)",alarm!="CORRUPT",origin=~"exporter|native",severity="critical",alertstate="firing"}
+            or etcd_monitor:warning_firing{alertname=~"Etcd(Server)?(ProbeLatencyHigh|LatencySLOBurn|GRPCRequestsSlow|WritesSlow|GRPCErrorBudgetBurn|GRPCErrorsSlowBurn|SlowApplies|SlowReadIndex|RevisionLag)"}
+              and on («cluster:»«keep:, LABEL») ALERTS{alertname=~"Etcd.+",kind=~"latency_slo_burn|grpc_error_budget_burn|split_brain|cluster_id_mismatch",origin=~"exporter|native",severity!="warning",fault_severity!="warning",alertstate="firing"}
+            or etcd_monitor:warning_firing{alertname="EtcdClusterNoLongerObserved",instance!=""}
+              and on (job, instance) ALERTS{alertname="EtcdMonitorDown",origin="exporter",alertstate="firing"}
+          )
+      - record: etcd_monitor:warning_ended_muted
+        expr: |-
+          max by («cluster:», alertname, warning, origin, kind, type, member, job, instance, op, endpoint, file, subject, code, collector, missing, peer, reason«keep:, LABEL») (
+            (last_over_time(etcd_monitor:warning_muted[7m]) or etcd_monitor:warning_firing)
+            and etcd_monitor:warning_firing == 0
+          )
+      - alert: EtcdWarningReturned
+        expr: |-
+          group by («cluster:», warning, member«keep:, LABEL») (
+            etcd_monitor:warning_firing == 1 and last_over_time(etcd_monitor:warning_ended_muted[12h]) == 1
+            unless etcd_monitor:warning_muted
+            or etcd_monitor:warning_firing == 1
+            and on («cluster:», warning, member«keep:, LABEL») ALERTS{alertname="EtcdWarningReturned",alertstate="firing"}
+          )
+        for: 1m
+        labels: {severity: warning, origin: exporter, kind: warning_returned, type: monitoring}
+        annotations:
+          summary: '{{ $labels.warning }} is firing again in etcd cluster {{ $labels.«cluster:» }}.'
+          description: >-
+            {{ $labels.warning }} has returned{{ with $labels.member }} on {{ . }}{{ end }} in {{ $labels.«cluster:» }}. Another alert covered it when it last ended, so Alertmanager may not send it this time.
+          resolved: '{{ $labels.warning }} was firing again in etcd cluster {{ $labels.«cluster:» }}.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWarningReturned.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /

@@ -1500,3 +1500,61 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdFaultKnown.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
+  - name: etcd-native-returns
+    rules:
+      - record: etcd_server:warning_firing
+        expr: |-
+          max by («cluster:», alertname, warning, origin, kind, type, via, member, instance, pod, method, missing, peer, server_id«keep:, LABEL») (label_replace(
+            ALERTS{alertname=~"Etcd.+",origin="native",severity="warning",kind!="warning_returned",alertstate="firing"}
+            or 0 * last_over_time(ALERTS{alertname=~"Etcd.+",origin="native",severity="warning",kind!="warning_returned",alertstate="firing"}[7m])
+          , "warning", "$1", "alertname", "(.*)"))
+      - record: etcd_server:warning_muted
+        expr: |-
+          group by («cluster:», alertname, warning, origin, kind, type, via, member, instance, pod, method, missing, peer, server_id«keep:, LABEL») (
+            etcd_server:warning_firing{alertname=~"Etcd.+",kind!="warning_returned"}
+              and on («cluster:», kind«keep:, LABEL») ALERTS{alertname=~"Etcd.+",origin="exporter",alertstate="firing"}
+            or etcd_server:warning_firing
+              and on (alertname, «cluster:», member, instance, pod, kind, op, endpoint, file, subject, storage«keep:, LABEL») ALERTS{alertname=~"Etcd.+",severity="critical",origin=~"exporter|native|apiserver",alertstate="firing"}
+            or etcd_server:warning_firing{alertname=~"Etcd.+",alertname!="EtcdMemberDown",kind!="warning_returned",type=~"cluster_health|network_partition|leader_election|high_latency|proposal_queue|errors|monitoring"}
+              and on («cluster:», origin, via«keep:, LABEL») ALERTS{alertname=~"Etcd(Server)?(QuorumLost|ClusterUnreachable)",origin=~"exporter|native",alertstate="firing"}
+            or etcd_server:warning_firing{alertname=~"Etcd(Server)?(ProbeLatencyHigh|LatencySLOBurn|GRPCRequestsSlow|WritesSlow|GRPCErrorBudgetBurn|GRPCErrorsSlowBurn|SlowApplies|SlowReadIndex|HeartbeatSendFailures|ProposalsPending|MonitorScrapeSlow)"}
+              and on («cluster:»«keep:, LABEL») ALERTS{alertname=~"Etcd.+",kind=~"quorum_lost|alarm_active|network_partition|wal_fsync_slow|peer_round_trip_slow",origin=~"exporter|native",alertstate="firing"}
+            or etcd_server:warning_firing{alertname=~"Etcd(Server)?(WritesSlow)"}
+              and on («cluster:»«keep:, LABEL») ALERTS{alertname="EtcdServerGRPCRequestsSlow",method=~"Put|DeleteRange|Txn",origin="native",alertstate="firing"}
+            or etcd_server:warning_firing{alertname=~"Etcd(Server)?(RevisionLag|ProposalsPending|ProposalsFailing|SlowApplies|SlowReadIndex|PeerRoundTripSlow|SnapshotSendFailing|HeartbeatSendFailures|ProbeLatencyHigh|BackendCommitSlow)"}
+              and on («cluster:», member, instance, pod«keep:, LABEL») ALERTS{alertname=~"Etcd.+",kind=~"member_down|network_partition|defrag_running|wal_fsync_slow",origin=~"exporter|native",alertstate="firing"}
+            or etcd_server:warning_firing{alertname=~"Etcd(Server)?(NoFaultTolerance|MemberMissing|MonitorScrapeSlow)"}
+              and on («cluster:»«keep:, LABEL») ALERTS{alertname=~"Etcd.+",kind=~"member_down|endpoint_down|member_unstarted|network_partition",origin="exporter",alertstate="firing"}
+            or etcd_server:warning_firing{alertname=~"Etcd(Server)?(DatabaseNearQuota|DatabaseFragmented)"}
+              and on («cluster:»«keep:, LABEL») ALERTS{alertname=~"Etcd(Server)?(AlarmActive|DatabaseFillingUp)",alarm!="CORRUPT",origin=~"exporter|native",severity="critical",alertstate="firing"}
+            or etcd_server:warning_firing{alertname=~"Etcd(Server)?(ProbeLatencyHigh|LatencySLOBurn|GRPCRequestsSlow|WritesSlow|GRPCErrorBudgetBurn|GRPCErrorsSlowBurn|SlowApplies|SlowReadIndex|RevisionLag)"}
+              and on («cluster:»«keep:, LABEL») ALERTS{alertname=~"Etcd.+",kind=~"latency_slo_burn|grpc_error_budget_burn|split_brain|cluster_id_mismatch",origin=~"exporter|native",severity!="warning",fault_severity!="warning",alertstate="firing"}
+            or etcd_server:warning_firing{alertname=~"Etcd(Server)?(MemberDown|MemberMissing)",via="proxy"}
+              and on («cluster:»«keep:, LABEL») ALERTS{alertname="EtcdMonitorDown",origin="exporter",alertstate="firing"}
+          )
+      - record: etcd_server:warning_ended_muted
+        expr: |-
+          max by («cluster:», alertname, warning, origin, kind, type, via, member, instance, pod, method, missing, peer, server_id«keep:, LABEL») (
+            (last_over_time(etcd_server:warning_muted[7m]) or etcd_server:warning_firing)
+            and etcd_server:warning_firing == 0
+          )
+      - alert: EtcdServerWarningReturned
+        expr: |-
+          group by («cluster:», warning, via, instance, pod, member«keep:, LABEL») (
+            etcd_server:warning_firing == 1 and last_over_time(etcd_server:warning_ended_muted[12h]) == 1
+            unless etcd_server:warning_muted
+            or etcd_server:warning_firing == 1
+            and on («cluster:», warning, via, instance, pod, member«keep:, LABEL») ALERTS{alertname="EtcdServerWarningReturned",alertstate="firing"}
+          )
+        for: 2m
+        labels: {severity: warning, origin: native, kind: warning_returned, type: monitoring}
+        annotations:
+          summary: '{{ $labels.warning }} is firing again in etcd cluster {{ $labels.«cluster:» }}.'
+          description: >-
+            {{ $labels.warning }} has returned{{ with or $labels.member $labels.pod $labels.instance }} on {{ . }}{{ end }} in {{ $labels.«cluster:» }}. Another alert covered it when it last ended, so Alertmanager may not send it this time.
+          resolved: '{{ $labels.warning }} was firing again in etcd cluster {{ $labels.«cluster:» }}.'
+          command: etcd-monitor diagnose
+          run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.«cluster:» }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWarningReturned.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /
