@@ -91,9 +91,10 @@ spec:
             - --config.file=/etc/etcd-monitor/config/etcd-monitor.yml
             - --config.poll-interval=10s
             - --web.listen-address=:9379
-          # Commands in kubectl exec find the configuration, and a directory for their files.
+          # Commands in kubectl exec find the configuration, the exporter, and a directory for their files.
           env:
             - {name: ETCD_MONITOR_CONFIG_FILE, value: /etc/etcd-monitor/config/etcd-monitor.yml}
+            - {name: ETCD_MONITOR_WEB_LISTEN_ADDRESS, value: ":9379"}
             # Near its limit, Go then collects garbage sooner instead of being killed.
             - {name: GOMEMLIMIT, valueFrom: {resourceFieldRef: {resource: limits.memory, divisor: "1"}}}
           workingDir: /tmp
