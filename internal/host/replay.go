@@ -19,6 +19,7 @@ type Replay struct {
 	Snapshots, Logs []string
 	DropsDatabase   bool
 	Backup          string // takes the place of the database; "" if none does
+	BackupSHA256    string
 
 	// LastLog is the file in which the log ends, after End bytes. SHA256 is that of its first [Replay.Hashed] bytes.
 	LastLog, SHA256 string
@@ -130,16 +131,14 @@ func (r *Replay) requireUnchanged(site platform.Site) []string {
 	if files := r.aside(site); len(files) > 0 {
 		tests = append(tests, "[ -e "+files[0]+" ] || return 1")
 	}
-	if r.Backup != "" {
-		tests = append(tests, platform.Call("ls", r.Backup)+" >/dev/null || return 1")
-	}
 
 	log := display.ShellQuote(logDir(site) + r.LastLog)
 	tests = append(tests, fmt.Sprintf("head -c %d %s | sha256sum |", r.Hashed(), log), "  grep -q "+r.SHA256)
-	return []string{
+	lines := []string{
 		display.Function("is_unchanged", tests...),
 		display.Require("is_unchanged", "These are not the files that were examined. Check the machine, or print new steps."),
 	}
+	return append(lines, platform.Backup{File: r.Backup, SHA256: r.BackupSHA256}.Require()...)
 }
 
 // aside returns the paths of the files to move, quoted for a shell.

@@ -150,11 +150,32 @@ require_room_to_replace() { # The old data moves out of $1, and $2 bytes take it
   require_room "$1" $(($2 + old - $(used_bytes "$1/member")))
 }
 
-is_intact() { [ "$(head -c -32 "$1" | sha256sum)" = "$(tail -c 32 "$1" | od -vAn -tx1 | tr -d ' \n')  -" ]; }
+# Members that are restored from different files form one cluster, and disagree on its data.
+require_backup() {
+  [ -r "$1" ] || fail "Cannot read $1. Copy it from the machine that printed the plan."
+  [ "$(sha256sum <"$1")" = "$2  -" ] ||
+    fail "$1 is damaged, or is not the backup that this plan was printed for: its SHA-256 must be $2." \
+      'Copy it from the machine that printed the plan. If it has changed there, stop whatever writes it, and print a new plan.'
+}
 
 remove_on_failure() { copy=${1:?}; trap 'rm -rf "$copy"; exit 1' EXIT HUP INT TERM; }
 
-# Waits up to $1 seconds for the cluster, and counts its keys with the client that follows.
+# The dry run hashes the members at one revision, and changes nothing.
+compare_members() {
+  comparison=$("$@" repair corrupt --dry-run -w json) || :
+  case $comparison in
+    *'has different data from'* | *'different copies'*)
+      echo 'WARNING: THE MEMBERS DIFFER. Keep clients away, and keep the old data.' \
+        'After a restore, print a new plan, and give every member the same file.' >&2
+      exit 0
+      ;;
+    *'is not active, and there is no second'*) ;;
+    *'is not active, and '* | *'disarm the CORRUPT alarm if'*) echo 'The members have the same data.' >&2 ;;
+    *) echo 'Warning: it is unknown whether all members agree. Repeat this step when all of them respond.' >&2 ;;
+  esac
+}
+
+# Waits up to $1 seconds for the cluster. Then counts its keys and compares its members, with the client that follows.
 read_back() {
   deadline=$(($(date +%s) + $1))
   shift
@@ -169,4 +190,5 @@ read_back() {
   fi
   "$@" endpoint status --cluster >&2 ||
     echo 'Warning: not all members respond at the client URLs in the member list. Run: etcd-monitor diagnose' >&2
+  compare_members "$@"
 }

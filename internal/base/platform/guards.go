@@ -36,6 +36,21 @@ func RequireLogInPlace(s Site) []string {
 		"First stop etcd, move its --wal-dir to member/wal in its data directory, and remove "+Settings(s, "wal-dir")+".")}
 }
 
+// Backup is a file that a plan has read.
+type Backup struct {
+	File   string
+	Size   int64  // in bytes
+	SHA256 string // "" if it is unknown
+}
+
+// Require returns the lines that fail unless the machine has that very file; none if its hash is unknown.
+func (b Backup) Require() []string {
+	if b.SHA256 == "" {
+		return nil
+	}
+	return []string{Call("require_backup", b.File, b.SHA256)}
+}
+
 // StopsInWords reports whether no command stops the member.
 func (s Site) StopsInWords() bool { return slices.ContainsFunc(s.Stop(), display.InWords) }
 

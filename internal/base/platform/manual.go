@@ -38,11 +38,11 @@ func (s ManualStep) At(site Site) display.Step {
 // readBackSeconds covers the 20 seconds in which the kubelet notices a manifest, and an election.
 const readBackSeconds = 30
 
-// ReadBack returns the last step of a plan, which counts the keys and never fails. ctl is the start of a command line
-// for the cluster, or "" if its address is unknown.
+// ReadBack returns the last step of a plan, which counts the keys, compares the members, and never fails.
+// ctl is the start of a command line for the cluster, or "" if its address is unknown.
 func ReadBack(ctl string) ManualStep {
 	outline := "this machine: reads the data back; changes nothing"
-	text := "Count the keys. Keep the old data until you know that all are there."
+	text := "Count the keys, and compare the members. Keep the old data until you know that all keys are there."
 	if ctl == "" {
 		outline = "one member: reads the data back; changes nothing"
 		text += " Run this on a member's host, or set ETCDCTL_ENDPOINTS."

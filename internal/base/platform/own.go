@@ -7,14 +7,14 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 )
 
-// OwnRestore is [Site.Restore] for a backup of that many bytes. Each block first runs the guard.
-func OwnRestore(s Site, file string, size int64, guard []string) (_ display.Step, ok bool) {
-	return s.own(s.Name.row().Restore, ownInput{file: file, size: size, guard: guard})
+// OwnRestore is [Site.Restore] for a backup that the plan has read. Each block first runs the guard.
+func OwnRestore(s Site, backup Backup, guard []string) (_ display.Step, ok bool) {
+	return s.own(s.Name.row().Restore, ownInput{Backup: backup, guard: guard})
 }
 
 // OwnRecovery is [Site.Recover] for a database of that many bytes. Each block first runs the guard.
 func OwnRecovery(s Site, size int64, guard []string) (_ display.Step, ok bool) {
-	return s.own(s.Name.row().Recover, ownInput{size: size, guard: guard})
+	return s.own(s.Name.row().Recover, ownInput{Backup: Backup{Size: size}, guard: guard})
 }
 
 // RecoversRemotely reports whether the platform's own recovery changes all members from one machine.
@@ -25,8 +25,8 @@ func RecoversRemotely(s Site) bool {
 
 // ownInput is what a plan adds to a platform's own step.
 type ownInput struct {
-	file  string
-	size  int64 // a lower bound for the database, in bytes
+	Backup // In a recovery, it has only a lower bound for the size.
+
 	guard []string
 }
 
@@ -72,7 +72,7 @@ func (s Site) ownLines(command string, in ownInput) []string {
 
 	db := s.rancherRoot() + "/server/db"
 	data := `"$(` + Call("existing_path", s.Data()) + `)"`
-	needed := in.size + RestoreOverhead
+	needed := in.Size + RestoreOverhead
 
 	switch command {
 	case once:
@@ -81,12 +81,21 @@ func (s Site) ownLines(command string, in ownInput) []string {
 		return []string{MarkOf(db, s.PlanID).Set()}
 	case moveDB:
 		return append([]string{Call("require_unused", db+"/etcd")}, MoveToNew(db, db+".old")...)
+	case sameBackup:
+		return in.Require()
+	case noOtherBackup:
+		if in.SHA256 == "" {
+			return nil
+		}
+		return display.If("[ -e "+quoted(in.File)+" ]", in.Require()...)
+	case keepEarlierCopy:
+		return MoveToNew("db", "db.old")
 	case roomBeside:
 		return []string{fmt.Sprintf("require_room %s $((%d - $(%s)))", data, needed, Call("spare_bytes", s.Data()))}
 	case roomInstead:
 		return []string{fmt.Sprintf("require_room_to_replace %s %d", data, needed)}
 	case roomHere:
-		return []string{fmt.Sprintf("require_room . %d", in.size)}
+		return []string{fmt.Sprintf("require_room . %d", in.Size)}
 	}
-	return s.replace([]string{command}, "{file}", quoted(in.file))
+	return s.replace([]string{command}, "{file}", quoted(in.File))
 }

@@ -103,7 +103,7 @@ func outline(s Site, step display.Step) display.Step {
 		case command == moveDB:
 			commands = append(commands, "# Move `"+s.rancherRoot()+"/server/db` aside as `ctl` or `diagnose` prints it.")
 		case !strings.HasPrefix(command, "{"):
-			commands = append(commands, s.ownLines(command, ownInput{file: "FILE"})...)
+			commands = append(commands, s.ownLines(command, ownInput{Backup: Backup{File: "FILE"}})...)
 		}
 	}
 	return display.Do(step.Text, commands...)

@@ -171,7 +171,7 @@ func Await(command string) string {
 
 // Restore returns how the platform restores a backup; ok is false if etcd's own commands do that.
 func (s Site) Restore(file string) (_ display.Step, ok bool) {
-	return OwnRestore(s, file, 0, nil)
+	return OwnRestore(s, Backup{File: file}, nil)
 }
 
 // Recover is like Restore, for going on from the data of one member after the quorum is lost.

@@ -1,7 +1,9 @@
 package platform
 
 import (
+	"crypto/sha256"
 	"encoding/json"
+	"fmt"
 	"os"
 	"os/exec"
 	"strings"
@@ -20,7 +22,7 @@ func TestAPastedResetOfK3sRunsOnce(t *testing.T) {
 	}
 	t.Setenv("PATH", bin+":"+os.Getenv("PATH"))
 
-	step, _ := OwnRestore(Site{Name: K3s, DataDir: t.TempDir() + inRancher, PlanID: "1"}, "FILE", 0, nil)
+	step, _ := OwnRestore(Site{Name: K3s, DataDir: t.TempDir() + inRancher, PlanID: "1"}, Backup{File: "FILE"}, nil)
 	text := strings.Join(step.Commands, "\n") + "\n"
 
 	out, err := exec.CommandContext(t.Context(), "sh", "-c", text+text).Output()
@@ -50,12 +52,36 @@ func TestAnOwnRestoreChecksRoomFirst(t *testing.T) {
 
 	for _, name := range []Name{K3s, RKE2, K0s, OpenShift} {
 		for size, fits := range map[int64]bool{1: true, 1 << 60: false} {
-			step, _ := OwnRestore(Site{Name: name, DataDir: t.TempDir() + inRancher}, "FILE", size, nil)
+			step, _ := OwnRestore(Site{Name: name, DataDir: t.TempDir() + inRancher}, Backup{File: "FILE", Size: size}, nil)
 			out, err := exec.CommandContext(t.Context(), "sh", "-c", strings.Join(step.Commands, "\n")).CombinedOutput()
 
 			changed, refused := strings.Contains(string(out), "changed"), strings.Contains(string(out), "bytes are needed")
 			if changed != fits || refused == fits {
 				t.Errorf("%s with %d bytes: %v\n%s", name, size, err, out)
+			}
+		}
+	}
+}
+
+func TestAnOwnRestoreChecksTheBackupFirst(t *testing.T) {
+	const program = "#!/bin/sh\necho changed"
+	bin := t.TempDir()
+	for _, name := range []string{"systemctl", "k3s", "rke2", "rke2-killall.sh", "talosctl", "etcd-monitor", "backup"} {
+		if err := os.WriteFile(bin+"/"+name, []byte(program), 0o700); err != nil {
+			t.Fatal(err)
+		}
+	}
+	t.Setenv("PATH", bin+":"+os.Getenv("PATH"))
+
+	for _, name := range []Name{K3s, RKE2, Talos} {
+		for content, same := range map[string]bool{program: true, "another": false} {
+			backup := Backup{File: bin + "/backup", SHA256: fmt.Sprintf("%x", sha256.Sum256([]byte(content)))}
+			step, _ := OwnRestore(Site{Name: name, DataDir: t.TempDir() + inRancher}, backup, nil)
+			out, err := exec.CommandContext(t.Context(), "sh", "-c", strings.Join(step.Commands, "\n")).CombinedOutput()
+
+			changed, refused := strings.Contains(string(out), "changed\n"), strings.Contains(string(out), "is not the backup")
+			if changed != same || refused == same {
+				t.Errorf("%s with %q: %v\n%s", name, content, err, out)
 			}
 		}
 	}

@@ -28,6 +28,10 @@ const (
 	roomBeside  = "{room beside}"  // checks that a restore fits beside the old data
 	roomInstead = "{room instead}" // checks that it fits once the old data has left the data directory
 	roomHere    = "{room here}"    // checks that the database fits into the current directory
+
+	sameBackup      = "{same backup}"       // checks that the machine has the backup that the plan has read
+	noOtherBackup   = "{no other backup}"   // does so only if the file exists, for a machine that may not need it
+	keepEarlierCopy = "{keep earlier copy}" // moves aside the database that an earlier attempt has fetched
 )
 
 const usualManifest = "/etc/kubernetes/manifests/etcd.yaml"
@@ -124,11 +128,12 @@ var table = []Platform{
 		Restore: outlined("all control-plane nodes: erases /var; one of them then restores the backup",
 			"Reset every control-plane node, which erases all of its /var, including local volumes. "+
 				"When the etcd service is Preparing on all nodes, restore on one of them:",
-			"etcd-monitor ctl snapshot status {file}", talosReset, "talosctl -n NODE service etcd", "talosctl -n ONE_NODE bootstrap --recover-from={file}"),
+			sameBackup, "etcd-monitor ctl snapshot status {file}", talosReset,
+			"talosctl -n NODE service etcd", "talosctl -n ONE_NODE bootstrap --recover-from={file}"),
 		Recover: outlined("all control-plane nodes: erases /var; one of them then restores a copy of the surviving database",
 			"Copy the database of a surviving member. Reset every control-plane node, which erases all of its /var, "+
 				"including local volumes. When the etcd service is Preparing on all nodes, restore on one of them:",
-			roomHere, "talosctl -n NODE cp /var/lib/etcd/member/snap/db .", talosReset,
+			roomHere, keepEarlierCopy, "talosctl -n NODE cp /var/lib/etcd/member/snap/db .", talosReset,
 			"talosctl -n ONE_NODE bootstrap --recover-from=db --recover-skip-hash-check"),
 		Replace: display.Do("Remove the member and reset its node, which erases all of the node's /var. The member then joins as a learner:",
 			"talosctl -n HEALTHY_NODE etcd remove-member ID", talosReset),
@@ -220,8 +225,9 @@ func rancher(own Platform) Platform {
 		command := strings.TrimSpace(name + " server{root} --cluster-reset " + flags)
 		const outline = "all servers: stops them, resets the cluster on one, moves the others' data aside, starts them"
 		return outlined(outline, text, slices.Concat(
-			[]string{"# On every server:"}, checks, p.Stop,
-			[]string{"# On one, whose configuration must not have the key server:"}, checks, []string{command, done, "systemctl start {unit}"},
+			[]string{"# On every server:", noOtherBackup}, checks, p.Stop,
+			[]string{"# On one, whose configuration must not have the key server:", sameBackup}, checks,
+			[]string{command, done, "systemctl start {unit}"},
 			[]string{"# On the others:", once, moveDB, done, "systemctl start {unit}"},
 		)...)
 	}

@@ -153,10 +153,16 @@ func (s *snapshotRestore) plan(ctx context.Context, stderr io.Writer) (snapshot.
 	unpack, file := contents.UnpackCommand(ctx, s.file)
 	restore := snapshot.Restore{
 		File: file, Members: r.Members, Token: s.token, DataDir: dataDir, Copied: contents.Copied, Unpack: unpack,
-		Bump: s.bump(contents, stderr), PlanID: newPlanID(), Size: contents.UnpackedSize(),
+		Bump: s.bump(contents, stderr), PlanID: newPlanID(), Size: contents.UnpackedSize(), SHA256: contents.UnpackedSHA256(),
 	}
 	if datadir.Contains(s.file) {
 		restore.CopyTo, err = datadir.Outside()
+	}
+
+	// Each attempt to start etcd changes its database. That must not block a member that has no peer to disagree with.
+	mayChange := contents.Copied && restore.CopyTo != ""
+	if mayChange && len(r.Members) == 1 {
+		restore.SHA256 = ""
 	}
 	return restore, err
 }

@@ -20,7 +20,7 @@ func stepsOn(t *testing.T, site platform.Site) []display.Step {
 	dataDir := cmp.Or(site.DataDir, "/var/lib/it's etcd")
 	on := func(r *Request) { r.Site, r.DataDir = site, dataDir }
 	replays := func(r *Request) {
-		r.Files[0].replay = &host.Replay{LastLog: "0.wal", SHA256: "ab", DropsDatabase: true, Backup: "b.db", Record: []byte{1}}
+		r.Files[0].replay = &host.Replay{LastLog: "0.wal", SHA256: "ab", DropsDatabase: true, Backup: "b.db", BackupSHA256: "cd", Record: []byte{1}}
 	}
 	steps := slices.Concat(
 		Plan(given(on, runs(1, 50))).SiteSteps,
@@ -30,7 +30,7 @@ func stepsOn(t *testing.T, site platform.Site) []display.Step {
 
 	wanted := Plan(given(on, saved(50))).Restore
 	restore := snapshot.Restore{
-		File: "b.db", Unpack: "gzip -dc b.gz > b.db", CopyTo: "copies", DataDir: dataDir,
+		File: "b.db", SHA256: "cd", Unpack: "gzip -dc b.gz > b.db", CopyTo: "copies", DataDir: dataDir,
 		Members: wanted.Members, Guard: wanted.Guard, Token: "t", PlanID: "1", Bump: true,
 	}
 	if own := restore.OwnSteps(site, "/b.db"); own != nil {

@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"hash/crc32"
 	"io"
+	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -55,10 +56,15 @@ func (d *Directory) RepairedWith(backup *Database) (*Directory, *host.Replay, er
 	}
 
 	after, replay, err := d.replay(w, backup)
-	if replay != nil {
-		replay.DropsDatabase = true
-		replay.Backup, err = filepath.Abs(backup.File)
+	if replay == nil {
+		return nil, nil, err
 	}
+
+	replay.DropsDatabase = true
+	if replay.Backup, err = filepath.Abs(backup.File); err != nil {
+		return nil, nil, err
+	}
+	replay.BackupSHA256, err = hashOf(backup.File, math.MaxInt64)
 	return after, replay, err
 }
 

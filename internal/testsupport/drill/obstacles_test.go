@@ -87,10 +87,14 @@ var obstacleDrills = []Drill{{
 		moveToDisk(m1, "160000000") // The write-ahead log takes 128 MB.
 		plan := m1.Run("etcd-monitor ctl snapshot restore b.db")
 
-		m1.Run("cp b.db intact.db", "truncate -s 200M b.db")
-		s.Shows(m1.Refused(plan), "bytes are needed")
-		m1.Run("truncate -s 1M b.db")
+		ofLargeBackup := strings.ReplaceAll(plan, "$(stat -Lc %s b.db)", "200000000")
+		s.Shows(m1.Refused(ofLargeBackup), "bytes are needed")
+		m1.Run("cp b.db intact.db", "truncate -s 1M b.db")
 		s.Shows(m1.Refused(plan), "is damaged")
+
+		// A scheduled backup replaces the file while the restore is postponed.
+		m1.Run("cp intact.db b.db", Steps(plan)[0].Commands[0], "etcdctl snapshot save b.db")
+		s.Shows(m1.Refused(Steps(plan)[1].Commands[0]), "is not the backup")
 		m1.Run("etcdctl put still works", `[ "$(ls /var/lib/etcd)" = member ]`)
 
 		m1.Run("mv intact.db b.db", plan, "ls /var/lib/etcd.old.*/member/snap/db")

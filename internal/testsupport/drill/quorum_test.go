@@ -156,6 +156,42 @@ var quorumDrills = []Drill{{
 		s.Recovered(3)
 	},
 }, {
+	Name: "every machine has its own backup at the same path",
+	Run: func(s *Site) {
+		m1, m3 := s.Machine(1), s.Machine(3)
+		etcdctl := "ETCDCTL_ENDPOINTS=" + m1.ClientURL() + " etcdctl "
+		m1.Run(etcdctl+"snapshot save b.db", "cp b.db first.db", etcdctl+"put later value", etcdctl+"snapshot save second.db")
+		plan := m1.Run("etcd-monitor ctl snapshot restore b.db")
+		ofM3, last := stepWith(s, plan, "machine of m3"), stepWith(s, plan, "Count the keys")
+		s.Shows(m1.Run(last), "The members have the same data")
+
+		m3.Run("cp second.db b.db")
+		s.Shows(m3.Refused(ofM3), "is not the backup")
+
+		// The operator gets round the check.
+		m1.Run("cp first.db b.db", stepWith(s, plan, "machine of m1"))
+		s.Machine(2).Run(stepWith(s, plan, "machine of m2"))
+		m3.Run(strings.Replace(ofM3, "snapshot restore b.db", "snapshot restore second.db", 1))
+		for _, step := range []string{"every member above", "every machine with restored data"} {
+			for _, m := range s.Machines() {
+				m.Run(stepWith(s, plan, step))
+			}
+		}
+		for _, m := range s.Machines() {
+			s.Eventually(m.Name()+" serves", m.Read)
+		}
+		s.Shows(m1.Run(last), "m3 has different data", "THE MEMBERS DIFFER")
+
+		// Without a majority for either copy, the comparison has other words.
+		s.Machine(2).Run("systemctl stop etcd")
+		s.Eventually("m1 serves", m1.Read)
+		s.Eventually("m3 serves", m3.Read)
+		s.Shows(m1.Run(last), "THE MEMBERS DIFFER")
+
+		carryOut(s, reprinted(plan))
+		s.Recovered(3)
+	},
+}, {
 	Name:    "the backup lies in the data directory",
 	Options: etcdtest.Options{Members: 1},
 	Run: func(s *Site) {

@@ -23,12 +23,16 @@ type Contents struct {
 	// has no hash, so damage may stay unnoticed.
 	Copied bool
 
-	tail     string // see [backup.Record]
-	unpacked int64  // size of the database with its hash
+	tail           string // see [backup.Record]
+	unpacked       int64  // size of the database with its hash
+	unpackedSHA256 string
 }
 
 // UnpackedSize returns the size of the database with its hash, in bytes.
 func (c Contents) UnpackedSize() int64 { return c.unpacked }
+
+// UnpackedSHA256 returns what sha256sum prints for the file once it is unpacked.
+func (c Contents) UnpackedSHA256() string { return c.unpackedSHA256 }
 
 // DescribedBy reports whether a record can be about this content. Another tool may have replaced the file.
 func (c Contents) DescribedBy(r backup.Record) bool { return r.SHA256 == "" || r.SHA256 == c.SHA256 }
@@ -102,6 +106,7 @@ func read(file string, w io.Writer) (Contents, error) {
 		return c, err
 	}
 
+	c.unpackedSHA256 = c.SHA256
 	if len(c.Packing) > 0 {
 		h := sha256.New()
 		_, err = io.Copy(h, io.NewSectionReader(f, 0, c.Size))

@@ -37,6 +37,8 @@ type Restore struct {
 	Unpack string
 	// Size is that of File in bytes.
 	Size int64
+	// SHA256 is that of File, which each machine checks; "" for a copied database that may still change.
+	SHA256 string
 	// CopyTo is a directory for File if that may be among the old data, which the steps move away.
 	CopyTo string
 	// PlanID tells these steps from all that were printed before; see [platform.Mark].
@@ -68,7 +70,7 @@ func (r Restore) Steps() ([]platform.ManualStep, error) {
 		const text = "Copy the database out of the data directory, which a later step moves away."
 		// A second run must not remove the copy of a file that has moved since.
 		isThere := display.Require(platform.Call("test -e", r.File), "The database to copy is not on this machine.")
-		commands := append([]string{isThere}, r.writing(outside, platform.Call("cp", r.File, outside))...)
+		commands := slices.Concat([]string{isThere}, r.requireBackup(), r.writing(outside, platform.Call("cp", r.File, outside)))
 		steps = append(steps, platform.ManualStep{Outline: "this machine: copies the database to " + r.CopyTo, Text: text, Commands: platform.Script(commands...)})
 		r.File = outside
 	}
@@ -81,7 +83,7 @@ func (r Restore) Steps() ([]platform.ManualStep, error) {
 
 // OwnSteps returns the steps of a platform that restores by itself, or none. The path of file is absolute.
 func (r Restore) OwnSteps(site platform.Site, file string) []display.Step {
-	own, ok := platform.OwnRestore(site, file, r.Size, r.guard(site))
+	own, ok := platform.OwnRestore(site, platform.Backup{File: file, Size: r.Size, SHA256: r.SHA256}, r.guard(site))
 	if !ok {
 		return nil
 	}
@@ -102,6 +104,10 @@ func (r Restore) guard(site platform.Site) []string {
 	return r.Guard(site)
 }
 
+func (r Restore) requireBackup() []string {
+	return platform.Backup{File: r.File, SHA256: r.SHA256}.Require()
+}
+
 func (r Restore) unpacking() platform.ManualStep {
 	return platform.ManualStep{
 		Outline:  "this machine: writes an unpacked copy of the backup",
@@ -119,14 +125,15 @@ func (r Restore) prepare(i int) platform.ManualStep {
 		outline += ", after you have stopped etcd"
 	}
 
-	text := fmt.Sprintf("On the machine of %s (%s), restore %s, which you have copied to the same path there. The old data stays in place.",
+	text := fmt.Sprintf("On the machine of %s (%s), restore %s, which you have copied to the same path there. "+
+		"All members need the same file. The old data stays in place.",
 		m.Name, strings.Join(m.PeerURLs, " "), r.File)
 	if i == 0 {
 		text += " " + WhereEtcdutlIs
 	}
 
 	return platform.Manual(outline, text, func(site platform.Site) []string {
-		commands := append(platform.RequireLogInPlace(site), r.mark().Absent())
+		commands := slices.Concat(platform.RequireLogInPlace(site), []string{r.mark().Absent()}, r.requireBackup())
 		if site.StopsInWords() { // The volume of a pod can only be reached afterwards.
 			commands = slices.Concat(r.guard(site), site.Stop(), commands, []string{platform.Call("require_unused", r.DataDir)})
 		}
@@ -138,7 +145,7 @@ func (r Restore) prepare(i int) platform.ManualStep {
 		}
 
 		now := append(r.staging(identity(m)), "touch "+r.ready())
-		later := slices.Concat([]string{r.requireIntact()}, r.tryEtcdutl(), []string{platform.Call("echo", littleRoom)})
+		later := append(r.tryEtcdutl(), platform.Call("echo", littleRoom))
 		create := platform.Call("test -d", r.DataDir) + " || " + platform.Call("install -d -m 700", r.DataDir)
 		return slices.Concat(
 			commands,
@@ -189,7 +196,7 @@ func (r Restore) swap(site platform.Site, pods []string) []string {
 	return slices.Concat(
 		identify,
 		display.IfElse(postponed,
-			[]string{"rm -rf " + r.stage(""), r.measure(), r.requireIntact(), r.requireRoom()},
+			append(r.requireIntact(), "rm -rf "+r.stage(""), r.measure(), r.requireRoom()),
 			[]string{r.requireRoomFor("0")}),
 		r.guard(site),
 		site.Stop(pods...),

@@ -15,7 +15,7 @@ const memberReserve = 3 * 64_000_000
 // littleRoom asks for more, because etcd can start without room for its next file of the write-ahead log, but ends when it needs that.
 const littleRoom = "There is little room, so the restore waits until etcd has stopped. Make sure that 64 MB are free afterwards."
 
-// measure returns the line that sets $size. The file on a machine need not be the one that the plan has read.
+// measure returns the line that sets $size.
 func (r Restore) measure() string { return "size=$(" + platform.Call("stat -Lc %s", r.File) + ")" }
 
 // requireRoom returns the line, after [Restore.measure], that ends a step unless the restore fits once the old data has moved.
@@ -37,21 +37,19 @@ func (r Restore) fitsBesideMember() string {
 	return fmt.Sprintf(`[ "$(%s)" -ge $((size + %d)) ]`, platform.Call("free_bytes", r.DataDir), platform.RestoreOverhead+memberReserve)
 }
 
-// requireIntact returns the line that checks this machine's copy of the backup, which ends with the SHA-256 of what comes before.
-func (r Restore) requireIntact() string {
-	if r.Copied {
-		return r.status()
+// requireIntact returns the lines that check this machine's file again before a postponed restore.
+func (r Restore) requireIntact() []string {
+	if r.SHA256 == "" {
+		return []string{r.status()}
 	}
-	return display.Require(platform.Call("is_intact", r.File), "The backup is damaged. Copy it again.")
+	return r.requireBackup()
 }
 
 func (r Restore) status() string { return platform.Call("etcdutl", "snapshot", "status", r.File) }
 
-// tryEtcdutl returns the lines, after [Restore.requireIntact], that check without writing that this machine's etcdutl can do the restore.
-func (r Restore) tryEtcdutl() (lines []string) {
-	if !r.Copied {
-		lines = append(lines, r.status())
-	}
+// tryEtcdutl returns the lines that check without writing that this machine's etcdutl can do the restore.
+func (r Restore) tryEtcdutl() []string {
+	lines := []string{r.status()}
 	if r.Bump {
 		help := platform.Call("etcdutl", "help", "snapshot", "restore")
 		lines = append(lines, display.Require(help+" 2>&1 | grep -q mark-compacted", "This version of etcdutl is too old."))
