@@ -93,8 +93,9 @@ var thisHost = subject{name: ThisHost, checks: slices.Concat([]Check{
 		ID: InitialClusterIgnored, Meaning: "A member's data belongs to a different cluster from the one in its --initial-cluster.",
 		Needs:   onHostOnly,
 		Runbook: "EtcdClusterIDMismatch",
-		Steps: fixed("This is expected if the other members were removed, for example to recover from a lost quorum: " +
-			"keep this member's data and add the members you need. If its data directory has changed, revert that setting. " +
+		Steps: fixed("If the other members were removed on purpose, for example to recover from a lost quorum, " +
+			"keep this member's data and add the members you need. Otherwise, keep their data too: a forced start or a separate restore " +
+			"may have split the cluster, and they may have writes that this member lacks. If its data directory has changed, revert that setting. " +
 			"If it should belong to the listed cluster and its own keys are not needed, stop it, move its data aside and start it again. " +
 			"If that cluster is already running, add the member there first. In any other case, correct the flag."),
 	},
@@ -205,8 +206,12 @@ func (s *Situation) onThisHost(label string) *host.Member {
 		return nil
 	}
 
+	live := s.member(label)
 	for _, m := range s.Host.Members {
-		if m.Name() == label && !m.Foreign {
+		// The member list has the old name until the member has run with the new one.
+		stored, known := m.Data.Stored.Get()
+		hasItsData := known && live != nil && stored.ID == live.ID && !runs(live)
+		if (m.Name() == label || hasItsData) && !m.Foreign {
 			return m
 		}
 	}

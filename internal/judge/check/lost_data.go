@@ -64,7 +64,7 @@ func addAgain(s *Situation, f Finding) []display.Step {
 	step, platformReplaces := s.where().Replace()
 	if !platformReplaces {
 		step = display.Do("If it should be a member, stop it, move its data aside, and add it again. Otherwise, prevent it from starting:",
-			s.setAside(f.Member, s.ctl("member add "+s.nameOf(f.Member)+" --peer-urls="+s.peerURLsOf(f.Member)+" --promote"))...)
+			s.setAside(f.Member, s.addCommand(f.Member))...)
 	}
 
 	if f.Source == Log && !cluster.IsFalse(s.Verdict.MembershipStale) {
@@ -82,8 +82,7 @@ func recoverData(s *Situation, f Finding) []display.Step {
 
 	lost := s.withoutData()
 	voters, known := s.voters().Get()
-	name := s.nameOf(f.Member)
-	replace := s.ctl("member replace " + name + " " + name + " --peer-urls=" + s.peerURLsOf(f.Member))
+	replace := s.replaceCommand(f.Member)
 	own, platformReplaces := s.site.Replace()
 
 	switch {
@@ -210,13 +209,6 @@ func (s *Situation) setAside(label, add string) []string {
 	return append(commands, meanwhile, display.Following(platform.Script(m.Site.Start()...)[0]))
 }
 
-func (s *Situation) peerURLsOf(label string) string {
-	if m := s.onThisHost(label); m != nil && m.Settings.Value("initial-advertise-peer-urls") != "" {
-		return display.ShellQuote(m.Settings.Value("initial-advertise-peer-urls"))
-	}
-	return "URL"
-}
-
 // hasLostData reports whether it is of no use to start that member again.
 func (s *Situation) hasLostData(member string) bool {
 	return slices.ContainsFunc(s.findings, func(f Finding) bool { return f.Member == member && f.dataIsLost() && !f.over() })
@@ -225,16 +217,4 @@ func (s *Situation) hasLostData(member string) bool {
 // dataIsLost leaves out a member that was removed, which no longer counts towards the quorum.
 func (f Finding) dataIsLost() bool {
 	return f.ID.Has(LosesData) && f.ID != MemberRemoved && f.Severity == cluster.Critical
-}
-
-// nameOf returns a member for a command. The label of a log may be a host or a file, which etcd does not know.
-func (s *Situation) nameOf(label string) string {
-	name := s.Logs.writer(label).Name
-	if m := s.onThisHost(label); m != nil {
-		name = m.InUse().Value("name")
-	}
-	if m := s.member(label); m != nil {
-		name = cluster.FindMember(s.Verdict.List, m.ID).Name
-	}
-	return display.ShellQuote(cmp.Or(name, "NAME"))
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/host"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	. "github.com/etcd-monitor/etcd-monitor/internal/testsupport/checktest"
 )
@@ -30,7 +31,7 @@ func TestPlanFitsTheLogsAndTheMembers(t *testing.T) {
 		logs        check.Logs
 		want, never string
 	}{
-		"one of three":               {Of(Well, Well, Killed), logsOf(check.CorruptWAL, m3), "member replace m3", "repair quorum"},
+		"one of three":               {Of(Well, Well, Killed), logsOf(check.CorruptWAL, m3), "member replace m3 m3 --peer-urls=http", "repair quorum"},
 		"two of three":               {noQuorum, logsOf(check.CorruptWAL, m2, m3), "No quorum is left", "Start the missing"},
 		"the other is only stopped":  {noQuorum, logsOf(check.CorruptWAL, m2), "Start the missing members (m3)", "If the other members have a quorum"},
 		"a log of another cluster":   {noQuorum, logsOf(check.CorruptWAL, m2, foreign), "Start the missing members (m3)", "No quorum is left"},
@@ -59,5 +60,43 @@ func TestOneLogDoesNotProveALostQuorum(t *testing.T) {
 	step := check.Advise(logs.Findings, check.Situation{Logs: logs})[0].Steps[0]
 	if !strings.Contains(step.Text, "If the cluster has more") || !strings.Contains(fmt.Sprint(step.Commands), "repair quorum") {
 		t.Error(step)
+	}
+}
+
+func TestReplacementNamesTheListedMember(t *testing.T) {
+	renamed := flags("--name=new", "--initial-cluster=new="+peerURL+twoPeers)
+	withoutID := stored(func(d *host.Stored) { d.ID, d.Members = 0, nil })
+
+	for name, given := range map[string]hostChange{
+		"by its stored ID":        othersGoOn,
+		"by its peer URL":         all(othersGoOn, withoutID),
+		"by the list in its data": all(),
+	} {
+		steps := fmt.Sprint(check.Plan(newScene(t, all(renamed, damagedLog, given)).findings()))
+		if !strings.Contains(steps, "member replace m1 new --peer-urls="+peerURL) {
+			t.Errorf("%s: %s", name, steps)
+		}
+	}
+}
+
+func TestReplacementAsksTheOtherMembers(t *testing.T) {
+	const local = "etcd-monitor ctl --local"
+	for name, c := range map[string]struct {
+		given     hostChange
+		ctl, want string
+	}{
+		"--local loses its member": {given: othersGoOn, ctl: local, want: "ctl --endpoints=http://m2:2379,http://m3:2379 member replace"},
+		"no other is known":        {given: all(), ctl: local, want: "ctl --endpoints=OTHER_MEMBER member replace"},
+		"only it is configured":    {given: othersGoOn, ctl: "ctl --config.file=a", want: "--config.file=a --endpoints=http://m2:2379,"},
+		"nothing responds":         {given: all(), ctl: "ctl --config.file=a", want: "--config.file=a --endpoints=OTHER_MEMBER member replace"},
+	} {
+		s := newScene(t, all(damagedLog, c.given))
+		health, e := s.judged()
+		situation := check.Situation{Evidence: *e, Ctl: c.ctl, Host: s.here}
+		situation.Config.Endpoints = []string{clientURL}
+
+		if steps := fmt.Sprint(check.Plan(check.Advise(health.Findings, situation))); !strings.Contains(steps, c.want) {
+			t.Errorf("%s: want %q in %s", name, c.want, steps)
+		}
 	}
 }

@@ -61,8 +61,9 @@ var notices = subject{name: Notices, checks: logged([]Check{
 		Steps:   fixed("Under heavy load, consider --listen-client-http-urls. Health checks, scrapes and gateway clients must then use that port."),
 	},
 	{
-		ID:      DefaultDataDir,
-		Meaning: "The member is using the default data directory, under its working directory.",
+		ID: DefaultDataDir,
+		Meaning: "The member is using the default data directory, under its working directory. " +
+			"It starts without its data if that directory or its name changes, or if its container is recreated without a volume there.",
 		Steps: fixed("If the data must persist, stop the member, move that directory, and set --data-dir to it. " +
 			"If you only change the setting, the member starts empty."),
 	},

@@ -1,0 +1,100 @@
+package check
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/host"
+)
+
+// addCommand returns the command that adds a removed member again.
+func (s *Situation) addCommand(label string) string {
+	name, peerURLs := s.joinsAs(label)
+	return s.ctlWithout(label) + " member add " + name + " --peer-urls=" + peerURLs + " --promote"
+}
+
+// replaceCommand returns the command that replaces a member with an empty one.
+func (s *Situation) replaceCommand(label string) string {
+	name, peerURLs := s.joinsAs(label)
+	listed := s.listedAs(label)
+	isNamesake := func(other cluster.ListedMember) bool { return other.Name == listed.Name && other.ID != listed.ID }
+
+	var old string
+	switch {
+	case listed.ID == 0:
+		old = name
+	case listed.Name == "", slices.ContainsFunc(s.Verdict.List, isNamesake):
+		old = listed.ID.String()
+	default:
+		old = display.ShellQuote(listed.Name)
+	}
+	return s.ctlWithout(label) + " member replace " + old + " " + name + " --peer-urls=" + peerURLs
+}
+
+// joinsAs returns the name and the peer URLs of a member's next start, quoted for a shell, or placeholders.
+func (s *Situation) joinsAs(label string) (name, peerURLs string) {
+	if m := s.onThisHost(label); m != nil {
+		name, peerURLs = m.Settings.Value("name"), m.Settings.Value(advertisedToPeers)
+	}
+
+	listed := s.listedAs(label)
+	name = cmp.Or(name, listed.Name, s.Logs.writer(label).Name, "NAME")
+	peerURLs = cmp.Or(peerURLs, strings.Join(listed.PeerURLs, ","), "URL")
+	return display.ShellQuote(name), display.ShellQuote(peerURLs)
+}
+
+// listedAs returns a member as etcd knows it, or the zero value. The label of a log may be a host or a file, and
+// the name in the settings may have changed since the member last ran.
+func (s *Situation) listedAs(label string) cluster.ListedMember {
+	if live := s.member(label); live != nil {
+		return cluster.FindMember(s.Verdict.List, live.ID)
+	}
+
+	m := s.onThisHost(label)
+	if m == nil {
+		return cluster.ListedMember{}
+	}
+	if stored, known := m.Data.Stored.Get(); known && len(s.Verdict.List) == 0 {
+		return cluster.FindMember(stored.Members, stored.ID)
+	}
+
+	// A member that responds is not this one, whose settings may have been copied from it.
+	for _, url := range host.Texts(m.Settings.URLs(advertisedToPeers)) {
+		for _, listed := range s.Verdict.List {
+			if slices.Contains(listed.PeerURLs, url) && !runs(s.Verdict.Member(listed.ID)) {
+				return listed
+			}
+		}
+	}
+	return cluster.ListedMember{}
+}
+
+// ctlWithout returns the start of a command line that reaches the cluster once a member is stopped and has no data.
+// That rules out its own endpoint, and also --local, which finds the other members in that data.
+func (s *Situation) ctlWithout(label string) string {
+	usual, own := strings.TrimSpace(s.ctl("")), s.member(label)
+	isLocal := slices.Contains(strings.Fields(usual), "--local")
+	anotherResponded := s.Verdict.Up && (own == nil || !own.Configured)
+	if !isLocal && (len(s.Config.Endpoints) != 1 || anotherResponded) {
+		return usual
+	}
+
+	others := s.Config
+	others.Endpoints = nil
+	for _, listed := range s.Verdict.List {
+		if m := s.Verdict.Member(listed.ID); runs(m) && !m.Learner && m.Label != label {
+			others.Endpoints = append(others.Endpoints, host.ClientEndpoint(listed.ClientURLs)...)
+		}
+	}
+	if len(others.Endpoints) == 0 {
+		others.Endpoints = []string{"OTHER_MEMBER"}
+	}
+
+	if strings.Contains(usual, " --config.file=") { // The file may have a login, which no flag can replace.
+		return usual + " --endpoints=" + display.ShellQuote(strings.Join(others.Endpoints, ","))
+	}
+	return others.Ctl()
+}
