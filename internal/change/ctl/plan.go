@@ -248,11 +248,15 @@ func formatAdvice(p *ops.Plan) string {
 const shownPrefixes = 10
 
 func printPrefixes(w io.Writer, list []ops.Prefix) {
-	_, _ = fmt.Fprintln(w, "Keys by prefix, largest first (sizes are estimates):")
+	_, _ = fmt.Fprintln(w, "Keys by prefix, largest first (sizes are estimates from a sample; ctl census measures them):")
 	t := &strings.Builder{}
 	_, _ = fmt.Fprintln(t, "  PREFIX\tKEYS\tSIZE\tWRITES PER KEY")
 	for _, p := range list[:min(len(list), shownPrefixes)] {
-		_, _ = fmt.Fprintf(t, "  %s\t%d\t%s\t%.0f\n", cluster.SafeEndpoint(p.Prefix), p.Keys, display.Bytes(float64(p.Bytes)), p.Writes)
+		note := ""
+		if p.Mixed {
+			note = "  (may hold several kinds of keys)"
+		}
+		_, _ = fmt.Fprintf(t, "  %s\t%d\t%s\t%.0f%s\n", cluster.SafeEndpoint(p.Prefix), p.Keys, display.Bytes(float64(p.Bytes)), p.Writes, note)
 	}
 	fmt.Fprint(w, display.Aligned(t.String()))
 }

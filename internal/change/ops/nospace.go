@@ -89,6 +89,7 @@ func (r RepairNoSpace) free(p *Plan, f *Facts) {
 	CompactHistory{Keep: r.Keep, Behind: r.Behind}.add(p, f)
 	if len(p.Steps) > 0 {
 		p.refuse(f.checkWatchers(r.Behind))
+		p.advise("The compaction makes earlier deletions final. If you may need deleted keys again, first save a backup with " + f.quoted(saveBackup) + ".")
 	}
 	Defragment{Outage: r.Outage}.addAll(p, f)
 }
@@ -126,7 +127,7 @@ func (f *Facts) forecast() (advice []string) {
 	}
 	largest := survey.Largest()
 	if largest.Quota > 0 && keys > largest.Quota/2 {
-		advice = append(advice, fmt.Sprintf("The current keys take about %s of a quota of %s. "+
+		advice = append(advice, fmt.Sprintf("The current keys take about %s of a quota of %s (an estimate from a sample, which may be far off). "+
 			"Neither compaction nor defragmentation can free that space.",
 			display.Bytes(keys), display.Bytes(largest.Quota)))
 	}
@@ -244,8 +245,28 @@ func (f *Facts) adviceToFree(survey space.Survey, d space.Database, r RepairNoSp
 	}
 	return d.Usage() + " even after compaction and defragmentation, so the current keys fill it. " +
 		"Restart the members one at a time with a larger " + f.style().Mention("quota-backend-bytes", "") + ". " + f.style().Where() +
-		" Or delete keys that are no longer needed (etcd still accepts deletions): " +
-		f.quoted("del --prefix PREFIX") + ", with a prefix from the plan."
+		" " + f.adviceToDelete()
+}
+
+// saveBackup names a directory, in which each backup gets a new name, so that repeating the
+// command never overwrites the only copy of what was deleted.
+const saveBackup = "snapshot save etcd-backups/"
+
+// adviceToDelete says how to delete current keys so that they can be brought back.
+func (f *Facts) adviceToDelete() string {
+	if f.Kubernetes {
+		return "If you cannot raise the quota, see the EtcdAlarmActive runbook. Otherwise, repeat this repair so that writes work again, " +
+			"save a backup with " + f.quoted(saveBackup) + ", and delete unneeded objects with kubectl: " +
+			"deleting their keys in etcd would skip their finalizers."
+	}
+
+	advice := "Or save a backup and delete keys that are no longer needed (etcd still accepts deletions): " +
+		f.quoted(saveBackup, "&&", f.ctl(), "del --prefix PREFIX") + ". That deletes every key below the prefix, so keep its trailing slash. " +
+		"After the next compaction, only the backup has those keys."
+	if f.KubernetesUnknown {
+		advice += " If they belong to Kubernetes, delete the objects with kubectl instead."
+	}
+	return advice
 }
 
 // disarmAll disarms every NOSPACE alarm, including those of removed members.

@@ -97,7 +97,7 @@ func TestRealCluster(t *testing.T) {
 	etcdtest.OK(t, err)
 	prefixes, err := ours.Prefixes(t.Context())
 	etcdtest.OK(t, err)
-	if len(prefixes) < 11 || prefixes[0].Prefix != "etcdtest/fill/" || prefixes[1].Keys != 10 || prefixes[1].Bytes < 800<<10 || prefixes[1].Writes != 3 {
+	if len(prefixes) < 11 || !strings.HasPrefix(prefixes[0].Prefix, "etcdtest/fill/m") || prefixes[1].Keys != 10 || prefixes[1].Bytes < 800<<10 || prefixes[1].Writes != 3 {
 		t.Errorf("the largest prefixes are %+v", prefixes)
 	}
 	t.Run("jobs", func(t *testing.T) { testJobs(t, ours) })

@@ -2,8 +2,8 @@ package ops
 
 import (
 	"bytes"
-	"cmp"
 	"context"
+	"fmt"
 	"slices"
 	"time"
 
@@ -11,112 +11,97 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/census"
 )
 
 const (
-	// maxPrefixes bounds how many prefixes are examined.
-	maxPrefixes = 200
-	// prefixParts is how many path elements make a prefix, such as
-	// /registry/pods/.
-	prefixParts = 2
-	// sampleKeys is how many keys of a prefix are read to estimate the size of
-	// all.
+	// sampleKeys is how many keys one request reads.
 	sampleKeys = 50
-	// prefixTimeout bounds the whole search.
+	// maxSamples and prefixTimeout bound the whole search.
+	maxSamples    = 1000
 	prefixTimeout = 20 * time.Second
 )
 
 // Prefix summarizes the keys with a common prefix. The size is an estimate from a
 // sample.
 type Prefix struct {
-	Prefix string `json:"prefix"`
+	Prefix string `json:"prefix"` // * for all other keys
 	Keys   int64  `json:"keys"`
 	Bytes  int64  `json:"bytes"` // of the current keys and values
 	// Writes is how often the keys in the sample were written since they were
 	// created, on average. A high number means much history, which a compaction
 	// removes.
 	Writes float64 `json:"writes_per_key"`
+	// Resource and Mixed are as in [census.Estimate].
+	Resource string `json:"resource,omitempty"`
+	Mixed    bool   `json:"mixed,omitempty"`
 }
 
-// Prefixes returns the largest key prefixes, largest first. It reads a limited
-// number of keys from one member, whatever the size of the database.
+// Prefixes returns the largest key prefixes as a census groups them, largest first. It reads a
+// limited number of keys, whatever the size of the database. With an error, the list is incomplete.
 func (c *Cluster) Prefixes(ctx context.Context) ([]Prefix, error) {
 	ctx, cancel := context.WithTimeout(ctx, prefixTimeout)
 	defer cancel()
 
+	sample := census.NewSample()
+	err := takeSample(ctx, c.read, sample)
+
 	var list []Prefix
-	for from := []byte{0}; len(list) < maxPrefixes; {
-		next, err := c.read(ctx, &pb.RangeRequest{Key: from, RangeEnd: []byte{0}, Limit: 1, KeysOnly: true, Serializable: true})
-		if err != nil || len(next.GetKvs()) == 0 {
-			return largest(list), err
-		}
+	for _, e := range sample.Result() {
+		list = append(list, Prefix{
+			Prefix: e.Prefix, Keys: e.Keys, Bytes: e.Bytes, Writes: float64(e.Writes) / float64(e.Keys),
+			Resource: e.Resource, Mixed: e.Mixed,
+		})
+	}
 
-		prefix := prefixOf(next.GetKvs()[0].GetKey())
-		end := []byte(clientv3.GetPrefixRangeEnd(string(prefix)))
-		p, err := c.measure(ctx, prefix, end)
+	// With another --etcd-prefix and no compaction yet, only its objects show that Kubernetes is here.
+	if slices.ContainsFunc(list, func(p Prefix) bool { return p.Resource != "" }) {
+		c.mu.Lock()
+		c.kubernetes = cluster.Known(true)
+		c.mu.Unlock()
+	}
+	return list, err
+}
+
+// takeSample reads the keys in order. Once it has read enough of a range, it only counts the rest.
+func takeSample(ctx context.Context, read func(context.Context, *pb.RangeRequest) (*pb.RangeResponse, error), sample *census.Sample) error {
+	unbounded := []byte{0}
+	from, limit := unbounded, int64(sampleKeys)
+	for range maxSamples {
+		page, err := read(ctx, &pb.RangeRequest{Key: from, RangeEnd: unbounded, Limit: limit, Serializable: true})
+		if tooLarge := status.Code(err) == codes.ResourceExhausted; tooLarge && limit > 1 {
+			limit = max(limit/4, 1)
+			continue
+		}
 		if err != nil {
-			return largest(list), err
+			return err
 		}
-		list = append(list, p)
+		limit = min(2*limit, sampleKeys)
 
-		if bytes.Equal(end, []byte{0}) {
-			break // there can be no keys after this prefix
+		for _, kv := range page.GetKvs() {
+			sample.Add(kv.GetKey(), kv.GetValue(), kv.GetVersion())
+			from = append(bytes.Clone(kv.GetKey()), 0)
+		}
+		if !page.GetMore() {
+			return nil
+		}
+		seen, enough := sample.Enough()
+		if !enough {
+			continue
+		}
+
+		end := []byte(clientv3.GetPrefixRangeEnd(seen.Prefix))
+		unread, err := read(ctx, &pb.RangeRequest{Key: from, RangeEnd: end, CountOnly: true, Serializable: true})
+		if err != nil {
+			return err
+		}
+		sample.Skip(seen, unread.GetCount())
+		if bytes.Equal(end, unbounded) {
+			return nil
 		}
 		from = end
 	}
-	return largest(list), nil
-}
-
-// measure counts the keys with a prefix, and estimates their size from a sample.
-func (c *Cluster) measure(ctx context.Context, prefix, end []byte) (Prefix, error) {
-	p := Prefix{Prefix: string(prefix)}
-	count, err := c.read(ctx, &pb.RangeRequest{Key: prefix, RangeEnd: end, CountOnly: true, Serializable: true})
-	if err != nil {
-		return p, err
-	}
-	p.Keys = count.GetCount()
-
-	sample, err := c.read(ctx, &pb.RangeRequest{Key: prefix, RangeEnd: end, Limit: sampleKeys, Serializable: true})
-	if status.Code(err) == codes.ResourceExhausted { // fifty keys of more than 80 KiB each
-		sample, err = c.read(ctx, &pb.RangeRequest{Key: prefix, RangeEnd: end, Limit: 2, Serializable: true})
-	}
-	if err != nil || len(sample.GetKvs()) == 0 {
-		return p, err
-	}
-
-	size, writes := 0, int64(0)
-	for _, kv := range sample.GetKvs() {
-		size += len(kv.GetKey()) + len(kv.GetValue())
-		writes += kv.GetVersion()
-	}
-	n := float64(len(sample.GetKvs()))
-	p.Bytes, p.Writes = int64(float64(size)/n*float64(p.Keys)), float64(writes)/n
-	return p, nil
-}
-
-// prefixOf returns the beginning of a key up to the end of its second path
-// element. If the path is shorter, its last element is cut before the first
-// digit: /jobs/run-0001 belongs to /jobs/run-.
-func prefixOf(key []byte) []byte {
-	parts, last := 0, 0
-	for i, b := range key {
-		if b != '/' || i == 0 {
-			continue
-		}
-		parts++
-		if parts == prefixParts {
-			return key[:i+1]
-		}
-		last = i + 1
-	}
-	digit := bytes.IndexAny(key[last:], "0123456789")
-	if digit < 0 {
-		return key
-	}
-	return key[:last+max(digit, 1)]
-}
-
-func largest(list []Prefix) []Prefix {
-	slices.SortStableFunc(list, func(a, b Prefix) int { return cmp.Compare(b.Bytes, a.Bytes) })
-	return list
+	return fmt.Errorf("%d samples did not reach the last key; ctl census counts all keys", maxSamples)
 }

@@ -2453,10 +2453,12 @@ components:
           items:
             type: object
             properties:
-              prefix: {type: string}
+              prefix: {type: string, description: 'A key prefix, or * for all other keys.'}
               keys: {type: integer}
               bytes: {type: integer, description: An estimate from a sample.}
               writes_per_key: {type: number}
+              resource: {type: string, description: 'The Kubernetes resource, if the keys are its objects.'}
+              mixed: {type: boolean, description: The keys are in several directories and may be of several kinds.}
     OperationStep:
       description: One step, with its result once it has begun.
       type: object

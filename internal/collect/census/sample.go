@@ -1,0 +1,164 @@
+package census
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/kubernetes"
+)
+
+// enoughSamples is how many entries of a range stand for the rest of it.
+const enoughSamples = 50
+
+// Sample estimates a census of the current keys from a part of them, which it is given in key
+// order. It keeps no values.
+type Sample struct {
+	counter *LiveCounter     // has the directories, and groups them
+	sums    map[int]Estimate // by the position of a directory
+	last    string
+	// runs has, for each directory above the last key, the entries that begin with the same byte as
+	// that key's. Skipping whole directories instead would hide what else they hold.
+	runs []run
+}
+
+// run is a range of keys that has been read up to the last key.
+type run struct {
+	Estimate
+	entries int // keys and subdirectories
+}
+
+// Estimate sums up all keys with a prefix.
+type Estimate struct {
+	Prefix string // * for the keys that no other estimate has
+	Keys   int64
+	Bytes  int64 // of the current keys and values
+	Writes int64 // since the keys were created
+	// Resource is empty unless the keys are objects of Kubernetes.
+	Resource string
+	// Mixed means that the keys are in several directories, and may be of several kinds.
+	Mixed bool
+}
+
+func (e *Estimate) add(o Estimate) {
+	e.Keys += o.Keys
+	e.Bytes += o.Bytes
+	e.Writes += o.Writes
+}
+
+// NewSample returns a sample without keys.
+func NewSample() *Sample { return &Sample{counter: NewLiveCounter(), sums: map[int]Estimate{}} }
+
+// Add counts the next key. Its version is how often it was written.
+func (s *Sample) Add(name, value []byte, version int64) {
+	key := string(name)
+	one := Estimate{Keys: 1, Bytes: int64(len(key) + len(value)), Writes: version}
+	at := s.count(key, one)
+	if o := kubernetes.Parse(value); kubernetes.Wrote(name, o) {
+		s.counter.recordObject(at, name, o)
+	}
+
+	s.runs = slices.DeleteFunc(s.runs, func(r run) bool { return !strings.HasPrefix(key, r.Prefix) })
+	for depth, start := 0, 0; start < min(len(key), maxName); depth++ {
+		if depth == len(s.runs) {
+			s.runs = append(s.runs, run{Estimate: Estimate{Prefix: key[:start+1]}})
+		}
+		entry, _, isDirectory := strings.Cut(key[start:], "/")
+		start += len(entry) + 1
+
+		s.runs[depth].add(one)
+		if !isDirectory || !strings.HasPrefix(s.last, key[:start]) {
+			s.runs[depth].entries++
+		}
+	}
+	s.last = key
+}
+
+// count adds to the directory of a key, and returns its position.
+func (s *Sample) count(key string, e Estimate) int {
+	at := s.counter.directory([]byte(key))
+	traffic := Traffic{Writes: e.Writes, Bytes: e.Bytes}
+	s.counter.total.add(traffic)
+	s.counter.traffic[at].add(traffic)
+
+	e.add(s.sums[at])
+	s.sums[at] = e
+	return at
+}
+
+// Enough returns the keys read so far of a range that has the last key, if they can stand for the
+// rest of that range.
+func (s *Sample) Enough() (read Estimate, ok bool) {
+	path := s.last[:strings.LastIndexByte(s.last, '/')+1]
+	if resource := layoutOf(s.counter.directories).locate(path).prefix; resource != "" {
+		read = s.below(resource)
+		return read, read.Keys >= enoughSamples
+	}
+
+	for _, r := range s.runs {
+		if r.entries >= enoughSamples {
+			return r.Estimate, true
+		}
+	}
+	return Estimate{}, false
+}
+
+// Skip counts the unread keys of a range that [Sample.Enough] has returned.
+func (s *Sample) Skip(read Estimate, keys int64) {
+	scaled := func(n int64) int64 { return int64(float64(n) / float64(read.Keys) * float64(keys)) }
+	s.count(read.Prefix, Estimate{Keys: keys, Bytes: scaled(read.Bytes), Writes: scaled(read.Writes)})
+}
+
+// below sums up a directory and those below it.
+func (s *Sample) below(prefix string) Estimate {
+	sum := Estimate{Prefix: prefix}
+	for i := range s.counter.directories {
+		if path := s.counter.directories[i].path; strings.HasPrefix(path, prefix) {
+			sum.add(s.sums[i])
+			sum.Mixed = sum.Mixed || path != prefix
+		}
+	}
+	return sum
+}
+
+// Result returns the resources of Kubernetes and the heavy prefixes of other keys, largest first.
+// People delete what it lists, so it leaves out a prefix that has resources below it or owes most
+// of its size to a longer one.
+func (s *Sample) Result() []Estimate {
+	var list []Estimate
+	var ofKubernetes []string
+	resources, others := s.counter.resources(1)
+	for _, g := range resources {
+		e := s.below(g.Prefix)
+		e.Resource, e.Mixed = g.Name, false
+		list, ofKubernetes = append(list, e), append(ofKubernetes, g.Prefix)
+	}
+
+	for _, g := range s.counter.heavyPrefixes(others) {
+		e := s.below(g.Name)
+		isRoot := g.Name == rest || g.Name == "/"
+		if !isRoot && !overlaps(g.Name, ofKubernetes) && 2*g.Bytes > e.Bytes {
+			list = append(list, e)
+		}
+	}
+
+	if left := s.outside(list); left.Keys > 0 {
+		list = append(list, left)
+	}
+	slices.SortFunc(list, func(a, b Estimate) int {
+		return cmp.Or(cmp.Compare(b.Bytes, a.Bytes), strings.Compare(a.Prefix, b.Prefix))
+	})
+	return list
+}
+
+// outside sums up the keys that have none of these prefixes.
+func (s *Sample) outside(list []Estimate) Estimate {
+	left := Estimate{Prefix: rest, Mixed: true}
+	for i := range s.counter.directories {
+		contains := func(e Estimate) bool { return strings.HasPrefix(s.counter.directories[i].path, e.Prefix) }
+		if !slices.ContainsFunc(list, contains) {
+			left.add(s.sums[i])
+		}
+	}
+	return left
+}
