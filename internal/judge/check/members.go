@@ -223,6 +223,10 @@ func startOrRemove(s *Situation, f Finding) []display.Step {
 
 	const orReadItsLog = ", or read its log if it was started."
 	remove := "etcdctl member remove " + m.ID.String()
+	if voters := servingVoters(s); len(voters) > 0 {
+		remove = s.etcdctlAt(voters[0], "member remove "+m.ID.String())
+	}
+
 	switch {
 	case f.runs: // A proxy, such as Docker's, keeps the port open without a member behind it.
 		steps := []display.Step{s.lookAtMember("If the member is running, it will join once it has received the data. " +

@@ -213,9 +213,9 @@ func defragmentation(s *Situation, voters []cluster.ID) []display.Step {
 // whatFills suggests to look at the keys. A census refuses to take a snapshot of a database that
 // is nearly full and still accepts writes.
 func whatFills(s *Situation) display.Step {
-	remedy := "it is full of current keys: delete the ones you do not need"
+	remedy := "it is full of current keys: save a backup, delete the ones you do not need,"
 	if cluster.IsTrue(s.Kubernetes) { // It keeps the latest history, and a key deleted behind its back skips the finalizers.
-		remedy = "it is full of objects or writes from the last few minutes: delete unneeded objects with kubectl or stop the writer,"
+		remedy = "it is full of objects or writes from the last few minutes: save a backup and delete unneeded objects with kubectl, or stop the writer,"
 	}
 
 	return display.Step{
