@@ -312,7 +312,7 @@ func (m *managed) follow(t *testing.T, runbook string, full bool) {
 	}
 
 	for _, block := range blocks {
-		for line := range strings.Lines(strings.TrimSpace(block[1])) {
+		for line := range strings.Lines(strings.ReplaceAll(strings.TrimSpace(block[1]), "&&\n", "&&")) {
 			cmd := suite.Command(t, "bash", "-o", "pipefail", "-c", line)
 			cmd.Dir = m.dir
 			cmd.Env = append(os.Environ(), "PATH="+m.programs+":"+os.Getenv("PATH"), "KUBECONFIG="+m.file("kubeconfig"), "KUBECACHEDIR="+m.dir,

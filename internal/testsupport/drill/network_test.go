@@ -140,7 +140,7 @@ func keepOneSide(kept *Machine, others ...*Machine) string {
 	blocks := s.Blocks("EtcdSplitBrain#mitigation")
 
 	kept.Run(blocks[0]...)
-	kept.Run("etcd-monitor ctl snapshot check kept.db other.db")
+	kept.Run("etcd-monitor ctl snapshot check kept.*.db other.*.db")
 	s.Shows(kept.Try(blocks[1]...), "> /written/through/"+others[0].Name())
 
 	for _, m := range others {

@@ -254,8 +254,12 @@ var quorumDrills = []Drill{{
 		s.Machine(2).Lose()
 		s.Machine(2).Run("mkdir -p /var/lib/etcd/lost+found") // as on a new disk
 
-		// Only the first line of the command differs from member to member.
 		blocks := s.Blocks(withEtcdutl)
+		s.Set("HASH", s.Find(s.Machine(1).Run("echo another backup | sha256sum"), `(\w{64})`))
+		s.Shows(s.Machine(1).Refused(blocks[0][0]), "snapshot.db: FAILED")
+		s.Set("HASH", s.Find(s.Machine(1).Run("sha256sum snapshot.db"), `(\w{64})`))
+
+		// Only the first line of the command differs from member to member.
 		for _, m := range s.Machines() {
 			s.Set("name m1 --initial-advertise-peer-urls https://10.0.0.1:2380", "name "+m.Name()+" --initial-advertise-peer-urls "+m.PeerURL())
 			m.Run(blocks[0]...)

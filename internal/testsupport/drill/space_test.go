@@ -3,7 +3,6 @@ package drill
 import (
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
@@ -167,7 +166,14 @@ var noSpaceAsPrinted = []Drill{{
 		refusal = m1.Refused(quoted(s, refusal, "repair nospace")[0])
 
 		s.Set("PREFIX", reports)
-		m1.Run(quoted(s, refusal, "^etcd-monitor")...)
+		deletion := quoted(s, refusal, "del --prefix")[0]
+		m1.Run("touch etcd-backups") // The backup fails, because this is no directory.
+		m1.Refused(deletion)
+		s.Shows(m1.Run("rm etcd-backups", "etcdctl get --prefix PREFIX --keys-only --limit=1"), reports)
+
+		m1.Run(deletion, deletion)
+		m1.Run(quoted(s, refusal, "repair nospace")...)
+		s.Shows(m1.Run("etcd-monitor ctl snapshot diff etcd-backups/*.db"), reports)
 		relieved(s, 1)
 	},
 }, {
@@ -262,7 +268,7 @@ var databaseDrills = []Drill{{
 	Run: func(s *Site) {
 		m1 := nearlyFill(s)
 		m1.Diagnose("EtcdDatabaseNearQuota")
-		m1.Inspect("EtcdDatabaseNearQuota#diagnosis", "IS LEARNER", "size_in_use_in_bytes", "size_in_bytes", "quota_backend_bytes", "16 "+strings.TrimSuffix(reports, "/"))
+		m1.Inspect("EtcdDatabaseNearQuota#diagnosis", "IS LEARNER", "size_in_use_in_bytes", "size_in_bytes", "quota_backend_bytes", "16 "+reports)
 
 		s.Shows(m1.Follow(nearQuota), "etcdutl defrag")
 		s.Machine(4).Follow(shrinkLearner)
