@@ -380,15 +380,15 @@ groups:
       # This is 0 after the end, for as long as Alertmanager may wait to send the resolution.
       - record: etcd_apiserver:warning_firing
         expr: >-
-          max by (cluster, alertname, warning, kind, storage) (label_replace(
+          max by (cluster, alertname, name, kind, storage) (label_replace(
             ALERTS{alertname=~"Etcd.+",origin="apiserver",severity="warning",kind!="warning_returned",alertstate="firing"}
             or 0 * last_over_time(ALERTS{alertname=~"Etcd.+",origin="apiserver",severity="warning",kind!="warning_returned",alertstate="firing"}[7m])
-          , "warning", "$1", "alertname", "(.*)"))
+          , "name", "$1", "alertname", "(.*)"))
 
       # Generated from the inhibition rules by `go test ./internal/ruletest -run TestMutedRecords -update`.
       - record: etcd_apiserver:warning_muted
         expr: |-
-          group by (cluster, alertname, warning, kind, storage) (
+          group by (cluster, alertname, name, kind, storage) (
             etcd_apiserver:warning_firing
               and on (alertname, cluster, member, instance, pod, kind, op, endpoint, file, subject, storage) ALERTS{alertname=~"Etcd.+",severity="critical",origin=~"exporter|native|apiserver",alertstate="firing"}
           )
@@ -396,7 +396,7 @@ groups:
       # The last sample is 1 if the resolution may have been muted, and 0 if it was not.
       - record: etcd_apiserver:warning_ended_muted
         expr: >-
-          max by (cluster, alertname, warning, kind, storage) (
+          max by (cluster, alertname, name, kind, storage) (
             (last_over_time(etcd_apiserver:warning_muted[7m]) or etcd_apiserver:warning_firing)
             and etcd_apiserver:warning_firing == 0
           )
@@ -405,20 +405,20 @@ groups:
       # warning, even if that is muted again. Like group_wait, `for` gives a cause time to fire.
       - alert: EtcdAPIServerWarningReturned
         expr: >-
-          group by (cluster, warning, storage) (
+          group by (cluster, name, storage) (
             etcd_apiserver:warning_firing == 1 and last_over_time(etcd_apiserver:warning_ended_muted[12h]) == 1
             unless etcd_apiserver:warning_muted
             or etcd_apiserver:warning_firing == 1
-            and on (cluster, warning, storage) ALERTS{alertname="EtcdAPIServerWarningReturned",alertstate="firing"}
+            and on (cluster, name, storage) ALERTS{alertname="EtcdAPIServerWarningReturned",alertstate="firing"}
           )
         for: 1m
         labels: {severity: warning, origin: apiserver, kind: warning_returned, type: monitoring}
         annotations:
-          summary: '{{ $labels.warning }} is firing again in etcd cluster {{ $labels.cluster }}.'
+          summary: '{{ $labels.name }} is firing again in etcd cluster {{ $labels.cluster }}.'
           description: >-
-            {{ $labels.warning }} has returned{{ with $labels.storage }} on {{ . }}{{ end }} in {{ $labels.cluster }}.
+            {{ $labels.name }} has returned{{ with $labels.storage }} on {{ . }}{{ end }} in {{ $labels.cluster }}.
             Another alert covered it when it last ended, so Alertmanager may not send it this time.
-          resolved: '{{ $labels.warning }} was firing again in etcd cluster {{ $labels.cluster }}.'
+          resolved: '{{ $labels.name }} was firing again in etcd cluster {{ $labels.cluster }}.'
           command: kubectl get --raw /readyz/etcd
           run_on: a machine with kubectl access to {{ $labels.cluster }}
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWarningReturned.md

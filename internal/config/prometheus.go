@@ -131,7 +131,7 @@ var TakenLabels = strings.Fields(`
 	goversion group grpc_code grpc_method grpc_service grpc_type host instance job kind le member member_id method
 	missing name op operation origin peer pod policy prefix quantile reason Remote resource result revision rpc scope
 	server_id server_version service severity slo source status storage storage_cluster_id storage_version subject
-	subresource success tags To type use verb version via warning`)
+	subresource success tags To type use verb version via`)
 
 // freeLabel checks the name of a label that a site wants in all queries.
 func freeLabel(v any) error {

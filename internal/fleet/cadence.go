@@ -99,16 +99,16 @@ func onTime(elapsed, expected, interval time.Duration) bool {
 }
 
 // periodEndingAt looks for two earlier scrapes that are evenly spaced with this one. It returns the shortest
-// such spacing in whole seconds that is not below the metrics interval. The caller must hold mu.
+// such spacing in whole seconds, unless that is below the metrics interval. The caller must hold mu.
 func (c *scrapeCadence) periodEndingAt(arrived time.Time, interval time.Duration) (period time.Duration, found bool) {
 	for _, second := range slices.Backward(c.arrivals) {
 		period = arrived.Sub(second).Round(time.Second)
-		if period < interval || !onTime(arrived.Sub(second), period, interval) {
+		if !onTime(arrived.Sub(second), period, interval) {
 			continue
 		}
 
 		if slices.ContainsFunc(c.arrivals, func(first time.Time) bool { return onTime(second.Sub(first), period, interval) }) {
-			return period, true
+			return period, period >= interval
 		}
 	}
 	return 0, false

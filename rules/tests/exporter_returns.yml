@@ -17,7 +17,7 @@ tests:
       - eval_time: 17m
         expr: ALERTS{alertname="EtcdWarningReturned",alertstate="firing"}
         exp_samples:
-          - {value: 1, labels: 'ALERTS{alertname="EtcdWarningReturned",alertstate="firing",cluster="prod",warning="EtcdExample",member="m1",severity="warning",origin="exporter",kind="warning_returned",type="monitoring"}'}
+          - {value: 1, labels: 'ALERTS{alertname="EtcdWarningReturned",alertstate="firing",cluster="prod",name="EtcdExample",member="m1",severity="warning",origin="exporter",kind="warning_returned",type="monitoring"}'}
       - {eval_time: 23m, expr: 'count by (cluster) (ALERTS{alertname="EtcdWarningReturned",alertstate="firing"})', exp_samples: [{value: 1, labels: '{cluster="prod"}'}]}
       - {eval_time: 32m, expr: 'ALERTS{alertname="EtcdWarningReturned",alertstate="firing"}', exp_samples: []}
       - {eval_time: 46m, expr: 'ALERTS{alertname="EtcdWarningReturned",alertstate="firing"}', exp_samples: []}

@@ -17,7 +17,7 @@ tests:
       - eval_time: 18m
         expr: ALERTS{alertname="EtcdServerWarningReturned",alertstate="firing"}
         exp_samples:
-          - {value: 1, labels: 'ALERTS{alertname="EtcdServerWarningReturned",alertstate="firing",cluster="prod",warning="EtcdExample",instance="a",member="m1",pod="p",via="proxy",severity="warning",origin="native",kind="warning_returned",type="monitoring"}'}
+          - {value: 1, labels: 'ALERTS{alertname="EtcdServerWarningReturned",alertstate="firing",cluster="prod",name="EtcdExample",instance="a",member="m1",pod="p",via="proxy",severity="warning",origin="native",kind="warning_returned",type="monitoring"}'}
       - {eval_time: 23m, expr: 'count by (cluster) (ALERTS{alertname="EtcdServerWarningReturned",alertstate="firing"})', exp_samples: [{value: 1, labels: '{cluster="prod"}'}]}
       - {eval_time: 32m, expr: 'ALERTS{alertname="EtcdServerWarningReturned",alertstate="firing"}', exp_samples: []}
       - {eval_time: 46m, expr: 'ALERTS{alertname="EtcdServerWarningReturned",alertstate="firing"}', exp_samples: []}

@@ -41,7 +41,7 @@ func TestWarningThatEndedMutedIsAnnouncedAgain(t *testing.T) {
 		announced, resolved := map[string]bool{}, map[string]bool{}
 		for _, m := range route(t, posts, config) {
 			labels, minute := m.Alerts[0].Labels, int(m.At.Sub(epoch).Minutes())
-			for _, name := range []string{labels["alertname"], labels["warning"]} {
+			for _, name := range []string{labels["alertname"], labels["name"]} {
 				key := labels["cluster"] + name + labels["severity"]
 				announced[key] = announced[key] || m.Status == "firing" && minute >= returnsAt && minute < returnsAt+4
 				resolved[key] = m.Status == "resolved"

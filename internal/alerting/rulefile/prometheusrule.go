@@ -44,9 +44,10 @@ func (m Manifest) validate() error {
 // is fixed, because a group that moves loses the state of its alerts. The chart's prometheusrule.yaml has it too.
 var additionalGroups = []string{"backups", "benchmark", "causes", "duties", "growth", "input", "keys", "members", "raft", "resources"}
 
-// maxAppliedSize is four fifths of Kubernetes' TotalAnnotationSizeLimitB. kubectl apply stores an
-// object's JSON in an annotation, and the remaining fifth is left for the user's own changes.
-const maxAppliedSize = 262144 * 4 / 5
+// maxAppliedSize is six sevenths of Kubernetes' TotalAnnotationSizeLimitB. kubectl apply stores an
+// object's JSON in an annotation, and the rest is left for the user's own changes. The limit must
+// keep a site's rules in one object if an earlier release did.
+const maxAppliedSize = 262144 * 6 / 7
 
 // Render returns a rule file as a PrometheusRule object. If long labels and links make the
 // exporter's rules too large for kubectl apply, it returns two objects.

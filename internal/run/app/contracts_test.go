@@ -159,7 +159,7 @@ func (r *contractRun) exposeMembers() {
 	peer := fmt.Sprintf(`To="%x"`, r.members.Server(0).ID)
 	for name := range strings.FieldsSeq(`
 		etcd_disk_wal_fsync_duration_seconds etcd_disk_backend_commit_duration_seconds
-		etcd_server_apply_duration_seconds etcd_network_peer_round_trip_time_seconds`) {
+		etcd_server_apply_duration_seconds etcd_server_range_duration_seconds etcd_network_peer_round_trip_time_seconds`) {
 		for i, bound := range []string{"0.001", "0.002", "+Inf"} {
 			fmt.Fprintf(&b, "%s_bucket{%s,le=%q} %d\n", name, peer, bound, (i+1)*n)
 		}

@@ -61,7 +61,11 @@ func (r *Report) AddExporter(seen Exporter) {
 			r.Exporter.Findings = append(r.Exporter.Findings, f)
 		}
 	}
-	slices.SortStableFunc(r.Exporter.Findings, func(a, b ExporterFinding) int { return a.Severity.Compare(b.Severity) })
+
+	// A finding that lasts has no end, so it comes before those that are over.
+	slices.SortStableFunc(r.Exporter.Findings, func(a, b ExporterFinding) int {
+		return cmp.Or(a.Severity.Compare(b.Severity), a.Ended.Compare(b.Ended))
+	})
 
 	r.Caution = strings.TrimSpace(r.Exporter.caution(r.Health, r.Time) + " " + r.Caution)
 }
