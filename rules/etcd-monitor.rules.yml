@@ -917,7 +917,7 @@ groups:
             save a snapshot now: they stay in the history only until the next compaction. If the cluster has lost its data,
             only a backup has them.
           resolved: 'The number of keys in etcd cluster {{ $labels.cluster }} dropped sharply. The alert has expired, but the keys may still be missing.'
-          command: etcd-monitor ctl snapshot save now.db --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          command: etcd-monitor ctl snapshot save etcd-backups/ --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdKeysFell.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
@@ -3136,15 +3136,15 @@ groups:
       # This is 0 after the end, for as long as Alertmanager may wait to send the resolution.
       - record: etcd_monitor:warning_firing
         expr: >-
-          max by (cluster, alertname, warning, origin, kind, type, member, job, instance, op, endpoint, file, subject, code, collector, missing, peer, reason) (label_replace(
+          max by (cluster, alertname, name, origin, kind, type, member, job, instance, op, endpoint, file, subject, code, collector, missing, peer, reason) (label_replace(
             ALERTS{alertname=~"Etcd.+",origin="exporter",severity="warning",kind!="warning_returned",alertstate="firing"}
             or 0 * last_over_time(ALERTS{alertname=~"Etcd.+",origin="exporter",severity="warning",kind!="warning_returned",alertstate="firing"}[7m])
-          , "warning", "$1", "alertname", "(.*)"))
+          , "name", "$1", "alertname", "(.*)"))
 
       # Generated from the inhibition rules by `go test ./internal/ruletest -run TestMutedRecords -update`.
       - record: etcd_monitor:warning_muted
         expr: |-
-          group by (cluster, alertname, warning, origin, kind, type, member, job, instance, op, endpoint, file, subject, code, collector, missing, peer, reason) (
+          group by (cluster, alertname, name, origin, kind, type, member, job, instance, op, endpoint, file, subject, code, collector, missing, peer, reason) (
             etcd_monitor:warning_firing
               and on (alertname, cluster, member, instance, pod, kind, op, endpoint, file, subject, storage) ALERTS{alertname=~"Etcd.+",severity="critical",origin=~"exporter|native|apiserver",alertstate="firing"}
             or etcd_monitor:warning_firing{alertname="EtcdNewConnectionsFailing"}
@@ -3172,7 +3172,7 @@ groups:
       # The last sample is 1 if the resolution may have been muted, and 0 if it was not.
       - record: etcd_monitor:warning_ended_muted
         expr: >-
-          max by (cluster, alertname, warning, origin, kind, type, member, job, instance, op, endpoint, file, subject, code, collector, missing, peer, reason) (
+          max by (cluster, alertname, name, origin, kind, type, member, job, instance, op, endpoint, file, subject, code, collector, missing, peer, reason) (
             (last_over_time(etcd_monitor:warning_muted[7m]) or etcd_monitor:warning_firing)
             and etcd_monitor:warning_firing == 0
           )
@@ -3181,20 +3181,20 @@ groups:
       # warning, even if that is muted again. Like group_wait, `for` gives a cause time to fire.
       - alert: EtcdWarningReturned
         expr: >-
-          group by (cluster, warning, member) (
+          group by (cluster, name, member) (
             etcd_monitor:warning_firing == 1 and last_over_time(etcd_monitor:warning_ended_muted[12h]) == 1
             unless etcd_monitor:warning_muted
             or etcd_monitor:warning_firing == 1
-            and on (cluster, warning, member) ALERTS{alertname="EtcdWarningReturned",alertstate="firing"}
+            and on (cluster, name, member) ALERTS{alertname="EtcdWarningReturned",alertstate="firing"}
           )
         for: 1m
         labels: {severity: warning, origin: exporter, kind: warning_returned, type: monitoring}
         annotations:
-          summary: '{{ $labels.warning }} is firing again in etcd cluster {{ $labels.cluster }}.'
+          summary: '{{ $labels.name }} is firing again in etcd cluster {{ $labels.cluster }}.'
           description: >-
-            {{ $labels.warning }} has returned{{ with $labels.member }} on {{ . }}{{ end }} in {{ $labels.cluster }}.
+            {{ $labels.name }} has returned{{ with $labels.member }} on {{ . }}{{ end }} in {{ $labels.cluster }}.
             Another alert covered it when it last ended, so Alertmanager may not send it this time.
-          resolved: '{{ $labels.warning }} was firing again in etcd cluster {{ $labels.cluster }}.'
+          resolved: '{{ $labels.name }} was firing again in etcd cluster {{ $labels.cluster }}.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWarningReturned.md

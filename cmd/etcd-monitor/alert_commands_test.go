@@ -67,6 +67,18 @@ func TestCommandsOfAlertsNeedNothingFilledIn(t *testing.T) {
 	}
 }
 
+// A repeated message is pasted again, when the first backup may be the only one with the deleted keys.
+func TestCommandsOfAlertsOverwriteNoBackup(t *testing.T) {
+	toFile := regexp.MustCompile(`snapshot save \S*[^/\s](\s|$)`)
+	for _, name := range rules.Names {
+		for _, line := range alertCommands(t, fileText(t, filepath.Join(repo, "rules", rules.FileName(name))), "prod") {
+			if toFile.MatchString(line) {
+				t.Errorf("%s does not save to a directory", line)
+			}
+		}
+	}
+}
+
 func TestCommandsOfAlertsKeepNamesAsText(t *testing.T) {
 	suite.Integration(t)
 	for _, name := range []string{"prod", `it's "$(echo x)" \ #: {{ . }}`, "'; echo `echo x` '", "-ü *"} {

@@ -1759,7 +1759,7 @@ spec:
               save a snapshot now: they stay in the history only until the next compaction. If the cluster has lost its data,
               only a backup has them.
             resolved: 'The number of keys in etcd cluster {{ $labels.cluster }} dropped sharply. The alert has expired, but the keys may still be missing.'
-            command: etcd-monitor ctl --local snapshot save now.db
+            command: etcd-monitor ctl --local snapshot save etcd-backups/
             run_on: any etcd host in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdKeysFell.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
@@ -1960,15 +1960,15 @@ spec:
         # This is 0 after the end, for as long as Alertmanager may wait to send the resolution.
         - record: etcd_server:warning_firing
           expr: >-
-            max by (cluster, alertname, warning, origin, kind, type, via, member, instance, pod, method, missing, peer, server_id) (label_replace(
+            max by (cluster, alertname, name, origin, kind, type, via, member, instance, pod, method, missing, peer, server_id) (label_replace(
               ALERTS{alertname=~"Etcd.+",origin="native",severity="warning",kind!="warning_returned",alertstate="firing"}
               or 0 * last_over_time(ALERTS{alertname=~"Etcd.+",origin="native",severity="warning",kind!="warning_returned",alertstate="firing"}[7m])
-            , "warning", "$1", "alertname", "(.*)"))
+            , "name", "$1", "alertname", "(.*)"))
 
         # Generated from the inhibition rules by `go test ./internal/ruletest -run TestMutedRecords -update`.
         - record: etcd_server:warning_muted
           expr: |-
-            group by (cluster, alertname, warning, origin, kind, type, via, member, instance, pod, method, missing, peer, server_id) (
+            group by (cluster, alertname, name, origin, kind, type, via, member, instance, pod, method, missing, peer, server_id) (
               etcd_server:warning_firing{alertname=~"Etcd.+",kind!="warning_returned"}
                 and on (cluster, kind) ALERTS{alertname=~"Etcd.+",origin="exporter",alertstate="firing"}
               or etcd_server:warning_firing
@@ -1994,7 +1994,7 @@ spec:
         # The last sample is 1 if the resolution may have been muted, and 0 if it was not.
         - record: etcd_server:warning_ended_muted
           expr: >-
-            max by (cluster, alertname, warning, origin, kind, type, via, member, instance, pod, method, missing, peer, server_id) (
+            max by (cluster, alertname, name, origin, kind, type, via, member, instance, pod, method, missing, peer, server_id) (
               (last_over_time(etcd_server:warning_muted[7m]) or etcd_server:warning_firing)
               and etcd_server:warning_firing == 0
             )
@@ -2003,20 +2003,20 @@ spec:
         # warning, even if that is muted again. Like group_wait, `for` gives a cause time to fire.
         - alert: EtcdServerWarningReturned
           expr: >-
-            group by (cluster, warning, via, instance, pod, member) (
+            group by (cluster, name, via, instance, pod, member) (
               etcd_server:warning_firing == 1 and last_over_time(etcd_server:warning_ended_muted[12h]) == 1
               unless etcd_server:warning_muted
               or etcd_server:warning_firing == 1
-              and on (cluster, warning, via, instance, pod, member) ALERTS{alertname="EtcdServerWarningReturned",alertstate="firing"}
+              and on (cluster, name, via, instance, pod, member) ALERTS{alertname="EtcdServerWarningReturned",alertstate="firing"}
             )
           for: 2m
           labels: {severity: warning, origin: native, kind: warning_returned, type: monitoring}
           annotations:
-            summary: '{{ $labels.warning }} is firing again in etcd cluster {{ $labels.cluster }}.'
+            summary: '{{ $labels.name }} is firing again in etcd cluster {{ $labels.cluster }}.'
             description: >-
-              {{ $labels.warning }} has returned{{ with or $labels.member $labels.pod $labels.instance }} on {{ . }}{{ end }} in {{ $labels.cluster }}.
+              {{ $labels.name }} has returned{{ with or $labels.member $labels.pod $labels.instance }} on {{ . }}{{ end }} in {{ $labels.cluster }}.
               Another alert covered it when it last ended, so Alertmanager may not send it this time.
-            resolved: '{{ $labels.warning }} was firing again in etcd cluster {{ $labels.cluster }}.'
+            resolved: '{{ $labels.name }} was firing again in etcd cluster {{ $labels.cluster }}.'
             command: etcd-monitor diagnose
             run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWarningReturned.md

@@ -80,7 +80,7 @@ groups:
             save a snapshot now: they stay in the history only until the next compaction. If the cluster has lost its data,
             only a backup has them.
           resolved: 'The number of keys in etcd cluster {{ $labels.cluster }} dropped sharply. The alert has expired, but the keys may still be missing.'
-          command: etcd-monitor ctl --local snapshot save now.db
+          command: etcd-monitor ctl --local snapshot save etcd-backups/
           run_on: any etcd host in {{ $labels.cluster }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdKeysFell.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}

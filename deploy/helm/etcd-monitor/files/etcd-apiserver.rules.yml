@@ -280,37 +280,37 @@ groups:
     rules:
       - record: etcd_apiserver:warning_firing
         expr: |-
-          max by («cluster:», alertname, warning, kind, storage«keep:, LABEL») (label_replace(
+          max by («cluster:», alertname, name, kind, storage«keep:, LABEL») (label_replace(
             ALERTS{alertname=~"Etcd.+",origin="apiserver",severity="warning",kind!="warning_returned",alertstate="firing"}
             or 0 * last_over_time(ALERTS{alertname=~"Etcd.+",origin="apiserver",severity="warning",kind!="warning_returned",alertstate="firing"}[7m])
-          , "warning", "$1", "alertname", "(.*)"))
+          , "name", "$1", "alertname", "(.*)"))
       - record: etcd_apiserver:warning_muted
         expr: |-
-          group by («cluster:», alertname, warning, kind, storage«keep:, LABEL») (
+          group by («cluster:», alertname, name, kind, storage«keep:, LABEL») (
             etcd_apiserver:warning_firing
               and on (alertname, «cluster:», member, instance, pod, kind, op, endpoint, file, subject, storage«keep:, LABEL») ALERTS{alertname=~"Etcd.+",severity="critical",origin=~"exporter|native|apiserver",alertstate="firing"}
           )
       - record: etcd_apiserver:warning_ended_muted
         expr: |-
-          max by («cluster:», alertname, warning, kind, storage«keep:, LABEL») (
+          max by («cluster:», alertname, name, kind, storage«keep:, LABEL») (
             (last_over_time(etcd_apiserver:warning_muted[7m]) or etcd_apiserver:warning_firing)
             and etcd_apiserver:warning_firing == 0
           )
       - alert: EtcdAPIServerWarningReturned
         expr: |-
-          group by («cluster:», warning, storage«keep:, LABEL») (
+          group by («cluster:», name, storage«keep:, LABEL») (
             etcd_apiserver:warning_firing == 1 and last_over_time(etcd_apiserver:warning_ended_muted[12h]) == 1
             unless etcd_apiserver:warning_muted
             or etcd_apiserver:warning_firing == 1
-            and on («cluster:», warning, storage«keep:, LABEL») ALERTS{alertname="EtcdAPIServerWarningReturned",alertstate="firing"}
+            and on («cluster:», name, storage«keep:, LABEL») ALERTS{alertname="EtcdAPIServerWarningReturned",alertstate="firing"}
           )
         for: 1m
         labels: {severity: warning, origin: apiserver, kind: warning_returned, type: monitoring}
         annotations:
-          summary: '{{ $labels.warning }} is firing again in etcd cluster {{ $labels.«cluster:» }}.'
+          summary: '{{ $labels.name }} is firing again in etcd cluster {{ $labels.«cluster:» }}.'
           description: >-
-            {{ $labels.warning }} has returned{{ with $labels.storage }} on {{ . }}{{ end }} in {{ $labels.«cluster:» }}. Another alert covered it when it last ended, so Alertmanager may not send it this time.
-          resolved: '{{ $labels.warning }} was firing again in etcd cluster {{ $labels.«cluster:» }}.'
+            {{ $labels.name }} has returned{{ with $labels.storage }} on {{ . }}{{ end }} in {{ $labels.«cluster:» }}. Another alert covered it when it last ended, so Alertmanager may not send it this time.
+          resolved: '{{ $labels.name }} was firing again in etcd cluster {{ $labels.«cluster:» }}.'
           command: kubectl get --raw /readyz/etcd
           run_on: a machine with kubectl access to {{ $labels.«cluster:» }}
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWarningReturned.md

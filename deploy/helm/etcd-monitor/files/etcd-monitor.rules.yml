@@ -654,7 +654,7 @@ groups:
           description: >-
             {{ $labels.«cluster:» }} lost {{ $value | printf "%.0f" }} keys within minutes. If they were deleted by mistake, save a snapshot now: they stay in the history only until the next compaction. If the cluster has lost its data, only a backup has them.
           resolved: 'The number of keys in etcd cluster {{ $labels.«cluster:» }} dropped sharply. The alert has expired, but the keys may still be missing.'
-          command: etcd-monitor ctl snapshot save now.db --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
+          command: etcd-monitor ctl snapshot save etcd-backups/ --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
           run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdKeysFell.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
@@ -2336,13 +2336,13 @@ groups:
     rules:
       - record: etcd_monitor:warning_firing
         expr: |-
-          max by («cluster:», alertname, warning, origin, kind, type, member, job, instance, op, endpoint, file, subject, code, collector, missing, peer, reason«keep:, LABEL») (label_replace(
+          max by («cluster:», alertname, name, origin, kind, type, member, job, instance, op, endpoint, file, subject, code, collector, missing, peer, reason«keep:, LABEL») (label_replace(
             ALERTS{alertname=~"Etcd.+",origin="exporter",severity="warning",kind!="warning_returned",alertstate="firing"}
             or 0 * last_over_time(ALERTS{alertname=~"Etcd.+",origin="exporter",severity="warning",kind!="warning_returned",alertstate="firing"}[7m])
-          , "warning", "$1", "alertname", "(.*)"))
+          , "name", "$1", "alertname", "(.*)"))
       - record: etcd_monitor:warning_muted
         expr: |-
-          group by («cluster:», alertname, warning, origin, kind, type, member, job, instance, op, endpoint, file, subject, code, collector, missing, peer, reason«keep:, LABEL») (
+          group by («cluster:», alertname, name, origin, kind, type, member, job, instance, op, endpoint, file, subject, code, collector, missing, peer, reason«keep:, LABEL») (
             etcd_monitor:warning_firing
               and on (alertname, «cluster:», member, instance, pod, kind, op, endpoint, file, subject, storage«keep:, LABEL») ALERTS{alertname=~"Etcd.+",severity="critical",origin=~"exporter|native|apiserver",alertstate="firing"}
             or etcd_monitor:warning_firing{alertname="EtcdNewConnectionsFailing"}
@@ -2368,25 +2368,25 @@ groups:
           )
       - record: etcd_monitor:warning_ended_muted
         expr: |-
-          max by («cluster:», alertname, warning, origin, kind, type, member, job, instance, op, endpoint, file, subject, code, collector, missing, peer, reason«keep:, LABEL») (
+          max by («cluster:», alertname, name, origin, kind, type, member, job, instance, op, endpoint, file, subject, code, collector, missing, peer, reason«keep:, LABEL») (
             (last_over_time(etcd_monitor:warning_muted[7m]) or etcd_monitor:warning_firing)
             and etcd_monitor:warning_firing == 0
           )
       - alert: EtcdWarningReturned
         expr: |-
-          group by («cluster:», warning, member«keep:, LABEL») (
+          group by («cluster:», name, member«keep:, LABEL») (
             etcd_monitor:warning_firing == 1 and last_over_time(etcd_monitor:warning_ended_muted[12h]) == 1
             unless etcd_monitor:warning_muted
             or etcd_monitor:warning_firing == 1
-            and on («cluster:», warning, member«keep:, LABEL») ALERTS{alertname="EtcdWarningReturned",alertstate="firing"}
+            and on («cluster:», name, member«keep:, LABEL») ALERTS{alertname="EtcdWarningReturned",alertstate="firing"}
           )
         for: 1m
         labels: {severity: warning, origin: exporter, kind: warning_returned, type: monitoring}
         annotations:
-          summary: '{{ $labels.warning }} is firing again in etcd cluster {{ $labels.«cluster:» }}.'
+          summary: '{{ $labels.name }} is firing again in etcd cluster {{ $labels.«cluster:» }}.'
           description: >-
-            {{ $labels.warning }} has returned{{ with $labels.member }} on {{ . }}{{ end }} in {{ $labels.«cluster:» }}. Another alert covered it when it last ended, so Alertmanager may not send it this time.
-          resolved: '{{ $labels.warning }} was firing again in etcd cluster {{ $labels.«cluster:» }}.'
+            {{ $labels.name }} has returned{{ with $labels.member }} on {{ . }}{{ end }} in {{ $labels.«cluster:» }}. Another alert covered it when it last ended, so Alertmanager may not send it this time.
+          resolved: '{{ $labels.name }} was firing again in etcd cluster {{ $labels.«cluster:» }}.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
           run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWarningReturned.md

@@ -1329,7 +1329,7 @@ groups:
           description: >-
             {{ $labels.«cluster:» }} lost at least {{ $value | printf "%.0f" }} keys within minutes. If they were deleted by mistake, save a snapshot now: they stay in the history only until the next compaction. If the cluster has lost its data, only a backup has them.
           resolved: 'The number of keys in etcd cluster {{ $labels.«cluster:» }} dropped sharply. The alert has expired, but the keys may still be missing.'
-          command: etcd-monitor ctl --local snapshot save now.db
+          command: etcd-monitor ctl --local snapshot save etcd-backups/
           run_on: any etcd host in {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdKeysFell.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
@@ -1504,13 +1504,13 @@ groups:
     rules:
       - record: etcd_server:warning_firing
         expr: |-
-          max by («cluster:», alertname, warning, origin, kind, type, via, member, instance, pod, method, missing, peer, server_id«keep:, LABEL») (label_replace(
+          max by («cluster:», alertname, name, origin, kind, type, via, member, instance, pod, method, missing, peer, server_id«keep:, LABEL») (label_replace(
             ALERTS{alertname=~"Etcd.+",origin="native",severity="warning",kind!="warning_returned",alertstate="firing"}
             or 0 * last_over_time(ALERTS{alertname=~"Etcd.+",origin="native",severity="warning",kind!="warning_returned",alertstate="firing"}[7m])
-          , "warning", "$1", "alertname", "(.*)"))
+          , "name", "$1", "alertname", "(.*)"))
       - record: etcd_server:warning_muted
         expr: |-
-          group by («cluster:», alertname, warning, origin, kind, type, via, member, instance, pod, method, missing, peer, server_id«keep:, LABEL») (
+          group by («cluster:», alertname, name, origin, kind, type, via, member, instance, pod, method, missing, peer, server_id«keep:, LABEL») (
             etcd_server:warning_firing{alertname=~"Etcd.+",kind!="warning_returned"}
               and on («cluster:», kind«keep:, LABEL») ALERTS{alertname=~"Etcd.+",origin="exporter",alertstate="firing"}
             or etcd_server:warning_firing
@@ -1534,25 +1534,25 @@ groups:
           )
       - record: etcd_server:warning_ended_muted
         expr: |-
-          max by («cluster:», alertname, warning, origin, kind, type, via, member, instance, pod, method, missing, peer, server_id«keep:, LABEL») (
+          max by («cluster:», alertname, name, origin, kind, type, via, member, instance, pod, method, missing, peer, server_id«keep:, LABEL») (
             (last_over_time(etcd_server:warning_muted[7m]) or etcd_server:warning_firing)
             and etcd_server:warning_firing == 0
           )
       - alert: EtcdServerWarningReturned
         expr: |-
-          group by («cluster:», warning, via, instance, pod, member«keep:, LABEL») (
+          group by («cluster:», name, via, instance, pod, member«keep:, LABEL») (
             etcd_server:warning_firing == 1 and last_over_time(etcd_server:warning_ended_muted[12h]) == 1
             unless etcd_server:warning_muted
             or etcd_server:warning_firing == 1
-            and on («cluster:», warning, via, instance, pod, member«keep:, LABEL») ALERTS{alertname="EtcdServerWarningReturned",alertstate="firing"}
+            and on («cluster:», name, via, instance, pod, member«keep:, LABEL») ALERTS{alertname="EtcdServerWarningReturned",alertstate="firing"}
           )
         for: 2m
         labels: {severity: warning, origin: native, kind: warning_returned, type: monitoring}
         annotations:
-          summary: '{{ $labels.warning }} is firing again in etcd cluster {{ $labels.«cluster:» }}.'
+          summary: '{{ $labels.name }} is firing again in etcd cluster {{ $labels.«cluster:» }}.'
           description: >-
-            {{ $labels.warning }} has returned{{ with or $labels.member $labels.pod $labels.instance }} on {{ . }}{{ end }} in {{ $labels.«cluster:» }}. Another alert covered it when it last ended, so Alertmanager may not send it this time.
-          resolved: '{{ $labels.warning }} was firing again in etcd cluster {{ $labels.«cluster:» }}.'
+            {{ $labels.name }} has returned{{ with or $labels.member $labels.pod $labels.instance }} on {{ . }}{{ end }} in {{ $labels.«cluster:» }}. Another alert covered it when it last ended, so Alertmanager may not send it this time.
+          resolved: '{{ $labels.name }} was firing again in etcd cluster {{ $labels.«cluster:» }}.'
           command: etcd-monitor diagnose
           run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWarningReturned.md

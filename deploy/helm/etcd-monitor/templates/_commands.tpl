@@ -31,7 +31,7 @@
 {{- else }}
 {{- /* A repair asks before it acts, and a file in the pod would be lost with it. A second paste must not empty the first file. */}}
 {{- $exec := ternary " exec -it " " exec " (contains "repair nospace" $command) }}
-{{- $command = print $kubectl $exec .workload " -- " (regexReplaceAll `save now\.db(.*)` $command "save -${1} > now-$$(date +%s).db") }}
+{{- $command = print $kubectl $exec .workload " -- " (regexReplaceAll `save etcd-backups/(.*)` $command "save -${1} > now-$$(date +%s).db") }}
 {{- if hasPrefix "daemonset/" .workload }}
 {{- $place = print $place " (if the API server is down: in the container etcd-monitor of a control-plane node, with crictl exec)" }}
 {{- end }}
