@@ -64,7 +64,7 @@ const (
 	OtherFailure             ID = "other_failure"
 )
 
-var clientErrors = subject{name: ClientErrors, checks: logged([]Check{
+var clientErrors = subject{name: ClientErrors, checks: logged(append([]Check{
 	{
 		ID:      RevisionCompacted,
 		Meaning: "A client asked for history that etcd has compacted. The client has to read the current state again.",
@@ -345,7 +345,7 @@ var clientErrors = subject{name: ClientErrors, checks: logged([]Check{
 		Meaning: "Another program reports a failure that mentions etcd. " +
 			"The message matches no known pattern and does not show whether etcd is at fault.",
 	},
-})}
+}, restoreErrors...))}
 
 // logged completes entries that only a log shows.
 func logged(checks []Check) []Check {

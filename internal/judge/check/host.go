@@ -151,11 +151,11 @@ var seenOnHost = []ID{
 // startAgain comes after the steps of the causes, because it belongs to their symptom.
 func startAgain(s *Situation, f Finding) []display.Step {
 	site := cmp.Or(f.site, s.where())
-	removed := slices.ContainsFunc(s.findings, func(cause Finding) bool {
-		return cause.ID == MemberRemoved && cause.Member == f.Member && !cause.over()
+	needsNewData := slices.ContainsFunc(s.findings, func(cause Finding) bool {
+		return (cause.ID == MemberRemoved || cause.ID == ForcedStartRefused) && cause.Member == f.Member && !cause.over()
 	})
 	switch {
-	case s.hasLostData(f.Member), removed:
+	case s.hasLostData(f.Member), needsNewData:
 		return nil // Their steps end with a start.
 	case f.ExplainedBy != "":
 		return []display.Step{site.Do("Then start "+f.Member+":", func(site platform.Site) []string { return slices.Concat(site.Reload(), site.Resume()) })}

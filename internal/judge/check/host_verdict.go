@@ -108,7 +108,7 @@ func (h Health) OnHost(here *host.Host, e *Evidence, logged []Finding, voters cl
 			rest = append(rest, in.waitsForPeers(e, size)...)
 		}
 
-		first, last = append(first, certain...), slices.Concat(last, rest, in.leftovers())
+		first, last = append(first, certain...), slices.Concat(last, rest, in.stopBeforeUnforcing(in.leftovers(), logged))
 		if len(certain) == 0 {
 			blind = cmp.Or(blind, in.whyNotAsked(e))
 		}

@@ -16,7 +16,7 @@ var (
 	destructive = regexp.MustCompile(`\b(rm|mv|del|delete|reset|restore|force-new-cluster|remove-member)\b`)
 	// A command of a client counts as destructive unless it is known to only read.
 	client    = regexp.MustCompile(`(^|\s)(etcdctl|etcdutl|ctl) `)
-	onlyReads = regexp.MustCompile(` (endpoint \w+|(member|alarm|lease|user|role) list|get|census|auth status|version|defrag --dry-run)\b`)
+	onlyReads = regexp.MustCompile(` (endpoint \w+|(member|alarm|lease|user|role) list|get|census|(auth|snapshot) status|version|defrag --dry-run)\b`)
 )
 
 func destroys(command string) bool {

@@ -76,6 +76,10 @@ func unlessStarted(steps func(*Situation, Finding) []display.Step) func(*Situati
 
 var start = subject{name: Start, checks: stopping(0, "EtcdMemberDown", []Check{
 	{
+		ID: ForcedStartRefused, Meaning: "etcd refuses --force-new-cluster because the member's database is ahead of its write-ahead log.",
+		Runbook: "EtcdQuorumLost#the-surviving-member-is-not-responding", Steps: restoreFromDatabase,
+	},
+	{
 		ID: DiskFull, Meaning: "A member's disk is full.", Runbook: "EtcdAlarmActive#a-disk-is-full",
 		Steps: fixed("Free up space or inodes on the member's disk without deleting anything in member/wal or member/snap:", "df -h", "df -i"),
 	},

@@ -42,6 +42,9 @@ type Analysis struct {
 
 	fatalLine string // the last one of another program
 
+	restoring      bool // etcdutl has begun a restore and has not finished it
+	restoreCrashed bool // that restore has panicked for a known reason
+
 	from, to time.Time
 	sequence int64 // the number of entries so far
 	sampled  bool  // etcd has probably left out lines
@@ -61,6 +64,7 @@ func New(now time.Time) *Analysis {
 // Read adds a log. If only a part of it can be read, the report says so.
 func (a *Analysis) Read(name string, r io.Reader) error {
 	a.members.open(name)
+	a.restoring = false
 	counts, err := etcdlog.ReadAll(r, a.now, a.add, a.addOtherLine)
 
 	input := Input{Name: printable(name), Lines: counts}
@@ -83,6 +87,9 @@ func (a *Analysis) add(e *etcdlog.Entry) {
 		a.from, a.to = earliest(a.from, e.Time), latest(a.to, e.Time)
 	}
 
+	if failed := a.addRestorePanic(e); failed {
+		return
+	}
 	if endsProcess(e) {
 		e.Level = etcdlog.Fatal
 	}

@@ -75,6 +75,43 @@ var meanings = []meaning{
 	{id: check.PathNotFound, general: true, phrases: []string{"404 page not found", "404 Not Found"}},
 	{id: check.ServerStopped, phrases: []string{"etcdserver: server stopped"}},
 
+	// These are from etcdutl snapshot restore. "Error: " tells them from the same words of a starting member.
+	{
+		id: check.RestoreBackupUnusable, phrases: []string{"snapshot missing hash"},
+		text: "A restore failed because the backup does not end with a hash: it is truncated, compressed, or a copy of a member's database.",
+	},
+	{
+		id: check.RestoreBackupUnusable, phrases: []string{"expected sha256 ["},
+		text: "A restore failed because the backup is damaged: its content does not match its hash.",
+	},
+	{id: check.RestoreTargetExists, phrases: []string{"not empty or could not be read", `Error: data-dir "`, `Error: wal-dir "`}},
+	{
+		id: check.RestoreFlagsInvalid, phrases: []string{"Error: couldn't find local name"},
+		text: "A restore was refused because its --name is not in its --initial-cluster.",
+	},
+	{
+		id: check.RestoreFlagsInvalid,
+		text: "A restore was refused because --initial-advertise-peer-urls differs from the member's entry in --initial-cluster, " +
+			"or a host name in either does not resolve.",
+		phrases: []string{"Error: --initial-cluster has", "Error: --initial-advertise-peer-urls has", "Error: failed to resolve http"},
+	},
+	{
+		id: check.RestoreFlagsInvalid, phrases: []string{"Error: initial cluster ", "Error: member exists with identical ID"},
+		text: "A restore was refused because its --initial-cluster does not give each member a peer URL of its own.",
+	},
+	{
+		id: check.RestoreFlagsInvalid, phrases: []string{"--mark-compacted required"},
+		text: "A restore was refused because --bump-revision and --mark-compacted must be used together.",
+	},
+	{
+		id: check.RestoreFlagsInvalid, phrases: []string{"snapshot restore requires exactly one argument"},
+		text: "A restore was refused because it was given no backup, or more than one.",
+	},
+	{
+		id: check.MemberURLInvalid, general: true, text: "A URL is malformed.",
+		phrases: []string{"URL address does not have the form", "URL scheme must be http", "URL must not contain a path", "first path segment in URL"},
+	},
+
 	{id: check.ClosedBeforeRequest, harmless: true, phrases: []string{"Server.Serve failed to create ServerTransport"}},
 	{id: check.ServerNotInList, phrases: []string{"not a member of the etcd cluster"}},
 	{id: check.EndpointUnhealthy, phrases: []string{"Error: unhealthy cluster"}},

@@ -123,7 +123,7 @@ func hasPrefix(line []byte, prefixes ...string) bool {
 func pastedProblem(line []byte) *meaning {
 	for i := range problemTypes {
 		switch t := &problemTypes[i]; t.id {
-		case check.AlreadyBootstrapped, check.JoinPeersUnreachable, check.JoinListDiffers, check.MissingSnapshot:
+		case check.AlreadyBootstrapped, check.JoinPeersUnreachable, check.JoinListDiffers, check.MissingSnapshot, check.ForcedStartRefused:
 			if t.matches(line) {
 				return &meaning{id: t.id, text: "The member " + t.verb.present + t.text + "."}
 			}

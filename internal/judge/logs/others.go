@@ -26,7 +26,8 @@ func (a *Analysis) addOtherLine(line, message []byte) bool {
 
 	aboutEtcd := mentionsEtcd(line) || hasPrefix(line, "Error: ", "rpc error: ", "grpc: ", "transport: ", "context ", "x509: ", "remote error: ", "tls: ")
 	elsewhere := failsElsewhere(line)
-	m := cmp.Or(meaningOf(line, aboutEtcd && !elsewhere), pastedProblem(line))
+	ofRestore := a.followRestore(message)
+	m := cmp.Or(meaningOf(line, aboutEtcd && !elsewhere), pastedProblem(line), ofRestore)
 	if m != nil && m.alone && (a.sequence > 0 || containsAny(line, `":`, `",`)) {
 		return false
 	}
@@ -43,16 +44,21 @@ func (a *Analysis) addOtherLine(line, message []byte) bool {
 		m = &noRule
 	}
 
+	r := a.countClientError(m, line)
+	if general {
+		r.addVariant(line, message)
+	}
+	return true
+}
+
+func (a *Analysis) countClientError(m *meaning, line []byte) *repeats {
 	r := a.clientErrors[m.sentences()]
 	if r == nil {
 		r = &repeats{meaning: m, quote: quoteLine(line), variants: map[string]*repeats{}}
 		a.clientErrors[m.sentences()] = r
 	}
 	r.count++
-	if general {
-		r.addVariant(line, message)
-	}
-	return true
+	return r
 }
 
 // addVariant counts the lines together that differ only in their numbers.

@@ -111,8 +111,12 @@ var dataProblems = []problemType{
 		phrases: []string{
 			"Was the raft log corrupted, truncated, or lost", "is out of range [", "conflict with committed entry", "missing log entry [",
 			"is out of bound lastindex", "unexpected committed entry index", "first index of committed entry", "need non-empty snapshot",
-			"exceeds the last WAL entry index", // --force-new-cluster finds the database ahead of the log.
 		},
+	},
+	{
+		id: check.ForcedStartRefused, level: etcdlog.Error, verb: doesNotStart,
+		text:    "etcd refuses --force-new-cluster because its database is ahead of its write-ahead log",
+		phrases: []string{"exceeds the last WAL entry index", "adjusted commit index is ahead of the last WAL entry"},
 	},
 	{
 		id: check.CorruptDatabase, level: etcdlog.Error, verb: doesNotStart, text: "its database file is damaged",

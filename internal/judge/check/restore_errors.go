@@ -1,0 +1,84 @@
+package check
+
+import (
+	"slices"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+)
+
+// The entries on a recovery that etcdutl or etcd has refused.
+const (
+	RestoreBackupUnusable ID = "restore_backup_unusable"
+	RestoreTargetExists   ID = "restore_target_exists"
+	RestoreFlagsInvalid   ID = "restore_flags_invalid"
+	RestoreFileError      ID = "restore_file_error"
+	ForcedStartRefused    ID = "forced_start_refused"
+)
+
+const (
+	restoreByHand = "EtcdQuorumLost#restore-without-etcd-monitor"
+
+	// etcdutl copies the backup into the target before it checks the hash, and does not clean up.
+	useNewTarget = "Restore into a new directory. A failed restore can leave a partial database behind: do not start etcd on it."
+)
+
+var restoreErrors = []Check{
+	{
+		ID: RestoreBackupUnusable, Runbook: restoreByHand,
+		Meaning: "A restore failed because the backup is damaged, incomplete or not a plain etcd snapshot.",
+		Steps: func(s *Situation, _ Finding) []display.Step {
+			verify := display.Do("Keep the members' data, and check the backup. Decompress it if it is compressed. "+
+				"If it is damaged or truncated, copy it again or use another one. "+
+				"Use --skip-hash-check only for a copy of a member's database, because it also lets a damaged file through:",
+				s.ctl("snapshot status FILE"))
+			return []display.Step{verify, display.Do(useNewTarget)}
+		},
+	},
+	{
+		ID: RestoreTargetExists, Runbook: restoreByHand,
+		Meaning: "A restore was refused because its data directory is not empty or cannot be read, or its WAL directory exists. Nothing was changed.",
+		Steps: fixed("Restore into a new directory, or stop the member and move the old one aside. " +
+			"Do not delete it: it may hold the only copy of the writes since the backup."),
+	},
+	{
+		ID: RestoreFlagsInvalid, Runbook: restoreByHand,
+		Meaning: "A restore was refused because of its arguments.",
+		Steps: fixed("Correct the command. Give every member's restore the same list of all members, with its own name and peer URL from that list. " +
+			"Do not omit the list to get past the error: each member would become a separate cluster."),
+	},
+	{
+		ID: RestoreFileError, Runbook: restoreByHand,
+		Meaning: "A restore could not read the backup or write to its target.",
+		Steps: fixed("Check the path in the error, its permissions and the free space. In a container, check that the path is mounted. " +
+			"Do not delete a member's data to make room. " + useNewTarget),
+	},
+}
+
+// restoreFromDatabase avoids the steps for a lost log, which give up the member's data. Whoever forces a
+// new cluster probably has no other copy, and a restore needs only the database.
+func restoreFromDatabase(s *Situation, f Finding) []display.Step {
+	const keep = "Keep the member stopped, and keep all its data: the database may be the newest copy of your keys. " +
+		"Do not retry without that flag or with an older etcd, because the member would then skip new writes. " +
+		"Unless --wal-dir has changed and can be reverted, the cluster has to be restored from this database."
+	if s.LogAlone {
+		return diagnoseFirst(keep)
+	}
+
+	dir := "DIR"
+	if m := s.onThisHost(f.Member); m != nil && m.Data.OnHost != "" {
+		dir = display.ShellQuote(m.Data.OnHost)
+	}
+	return do(keep+" Remove --force-new-cluster first. This prints the steps and changes nothing:", s.ctl("repair quorum --data-dir="+dir))
+}
+
+// stopBeforeUnforcing is for a member whose forced start was refused. Only that flag keeps it from running
+// with its incomplete log, so an automatic restart must not follow the flag's removal.
+func (in *inspection) stopBeforeUnforcing(leftovers, logged []Finding) []Finding {
+	refused := slices.ContainsFunc(logged, func(f Finding) bool { return f.ID == ForcedStartRefused && f.Member == in.label() && !f.over() })
+	for i, f := range leftovers {
+		if refused && f.ID == ForceNewClusterSet && !in.Foreign {
+			leftovers[i].mend = append(do("Keep the member from restarting automatically:", in.Site.Stop()...), f.mend...)
+		}
+	}
+	return leftovers
+}
