@@ -275,20 +275,22 @@ type reporter struct {
 func (r reporter) reports(ctx context.Context, views []fleet.View) []diagnose.Report {
 	configs := map[string]config.Cluster{}
 	for _, c := range r.monitor.Configs() {
-		configs[c.Name] = host.Printable(c)
+		configs[c.Name] = c
 	}
 
 	reports := make([]diagnose.Report, len(views))
 	for i, v := range views {
 		name := v.Verdict.Cluster
+		printable := host.Printable(configs[name])
 		in := diagnose.Input{
-			View: v, Config: configs[name], Ctl: r.settings.ctlPrefix(configs[name]), Compared: r.hashErrors != nil, HashFailure: r.hashErrors[name], Logs: r.logEvidence,
+			View: v, Config: printable, Ctl: r.settings.ctlPrefix(printable), Compared: r.hashErrors != nil, HashFailure: r.hashErrors[name], Logs: r.logEvidence,
 		}
 
 		if h := r.hosts[name]; h != nil {
 			h.Claim(&v.Verdict)
 			in.Config.Site = h.siteOrDetected(in.Config.Site)
 			h.collectEvidence(ctx, &v, r.observedSince, r.logEvidence)
+			in.UnlistedPeers = h.askUnlistedPeers(ctx, configs[name], &v.Verdict)
 			in.Host, in.Logs = h.Host, h.logs
 			if h.discovered {
 				in.Ctl = in.Config.Ctl()

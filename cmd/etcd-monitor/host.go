@@ -9,6 +9,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/local"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/observe"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
@@ -112,6 +113,20 @@ func (h *localCluster) ctlFor(v *cluster.Verdict) string {
 		return localCtl
 	}
 	return h.ctl
+}
+
+// askUnlistedPeers looks for other parts of the cluster. A member that was restored on its own has no peers in
+// its member list, so only its settings lead to them.
+func (h *localCluster) askUnlistedPeers(ctx context.Context, c config.Cluster, v *cluster.Verdict) []cluster.UnlistedPeer {
+	if !cluster.IsTrue(v.HasQuorum) {
+		return nil
+	}
+
+	peers := h.UnlistedPeers(v.List)
+	if err := observe.AskUnlistedPeers(ctx, c, peers); err != nil {
+		h.Notes = append(slices.Clip(h.Notes), "The peers in --initial-cluster were not checked: "+err.Error()+".")
+	}
+	return peers
 }
 
 func memberByLabel(v *cluster.Verdict, label string) *cluster.Member {

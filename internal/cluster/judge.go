@@ -30,13 +30,14 @@ func Judge(o Observation) Verdict {
 	for _, e := range r.entries {
 		v.Members = append(v.Members, memberOf(e))
 	}
+	v.takeOwnNames(o, r)
 	v.Members = assignLabels(v.Members, r.names)
 	v.determineLeader(o, main)
 	v.detectPartitions(r)
 	v.computeLags()
 	v.collectAlarms(o.Answers)
 	v.collectFailures(o, r)
-	v.recordResponders(o.Answers)
+	v.recordResponders(o)
 	v.findBlindSpots(o, list)
 	return v
 }

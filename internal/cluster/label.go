@@ -70,7 +70,7 @@ func assignLabels(members []Member, names map[ID]string) []Member {
 	for _, listed := range []bool{true, false} {
 		for i := range members {
 			if m := &members[i]; m.Listed == listed {
-				m.Label = uniqueLabel(SafeLabel(names[m.ID]), m.ID.String(), usedLabels)
+				m.Label = uniqueLabel(SafeLabel(cmp.Or(m.ownName, names[m.ID])), m.ID.String(), usedLabels)
 				usedLabels[m.Label] = true
 			}
 		}

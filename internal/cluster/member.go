@@ -81,3 +81,12 @@ type MemberList struct {
 func (l MemberList) Contains(id ID) bool {
 	return slices.ContainsFunc(l.Members, func(m ListedMember) bool { return m.ID == id })
 }
+
+// UnlistedPeer is a peer that is in the settings of a member on this host, but not in the member list.
+type UnlistedPeer struct {
+	Answer
+
+	Name     string     // as in the settings
+	Loopback bool       // its address may be on this host
+	List     MemberList // its own; empty if it returned none
+}

@@ -19,6 +19,9 @@ type Observation struct {
 	// returned. It is nil unless the first pass suggested a split brain.
 	Second []Answer
 	Lists  []MemberList // the member lists fetched in this round
+	// PartLists holds the member lists of endpoints that may belong to another part of a split cluster.
+	// They supply only names, so that the membership does not jump between the parts from round to round.
+	PartLists []MemberList
 	// Remembered is the last confirmed member list from an earlier round. It is used only to identify
 	// and name members that have stopped responding.
 	Remembered []ListedMember

@@ -8,6 +8,8 @@ type Responder struct {
 	Identity Identity
 	// Leader is the leader that the member reported, or 0 if no linearizable read confirmed it.
 	Leader ID
+	// Name and LeaderName are untrusted input from the member's own list. They are empty if it returned none.
+	Name, LeaderName string
 	// InPlaceOf is the member that we expected at this endpoint, according to the main cluster's member list.
 	// It is set only if a member of a different cluster responded instead.
 	InPlaceOf ID
@@ -17,15 +19,15 @@ type Responder struct {
 // to several clusters. Responders is not a method of Verdict, because that would add it to the public API.
 func Responders(v *Verdict) []Responder { return v.responders }
 
-func (v *Verdict) recordResponders(answers []Answer) {
+func (v *Verdict) recordResponders(o Observation) {
 	if len(v.ClusterIDs) < 2 {
 		return
 	}
 
-	for _, a := range answers {
-		r := Responder{Endpoint: a.Endpoint, Identity: a.Identity()}
+	for _, a := range o.Answers {
+		r := Responder{Endpoint: a.Endpoint, Identity: a.Identity(), Name: nameAt(o, a, a.Identity().Member)}
 		if claim, confirmed := a.Claim(); confirmed {
-			r.Leader = claim.Leader
+			r.Leader, r.LeaderName = claim.Leader, nameAt(o, a, claim.Leader)
 		}
 
 		expected := slices.IndexFunc(v.List, func(m ListedMember) bool { return m.Advertises(a.Endpoint) })

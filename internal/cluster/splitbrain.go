@@ -4,7 +4,7 @@ import "slices"
 
 // EndpointsToRecheck returns the endpoints that need a second pass before a split brain can be
 // reported, or nil if nothing is suspicious. Endpoints are suspicious if they confirmed different
-// leaders or terms, or if they report the same member ID but served different revisions. The second
+// leaders or terms, or if they report the same member ID but different revisions or names. The second
 // pass must not begin until the first has finished.
 //
 // One pass is not enough. If an election happens between two reads, even a healthy cluster reports
@@ -35,7 +35,8 @@ func EndpointsToRecheck(o Observation) []string {
 		return claimEndpoints
 	}
 	for _, a := range o.Answers {
-		if len(revisions[a.Identity()]) > 1 {
+		hasOtherName := func(b Answer) bool { return namedDifferently(o, a, b) }
+		if len(revisions[a.Identity()]) > 1 || slices.ContainsFunc(o.Answers, hasOtherName) {
 			cloneEndpoints = append(cloneEndpoints, a.Endpoint)
 		}
 	}
@@ -59,19 +60,22 @@ func splitBrain(o Observation, main ID, ids []ID) SplitBrain {
 }
 
 // twoLeaderships reports whether both passes confirmed that the cluster has more than one leader. The leaders
-// either have different member IDs, or share an ID but claim to lead in different terms. Followers' terms are
-// ignored, because a follower that caught up from a snapshot reports an old term until the next write.
+// either have different member IDs, or share an ID but claim to lead in different terms or under different names.
+// Followers' terms are ignored, because a follower that caught up from a snapshot reports an old term until the
+// next write.
 func twoLeaderships(o Observation, main ID) bool {
-	leaders, selfClaims := map[ID]bool{}, map[Claim]bool{}
+	leaders, selfClaims, names := map[ID]bool{}, map[Claim]bool{}, map[string]bool{}
 	for _, a := range o.Answers {
 		if c, ok := stableClaim(o, a); ok && a.Identity().Cluster == main {
 			leaders[c.Leader] = true
 			if a.Identity().Member == c.Leader {
-				selfClaims[c] = true
+				selfClaims[c], names[nameAt(o, a, c.Leader)] = true, true
 			}
 		}
 	}
-	return len(leaders) > 1 || len(selfClaims) > 1
+
+	delete(names, "")
+	return len(leaders) > 1 || len(selfClaims) > 1 || len(names) > 1
 }
 
 // stableClaim returns the endpoint's leader and term, and whether linearizable reads confirmed the
@@ -157,7 +161,7 @@ func cloneIndexes(o Observation) []int {
 func areDistinctMembers(o Observation, a, b Answer) bool {
 	claimA, hasClaimA := stableClaim(o, a)
 	claimB, hasClaimB := stableClaim(o, b)
-	if hasClaimA && hasClaimB && claimA != claimB {
+	if hasClaimA && hasClaimB && (claimA != claimB || namedDifferently(o, a, b)) {
 		return true
 	}
 	return servedOlderRevision(o, a, b) || servedOlderRevision(o, b, a)

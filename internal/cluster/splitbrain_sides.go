@@ -32,7 +32,12 @@ func SplitBrainSides(v *Verdict) []SplitBrainSide {
 			sides[i].Members = append(sides[i].Members, m)
 			continue
 		}
-		sides = append(sides, SplitBrainSide{Leader: v.LabelOf(m.Status.Leader), Members: []*Member{m}})
+
+		leader := v.LabelOf(m.Status.Leader)
+		if v.Member(m.Status.Leader) == nil && m.leaderName != "" {
+			leader = SafeLabel(m.leaderName)
+		}
+		sides = append(sides, SplitBrainSide{Leader: leader, Members: []*Member{m}})
 	}
 	return sides
 }

@@ -77,6 +77,9 @@ type Member struct {
 	Unreached   bool
 	presumption Presumption // see PresumedDown
 
+	// In a split brain, these are the names in this member's own list. They are untrusted input.
+	ownName, leaderName string
+
 	Up Opt[bool]
 	// Confirmed is true if the member served a linearizable read. It is unknown for learners.
 	Confirmed Opt[bool]

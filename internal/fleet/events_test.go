@@ -129,7 +129,7 @@ func TestEvents(t *testing.T) {
 			critical quorum lost voters=3 voters_up=1: The quorum is lost: 1 of 3 voters up`},
 		{"a round that is too late to matter", transition{before: round(2), quorum: round(2), after: round(1, silent, noQuorum)}, ""},
 		{"split brain", transition{before: round(0), quorum: round(0), after: round(1, splitByLeaders)}, `
-			critical split brain cluster_ids=1 leaders=true: Split brain: two leaders are confirmed at the same time`},
+			critical split brain cluster_ids=1 leaders=true: Split brain: two or more leaders are confirmed at the same time`},
 		{"split brain is over", transition{before: round(0), quorum: round(0), lastState: seenBefore(round(0, splitByLeaders)), after: round(1, splitOver)}, `
 			info split brain resolved: The split brain is resolved`},
 		{"split brain, and a round that cannot determine it", transition{before: round(0), quorum: round(0), lastState: seenBefore(round(0, splitByLeaders)), after: round(1)}, ""},

@@ -88,7 +88,7 @@ func (t transition) splitEvents() []event {
 	attrs := []slog.Attr{slog.Int("cluster_ids", len(t.after.ClusterIDs)), optAttr("leaders", current.Leaders)}
 	switch {
 	case cluster.IsTrue(current.Leaders) && !cluster.IsTrue(before.Leaders):
-		return []event{newEvent(store.SplitBrainDetected, "", "Split brain: two leaders are confirmed at the same time", attrs...)}
+		return []event{newEvent(store.SplitBrainDetected, "", "Split brain: two or more leaders are confirmed at the same time", attrs...)}
 	case split && !wasSplit:
 		return []event{newEvent(store.SplitBrainDetected, "", "Split brain: the endpoints belong to different clusters", attrs...)}
 	case wasSplit && !split:

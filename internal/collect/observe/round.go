@@ -34,6 +34,7 @@ type round struct {
 	queries       []*query
 	secondQueries []*query // the second pass
 	lists         []cluster.MemberList
+	partLists     []cluster.MemberList
 	final         *Round // nil until the round is over
 }
 
@@ -106,8 +107,10 @@ func (r *round) run(ctx context.Context) {
 
 	r.firstPass(ctx)
 	r.followUp(ctx)
+	r.fetchPartLists(ctx)
 	if endpoints := cluster.EndpointsToRecheck(r.observation()); endpoints != nil {
 		r.secondPass(ctx, endpoints)
+		r.fetchPartLists(ctx)
 	}
 	result := judgeRound(r.observation())
 	r.mu.Lock()
@@ -273,7 +276,8 @@ func (r *round) observation() cluster.Observation {
 	now := time.Now()
 	obs := cluster.Observation{
 		Cluster: r.observer.opts.Cluster.Name, Start: r.start, End: now,
-		Lists: slices.Clone(r.lists), Remembered: r.prevMembers, Rivals: r.conflictingIDs, Vantage: r.observer.opts.Vantage,
+		Lists: slices.Clone(r.lists), PartLists: slices.Clone(r.partLists),
+		Remembered: r.prevMembers, Rivals: r.conflictingIDs, Vantage: r.observer.opts.Vantage,
 	}
 	if disconnected := r.observer.opts.Disconnected; disconnected != nil {
 		obs.Disconnected = disconnected()

@@ -78,7 +78,7 @@ func (h Health) Caution() string {
 // Tolerance returns the number behind [Health.NextFailure]: how many more voting members can fail.
 // It is unknown unless there is exactly one quorum.
 func Tolerance(h Health, v *cluster.Verdict) cluster.Opt[int] {
-	oneQuorum := cluster.IsTrue(v.HasQuorum) && !cluster.IsTrue(v.SplitBrain.Leaders)
+	oneQuorum := cluster.IsTrue(v.HasQuorum) && !has(h.Findings, SplitBrain)
 	unsafeRestart := slices.ContainsFunc(h.Findings, func(f Finding) bool { return f.ID.Has(StrikesAtStart) })
 	if !oneQuorum || unsafeRestart || h.mayHaveMoreVotes() {
 		return cluster.Opt[int]{}

@@ -186,6 +186,9 @@ func hintAtForcedStart(findings []Finding, v *cluster.Verdict) {
 // NextFailure is that of the verdict, unless the restart of one member would do more harm than its failure, or
 // members that we do not reach may still vote.
 func (h Health) NextFailure(v *cluster.Verdict) string {
+	if has(h.Findings, SplitBrain) { // The verdict may cover only one of the parts.
+		return "The effect of one more failure is unknown."
+	}
 	if h.mayHaveMoreVotes() {
 		return "One more failure may cost the quorum."
 	}

@@ -39,9 +39,9 @@ var quorum = subject{name: Quorum, detectors: []func(*search){findSplit, findQuo
 		NoAlert: onlyUnknown,
 	},
 	{
-		ID: SplitBrain, Meaning: "Two leaders are serving linearizable reads simultaneously.", Needs: []Source{ClientAPI},
+		ID: SplitBrain, Meaning: "Two or more leaders are serving linearizable reads simultaneously.", Needs: []Source{ClientAPI},
 		Traits: DecidesHealth | Consistency | Steady, Alert: "EtcdSplitBrain", Explains: []ID{DataInconsistent, MemberDataDiffers},
-		Steps: fixed("Stop all writes to both halves, then check which leader each member follows:", showStatus),
+		Steps: fixed("Stop all writes to every part of the cluster, then check which leader each member follows:", showStatus),
 	},
 	{
 		ID: ClusterIDMismatch, Meaning: "Endpoints or peers of one cluster have different cluster IDs.", Needs: []Source{ClientAPI, Log},
@@ -112,41 +112,6 @@ const (
 	showStatus  = "etcdctl endpoint status -w table"
 	showMembers = "etcdctl member list -w table"
 )
-
-func findSplit(s *search) {
-	v := &s.Verdict
-	if cluster.IsTrue(v.SplitBrain.Leaders) {
-		f := s.add(SplitBrain, cluster.Critical, "",
-			"Two leaders are serving at the same time: the cluster has split in two, and the halves are diverging.")
-		f.Figures = s.describeHalves()
-		f.briefs = []string{SplitBrain.Check().Meaning}
-	}
-	if cluster.IsTrue(v.SplitBrain.ClusterID) {
-		f := s.add(ClusterIDMismatch, cluster.Critical, "", "The endpoints belong to %d different clusters.", len(v.ClusterIDs))
-		f.Figures = whoAnswered(v)
-	}
-}
-
-// describeHalves includes the revisions, because the operator has to choose which half to keep.
-func (e *Evidence) describeHalves() (figures []string) {
-	for _, half := range cluster.SplitBrainSides(&e.Verdict) {
-		var labels []string
-		for _, m := range half.Members {
-			label := m.Label
-			if !m.Listed && e.Endpoints[m.ID] != "" { // The member list is that of one half, so the label may be just an ID.
-				label += " (" + cluster.SafeEndpoint(e.Endpoints[m.ID]) + ")"
-			}
-			labels = append(labels, label)
-		}
-
-		text := half.Leader + " leads the half with " + display.List(labels)
-		if revision, known := half.Members[0].Status.Revision.Get(); known {
-			text += fmt.Sprintf(", at revision %d", revision)
-		}
-		figures = append(figures, text+".")
-	}
-	return figures
-}
 
 func findQuorum(s *search) {
 	switch v := &s.Verdict; {

@@ -46,7 +46,7 @@ func whoAnswered(v *cluster.Verdict) (figures []string) {
 		var endpoints []string
 		for _, r := range cluster.Responders(v) {
 			if r.Identity.Cluster == id {
-				endpoints = append(endpoints, cluster.SafeEndpoint(r.Endpoint))
+				endpoints = append(endpoints, withName(cluster.SafeEndpoint(r.Endpoint), r.Name))
 			}
 		}
 		if len(endpoints) > 0 {
@@ -56,6 +56,14 @@ func whoAnswered(v *cluster.Verdict) (figures []string) {
 	return figures
 }
 
+// withName adds a member's name to its endpoint or ID, if the name is known.
+func withName(text, name string) string {
+	if name == "" {
+		return text
+	}
+	return text + " (" + cluster.SafeLabel(name) + ")"
+}
+
 // leaderOfCluster returns a sentence that names the leader, or "" if none is confirmed. Only the
 // main cluster's members have labels, so it uses an endpoint or the ID.
 func leaderOfCluster(v *cluster.Verdict, id cluster.ID) (sentence string) {
@@ -63,9 +71,9 @@ func leaderOfCluster(v *cluster.Verdict, id cluster.ID) (sentence string) {
 		switch {
 		case r.Identity.Cluster != id, r.Leader == 0:
 		case r.Identity.Member == r.Leader:
-			return " Its leader is at " + cluster.SafeEndpoint(r.Endpoint) + "."
+			return " Its leader is at " + withName(cluster.SafeEndpoint(r.Endpoint), r.Name) + "."
 		default:
-			sentence = " Its leader has the ID " + r.Leader.String() + "."
+			sentence = " Its leader has the ID " + withName(r.Leader.String(), r.LeaderName) + "."
 		}
 	}
 	return sentence

@@ -67,6 +67,10 @@ func memberOf(e *check.Evidence, m *cluster.Member, health cluster.HealthState) 
 		out.Quota = &q.Bytes
 	}
 
+	if cluster.IsShared(&e.Verdict, m.ID) {
+		return out
+	}
+
 	disk, digest := e.Disks[m.ID], e.Digests[m.ID]
 	out.Memory = digest.Value(cluster.DigestResidentMemory).Ptr()
 	out.LongSyncs = cluster.LongSyncs(digest)

@@ -29,6 +29,8 @@ type Input struct {
 
 	Logs check.Logs // what the logs show that the user has named, or that are on this host
 	Host *host.Host // nil unless this machine was looked at
+
+	UnlistedPeers []cluster.UnlistedPeer // of the members on this host
 }
 
 // Report is the diagnosis of one cluster. Unknown values are null in JSON. Durations are in
@@ -109,6 +111,7 @@ func New(in Input) Report {
 	health := v.Health.With(more...)
 	if in.Host != nil {
 		health, r.Host = v.Health.OnHost(in.Host, e, more, in.Logs.Voters), hostOf(in)
+		health = check.WithUnlistedPeers(health, e, in.UnlistedPeers)
 	}
 	r.Health, r.Summary, r.Reasons, r.LogNotes = health.State, health.Summary(), reasonsOf(health), notes
 	r.Caution, r.NextFailure = check.CautionFor(health, e), health.NextFailure(&v.Verdict)

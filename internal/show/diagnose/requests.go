@@ -30,6 +30,10 @@ func RequestLatenciesOf(v *fleet.View) []RequestLatency {
 	all := []RequestLatency{}
 	for i := range v.Verdict.Members {
 		m := &v.Verdict.Members[i]
+		if cluster.IsShared(&v.Verdict, m.ID) {
+			continue
+		}
+
 		for _, l := range fleet.RequestLatencies(v.Usage[m.ID]) {
 			all = append(all, RequestLatency{
 				Member: m.Label, Op: l.Op, Source: l.Source, Period: round(l.Period.Seconds()), Count: l.Durations.Count, Slow: l.Slow(),

@@ -1,0 +1,70 @@
+package observe
+
+import (
+	"context"
+	"slices"
+	"sync"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+)
+
+// fetchPartLists asks the endpoints that may belong to different parts of a split cluster for their own member lists.
+func (r *round) fetchPartLists(ctx context.Context) {
+	endpoints := cluster.EndpointsToName(r.observation())
+
+	var wg sync.WaitGroup
+	for _, q := range r.queries {
+		if !slices.Contains(endpoints, q.endpoint.URL) {
+			continue
+		}
+		wg.Go(func() {
+			if list, fail := q.endpoint.MemberList(ctx, maxMembers); fail == nil {
+				r.mu.Lock()
+				defer r.mu.Unlock()
+				r.partLists = append(r.partLists, list)
+			}
+		})
+	}
+	wg.Wait()
+}
+
+// AskUnlistedPeers fills in the peers' responses. An old address may belong to a stranger by now, so it
+// gets no password or token, and is subject to the same limits as an advertised address.
+func AskUnlistedPeers(ctx context.Context, c config.Cluster, peers []cluster.UnlistedPeer) error {
+	if len(peers) == 0 || !c.DiscoverMembers {
+		return nil
+	}
+
+	c.Auth = config.Auth{}
+	dialer, err := etcd.NewDialer(etcd.Options{Cluster: c})
+	if err != nil {
+		return err
+	}
+	defer dialer.Close()
+
+	ctx, cancel := context.WithTimeout(ctx, etcd.LinearizableTimeout)
+	defer cancel()
+
+	var wg sync.WaitGroup
+	for i := range min(len(peers), maxDiscovered) {
+		wg.Go(func() { askUnlistedPeer(ctx, dialer, &peers[i]) })
+	}
+	wg.Wait()
+	return nil
+}
+
+func askUnlistedPeer(ctx context.Context, dialer *etcd.Dialer, p *cluster.UnlistedPeer) {
+	conn, err := dialer.Dial(etcd.Address{URL: p.Endpoint, Advertised: true, Loopback: p.Loopback})
+	if err != nil {
+		return // A peer without a response is evidence of nothing.
+	}
+	defer conn.Close()
+
+	p.Status, p.StatusFailure = conn.Status(ctx)
+	if p.Status != nil {
+		p.List, p.ListFailure = conn.MemberList(ctx, maxMembers)
+		p.Read = conn.ConfirmingRead(ctx)
+	}
+}

@@ -1,0 +1,59 @@
+package host
+
+import (
+	"maps"
+	"slices"
+	"strconv"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+)
+
+// UnlistedPeers returns the peers that --initial-cluster names on this host, and that the member list lacks.
+// They may have been removed long ago, or may be running as a cluster of their own.
+func (h *Host) UnlistedPeers(list []cluster.ListedMember) (peers []cluster.UnlistedPeer) {
+	for _, m := range h.Members {
+		listed := slices.ContainsFunc(list, func(l cluster.ListedMember) bool { return l.Name == m.Name() })
+		if !listed || m.Foreign || !m.Quotable() {
+			continue
+		}
+
+		initial := m.InUse().InitialCluster()
+		for _, name := range slices.Sorted(maps.Keys(initial)) {
+			// A restore with another host's flags lists this member under that host's peer URL, so its own entry does not count.
+			isMember := slices.ContainsFunc(list, func(l cluster.ListedMember) bool {
+				return l.Name == name || l.Name != m.Name() && slices.Contains(l.PeerURLs, initial[name][0])
+			})
+			seen := slices.ContainsFunc(peers, func(p cluster.UnlistedPeer) bool { return p.Name == name })
+
+			if peer, ok := m.locatePeer(name, initial[name][0]); ok && len(initial) > 1 && !isMember && !seen {
+				peers = append(peers, peer)
+			}
+		}
+	}
+	return peers
+}
+
+// locatePeer guesses where a peer serves clients, because the settings have only its peer URL. It assumes
+// this member's scheme, and the same distance between the two ports.
+func (m *Member) locatePeer(name, peerURL string) (_ cluster.UnlistedPeer, ok bool) {
+	settings := m.InUse()
+	peer, peerErr := ParseURL(peerURL)
+	client, clientErr := ParseURL(append(ClientEndpoint(Texts(settings.URLs("advertise-client-urls"))), m.Connection.Endpoint)[0])
+	if peerErr != nil || clientErr != nil || peer.Unix() || client.Unix() {
+		return cluster.UnlistedPeer{}, false
+	}
+
+	guess, loopback := URL{Scheme: client.Scheme, Host: peer.Host, Port: client.Port}, false
+	if own := settings.URLs("initial-advertise-peer-urls"); len(own) > 0 {
+		socket, _ := own[0].Socket()
+		loopback = socket.Addr().IsLoopback() && !m.OwnNetwork
+		guess.Port = strconv.Itoa(peer.portNumber() + client.portNumber() - own[0].portNumber())
+	}
+	return cluster.UnlistedPeer{Name: name, Loopback: loopback, Answer: cluster.Answer{Endpoint: guess.String()}}, true
+}
+
+// portNumber returns 0 if the URL has no numeric port.
+func (u URL) portNumber() int {
+	port, _ := strconv.Atoi(u.Port)
+	return port
+}

@@ -1,0 +1,179 @@
+package check
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+)
+
+// splitPart is the members that serve reads under one leader.
+type splitPart struct {
+	leader   string
+	members  []string
+	revision cluster.Opt[int64]
+}
+
+func findSplit(s *search) {
+	v := &s.Verdict
+	if cluster.IsTrue(v.SplitBrain.Leaders) {
+		s.found = append(s.found, splitInto(s.observedParts()))
+	}
+	if cluster.IsTrue(v.SplitBrain.ClusterID) {
+		f := s.add(ClusterIDMismatch, cluster.Critical, "", "The endpoints belong to %d different clusters.", len(v.ClusterIDs))
+		f.Figures = whoAnswered(v)
+	}
+}
+
+// splitInto includes the revisions, because the operator has to choose which part to keep.
+func splitInto(parts []splitPart) Finding {
+	count, noun, outcome := "Two", "half", "in two, and the halves are diverging"
+	if n := len(parts); n > 2 {
+		count, noun, outcome = fmt.Sprint(n), "part", fmt.Sprintf("into %d parts, which are diverging", n)
+	}
+
+	f := Finding{
+		ID: SplitBrain, Severity: cluster.Critical,
+		Text:   count + " leaders are serving at the same time: the cluster has split " + outcome + ".",
+		briefs: []string{count + " leaders are serving linearizable reads simultaneously."},
+	}
+	for _, part := range parts {
+		text := part.leader + " leads the " + noun + " with " + display.List(part.members)
+		if revision, known := part.revision.Get(); known {
+			text += fmt.Sprintf(", at revision %d", revision)
+		}
+		f.Figures = append(f.Figures, text+".")
+	}
+	return f
+}
+
+// observedParts returns the parts that our endpoints lead to. Without a split brain, there is one.
+func (e *Evidence) observedParts() (parts []splitPart) {
+	v := &e.Verdict
+	if !cluster.IsTrue(v.SplitBrain.Leaders) {
+		whole := splitPart{leader: v.LabelOf(v.Leader.Leader)}
+		for _, m := range v.Members {
+			whole.members = append(whole.members, m.Label)
+			if m.ID == v.Leader.Leader && m.Status != nil {
+				whole.revision = m.Status.Revision
+			}
+		}
+		return []splitPart{whole}
+	}
+
+	for _, side := range cluster.SplitBrainSides(v) {
+		part := splitPart{leader: side.Leader, revision: side.Members[0].Status.Revision}
+		for _, m := range side.Members {
+			label := m.Label
+			if !m.Listed && e.Endpoints[m.ID] != "" { // If it returned no member list, the label may be just an ID.
+				label += " (" + cluster.SafeEndpoint(e.Endpoints[m.ID]) + ")"
+			}
+			part.members = append(part.members, label)
+		}
+		parts = append(parts, part)
+	}
+	return parts
+}
+
+// WithUnlistedPeers returns the verdict with what the peers outside the member list have answered. It is not
+// a method of Health, because that would add it to the public API.
+func WithUnlistedPeers(h Health, e *Evidence, peers []cluster.UnlistedPeer) Health {
+	v := &e.Verdict
+	if len(peers) == 0 || v.Leader.Leader == 0 {
+		return h
+	}
+
+	parts, split := e.observedParts(), false
+	var doubts []string
+	for _, p := range peers {
+		if !p.Answered() || isListed(v, p, p.Identity().Member) {
+			continue
+		}
+
+		if doubt := doubtAboutPeer(v, p); doubt != "" {
+			doubts = append(doubts, fmt.Sprintf("%s is in --initial-cluster but not in the member list. An etcd responds at %s, but %s.",
+				cluster.SafeLabel(p.Name), cluster.SafeEndpoint(p.Endpoint), doubt))
+		} else {
+			parts, split = withPeer(parts, p), true
+		}
+	}
+
+	switch {
+	case split:
+		return h.withSplit(parts, doubts)
+	case len(doubts) > 0:
+		return h.withDoubtsAboutPeers(doubts)
+	}
+	return h
+}
+
+// isListed reports whether a member in the peer's list is also in ours. The ID is not enough, because
+// separate restores can give every member the same one.
+func isListed(v *cluster.Verdict, p cluster.UnlistedPeer, id cluster.ID) bool {
+	name := cluster.FindMember(p.List.Members, id).Name
+	return p.Identity().Cluster == v.MainCluster && name != "" && name == cluster.FindMember(v.List, id).Name
+}
+
+// doubtAboutPeer returns why the peer is not known to be a separate part of our cluster, or "" if it is one.
+func doubtAboutPeer(v *cluster.Verdict, p cluster.UnlistedPeer) string {
+	name := cluster.FindMember(p.List.Members, p.Identity().Member).Name
+	claim, confirmed := p.Claim()
+
+	switch {
+	case p.Status == nil:
+		return "it requires a login, and no password is sent outside the member list"
+	case p.Status.ClusterID != v.MainCluster:
+		return "it has another cluster ID"
+	case name == "":
+		return "it did not tell us its name"
+	case name != p.Name:
+		return "its name is " + cluster.SafeLabel(name)
+	case !confirmed, isListed(v, p, claim.Leader):
+		return "no read has confirmed that it has a separate leader"
+	}
+	return ""
+}
+
+// withPeer adds a peer to the part that has its leader, or to a new one.
+func withPeer(parts []splitPart, p cluster.UnlistedPeer) []splitPart {
+	leader := p.Status.Leader.String()
+	if name := cluster.FindMember(p.List.Members, p.Status.Leader).Name; name != "" {
+		leader = cluster.SafeLabel(name)
+	}
+	member := cluster.SafeLabel(p.Name) + " (" + cluster.SafeEndpoint(p.Endpoint) + ")"
+
+	i := slices.IndexFunc(parts, func(part splitPart) bool { return part.leader == leader })
+	if i < 0 {
+		return append(parts, splitPart{leader: leader, members: []string{member}, revision: p.Status.Revision})
+	}
+	parts[i].members = append(parts[i].members, member)
+	return parts
+}
+
+// withSplit replaces the findings that have seen only some of the parts. The usual command is left out,
+// because it would ask only this host's part.
+func (h Health) withSplit(parts []splitPart, doubts []string) Health {
+	f := splitInto(parts)
+	f.Figures = append(f.Figures, doubts...)
+	f.mend = do("Stop all writes to every part of the cluster. Keep the data of each part: it may have writes that the others lack.")
+
+	superseded := func(f Finding) bool { return f.ID == SplitBrain || f.ID == InitialClusterIgnored }
+	h.Findings = slices.DeleteFunc(slices.Clone(h.Findings), superseded)
+	return h.With(f)
+}
+
+// withDoubtsAboutPeers leaves the health as it is, because an old address may belong to a stranger.
+func (h Health) withDoubtsAboutPeers(doubts []string) Health {
+	if i := slices.IndexFunc(h.Findings, func(f Finding) bool { return f.ID == InitialClusterIgnored }); i >= 0 {
+		h.Findings = slices.Clone(h.Findings)
+		h.Findings[i].Figures = slices.Concat(h.Findings[i].Figures, doubts)
+		return h
+	}
+
+	return h.With(Finding{
+		ID: InitialClusterIgnored, Severity: cluster.Warning, Source: Host, Text: doubts[0], Figures: doubts[1:],
+		mend: do("Run diagnose on that host, and check that no client of this cluster still uses it. " +
+			"If the address now belongs to another cluster, remove it from --initial-cluster."),
+	})
+}
