@@ -65,7 +65,8 @@ func checkOutputsAgree(t *testing.T, id check.ID, log string) {
 		t.Fatalf("diagnose has %+v", diagnosed.Findings)
 	}
 	step := diagnosed.Findings[i].Steps[0]
-	if id.Has(check.LosesData) || id == check.DataInconsistent || id == check.AlarmActive { // Only diagnose prints a repair that gives up data.
+	needsRepair := id.Has(check.LosesData) || slices.Contains([]check.ID{check.DataInconsistent, check.AlarmActive, check.ForcedStartRefused}, id)
+	if needsRepair { // Only diagnose prints a repair that gives up data.
 		step = report.Findings[0].Steps[0]
 		if !check.Uses(report.Steps, "diagnose") || check.Uses(report.Steps, "ctl") {
 			t.Errorf("explain must lead to diagnose, and to no repair: %s", report.Steps)
