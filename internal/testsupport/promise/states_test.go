@@ -52,6 +52,15 @@ var states = []state{
 		lines: []line{{name: "diagnose without flags", run: "diagnose", want: map[string]string{"exit code": "3"}}},
 	},
 	{
+		name: "restored apart",
+		setup: "single; put /a; e snapshot save a.db; halt etcd; " +
+			"for i in 1 2 3; do etcdutl snapshot restore a.db --data-dir=/var/lib/m$i; member $i; done; ready; ready 2479; ready 2579",
+		lines: []line{
+			{name: "diagnose without flags", run: "diagnose", want: map[string]string{"exit code": "4"}},
+			{name: "diagnose", run: "diagnose --endpoints=$three", want: map[string]string{"exit code": "4"}},
+		},
+	},
+	{
 		name:  "one member",
 		setup: "single; put /a /b /c",
 		lines: []line{
