@@ -122,7 +122,7 @@ func (h *localCluster) askUnlistedPeers(ctx context.Context, c config.Cluster, v
 		return nil
 	}
 
-	peers := h.UnlistedPeers(v.List)
+	peers := host.UnlistedPeers(h.Host, v.List)
 	if err := observe.AskUnlistedPeers(ctx, c, peers); err != nil {
 		h.Notes = append(slices.Clip(h.Notes), "The peers in --initial-cluster were not checked: "+err.Error()+".")
 	}

@@ -9,8 +9,9 @@ import (
 )
 
 // UnlistedPeers returns the peers that --initial-cluster names on this host, and that the member list lacks.
-// They may have been removed long ago, or may be running as a cluster of their own.
-func (h *Host) UnlistedPeers(list []cluster.ListedMember) (peers []cluster.UnlistedPeer) {
+// They may have been removed long ago, or may be running as a cluster of their own. It is not a method of Host,
+// because that would add its result to the public API.
+func UnlistedPeers(h *Host, list []cluster.ListedMember) (peers []cluster.UnlistedPeer) {
 	for _, m := range h.Members {
 		listed := slices.ContainsFunc(list, func(l cluster.ListedMember) bool { return l.Name == m.Name() })
 		if !listed || m.Foreign || !m.Quotable() {

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/host"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	. "github.com/etcd-monitor/etcd-monitor/internal/testsupport/checktest"
 )
@@ -39,7 +40,7 @@ func TestUnlistedPeersAreASplitBrainOnlyWithProof(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := newScene(t, all(running, answers(Well, c.others...)))
 			before, e := s.judged()
-			peers := s.here.UnlistedPeers(e.Verdict.List)
+			peers := host.UnlistedPeers(s.here, e.Verdict.List)
 			for i := range peers {
 				p := &peers[i]
 				p.Status = &cluster.Status{ClusterID: e.Verdict.MainCluster, MemberID: 1, Leader: 1}
@@ -69,7 +70,7 @@ func TestAForeignMemberLeadsToNoUnlistedPeers(t *testing.T) {
 	s.Foreign = true
 
 	_, e := s.judged()
-	if peers := s.here.UnlistedPeers(e.Verdict.List); len(peers) > 0 {
+	if peers := host.UnlistedPeers(s.here, e.Verdict.List); len(peers) > 0 {
 		t.Errorf("%+v", peers)
 	}
 }
