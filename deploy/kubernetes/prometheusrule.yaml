@@ -465,7 +465,7 @@ spec:
           keep_firing_for: 3m
           labels: {severity: critical, origin: exporter, kind: split_brain, type: leader_election}
           annotations:
-            summary: 'Split brain: etcd cluster {{ $labels.cluster }} has two active leaders.'
+            summary: 'Split brain: etcd cluster {{ $labels.cluster }} has several active leaders.'
             description: >-
               {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='split_brain'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='split_brain'}[2m]))"
               $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}

@@ -15,6 +15,9 @@ type meaning struct {
 	general  bool // other services cause it too, so the line must mention etcd
 	alone    bool // counts only as a message that is pasted by itself, not as a piece of a wrapped line
 	harmless bool
+	// mayHideData marks a routine notice that can also be the reason why a member has started without its data.
+	// It ranks as harmless, but is not called so.
+	mayHideData bool
 
 	// withoutLog means that beside a log of etcd, the line is about another program or another time.
 	withoutLog bool
@@ -161,11 +164,11 @@ var meanings = []meaning{
 	{id: check.StorageVersionPending, harmless: true, phrases: []string{"failed to update storage version"}},
 	{id: check.SimpleTokens, harmless: true, phrases: []string{"simple token is not cryptographically signed"}},
 	{id: check.SharedPort, harmless: true, phrases: []string{"Running http and grpc server on single port"}},
-	{id: check.DefaultDataDir, harmless: true, phrases: []string{"no data-dir provided", "'data-dir' was empty"}},
-	{id: check.ConfigFileOverrides, harmless: true, phrases: []string{"environment variables will be ignored"}},
+	{id: check.DefaultDataDir, harmless: true, mayHideData: true, phrases: []string{"no data-dir provided", "'data-dir' was empty"}},
+	{id: check.ConfigFileOverrides, harmless: true, mayHideData: true, phrases: []string{"environment variables will be ignored"}},
 	{id: check.KineInUse, withoutLog: true, phrases: []string{"Kine available", "Configuring sqlite3"}},
 	{id: check.CertificatePathMissing, general: true, phrases: []string{".crt: no such file", ".key: no such file", ".pem: no such file"}},
-	{id: check.DefaultName, harmless: true, phrases: []string{"use default name"}},
+	{id: check.DefaultName, harmless: true, mayHideData: true, phrases: []string{"use default name"}},
 	{id: check.DataDirOpen, harmless: true, phrases: []string{"recommended permission is"}},
 	{id: check.SlowLine, alone: true, phrases: []string{"apply request took too long", "slow fdatasync"}},
 	{id: check.RequestRejected, phrases: []string{"desc = etcdserver: ", "Error: etcdserver: ", `"etcdserver: `, "'etcdserver: "}},

@@ -149,7 +149,7 @@ func mostFirst(all map[string]*repeats) []*repeats {
 
 func (m *meaning) sentences() string {
 	text := cmp.Or(m.text, m.id.Check().Meaning)
-	if m.harmless {
+	if m.harmless && !m.mayHideData {
 		return text + " This is harmless."
 	}
 	return text
@@ -240,9 +240,9 @@ func (a *Analysis) reportWarnings(l check.Logs) (shown []Warning, open int64) {
 		w := Warning{Text: printable(r.quote), Count: r.count}
 		if m := r.meaning; m != nil {
 			advised := check.Advise([]check.Finding{r.finding().Finding}, check.Situation{Logs: l, LogAlone: true})[0]
-			w.ID, w.Meaning, w.Harmless = m.id, m.sentences()+" Next: "+advised.Steps[0].String(), m.harmless
+			w.ID, w.Meaning, w.Harmless = m.id, m.sentences()+" Next: "+advised.Steps[0].String(), m.harmless && !m.mayHideData
 		}
-		if !w.Harmless {
+		if r.meaning == nil || !r.meaning.harmless {
 			open += w.Count
 		}
 

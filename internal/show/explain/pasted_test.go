@@ -96,6 +96,18 @@ func TestLinesAreQuotedAndExplained(t *testing.T) {
 	}
 }
 
+func TestNoticesThatCanExplainLostDataAreNotCalledHarmless(t *testing.T) {
+	for _, message := range []string{
+		"'data-dir' was empty; using default",
+		"it isn't recommended to use default name, please set a value for --name",
+		"loaded server configuration, other configuration command line flags and environment variables will be ignored if provided",
+	} {
+		if _, out := printed(t, line(0, "warn", message, "")); strings.Contains(out, "harmless") {
+			t.Errorf("%s:\n%s", message, out)
+		}
+	}
+}
+
 func TestPastedLines(t *testing.T) {
 	stall := line(0, "warn", "slow fdatasync", `,"took":"2s"`)
 	for _, c := range []struct{ log, kinds, text string }{

@@ -303,7 +303,7 @@ groups:
         keep_firing_for: 3m
         labels: {severity: critical, origin: exporter, kind: split_brain, type: leader_election}
         annotations:
-          summary: 'Split brain: etcd cluster {{ $labels.«cluster:» }} has two active leaders.'
+          summary: 'Split brain: etcd cluster {{ $labels.«cluster:» }} has several active leaders.'
           description: >-
             {{ range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='split_brain'} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='split_brain'}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.«cluster:»«keep: $labels.LABEL» | query }}{{ .Labels.cause }} {{ end -}} The data in {{ $labels.«cluster:» }} diverges with every write. Stop all writes to both halves.
           resolved: 'etcd cluster {{ $labels.«cluster:» }} had more than one leader.'
