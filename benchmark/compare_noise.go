@@ -17,24 +17,30 @@ type figureSpec struct {
 	// resolution is how far the worst-case estimate may exceed the user's tolerance. Beyond that, a regression
 	// cannot be ruled out.
 	resolution float64
-	// spiky is true if the figure has spikes even in healthy runs. For such a figure, the noise is
-	// estimated from the baseline's raw values, before outliers are capped.
+	// maxAllowance is the largest loss that noise can excuse, on the scale of figureSpec.cost. It lies between
+	// the differences of equal runs and the staged losses in testdata/runs/tuning.
+	maxAllowance float64
+	// spiky is true if the figure has spikes even in healthy runs. Its allowance then also covers the
+	// spread of the baseline's slices.
 	spiky bool
 }
+
+// pauseSlices is the number of time slices that one brief pause can affect.
+const pauseSlices = 2
 
 // These figures are tested for regressions. If a time slice has too few operations to calculate a
 // percentile, its maximum latency is used instead.
 var (
 	throughputFigure = figureSpec{
-		name: "throughput", higherIsBetter: true, drift: 0.05, resolution: 0.15,
+		name: "throughput", higherIsBetter: true, drift: 0.05, resolution: 0.15, maxAllowance: 0.1,
 		valueAt: func(p Point) float64 { return perSecond(p.Ops, p.Seconds) },
 	}
 	medianFigure = figureSpec{
-		name: "p50", drift: 0.05, resolution: 0.15,
+		name: "p50", drift: 0.05, resolution: 0.15, maxAllowance: 0.5,
 		valueAt: func(p Point) float64 { return *cmp.Or(p.P50, &p.Max) },
 	}
 	p99Figure = figureSpec{
-		name: "p99", drift: 0.15, resolution: 1, spiky: true,
+		name: "p99", drift: 0.15, resolution: 1, maxAllowance: 0.5, spiky: true,
 		valueAt: func(p Point) float64 { return *cmp.Or(p.P99, &p.Max) },
 	}
 )
@@ -101,14 +107,17 @@ func (p runPair) judge(figure figureSpec, before, after *float64) FigureChange {
 // the first and second run. The overall argument is the change in cost between the runs as a whole,
 // or NaN if that is unknown.
 func (p runPair) addedCost(figure figureSpec, a, b []float64, overall float64) (low, high float64) {
-	uncappedCosts := a
+	allowance := p.noiseAllowance(figure, a)
 
-	// Cap the outliers. One brief pause can affect two slices, and a long run contains several pauses.
-	count := min(len(a), len(b))
-	outliers := min(2+count/10, (count-1)/2)
+	// Cap the outliers. A long run contains several pauses.
+	outliers := pauseSlices + min(len(a), len(b))/10
 	a, b = winsorize(a, outliers), winsorize(b, outliers)
 
+	// The means also show a partial slowdown. The medians hold if the first run has more spikes than are capped.
 	costIncrease := mean(b) - mean(a)
+	if figure.spiky {
+		costIncrease = max(costIncrease, medianOf(b)-medianOf(a))
+	}
 	if math.IsNaN(overall) {
 		overall = costIncrease
 	}
@@ -125,18 +134,24 @@ func (p runPair) addedCost(figure figureSpec, a, b []float64, overall float64) (
 		costIncrease = max(costIncrease, overall)
 	}
 
-	noiseAllowance := noise(a)
+	uncertainty := math.Hypot(max(noise(a), noise(b)), max(figure.drift, p.contention))
+	return costIncrease - allowance, max(costIncrease, overall) + uncertainty
+}
+
+// noiseAllowance returns the loss that the variation of the baseline's costs can excuse. Its outliers are
+// capped, so that no single time slice decides the result.
+func (p runPair) noiseAllowance(figure figureSpec, costs []float64) float64 {
+	allowance := noise(winsorize(costs, pauseSlices+len(costs)/10))
 	if figure.spiky {
-		noiseAllowance = max(noise(uncappedCosts), spread(uncappedCosts))
+		allowance = max(allowance, spread(winsorize(costs, pauseSlices)))
 	}
 
 	// A short run underestimates the noise, so add the assumed run-to-run variation (figure.drift).
 	// Longer runs do not get this margin, because it would widen the tolerance that the user chose.
 	if p.shortBaseline {
-		noiseAllowance = math.Hypot(noiseAllowance, figure.drift)
+		return math.Hypot(allowance, figure.drift)
 	}
-	uncertainty := math.Hypot(max(noise(a), noise(b)), max(figure.drift, p.contention))
-	return costIncrease - noiseAllowance, max(costIncrease, overall) + uncertainty
+	return min(allowance, figure.maxAllowance)
 }
 
 // slowPeriodCost checks whether the second run spent a few seconds running far slower than even the slowest
@@ -144,7 +159,11 @@ func (p runPair) addedCost(figure figureSpec, a, b []float64, overall float64) (
 // returns -Inf.
 func (p runPair) slowPeriodCost(figure figureSpec) float64 {
 	const minSeconds = 2.5
-	slowest := slices.Max(sliceValues(p.before, figure.valueAt))
+
+	// One pause in the first run must not excuse every slow period.
+	baseline := sliceValues(p.before, figure.valueAt)
+	slowest := min(slices.Max(baseline), 2*slices.Max(winsorize(baseline, pauseSlices)))
+
 	slowerFirst := func(a, b Point) int { return cmp.Compare(figure.valueAt(b), figure.valueAt(a)) }
 
 	seconds := 0.0
@@ -183,13 +202,16 @@ func sliceValues(points []Point, valueAt func(Point) float64) []float64 {
 	return out
 }
 
-// winsorize returns a copy of costs with its outliers capped. It replaces the N highest values, where N is
-// count, with the next highest value.
-func winsorize(costs []float64, count int) []float64 {
-	limit := slices.Sorted(slices.Values(costs))[len(costs)-1-count]
-	capped := make([]float64, len(costs))
-	for i, cost := range costs {
-		capped[i] = min(cost, limit)
+// winsorize returns a copy of values in which the count highest and the count lowest are replaced with the
+// nearest of the others. At least the median stays.
+func winsorize(values []float64, count int) []float64 {
+	sorted := slices.Sorted(slices.Values(values))
+	count = min(count, (len(values)-1)/2)
+	lowest, highest := sorted[count], sorted[len(values)-1-count]
+
+	capped := make([]float64, len(values))
+	for i, v := range values {
+		capped[i] = min(max(v, lowest), highest)
 	}
 	return capped
 }

@@ -35,8 +35,11 @@ func compareStalls(before, after Report, allowed float64) (f FigureChange, signi
 
 	stalledTooLong := b > toleratedStallFraction || b*after.Duration > toleratedStallSeconds
 	// The increase must exceed two standard deviations. The factor of sqrt(2) converts the deviation of
-	// one run into that of the difference between two runs.
-	significant = stalledTooLong && b-a > 2*math.Sqrt2*deviation
+	// one run into that of the difference between two runs. The limit keeps one long stall in the baseline
+	// from excusing several.
+	maxAllowance := max(toleratedStallFraction, toleratedStallSeconds/before.Duration)
+	allowance := min(2*math.Sqrt2*deviation, maxAllowance)
+	significant = stalledTooLong && b-a > allowance
 	exceedsTolerance := b-a > allowed
 	f.Worse = exceedsTolerance && significant
 	f.undecided = exceedsTolerance && !significant

@@ -78,7 +78,12 @@ func (f FigureChange) interval() string {
 }
 
 func (f FigureChange) verdict() string {
+	// A pause can make the first run's overall percentile the higher one, although its seconds were faster.
+	betterOverall := f.Change < 0 && f.Low > 0
+
 	switch {
+	case f.Worse && betterOverall:
+		return "WORSE second by second"
 	case f.Worse:
 		return "WORSE"
 	case f.undecided:
