@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net/http"
+	"net/url"
 	"os"
 	"path/filepath"
 	"strings"
@@ -95,6 +96,22 @@ func TestDiagnoseShowsAnOutageForAnHour(t *testing.T) {
 	})
 }
 
+func TestDiagnoseMatchesAClusterThatIsDownByItsDiscoveredEndpoints(t *testing.T) {
+	simulated.Run(t, func(t *testing.T) {
+		members := fake.New(t, 1)
+		exportOnSimulatedNetwork(t, members, "")
+		members.Server(0).Kill()
+		time.Sleep(time.Minute)
+
+		dir := t.TempDir()
+		targets, path := filepath.Join(dir, "targets.yml"), filepath.Join(dir, "monitor.yml")
+		etcdtest.OK(t, os.WriteFile(targets, fmt.Appendf(nil, "- targets: [%q]", members.Server(0).URL), 0o600))
+		etcdtest.OK(t, os.WriteFile(path, fmt.Appendf(nil, "etcd: {name: team/main, file: %q}\napi: {port: 9379}", targets), 0o600))
+
+		diagnosis(t, exitUnhealthy, "--config.file="+path, "critical  00:00:20 UTC")
+	})
+}
+
 func TestDiagnoseWorksWhateverListensOnTheExportersPort(t *testing.T) {
 	for reason, handle := range map[string]http.HandlerFunc{
 		"it requires a login":        func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusUnauthorized) },
@@ -128,7 +145,20 @@ func TestServiceDefaultsOverrideTheExportersAddress(t *testing.T) {
 		"#ARGS=--api-port=1\r\nARGS='--api-port 2'\r\n":         "0.0.0.0:2",
 		`ETCD_MONITOR_API_HOST="::1"`:                           "[::1]:8080",
 	} {
-		if got := serviceAddress(defaults, "0.0.0.0:8080"); got != want {
+		if got := unitSettings(defaults).listenAddress("0.0.0.0:8080"); got != want {
+			t.Errorf("%q gives %s, want %s", defaults, got, want)
+		}
+	}
+}
+
+func TestServiceDefaultsOverrideTheExternalURL(t *testing.T) {
+	configured := &url.URL{Scheme: "http", Host: "configured"}
+	for defaults, want := range map[string]string{
+		`ARGS="--config.file=a.yml"`:                      "http://configured",
+		`ARGS="--web.external-url=https://monitor/etcd"`:  "https://monitor/etcd",
+		`ETCD_MONITOR_WEB_EXTERNAL_URL="https://monitor"`: "https://monitor",
+	} {
+		if got := unitSettings(defaults).externalURL(configured).String(); got != want {
 			t.Errorf("%q gives %s, want %s", defaults, got, want)
 		}
 	}
