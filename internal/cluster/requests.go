@@ -47,8 +47,18 @@ func RequestLatencyBetween(earlier []DigestHistogram, current DigestHistogram) R
 	return RequestLatency{Op: current.Labels[0], Source: current.Labels[1], Durations: IncreaseBetween(before, current)}
 }
 
-// Slow counts the requests that are certain to have taken longer than SlowRequestSeconds.
-func (l RequestLatency) Slow() int { return l.Durations.Above(SlowRequestSeconds) }
+// Slow counts the requests that took longer than SlowRequestSeconds.
+func (l RequestLatency) Slow() int {
+	// The range histogram has no bound near the limit: one of its buckets reaches from 0.82 to 1.64 s. That
+	// bucket counts if it is the highest, and the histogram's sum puts its requests above the limit.
+	const rangeBoundBelowLimit = 0.8
+	certain := l.Durations.Above(SlowRequestSeconds)
+	hiddenInBucket := l.Source == FromRangeHistogram && certain == 0 && l.Durations.Longest() > SlowRequestSeconds
+	if hiddenInBucket {
+		return l.Durations.Above(rangeBoundBelowLimit)
+	}
+	return certain
+}
 
 // Quantile estimates a quantile in seconds, as Prometheus does. It is unknown without requests.
 //

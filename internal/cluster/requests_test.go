@@ -1,0 +1,16 @@
+package cluster
+
+import "testing"
+
+func TestSlowReadsAreFoundInTheRangeHistogramsWideBucket(t *testing.T) {
+	const probes, lists = 600, 4
+	for listSeconds, want := range map[float64]int{0.9: 0, 1.2: lists} {
+		l := RequestLatency{Op: RequestRead, Source: FromRangeHistogram, Durations: DigestIncrease{
+			Count: probes + lists, Sum: probes*0.00005 + lists*listSeconds,
+			Buckets: []DigestBucket{{Upper: 0.0001, Count: probes}, {Upper: 0.8192, Count: probes}, {Upper: 1.6384, Count: probes + lists}},
+		}}
+		if got := l.Slow(); got != want {
+			t.Errorf("%d lists of %v s count as slow, want %d", got, listSeconds, want)
+		}
+	}
+}
