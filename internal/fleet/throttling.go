@@ -16,6 +16,9 @@ import (
 const (
 	// throttlingGrace is how long throttling is ignored after the start, which exceeds even a sensible limit.
 	throttlingGrace = 30 * time.Second
+	// A probe that takes longer than slowProbe is slow, whatever the latency threshold. Linux throttles for up to
+	// 100 ms at a time, which distorts the percentiles well before it reaches the default threshold.
+	slowProbe = 50 * time.Millisecond
 	// Slow probes are kept for the window of the latency alerts. With a long metrics interval, they are kept
 	// for as many intervals as that window has by default, because there would be too few otherwise.
 	slowProbeWindow, slowProbeIntervals = 5 * time.Minute, 30
@@ -43,7 +46,8 @@ func (f *Fleet) watchThrottling() {
 		for _, m := range monitors {
 			cfg, _ := m.settings()
 			seconds := check.Limit(cfg.Thresholds.Effective(0, false), config.ThresholdMaxLatency)
-			m.throttling.endInterval(reading, time.Duration(seconds*float64(time.Second)))
+			threshold := time.Duration(seconds * float64(time.Second))
+			m.throttling.endInterval(reading, min(threshold, slowProbe))
 		}
 		return interval
 	})

@@ -1,6 +1,7 @@
 package fleet
 
 import (
+	"cmp"
 	"slices"
 	"sync/atomic"
 	"testing"
@@ -20,8 +21,9 @@ type throttlingPhase struct {
 	length    time.Duration
 	throttled time.Duration // in each interval
 	unknown   bool
-	slowEvery int64 // one in so many reads takes 300 ms; 0 for none
-	want      bool  // the finding is reported at its end
+	slowEvery int64         // one in so many reads is slow; 0 for none
+	slowRead  time.Duration // 300 ms by default
+	want      bool          // the finding is reported at its end
 }
 
 func TestThrottlingOverTime(t *testing.T) {
@@ -32,6 +34,7 @@ func TestThrottlingOverTime(t *testing.T) {
 		"the files disappear":   {throttled, {length: 10 * time.Second, unknown: true, slowEvery: 15}},
 		"etcd becomes slow too": {throttled, {length: 30 * time.Second, throttled: time.Second, slowEvery: 1}},
 		"only at the start":     {{length: 55 * time.Second, throttled: time.Second, slowEvery: 15}, {length: 20 * time.Second}},
+		"below the threshold":   {{length: 95 * time.Second, throttled: time.Second, slowEvery: 15, slowRead: 80 * time.Millisecond, want: true}},
 		"only etcd is slow":     {{length: 95 * time.Second, slowEvery: 15}},
 		"at different times":    {{length: 65 * time.Second, throttled: time.Second}, {length: 50 * time.Second, slowEvery: 15}},
 	} {
@@ -51,7 +54,7 @@ func playThrottling(t *testing.T, phases []throttlingPhase) {
 	slow := fake.New(t, 1)
 	slow.Server(0).Tell(fake.Script{Range: func(*pb.RangeRequest, *pb.RangeResponse) {
 		if every := phase.Load().slowEvery; every > 0 && reads.Add(1)%every == 0 {
-			time.Sleep(300 * time.Millisecond)
+			time.Sleep(cmp.Or(phase.Load().slowRead, 300*time.Millisecond))
 		}
 	}})
 

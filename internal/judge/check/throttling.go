@@ -32,8 +32,7 @@ var monitorThrottled = Check{
 		"If the probes are still slow after that, the cause is in etcd or the network."),
 }
 
-// SlowProbes describes the probes of one type through one member that exceeded the latency threshold in one
-// metrics interval.
+// SlowProbes describes the slow probes of one type through one member in one metrics interval.
 type SlowProbes struct {
 	At     time.Time // the end of the interval
 	Member string
