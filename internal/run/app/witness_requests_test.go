@@ -1,7 +1,9 @@
 package app
 
 import (
+	"fmt"
 	"math"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -139,9 +141,19 @@ func TestRequestsThatEachReleaseMeasures(t *testing.T) {
 			interval{0, 0}.check(t, "truncation", metrics.of("member_digest_truncated", "m0"))
 			for op, n := range c.counts {
 				interval{n, n}.check(t, op+"s", metrics.of("member_request_duration_seconds_count", "m0", `op="`+op+`"`, source))
+				m.wantShown("/", fmt.Sprintf(`<td>%s</td><td class="figure">%v</td>`, op, n))
+				m.wantShown("/api/v1/metrics/current", fmt.Sprintf(`"op": ?%q,\s*%s,[^}]*"requests": ?%v,`, op, `"source": ?"`+c.source+`"`, n))
 			}
 		})
 	}
+}
+
+// wantShown waits until the response for a path matches a pattern, because it may come from a cache.
+func (m measuredWrites) wantShown(path, pattern string) {
+	etcdtest.Eventually(m.t, time.Minute, path+" matching "+pattern, func() bool {
+		_, body, _ := m.get(path)
+		return regexp.MustCompile(pattern).MatchString(body)
+	})
 }
 
 // sendEachKindOfRequest sends two writes, a transaction that writes and one that reads, and some requests that are neither.
