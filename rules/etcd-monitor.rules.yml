@@ -458,11 +458,14 @@ groups:
         keep_firing_for: 3m
         labels: {severity: critical, origin: exporter, kind: split_brain, type: leader_election}
         annotations:
-          summary: 'Split brain: etcd cluster {{ $labels.cluster }} has several active leaders.'
+          summary: >-
+            Split brain: etcd cluster {{ $labels.cluster }} {{ if printf "max(etcd_monitor_cluster_split_brain{cluster=%q,reason='leaders'}) == 0"
+            $labels.cluster | query }}may still have more than one leader{{ else }}has several active leaders{{ end }}.
           description: >-
             {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='split_brain'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='split_brain'}[2m]))"
             $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
-            The data in {{ $labels.cluster }} diverges with every write. Stop all writes to both halves.
+            As long as several members lead, the data in {{ $labels.cluster }} diverges with every write. Stop all writes to every
+            part. The alert keeps firing until all members can be checked.
           resolved: 'etcd cluster {{ $labels.cluster }} had more than one leader.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -2375,15 +2378,15 @@ groups:
         expr: max by (cluster, benchmark, slo) (etcd_monitor:benchmark_job_slo_missed)
         labels: {severity: warning, origin: exporter, kind: benchmark_slo_violated, type: benchmark}
         annotations:
-          summary: 'The {{ $labels.benchmark }} benchmark of etcd cluster {{ $labels.cluster }} missed its {{ $labels.slo }} objective.'
+          summary: 'A {{ $labels.benchmark }} benchmark of etcd cluster {{ $labels.cluster }} missed its {{ $labels.slo }} objective.'
           description: >-
-            When last measured, the {{ $labels.benchmark }} benchmark against {{ $labels.cluster }} missed the {{ $labels.slo }}
-            objective{{ range printf "max by (slo) (etcd_monitor_benchmark_slo_target{cluster=%q,type=%q,slo=%q} and on (job, slo) etcd_monitor:benchmark_job_slo_missed{cluster=%q,benchmark=%q})"
-            $labels.cluster $labels.benchmark $labels.slo $labels.cluster $labels.benchmark | query }}; the target is
+            When last measured, a {{ $labels.benchmark }} benchmark against {{ $labels.cluster }} missed the {{ $labels.slo }}
+            objective{{ range printf "max by (job) (etcd_monitor_benchmark_slo_target{cluster=%q,type=%q,slo=%q} and on (job, slo) etcd_monitor:benchmark_job_slo_missed{cluster=%q,benchmark=%q})"
+            $labels.cluster $labels.benchmark $labels.slo $labels.cluster $labels.benchmark | query }}; the target of job {{ .Labels.job }} is
             {{ if match "latency" $labels.slo }}{{ .Value | humanizeDuration }}
             {{- else if eq $labels.slo "error_rate" }}{{ .Value | humanizePercentage }}
             {{- else }}{{ .Value | printf "%.0f" }} operations per second{{ end }}{{ end }}.
-          resolved: 'The {{ $labels.benchmark }} benchmark of etcd cluster {{ $labels.cluster }} missed its {{ $labels.slo }} objective.'
+          resolved: 'A {{ $labels.benchmark }} benchmark of etcd cluster {{ $labels.cluster }} missed its {{ $labels.slo }} objective.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBenchmarkSLOViolated.md
@@ -2405,11 +2408,12 @@ groups:
         keep_firing_for: 5m
         labels: {severity: warning, origin: exporter, kind: benchmark_failing, type: benchmark}
         annotations:
-          summary: 'The {{ $labels.benchmark }} benchmark of etcd cluster {{ $labels.cluster }} is failing.'
+          summary: 'A {{ $labels.benchmark }} benchmark of etcd cluster {{ $labels.cluster }} is failing.'
           description: >-
-            The last run of the {{ $labels.benchmark }} benchmark against {{ $labels.cluster }} failed, and there is
-            no record of a recent success. See the benchmark's log for the reason.
-          resolved: 'The {{ $labels.benchmark }} benchmark of etcd cluster {{ $labels.cluster }} was failing.'
+            A job that runs the {{ $labels.benchmark }} benchmark against {{ $labels.cluster }} has no record of a recent success.
+            {{ range printf "max by (job) (etcd_monitor_benchmark_last_run_success{cluster=%q,type=%q}) == 0"
+            $labels.cluster $labels.benchmark | query }}The last run of {{ .Labels.job }} failed. {{ end }}See its log for the reason.
+          resolved: 'A {{ $labels.benchmark }} benchmark of etcd cluster {{ $labels.cluster }} was failing.'
           command: curl -sS http://localhost:9091/metrics | grep benchmark_last_
           run_on: the Pushgateway host
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBenchmarkFailing.md
@@ -2425,12 +2429,13 @@ groups:
         for: 5m
         labels: {severity: warning, origin: exporter, kind: benchmark_stale, type: benchmark}
         annotations:
-          summary: 'The {{ $labels.benchmark }} benchmark of etcd cluster {{ $labels.cluster }} has stopped running.'
+          summary: 'A {{ $labels.benchmark }} benchmark of etcd cluster {{ $labels.cluster }} has stopped running.'
           description: >-
-            The {{ $labels.benchmark }} benchmark against {{ $labels.cluster }} last ran
-            {{ $value | humanizeDuration | reReplaceAll "([dhm]( [1-9].?[hm])?) .*|[.][0-9]+" "$1" }} ago, more than twice its interval. A drop in
-            performance would go unnoticed.
-          resolved: 'The {{ $labels.benchmark }} benchmark of etcd cluster {{ $labels.cluster }} was overdue.'
+            A job that runs the {{ $labels.benchmark }} benchmark against {{ $labels.cluster }} last ran
+            {{ $value | humanizeDuration | reReplaceAll "([dhm]( [1-9].?[hm])?) .*|[.][0-9]+" "$1" }} ago, more than twice its interval
+            {{- range printf "etcd_monitor:benchmark_job_age_seconds{cluster=%q,benchmark=%q} > on (cluster, benchmark, job) etcd_monitor:benchmark_job_age_limit_seconds"
+            $labels.cluster $labels.benchmark | query }}. {{ .Labels.job }} is overdue{{ end }}.
+          resolved: 'A {{ $labels.benchmark }} benchmark of etcd cluster {{ $labels.cluster }} was overdue.'
           command: kubectl get cronjobs,jobs -A | grep benchmark
           run_on: a machine with kubectl access to the benchmark of {{ $labels.cluster }}
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBenchmarkStale.md
@@ -3149,7 +3154,7 @@ groups:
               and on (alertname, cluster, member, instance, pod, kind, op, endpoint, file, subject, storage) ALERTS{alertname=~"Etcd.+",severity="critical",origin=~"exporter|native|apiserver",alertstate="firing"}
             or etcd_monitor:warning_firing{alertname="EtcdNewConnectionsFailing"}
               and on (cluster) ALERTS{alertname="EtcdNewConnectionsFailing",origin="exporter",severity="critical",alertstate="firing"}
-            or etcd_monitor:warning_firing{alertname=~"Etcd.+",alertname!="EtcdMemberDown",kind!="warning_returned",type=~"cluster_health|network_partition|leader_election|high_latency|proposal_queue|errors|monitoring"}
+            or etcd_monitor:warning_firing{alertname=~"Etcd.+",kind!="warning_returned",type=~"cluster_health|network_partition|leader_election|high_latency|proposal_queue|errors|monitoring"}
               and on (cluster, origin, via) ALERTS{alertname=~"Etcd(Server)?(QuorumLost|ClusterUnreachable)",origin=~"exporter|native",alertstate="firing"}
             or etcd_monitor:warning_firing{alertname="EtcdMemberDown"}
               and on (cluster) ALERTS{alertname="EtcdClusterUnreachable",origin="exporter",alertstate="firing"}
@@ -3181,20 +3186,21 @@ groups:
       # warning, even if that is muted again. Like group_wait, `for` gives a cause time to fire.
       - alert: EtcdWarningReturned
         expr: >-
-          group by (cluster, name, member) (
+          group by (cluster, name, member, instance, endpoint, file, subject) (
             etcd_monitor:warning_firing == 1 and last_over_time(etcd_monitor:warning_ended_muted[12h]) == 1
             unless etcd_monitor:warning_muted
             or etcd_monitor:warning_firing == 1
-            and on (cluster, name, member) ALERTS{alertname="EtcdWarningReturned",alertstate="firing"}
+            and on (cluster, name, member, instance, endpoint, file, subject) ALERTS{alertname="EtcdWarningReturned",alertstate="firing"}
           )
         for: 1m
         labels: {severity: warning, origin: exporter, kind: warning_returned, type: monitoring}
         annotations:
-          summary: '{{ $labels.name }} is firing again in etcd cluster {{ $labels.cluster }}.'
+          summary: '{{ $labels.name }} is firing again {{ if $labels.cluster }}in etcd cluster {{ $labels.cluster }}{{ else }}for {{ $labels.instance }}{{ end }}.'
           description: >-
-            {{ $labels.name }} has returned{{ with $labels.member }} on {{ . }}{{ end }} in {{ $labels.cluster }}.
+            {{ $labels.name }} has returned{{ with or $labels.member $labels.endpoint $labels.file $labels.subject $labels.instance }}
+            for {{ . }}{{ end }}{{ with $labels.cluster }} in {{ . }}{{ end }}.
             Another alert covered it when it last ended, so Alertmanager may not send it this time.
-          resolved: '{{ $labels.name }} was firing again in etcd cluster {{ $labels.cluster }}.'
+          resolved: '{{ $labels.name }} was firing again {{ if $labels.cluster }}in etcd cluster {{ $labels.cluster }}{{ else }}for {{ $labels.instance }}{{ end }}.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWarningReturned.md

@@ -45,15 +45,15 @@ groups:
         expr: max by (cluster, benchmark, slo) (etcd_monitor:benchmark_job_slo_missed)
         labels: {severity: warning, origin: exporter, kind: benchmark_slo_violated, type: benchmark}
         annotations:
-          summary: 'The {{ $labels.benchmark }} benchmark of etcd cluster {{ $labels.cluster }} missed its {{ $labels.slo }} objective.'
+          summary: 'A {{ $labels.benchmark }} benchmark of etcd cluster {{ $labels.cluster }} missed its {{ $labels.slo }} objective.'
           description: >-
-            When last measured, the {{ $labels.benchmark }} benchmark against {{ $labels.cluster }} missed the {{ $labels.slo }}
-            objective{{ range printf "max by (slo) (etcd_monitor_benchmark_slo_target{cluster=%q,type=%q,slo=%q} and on (job, slo) etcd_monitor:benchmark_job_slo_missed{cluster=%q,benchmark=%q})"
-            $labels.cluster $labels.benchmark $labels.slo $labels.cluster $labels.benchmark | query }}; the target is
+            When last measured, a {{ $labels.benchmark }} benchmark against {{ $labels.cluster }} missed the {{ $labels.slo }}
+            objective{{ range printf "max by (job) (etcd_monitor_benchmark_slo_target{cluster=%q,type=%q,slo=%q} and on (job, slo) etcd_monitor:benchmark_job_slo_missed{cluster=%q,benchmark=%q})"
+            $labels.cluster $labels.benchmark $labels.slo $labels.cluster $labels.benchmark | query }}; the target of job {{ .Labels.job }} is
             {{ if match "latency" $labels.slo }}{{ .Value | humanizeDuration }}
             {{- else if eq $labels.slo "error_rate" }}{{ .Value | humanizePercentage }}
             {{- else }}{{ .Value | printf "%.0f" }} operations per second{{ end }}{{ end }}.
-          resolved: 'The {{ $labels.benchmark }} benchmark of etcd cluster {{ $labels.cluster }} missed its {{ $labels.slo }} objective.'
+          resolved: 'A {{ $labels.benchmark }} benchmark of etcd cluster {{ $labels.cluster }} missed its {{ $labels.slo }} objective.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBenchmarkSLOViolated.md
@@ -75,11 +75,12 @@ groups:
         keep_firing_for: 5m
         labels: {severity: warning, origin: exporter, kind: benchmark_failing, type: benchmark}
         annotations:
-          summary: 'The {{ $labels.benchmark }} benchmark of etcd cluster {{ $labels.cluster }} is failing.'
+          summary: 'A {{ $labels.benchmark }} benchmark of etcd cluster {{ $labels.cluster }} is failing.'
           description: >-
-            The last run of the {{ $labels.benchmark }} benchmark against {{ $labels.cluster }} failed, and there is
-            no record of a recent success. See the benchmark's log for the reason.
-          resolved: 'The {{ $labels.benchmark }} benchmark of etcd cluster {{ $labels.cluster }} was failing.'
+            A job that runs the {{ $labels.benchmark }} benchmark against {{ $labels.cluster }} has no record of a recent success.
+            {{ range printf "max by (job) (etcd_monitor_benchmark_last_run_success{cluster=%q,type=%q}) == 0"
+            $labels.cluster $labels.benchmark | query }}The last run of {{ .Labels.job }} failed. {{ end }}See its log for the reason.
+          resolved: 'A {{ $labels.benchmark }} benchmark of etcd cluster {{ $labels.cluster }} was failing.'
           command: curl -sS http://localhost:9091/metrics | grep benchmark_last_
           run_on: the Pushgateway host
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBenchmarkFailing.md
@@ -95,12 +96,13 @@ groups:
         for: 5m
         labels: {severity: warning, origin: exporter, kind: benchmark_stale, type: benchmark}
         annotations:
-          summary: 'The {{ $labels.benchmark }} benchmark of etcd cluster {{ $labels.cluster }} has stopped running.'
+          summary: 'A {{ $labels.benchmark }} benchmark of etcd cluster {{ $labels.cluster }} has stopped running.'
           description: >-
-            The {{ $labels.benchmark }} benchmark against {{ $labels.cluster }} last ran
-            {{ $value | humanizeDuration | reReplaceAll "([dhm]( [1-9].?[hm])?) .*|[.][0-9]+" "$1" }} ago, more than twice its interval. A drop in
-            performance would go unnoticed.
-          resolved: 'The {{ $labels.benchmark }} benchmark of etcd cluster {{ $labels.cluster }} was overdue.'
+            A job that runs the {{ $labels.benchmark }} benchmark against {{ $labels.cluster }} last ran
+            {{ $value | humanizeDuration | reReplaceAll "([dhm]( [1-9].?[hm])?) .*|[.][0-9]+" "$1" }} ago, more than twice its interval
+            {{- range printf "etcd_monitor:benchmark_job_age_seconds{cluster=%q,benchmark=%q} > on (cluster, benchmark, job) etcd_monitor:benchmark_job_age_limit_seconds"
+            $labels.cluster $labels.benchmark | query }}. {{ .Labels.job }} is overdue{{ end }}.
+          resolved: 'A {{ $labels.benchmark }} benchmark of etcd cluster {{ $labels.cluster }} was overdue.'
           command: kubectl get cronjobs,jobs -A | grep benchmark
           run_on: a machine with kubectl access to the benchmark of {{ $labels.cluster }}
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBenchmarkStale.md

@@ -45,11 +45,14 @@ groups:
         keep_firing_for: 3m
         labels: {severity: critical, origin: exporter, kind: split_brain, type: leader_election}
         annotations:
-          summary: 'Split brain: etcd cluster {{ $labels.cluster }} has several active leaders.'
+          summary: >-
+            Split brain: etcd cluster {{ $labels.cluster }} {{ if printf "max(etcd_monitor_cluster_split_brain{cluster=%q,reason='leaders'}) == 0"
+            $labels.cluster | query }}may still have more than one leader{{ else }}has several active leaders{{ end }}.
           description: >-
             {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='split_brain'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='split_brain'}[2m]))"
             $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
-            The data in {{ $labels.cluster }} diverges with every write. Stop all writes to both halves.
+            As long as several members lead, the data in {{ $labels.cluster }} diverges with every write. Stop all writes to every
+            part. The alert keeps firing until all members can be checked.
           resolved: 'etcd cluster {{ $labels.cluster }} had more than one leader.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root

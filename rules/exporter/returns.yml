@@ -18,7 +18,7 @@ groups:
               and on (alertname, cluster, member, instance, pod, kind, op, endpoint, file, subject, storage) ALERTS{alertname=~"Etcd.+",severity="critical",origin=~"exporter|native|apiserver",alertstate="firing"}
             or etcd_monitor:warning_firing{alertname="EtcdNewConnectionsFailing"}
               and on (cluster) ALERTS{alertname="EtcdNewConnectionsFailing",origin="exporter",severity="critical",alertstate="firing"}
-            or etcd_monitor:warning_firing{alertname=~"Etcd.+",alertname!="EtcdMemberDown",kind!="warning_returned",type=~"cluster_health|network_partition|leader_election|high_latency|proposal_queue|errors|monitoring"}
+            or etcd_monitor:warning_firing{alertname=~"Etcd.+",kind!="warning_returned",type=~"cluster_health|network_partition|leader_election|high_latency|proposal_queue|errors|monitoring"}
               and on (cluster, origin, via) ALERTS{alertname=~"Etcd(Server)?(QuorumLost|ClusterUnreachable)",origin=~"exporter|native",alertstate="firing"}
             or etcd_monitor:warning_firing{alertname="EtcdMemberDown"}
               and on (cluster) ALERTS{alertname="EtcdClusterUnreachable",origin="exporter",alertstate="firing"}
@@ -50,20 +50,21 @@ groups:
       # warning, even if that is muted again. Like group_wait, `for` gives a cause time to fire.
       - alert: EtcdWarningReturned
         expr: >-
-          group by (cluster, name, member) (
+          group by (cluster, name, member, instance, endpoint, file, subject) (
             etcd_monitor:warning_firing == 1 and last_over_time(etcd_monitor:warning_ended_muted[12h]) == 1
             unless etcd_monitor:warning_muted
             or etcd_monitor:warning_firing == 1
-            and on (cluster, name, member) ALERTS{alertname="EtcdWarningReturned",alertstate="firing"}
+            and on (cluster, name, member, instance, endpoint, file, subject) ALERTS{alertname="EtcdWarningReturned",alertstate="firing"}
           )
         for: 1m
         labels: {severity: warning, origin: exporter, kind: warning_returned, type: monitoring}
         annotations:
-          summary: '{{ $labels.name }} is firing again in etcd cluster {{ $labels.cluster }}.'
+          summary: '{{ $labels.name }} is firing again {{ if $labels.cluster }}in etcd cluster {{ $labels.cluster }}{{ else }}for {{ $labels.instance }}{{ end }}.'
           description: >-
-            {{ $labels.name }} has returned{{ with $labels.member }} on {{ . }}{{ end }} in {{ $labels.cluster }}.
+            {{ $labels.name }} has returned{{ with or $labels.member $labels.endpoint $labels.file $labels.subject $labels.instance }}
+            for {{ . }}{{ end }}{{ with $labels.cluster }} in {{ . }}{{ end }}.
             Another alert covered it when it last ended, so Alertmanager may not send it this time.
-          resolved: '{{ $labels.name }} was firing again in etcd cluster {{ $labels.cluster }}.'
+          resolved: '{{ $labels.name }} was firing again {{ if $labels.cluster }}in etcd cluster {{ $labels.cluster }}{{ else }}for {{ $labels.instance }}{{ end }}.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWarningReturned.md

@@ -39,11 +39,11 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: prod, benchmark: write, severity: warning, origin: exporter, kind: benchmark_stale, type: benchmark}
             exp_annotations:
-              summary: The write benchmark of etcd cluster prod has stopped running.
+              summary: A write benchmark of etcd cluster prod has stopped running.
               description: >-
-                The write benchmark against prod last ran 2h 10m ago, more than twice its interval. A drop in performance
-                would go unnoticed.
-              resolved: The write benchmark of etcd cluster prod was overdue.
+                A job that runs the write benchmark against prod last ran 2h 10m ago, more than twice its interval.
+                etcd-monitor-benchmark is overdue.
+              resolved: A write benchmark of etcd cluster prod was overdue.
               command: kubectl get cronjobs,jobs -A | grep benchmark
               run_on: a machine with kubectl access to the benchmark of prod
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBenchmarkStale.md
@@ -150,3 +150,18 @@ tests:
       - {eval_time: 15m, expr: 'count by (cluster) (ALERTS{alertname="EtcdBenchmarkStale",alertstate="firing"})', exp_samples: [{value: 1, labels: '{cluster="stale"}'}]}
       - {eval_time: 15m, expr: 'count by (cluster) (ALERTS{alertname="EtcdBenchmarkSLOViolated",alertstate="firing"})', exp_samples: [{value: 1, labels: '{cluster="missed"}'}]}
       - {eval_time: 15m, expr: 'count by (cluster) (ALERTS{alertname="EtcdBenchmarkFailing",alertstate="firing"})', exp_samples: [{value: 1, labels: '{cluster="failing"}'}]}
+    alert_rule_test:
+      - alertname: EtcdBenchmarkFailing
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: {cluster: failing, benchmark: write, severity: warning, origin: exporter, kind: benchmark_failing, type: benchmark}
+            exp_annotations:
+              summary: A write benchmark of etcd cluster failing is failing.
+              description: >-
+                A job that runs the write benchmark against failing has no record of a recent success.
+                The last run of etcd-monitor-benchmark-a failed. See its log for the reason.
+              resolved: A write benchmark of etcd cluster failing was failing.
+              command: curl -sS http://localhost:9091/metrics | grep benchmark_last_
+              run_on: the Pushgateway host
+              runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBenchmarkFailing.md
+              dashboard_url: /d/etcd-monitor-cluster?var-cluster=failing

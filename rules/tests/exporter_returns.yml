@@ -21,3 +21,42 @@ tests:
       - {eval_time: 23m, expr: 'count by (cluster) (ALERTS{alertname="EtcdWarningReturned",alertstate="firing"})', exp_samples: [{value: 1, labels: '{cluster="prod"}'}]}
       - {eval_time: 32m, expr: 'ALERTS{alertname="EtcdWarningReturned",alertstate="firing"}', exp_samples: []}
       - {eval_time: 46m, expr: 'ALERTS{alertname="EtcdWarningReturned",alertstate="firing"}', exp_samples: []}
+
+  - name: a member fails again after a lost quorum, during which older inhibition rules mute its warning
+    interval: 1m
+    input_series:
+      - {series: 'ALERTS{alertname="EtcdMemberDown",alertstate="firing",cluster="lab",kind="member_down",type="cluster_health",endpoint="m1:2379",origin="exporter",severity="warning"}', values: '1x5 stale _x9 1x5'}
+      - {series: 'ALERTS{alertname="EtcdQuorumLost",alertstate="firing",cluster="lab",kind="quorum_lost",origin="exporter",severity="critical"}', values: '_x2 1x3 stale'}
+    promql_expr_test:
+      - {eval_time: 18m, expr: 'count by (name, endpoint) (ALERTS{alertname="EtcdWarningReturned",alertstate="firing"})', exp_samples: [{value: 1, labels: '{name="EtcdMemberDown",endpoint="m1:2379"}'}]}
+
+  - name: the alert keeps the labels that name a warning's subject
+    interval: 1m
+    input_series:
+      - {series: 'ALERTS{alertname="EtcdExample",alertstate="firing",cluster="lab",kind="example",endpoint="e",file="f",instance="i",subject="s",origin="exporter",severity="warning"}', values: '1x5 stale _x9 1x5'}
+      - {series: 'ALERTS{alertname="EtcdExample",alertstate="firing",cluster="lab",kind="example",endpoint="e",file="f",instance="i",subject="s",origin="exporter",severity="critical"}', values: '_x2 1x3 stale'}
+    promql_expr_test:
+      - eval_time: 18m
+        expr: ALERTS{alertname="EtcdWarningReturned",alertstate="firing"}
+        exp_samples:
+          - {value: 1, labels: 'ALERTS{alertname="EtcdWarningReturned",alertstate="firing",cluster="lab",name="EtcdExample",endpoint="e",file="f",instance="i",subject="s",severity="warning",origin="exporter",kind="warning_returned",type="monitoring"}'}
+
+  - name: a warning without a cluster names its subject
+    interval: 1m
+    input_series:
+      - {series: 'ALERTS{alertname="EtcdExample",alertstate="firing",kind="example",instance="a:8080",origin="exporter",severity="warning"}', values: '1x5 stale _x9 1x5'}
+      - {series: 'ALERTS{alertname="EtcdExample",alertstate="firing",kind="example",instance="a:8080",origin="exporter",severity="critical"}', values: '_x2 1x3 stale'}
+    alert_rule_test:
+      - alertname: EtcdWarningReturned
+        eval_time: 18m
+        exp_alerts:
+          - exp_labels: {name: EtcdExample, instance: 'a:8080', severity: warning, origin: exporter, kind: warning_returned, type: monitoring}
+            exp_annotations:
+              summary: EtcdExample is firing again for a:8080.
+              description: >-
+                EtcdExample has returned for a:8080. Another alert covered it when it last ended, so Alertmanager may not send it this time.
+              resolved: EtcdExample was firing again for a:8080.
+              command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster=''
+              run_on: the exporter's host, as root
+              runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWarningReturned.md
+              dashboard_url: /d/etcd-monitor-cluster?var-cluster=

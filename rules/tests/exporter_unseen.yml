@@ -184,6 +184,21 @@ tests:
       - eval_time: 16m
         expr: sum(count_over_time(ALERTS{alertname="EtcdSplitBrain",alertstate="firing",severity="critical"}[30s]))
         exp_samples: []
+    alert_rule_test:
+      - alertname: EtcdSplitBrain
+        eval_time: 8m
+        exp_alerts:
+          - exp_labels: {cluster: prod, severity: critical, origin: exporter, kind: split_brain, type: leader_election}
+            exp_annotations:
+              summary: 'Split brain: etcd cluster prod may still have more than one leader.'
+              description: >-
+                As long as several members lead, the data in prod diverges with every write. Stop all writes to every part.
+                The alert keeps firing until all members can be checked.
+              resolved: etcd cluster prod had more than one leader.
+              command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='prod'
+              run_on: the exporter's host, as root
+              runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSplitBrain.md
+              dashboard_url: /d/etcd-monitor-cluster?var-cluster=prod
 
   - name: a pod that is replaced by one with a new name for its cluster pages nobody
     interval: 1m

@@ -303,9 +303,10 @@ groups:
         keep_firing_for: 3m
         labels: {severity: critical, origin: exporter, kind: split_brain, type: leader_election}
         annotations:
-          summary: 'Split brain: etcd cluster {{ $labels.«cluster:» }} has several active leaders.'
+          summary: >-
+            Split brain: etcd cluster {{ $labels.«cluster:» }} {{ if printf "max(etcd_monitor_cluster_split_brain{«cluster:»=%q«keep:,LABEL=%q»,reason='leaders'}) == 0" $labels.«cluster:»«keep: $labels.LABEL» | query }}may still have more than one leader{{ else }}has several active leaders{{ end }}.
           description: >-
-            {{ range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='split_brain'} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='split_brain'}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.«cluster:»«keep: $labels.LABEL» | query }}{{ .Labels.cause }} {{ end -}} The data in {{ $labels.«cluster:» }} diverges with every write. Stop all writes to both halves.
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='split_brain'} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='split_brain'}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.«cluster:»«keep: $labels.LABEL» | query }}{{ .Labels.cause }} {{ end -}} As long as several members lead, the data in {{ $labels.«cluster:» }} diverges with every write. Stop all writes to every part. The alert keeps firing until all members can be checked.
           resolved: 'etcd cluster {{ $labels.«cluster:» }} had more than one leader.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
           run_on: the exporter's host, as root
@@ -1728,10 +1729,10 @@ groups:
           max by («cluster:», benchmark, slo«keep:, LABEL») (etcd_monitor:benchmark_job_slo_missed)
         labels: {severity: warning, origin: exporter, kind: benchmark_slo_violated, type: benchmark}
         annotations:
-          summary: 'The {{ $labels.benchmark }} benchmark of etcd cluster {{ $labels.«cluster:» }} missed its {{ $labels.slo }} objective.'
+          summary: 'A {{ $labels.benchmark }} benchmark of etcd cluster {{ $labels.«cluster:» }} missed its {{ $labels.slo }} objective.'
           description: >-
-            When last measured, the {{ $labels.benchmark }} benchmark against {{ $labels.«cluster:» }} missed the {{ $labels.slo }} objective{{ range printf "max by (slo«keep:, LABEL») (etcd_monitor_benchmark_slo_target{«cluster:»=%q«keep:,LABEL=%q»,type=%q,slo=%q} and on (job, slo) etcd_monitor:benchmark_job_slo_missed{«cluster:»=%q«keep:,LABEL=%q»,benchmark=%q})" $labels.«cluster:»«keep: $labels.LABEL» $labels.benchmark $labels.slo $labels.«cluster:»«keep: $labels.LABEL» $labels.benchmark | query }}; the target is {{ if match "latency" $labels.slo }}{{ .Value | humanizeDuration }} {{- else if eq $labels.slo "error_rate" }}{{ .Value | humanizePercentage }} {{- else }}{{ .Value | printf "%.0f" }} operations per second{{ end }}{{ end }}.
-          resolved: 'The {{ $labels.benchmark }} benchmark of etcd cluster {{ $labels.«cluster:» }} missed its {{ $labels.slo }} objective.'
+            When last measured, a {{ $labels.benchmark }} benchmark against {{ $labels.«cluster:» }} missed the {{ $labels.slo }} objective{{ range printf "max by (job«keep:, LABEL») (etcd_monitor_benchmark_slo_target{«cluster:»=%q«keep:,LABEL=%q»,type=%q,slo=%q} and on (job, slo) etcd_monitor:benchmark_job_slo_missed{«cluster:»=%q«keep:,LABEL=%q»,benchmark=%q})" $labels.«cluster:»«keep: $labels.LABEL» $labels.benchmark $labels.slo $labels.«cluster:»«keep: $labels.LABEL» $labels.benchmark | query }}; the target of job {{ .Labels.job }} is {{ if match "latency" $labels.slo }}{{ .Value | humanizeDuration }} {{- else if eq $labels.slo "error_rate" }}{{ .Value | humanizePercentage }} {{- else }}{{ .Value | printf "%.0f" }} operations per second{{ end }}{{ end }}.
+          resolved: 'A {{ $labels.benchmark }} benchmark of etcd cluster {{ $labels.«cluster:» }} missed its {{ $labels.slo }} objective.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
           run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBenchmarkSLOViolated.md
@@ -1751,10 +1752,10 @@ groups:
         keep_firing_for: 5m
         labels: {severity: warning, origin: exporter, kind: benchmark_failing, type: benchmark}
         annotations:
-          summary: 'The {{ $labels.benchmark }} benchmark of etcd cluster {{ $labels.«cluster:» }} is failing.'
+          summary: 'A {{ $labels.benchmark }} benchmark of etcd cluster {{ $labels.«cluster:» }} is failing.'
           description: >-
-            The last run of the {{ $labels.benchmark }} benchmark against {{ $labels.«cluster:» }} failed, and there is no record of a recent success. See the benchmark's log for the reason.
-          resolved: 'The {{ $labels.benchmark }} benchmark of etcd cluster {{ $labels.«cluster:» }} was failing.'
+            A job that runs the {{ $labels.benchmark }} benchmark against {{ $labels.«cluster:» }} has no record of a recent success. {{ range printf "max by (job«keep:, LABEL») (etcd_monitor_benchmark_last_run_success{«cluster:»=%q«keep:,LABEL=%q»,type=%q}) == 0" $labels.«cluster:»«keep: $labels.LABEL» $labels.benchmark | query }}The last run of {{ .Labels.job }} failed. {{ end }}See its log for the reason.
+          resolved: 'A {{ $labels.benchmark }} benchmark of etcd cluster {{ $labels.«cluster:» }} was failing.'
           command: curl -sS http://localhost:9091/metrics | grep benchmark_last_
           run_on: the Pushgateway host
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBenchmarkFailing.md
@@ -1768,10 +1769,10 @@ groups:
         for: 5m
         labels: {severity: warning, origin: exporter, kind: benchmark_stale, type: benchmark}
         annotations:
-          summary: 'The {{ $labels.benchmark }} benchmark of etcd cluster {{ $labels.«cluster:» }} has stopped running.'
+          summary: 'A {{ $labels.benchmark }} benchmark of etcd cluster {{ $labels.«cluster:» }} has stopped running.'
           description: >-
-            The {{ $labels.benchmark }} benchmark against {{ $labels.«cluster:» }} last ran {{ $value | humanizeDuration | reReplaceAll "([dhm]( [1-9].?[hm])?) .*|[.][0-9]+" "$1" }} ago, more than twice its interval. A drop in performance would go unnoticed.
-          resolved: 'The {{ $labels.benchmark }} benchmark of etcd cluster {{ $labels.«cluster:» }} was overdue.'
+            A job that runs the {{ $labels.benchmark }} benchmark against {{ $labels.«cluster:» }} last ran {{ $value | humanizeDuration | reReplaceAll "([dhm]( [1-9].?[hm])?) .*|[.][0-9]+" "$1" }} ago, more than twice its interval {{- range printf "etcd_monitor:benchmark_job_age_seconds{«cluster:»=%q«keep:,LABEL=%q»,benchmark=%q} > on («cluster:», benchmark, job«keep:, LABEL») etcd_monitor:benchmark_job_age_limit_seconds" $labels.«cluster:»«keep: $labels.LABEL» $labels.benchmark | query }}. {{ .Labels.job }} is overdue{{ end }}.
+          resolved: 'A {{ $labels.benchmark }} benchmark of etcd cluster {{ $labels.«cluster:» }} was overdue.'
           command: kubectl get cronjobs,jobs -A | grep benchmark
           run_on: a machine with kubectl access to the benchmark of {{ $labels.«cluster:» }}
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBenchmarkStale.md
@@ -2347,7 +2348,7 @@ groups:
               and on (alertname, «cluster:», member, instance, pod, kind, op, endpoint, file, subject, storage«keep:, LABEL») ALERTS{alertname=~"Etcd.+",severity="critical",origin=~"exporter|native|apiserver",alertstate="firing"}
             or etcd_monitor:warning_firing{alertname="EtcdNewConnectionsFailing"}
               and on («cluster:»«keep:, LABEL») ALERTS{alertname="EtcdNewConnectionsFailing",origin="exporter",severity="critical",alertstate="firing"}
-            or etcd_monitor:warning_firing{alertname=~"Etcd.+",alertname!="EtcdMemberDown",kind!="warning_returned",type=~"cluster_health|network_partition|leader_election|high_latency|proposal_queue|errors|monitoring"}
+            or etcd_monitor:warning_firing{alertname=~"Etcd.+",kind!="warning_returned",type=~"cluster_health|network_partition|leader_election|high_latency|proposal_queue|errors|monitoring"}
               and on («cluster:», origin, via«keep:, LABEL») ALERTS{alertname=~"Etcd(Server)?(QuorumLost|ClusterUnreachable)",origin=~"exporter|native",alertstate="firing"}
             or etcd_monitor:warning_firing{alertname="EtcdMemberDown"}
               and on («cluster:»«keep:, LABEL») ALERTS{alertname="EtcdClusterUnreachable",origin="exporter",alertstate="firing"}
@@ -2374,19 +2375,19 @@ groups:
           )
       - alert: EtcdWarningReturned
         expr: |-
-          group by («cluster:», name, member«keep:, LABEL») (
+          group by («cluster:», name, member, instance, endpoint, file, subject«keep:, LABEL») (
             etcd_monitor:warning_firing == 1 and last_over_time(etcd_monitor:warning_ended_muted[12h]) == 1
             unless etcd_monitor:warning_muted
             or etcd_monitor:warning_firing == 1
-            and on («cluster:», name, member«keep:, LABEL») ALERTS{alertname="EtcdWarningReturned",alertstate="firing"}
+            and on («cluster:», name, member, instance, endpoint, file, subject«keep:, LABEL») ALERTS{alertname="EtcdWarningReturned",alertstate="firing"}
           )
         for: 1m
         labels: {severity: warning, origin: exporter, kind: warning_returned, type: monitoring}
         annotations:
-          summary: '{{ $labels.name }} is firing again in etcd cluster {{ $labels.«cluster:» }}.'
+          summary: '{{ $labels.name }} is firing again {{ if $labels.«cluster:» }}in etcd cluster {{ $labels.«cluster:» }}{{ else }}for {{ $labels.instance }}{{ end }}.'
           description: >-
-            {{ $labels.name }} has returned{{ with $labels.member }} on {{ . }}{{ end }} in {{ $labels.«cluster:» }}. Another alert covered it when it last ended, so Alertmanager may not send it this time.
-          resolved: '{{ $labels.name }} was firing again in etcd cluster {{ $labels.«cluster:» }}.'
+            {{ $labels.name }} has returned{{ with or $labels.member $labels.endpoint $labels.file $labels.subject $labels.instance }} for {{ . }}{{ end }}{{ with $labels.«cluster:» }} in {{ . }}{{ end }}. Another alert covered it when it last ended, so Alertmanager may not send it this time.
+          resolved: '{{ $labels.name }} was firing again {{ if $labels.«cluster:» }}in etcd cluster {{ $labels.«cluster:» }}{{ else }}for {{ $labels.instance }}{{ end }}.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
           run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWarningReturned.md
