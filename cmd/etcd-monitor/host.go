@@ -78,7 +78,7 @@ func (s *settings) discoverLocalClusters(ctx context.Context, file *config.File)
 			}
 		}
 		if !m.GetsLogin() && (base.Auth.Enabled() || base.TLS.Enabled) {
-			h.Notes = append(slices.Clip(h.Notes), "Your credentials and certificates were not used for "+m.Describe()+
+			h.note("Your credentials and certificates were not used for " + m.Describe() +
 				", because another user can change its addresses. If you trust this member, specify it with --endpoints.")
 		}
 		byName[c.Name] = h
@@ -124,9 +124,25 @@ func (h *localCluster) askUnlistedPeers(ctx context.Context, c config.Cluster, v
 
 	peers := host.UnlistedPeers(h.Host, v.List)
 	if err := observe.AskUnlistedPeers(ctx, c, peers); err != nil {
-		h.Notes = append(slices.Clip(h.Notes), "The peers in --initial-cluster were not checked: "+err.Error()+".")
+		h.note("The peers in --initial-cluster that the member list lacks were not checked: " + err.Error() + ".")
+		return peers
+	}
+
+	// A silent peer is only noted, because it has usually been removed for good.
+	for _, p := range peers {
+		if !p.Answered() {
+			h.note(cluster.SafeLabel(p.Name) + " is in --initial-cluster but not in the member list, and could not be checked at " +
+				cluster.SafeEndpoint(p.Endpoint) + ".")
+		}
 	}
 	return peers
+}
+
+// note adds a note once, although a report may be built several times.
+func (h *localCluster) note(text string) {
+	if !slices.Contains(h.Notes, text) {
+		h.Notes = append(slices.Clip(h.Notes), text)
+	}
 }
 
 func memberByLabel(v *cluster.Verdict, label string) *cluster.Member {

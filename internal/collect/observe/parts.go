@@ -2,6 +2,7 @@ package observe
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"sync"
 
@@ -33,8 +34,13 @@ func (r *round) fetchPartLists(ctx context.Context) {
 // AskUnlistedPeers fills in the peers' responses. An old address may belong to a stranger by now, so it
 // gets no password or token, and is subject to the same limits as an advertised address.
 func AskUnlistedPeers(ctx context.Context, c config.Cluster, peers []cluster.UnlistedPeer) error {
-	if len(peers) == 0 || !c.DiscoverMembers {
+	if len(peers) == 0 {
 		return nil
+	}
+
+	// With a login, discovery is off by default only to protect that login, which is not sent here.
+	if turnedOff := !c.DiscoverMembers && !c.Auth.Enabled(); turnedOff {
+		return errors.New("discover_members is false")
 	}
 
 	c.Auth = config.Auth{}
@@ -58,7 +64,7 @@ func AskUnlistedPeers(ctx context.Context, c config.Cluster, peers []cluster.Unl
 func askUnlistedPeer(ctx context.Context, dialer *etcd.Dialer, p *cluster.UnlistedPeer) {
 	conn, err := dialer.Dial(etcd.Address{URL: p.Endpoint, Advertised: true, Loopback: p.Loopback})
 	if err != nil {
-		return // A peer without a response is evidence of nothing.
+		return // The report names each peer without a response.
 	}
 	defer conn.Close()
 

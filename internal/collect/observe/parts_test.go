@@ -49,7 +49,8 @@ func TestUnlistedPeersGetNoCredentials(t *testing.T) {
 			s := fake.New(t, 1).Server(0)
 			s.Tell(fake.Script{Token: "secret"})
 			c := options(nil).Cluster
-			c.Network, c.Auth, c.DiscoverMembers = simulated.Network(t), auth, true
+			c.Network, c.Auth = simulated.Network(t), auth
+			c.DiscoverMembers = false // That is the default with a login.
 
 			peers := []cluster.UnlistedPeer{{Loopback: true, Answer: cluster.Answer{Endpoint: s.URL}}}
 			etcdtest.OK(t, AskUnlistedPeers(t.Context(), c, peers))
@@ -59,5 +60,12 @@ func TestUnlistedPeersGetNoCredentials(t *testing.T) {
 				t.Errorf("want an anonymous request to be rejected, got %+v", f)
 			}
 		})
+	}
+}
+
+func TestUnlistedPeersAreNotAskedAgainstTheConfiguration(t *testing.T) {
+	peers := []cluster.UnlistedPeer{{Name: "m2"}}
+	if err := AskUnlistedPeers(t.Context(), config.Cluster{}, peers); err == nil {
+		t.Error("nothing says that the peers were not asked")
 	}
 }

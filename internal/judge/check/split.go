@@ -87,12 +87,13 @@ func WithUnlistedPeers(h Health, e *Evidence, peers []cluster.UnlistedPeer) Heal
 	parts, split := e.observedParts(), false
 	var doubts []string
 	for _, p := range peers {
-		if !p.Answered() || isListed(v, p, p.Identity().Member) {
+		responds := p.Answered() || handshakeFailed(p)
+		if !responds || isListed(v, p, p.Identity().Member) {
 			continue
 		}
 
 		if doubt := doubtAboutPeer(v, p); doubt != "" {
-			doubts = append(doubts, fmt.Sprintf("%s is in --initial-cluster but not in the member list. An etcd responds at %s, but %s.",
+			doubts = append(doubts, fmt.Sprintf("%s is in --initial-cluster but not in the member list. A server responds at %s, but %s.",
 				cluster.SafeLabel(p.Name), cluster.SafeEndpoint(p.Endpoint), doubt))
 		} else {
 			parts, split = withPeer(parts, p), true
@@ -115,12 +116,18 @@ func isListed(v *cluster.Verdict, p cluster.UnlistedPeer, id cluster.ID) bool {
 	return p.Identity().Cluster == v.MainCluster && name != "" && name == cluster.FindMember(v.List, id).Name
 }
 
+func handshakeFailed(p cluster.UnlistedPeer) bool {
+	return p.StatusFailure != nil && p.StatusFailure.Reason.TLS()
+}
+
 // doubtAboutPeer returns why the peer is not known to be a separate part of our cluster, or "" if it is one.
 func doubtAboutPeer(v *cluster.Verdict, p cluster.UnlistedPeer) string {
 	name := cluster.FindMember(p.List.Members, p.Identity().Member).Name
 	claim, confirmed := p.Claim()
 
 	switch {
+	case handshakeFailed(p):
+		return "the TLS handshake failed, so it may be a separate part of this cluster"
 	case p.Status == nil:
 		return "it requires a login, and no password is sent outside the member list"
 	case p.Status.ClusterID != v.MainCluster:

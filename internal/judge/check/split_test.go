@@ -35,6 +35,7 @@ func TestUnlistedPeersAreASplitBrainOnlyWithProof(t *testing.T) {
 		"no member list":      {change: func(p *peer) { p.List.Members = nil }, says: "did not tell us its name"},
 		"no quorum":           {change: func(p *peer) { p.Read.Outcome = cluster.ReadFailed }, says: "no read has confirmed"},
 		"a login is required": {others: []Member{Well}, change: fail(cluster.ReasonAuth), says: "no password is sent"},
+		"the handshake fails": {others: []Member{Well}, change: fail(cluster.ReasonTLSUnknownCA), says: "the TLS handshake failed"},
 		"nothing responds":    {change: fail(cluster.ReasonRefused), says: "without m2 and m3"},
 	} {
 		t.Run(name, func(t *testing.T) {
