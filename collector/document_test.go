@@ -123,7 +123,7 @@ func labelTables() []labelTable {
 		{"reason: why the quorum is unknown", "Description", "reason", []*family{quorumUnknown}, nil},
 		{"reason: signs of a split brain", "Description", "reason", []*family{splitBrain}, [][2]string{
 			{"cluster_id", "The endpoints belong to different etcd clusters: a member was bootstrapped as a new cluster, or the configuration mixes endpoints of several clusters."},
-			{"leaders", "Linearizable reads confirmed two leaders of one cluster, twice in a row. This happens after --force-new-cluster on one side, or with a copied data directory."},
+			{"leaders", "Linearizable reads confirmed several leaders of one cluster, twice in a row. This happens after --force-new-cluster, after separate restores, or with a copied data directory."},
 		}},
 		{"op: kinds of probe", "Description", "op", []*family{probeDuration, probeErrors, probeLatency}, [][2]string{
 			{"read_linearizable", "A read of one key, confirmed by a quorum. For a member that is not probed, the read in each scrape counts as a probe."},

@@ -36,8 +36,8 @@ var (
 		"Number of distinct cluster IDs among this cluster's endpoints. "+
 			"More than one means a split brain, or wrong endpoints in the configuration.", "cluster")
 	splitBrain = gauge("etcd_monitor_cluster_split_brain",
-		"Whether the cluster has split in two. The reason is cluster_id if its endpoints belong to different clusters, "+
-			"or leaders if linearizable reads confirmed two leaders, twice in a row.", "cluster", "reason")
+		"Whether the cluster has split. The reason is cluster_id if its endpoints belong to different clusters, "+
+			"or leaders if linearizable reads confirmed more than one leader, twice in a row.", "cluster", "reason")
 	membersTruncated = gauge("etcd_monitor_cluster_members_truncated",
 		"Whether the member list is so long that some members have no series.", "cluster")
 )

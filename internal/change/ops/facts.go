@@ -148,7 +148,7 @@ func (f *Facts) checkOperable() error {
 	case cluster.IsTrue(f.SplitBrain.ClusterID):
 		return f.refusedFor(check.ClusterIDMismatch, "the endpoints belong to different clusters: specify the endpoints of one cluster only")
 	case cluster.IsTrue(f.SplitBrain.Leaders):
-		return f.refusedFor(check.SplitBrain, "two parts of the cluster have different leaders")
+		return f.refusedFor(check.SplitBrain, "the cluster has split into parts with different leaders")
 	case cluster.IsFalse(f.HasQuorum):
 		return f.refusedFor(check.QuorumLost, "the cluster has lost its quorum")
 	case !f.HasQuorum.OK:

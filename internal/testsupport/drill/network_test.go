@@ -56,6 +56,28 @@ var networkDrills = []Drill{{
 		s.Recovered(3)
 	},
 }, {
+	Name:    "split brain after separate restores",
+	Follows: []string{"EtcdSplitBrain#mitigation", "EtcdSplitBrain#correct-the-peer-url", addAgain},
+	Options: etcdtest.Options{Proxied: true},
+	Run: func(s *Site) {
+		m1, m2, m3 := s.Machine(1), s.Machine(2), s.Machine(3)
+		m1.Run("etcd-monitor ctl snapshot save snapshot.db")
+		for _, m := range s.Machines() {
+			m.Lose()
+		}
+		for _, m := range s.Machines() {
+			m.Run("etcdutl snapshot restore snapshot.db --data-dir /var/lib/etcd", "systemctl start etcd")
+		}
+		writeThroughEach(s)
+
+		s.Set("MEMBER_ID", s.Find(keepOneSide(m1, m2, m3), `(\w+) \| +started`))
+		m1.Follow("EtcdSplitBrain#correct-the-peer-url")
+		rejoin(m3, addAgain)
+		m2.InPlaceOf(3)
+		rejoin(m2, addAgain)
+		s.Recovered(3)
+	},
+}, {
 	Name:    "a member was bootstrapped as a new cluster",
 	Follows: []string{"EtcdClusterIDMismatch#diagnosis", "EtcdClusterIDMismatch#mitigation", replaceWithCtl},
 	Run: func(s *Site) {
@@ -122,7 +144,11 @@ func splitOff(m *Machine) {
 	etcdtest.OK(s.T, s.Cluster.Isolate(m.Index(), etcdtest.Cut))
 	etcdtest.OK(s.T, m.Stop(s.T.Context()))
 	etcdtest.OK(s.T, m.RestartForceNewCluster(s.T.Context()))
+	writeThroughEach(s)
+}
 
+// writeThroughEach gives each part of a split cluster keys that the others lack.
+func writeThroughEach(s *Site) {
 	for _, each := range s.Machines() {
 		s.Eventually(each.Name()+" accepts a write", func(ctx context.Context) error {
 			_, err := s.Cluster.Client(s.T, each.ClientURL()).Put(ctx, "/written/through/"+each.Name(), "x")
@@ -131,8 +157,8 @@ func splitOff(m *Machine) {
 	}
 }
 
-// keepOneSide follows the runbook until the other side is stopped, and returns the member list of
-// the side that is kept.
+// keepOneSide follows the runbook until the other parts are stopped, and returns the member list of
+// the part that is kept.
 func keepOneSide(kept *Machine, others ...*Machine) string {
 	s := kept.site
 	s.Set("KEPT", kept.ClientURL())
@@ -140,12 +166,13 @@ func keepOneSide(kept *Machine, others ...*Machine) string {
 	blocks := s.Blocks("EtcdSplitBrain#mitigation")
 
 	kept.Run(blocks[0]...)
-	kept.Run("etcd-monitor ctl snapshot check kept.*.db other.*.db")
 	s.Shows(kept.Try(blocks[1]...), "> /written/through/"+others[0].Name())
 
 	for _, m := range others {
+		s.Set("OTHER", m.ClientURL())
 		m.Run(blocks[2]...)
 	}
+	kept.Run("etcd-monitor ctl snapshot check kept.*.db other.*.db")
 	s.Cluster.Heal()
 	return kept.Run(blocks[3]...)
 }
