@@ -138,7 +138,7 @@ func (r *Replay) requireUnchanged(site platform.Site) []string {
 		display.Function("is_unchanged", tests...),
 		display.Require("is_unchanged", "These are not the files that were examined. Check the machine, or print new steps."),
 	}
-	return append(lines, platform.Backup{File: r.Backup, SHA256: r.BackupSHA256}.Require()...)
+	return append(lines, platform.Backup{File: r.Backup, SHA256: r.BackupSHA256}.Require(site)...)
 }
 
 // aside returns the paths of the files to move, quoted for a shell.

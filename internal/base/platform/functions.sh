@@ -150,23 +150,25 @@ require_room_to_replace() { # The old data moves out of $1, and $2 bytes take it
   require_room "$1" $(($2 + old - $(used_bytes "$1/member")))
 }
 
-# Members that are restored from different files form one cluster, and disagree on its data.
+# Members that are restored from different files form one cluster, and disagree on its data. $3 says how to go on.
 require_backup() {
   [ -r "$1" ] || fail "Cannot read $1. Copy it from the machine that printed the plan."
   [ "$(sha256sum <"$1")" = "$2  -" ] ||
-    fail "$1 is damaged, or is not the backup that this plan was printed for: its SHA-256 must be $2." \
-      'Copy it from the machine that printed the plan. If it has changed there, stop whatever writes it, and print a new plan.'
+    fail "$1 is damaged, or is not the backup that this plan was printed for: its SHA-256 must be $2." "$3"
 }
 
 remove_on_failure() { copy=${1:?}; trap 'rm -rf "$copy"; exit 1' EXIT HUP INT TERM; }
 
-# The dry run hashes the members at one revision, and changes nothing.
+# The dry run hashes the members at one revision, and changes nothing. Its advice is hidden, because it does not
+# fit a restore. The second attempt can ask for a password.
 compare_members() {
-  comparison=$("$@" repair corrupt --dry-run -w json) || :
+  set -- "$@" repair corrupt --dry-run -w json
+  comparison=$("$@" 2>/dev/null </dev/null) || [ -n "$comparison" ] || comparison=$("$@") || :
   case $comparison in
     *'has different data from'* | *'different copies'*)
+      printf '%s\n' "$comparison" | grep -Eo '[^" ]+ has different data from [^":;,.]+' | head -n 1 >&2
       echo 'WARNING: THE MEMBERS DIFFER. Keep clients away, and keep the old data.' \
-        'After a restore, print a new plan, and give every member the same file.' >&2
+        'After a restore, replace no member: print a new plan, and give every member the same file.' >&2
       exit 0
       ;;
     *'is not active, and there is no second'*) ;;

@@ -41,14 +41,25 @@ type Backup struct {
 	File   string
 	Size   int64  // in bytes
 	SHA256 string // "" if it is unknown
+	Live   bool   // It is in a data directory, so etcd may change it.
 }
 
 // Require returns the lines that fail unless the machine has that very file; none if its hash is unknown.
-func (b Backup) Require() []string {
+func (b Backup) Require(s Site) []string {
+	return b.require(s, "Then copy the plan's file from the machine that printed the plan. If it has changed there, print a new plan.")
+}
+
+// require is [Backup.Require] with what to do once another file has been moved out of the way.
+func (b Backup) require(s Site, next string) []string {
 	if b.SHA256 == "" {
 		return nil
 	}
-	return []string{Call("require_backup", b.File, b.SHA256)}
+
+	advice := "This machine's file may be newer, so keep it: `" + Call("mv --backup=numbered", b.File, b.File+".kept") + "`. " + next
+	if b.Live {
+		advice = display.Do("Each attempt to start etcd changes that file. Keep etcd stopped:", s.Stop()...).String() + " Then print a new plan."
+	}
+	return []string{Call("require_backup", b.File, b.SHA256, advice)}
 }
 
 // StopsInWords reports whether no command stops the member.

@@ -82,12 +82,14 @@ func (s Site) ownLines(command string, in ownInput) []string {
 	case moveDB:
 		return append([]string{Call("require_unused", db+"/etcd")}, MoveToNew(db, db+".old")...)
 	case sameBackup:
-		return in.Require()
+		return in.Require(s)
 	case noOtherBackup:
-		if in.SHA256 == "" {
+		if in.SHA256 == "" || in.Live { // Each server has a database of its own at the path of a live file.
 			return nil
 		}
-		return display.If("[ -e "+quoted(in.File)+" ]", in.Require()...)
+
+		const next = "Then repeat the step. Only the server that resets the cluster needs a copy of the plan's file."
+		return display.If("[ -e "+quoted(in.File)+" ]", in.require(s, next)...)
 	case keepEarlierCopy:
 		return MoveToNew("db", "db.old")
 	case roomBeside:

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -84,6 +86,92 @@ func TestAnOwnRestoreChecksTheBackupFirst(t *testing.T) {
 				t.Errorf("%s with %q: %v\n%s", name, content, err, out)
 			}
 		}
+	}
+}
+
+// This machine's own backup may be newer than the plan's.
+func TestARefusedBackupIsKeptBeforeItIsReplaced(t *testing.T) {
+	t.Chdir(t.TempDir())
+	step := Script(Backup{File: "it's.db", SHA256: "ab"}.Require(Site{})...)[0]
+
+	for _, content := range []string{"first", "second"} {
+		if err := os.WriteFile("it's.db", []byte(content), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		refusal, _ := exec.CommandContext(t.Context(), "sh", "-c", step).CombinedOutput()
+		keep := regexp.MustCompile("`(mv .*)`").FindSubmatch(refusal)
+		if keep == nil || exec.CommandContext(t.Context(), "sh", "-c", string(keep[1])).Run() != nil {
+			t.Fatalf("no command keeps the file: %s", refusal)
+		}
+	}
+
+	if kept, _ := filepath.Glob("it's.db.*"); len(kept) != 2 {
+		t.Errorf("want both files, got %q", kept)
+	}
+}
+
+// A member in a crash loop changes its database faster than anybody can print a new plan.
+func TestAChangedDatabaseLeadsToTheStopCommand(t *testing.T) {
+	live := Backup{File: os.DevNull, SHA256: "ab", Live: true}
+	k3s, _ := OwnRestore(Site{Name: K3s}, live, nil)
+	if everyServer := k3s.Commands[1]; strings.Contains(everyServer, "require_backup") {
+		t.Errorf("the other servers are refused for their own databases: %s", everyServer)
+	}
+
+	for want, commands := range map[string][]string{
+		"`systemctl stop etcd`": Script(live.Require(Site{Name: Systemd})...),
+		"mv " + usualManifest:   Script(live.Require(Site{Name: Kubeadm})...),
+		"`systemctl stop k3s`":  k3s.Commands[3:4],
+	} {
+		out, err := exec.CommandContext(t.Context(), "sh", "-c", strings.Join(commands, "\n")).CombinedOutput()
+		if err == nil || !strings.Contains(string(out), want) {
+			t.Errorf("want %s: %v\n%s", want, err, out)
+		}
+	}
+}
+
+func TestARemoteRestoreKeepsTheCurrentData(t *testing.T) {
+	const standIn = `#!/bin/sh
+echo "$*"
+case "$*" in *"$FAILS"*) exit 1 ;; esac`
+	bin := t.TempDir()
+	for _, name := range []string{"talosctl", "rke", "etcd-monitor"} {
+		if err := os.WriteFile(bin+"/"+name, []byte(standIn), 0o700); err != nil {
+			t.Fatal(err)
+		}
+	}
+	t.Setenv("PATH", bin+":"+os.Getenv("PATH"))
+	t.Chdir(t.TempDir())
+
+	talosRestore, _ := Site{Name: Talos}.Restore("FILE")
+	talosRecovery, _ := Site{Name: Talos}.Recover()
+	rke, _ := Site{Name: RKE1}.Restore("FILE")
+	for _, c := range []struct {
+		step          display.Step
+		fails, erases string
+		goesOn        bool
+	}{
+		{step: talosRestore, fails: " cp ", erases: " reset ", goesOn: true},
+		{step: talosRecovery, fails: "snapshot status db", erases: " reset "},
+		{step: rke, fails: "snapshot-save", erases: "snapshot-restore", goesOn: true},
+	} {
+		t.Setenv("FAILS", c.fails)
+		out, _ := exec.CommandContext(t.Context(), "sh", "-c", strings.Join(c.step.Commands, "\n")).Output()
+
+		before, _, erased := strings.Cut(string(out), c.erases)
+		if !strings.Contains(before, c.fails) || erased != c.goesOn {
+			t.Errorf("if %q fails:\n%s", c.fails, out)
+		}
+	}
+}
+
+// The advice of repair corrupt is for a cluster that has worked. After a restore, it would spread the wrong backup.
+func TestAComparisonGivesOnlyItsOwnAdvice(t *testing.T) {
+	client := display.Function("client", `echo '"m3 has different data from m1 and m2"'`, "echo 'Run member replace.' >&2", "return 1")
+	out, err := exec.CommandContext(t.Context(), "sh", "-c", Script(client, "compare_members client")[0]).CombinedOutput()
+
+	if err != nil || !strings.Contains(string(out), "m3 has different data") || strings.Contains(string(out), "member replace") {
+		t.Errorf("%v\n%s", err, out)
 	}
 }
 

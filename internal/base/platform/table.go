@@ -30,7 +30,7 @@ const (
 	roomHere    = "{room here}"    // checks that the database fits into the current directory
 
 	sameBackup      = "{same backup}"       // checks that the machine has the backup that the plan has read
-	noOtherBackup   = "{no other backup}"   // does so only if the file exists, for a machine that may not need it
+	noOtherBackup   = "{no other backup}"   // does so if the file exists, before a machine that may not need it is stopped
 	keepEarlierCopy = "{keep earlier copy}" // moves aside the database that an earlier attempt has fetched
 )
 
@@ -126,14 +126,14 @@ var table = []Platform{
 		Stop: []string{"# Talos has no shell, and stops etcd only with its node."}, Start: []string{"talosctl -n NODE reboot"},
 		Configure: "Flags are etcd's extraArgs in the machine configuration. Reboot the nodes one at a time.",
 		Restore: outlined("all control-plane nodes: erases /var; one of them then restores the backup",
-			"Reset every control-plane node, which erases all of its /var, including local volumes. "+
+			"Try to keep a copy of the current database. Reset every control-plane node, which erases all of its /var, including local volumes. "+
 				"When the etcd service is Preparing on all nodes, restore on one of them:",
-			sameBackup, "etcd-monitor ctl snapshot status {file}", talosReset,
+			sameBackup, "etcd-monitor ctl snapshot status {file}", talosCopy+NewDirectory("db.old")+orGoOn, talosReset,
 			"talosctl -n NODE service etcd", "talosctl -n ONE_NODE bootstrap --recover-from={file}"),
 		Recover: outlined("all control-plane nodes: erases /var; one of them then restores a copy of the surviving database",
-			"Copy the database of a surviving member. Reset every control-plane node, which erases all of its /var, "+
+			"Copy and check the database of a surviving member. Reset every control-plane node, which erases all of its /var, "+
 				"including local volumes. When the etcd service is Preparing on all nodes, restore on one of them:",
-			roomHere, keepEarlierCopy, "talosctl -n NODE cp /var/lib/etcd/member/snap/db .", talosReset,
+			roomHere, keepEarlierCopy, talosCopy+".", "etcd-monitor ctl snapshot status db", talosReset,
 			"talosctl -n ONE_NODE bootstrap --recover-from=db --recover-skip-hash-check"),
 		Replace: display.Do("Remove the member and reset its node, which erases all of the node's /var. The member then joins as a learner:",
 			"talosctl -n HEALTHY_NODE etcd remove-member ID", talosReset),
@@ -169,7 +169,13 @@ var table = []Platform{
 // The kubelet doubles the wait after each crash, up to MaxContainerBackOff in pkg/kubelet/kubelet.go.
 var byKubelet = []string{"# If the kubelet runs, it starts etcd by itself: at once if the manifest has changed, otherwise within five minutes."}
 
-const talosReset = "talosctl -n NODE reset --graceful=false --reboot --system-labels-to-wipe=EPHEMERAL"
+const (
+	talosCopy  = "talosctl -n NODE cp /var/lib/etcd/member/snap/db "
+	talosReset = "talosctl -n NODE reset --graceful=false --reboot --system-labels-to-wipe=EPHEMERAL"
+)
+
+// orGoOn follows a copy that a full disk or a dead cluster can prevent, which must not block a restore.
+const orGoOn = " || echo 'Continuing without a copy of the current data.' >&2"
 
 var (
 	kopsRestore = outlined("all control-plane nodes: etcd-manager replaces the data with one of its backups",
@@ -178,9 +184,11 @@ var (
 		"etcd-manager-ctl --backup-store=s3://BUCKET/CLUSTER/backups/etcd/main list-backups",
 		"etcd-manager-ctl --backup-store=s3://BUCKET/CLUSTER/backups/etcd/main restore-backup NAME")
 	rke1Restore = outlined("all etcd nodes: rke replaces the data with one of its backups",
-		"Restore a backup from /opt/rke/etcd-snapshots:", "rke etcd snapshot-restore --name NAME")
+		"Save the current data, which needs a quorum: without one, first copy /var/lib/etcd on each etcd node. "+
+			"Then restore a backup from /opt/rke/etcd-snapshots:",
+		"rke etcd snapshot-save"+orGoOn, "rke etcd snapshot-restore --name NAME")
 	k0sRestore = outlined("one controller: gets the data of a k0s archive; the others join it anew",
-		"k0s restores only archives created by k0s backup. Run this on a controller without data, start it, "+
+		"k0s restores only archives created by k0s backup. Move a controller's data aside, run this there, start it, "+
 			"and join the others as new controllers:", roomBeside, "k0s restore ARCHIVE")
 )
 

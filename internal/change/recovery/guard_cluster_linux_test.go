@@ -15,7 +15,7 @@ import (
 const remoteTools = `#!/bin/sh
 n=$(echo "$*" | sed -n 's/.*[ /]m\([1-3]\).*/\1/p')
 case "${0##*/} $* $(printenv "m$n")" in
-sleep* | docker*) ;;
+sleep* | docker* | etcd-monitor*snapshot*) ;;
 curl*leaderless) printf 'etcd_server_id{server_id="%s"} 1\netcd_server_has_leader 0\n' "$n" ;;
 curl*follows) printf 'etcd_server_id{server_id="%s"} 1\netcd_server_has_leader 1\n' "$n" ;;
 talosctl*service*stopped) echo 'STATE    Failed' ;;
@@ -28,7 +28,7 @@ esac
 
 func TestARemoteRecoveryNeedsProof(t *testing.T) {
 	bin := t.TempDir()
-	for name := range strings.FieldsSeq("sleep docker curl ctl talosctl rke etcd-manager-ctl") {
+	for name := range strings.FieldsSeq("sleep docker curl ctl etcd-monitor talosctl rke etcd-manager-ctl") {
 		etcdtest.OK(t, os.WriteFile(filepath.Join(bin, name), []byte(remoteTools), 0o700))
 	}
 

@@ -67,12 +67,8 @@ func (r Restore) Steps() ([]platform.ManualStep, error) {
 
 	if r.CopyTo != "" {
 		outside := filepath.Join(r.CopyTo, "restore-"+url.PathEscape(r.Token)+Extension)
-		const text = "Copy the database out of the data directory, which a later step moves away."
-		// A second run must not remove the copy of a file that has moved since.
-		isThere := display.Require(platform.Call("test -e", r.File), "The database to copy is not on this machine.")
-		commands := slices.Concat([]string{isThere}, r.requireBackup(), r.writing(outside, platform.Call("cp", r.File, outside)))
-		steps = append(steps, platform.ManualStep{Outline: "this machine: copies the database to " + r.CopyTo, Text: text, Commands: platform.Script(commands...)})
-		r.File = outside
+		steps = append(steps, r.copying(outside))
+		r.File, r.CopyTo = outside, ""
 	}
 
 	for i := range r.Members {
@@ -83,7 +79,7 @@ func (r Restore) Steps() ([]platform.ManualStep, error) {
 
 // OwnSteps returns the steps of a platform that restores by itself, or none. The path of file is absolute.
 func (r Restore) OwnSteps(site platform.Site, file string) []display.Step {
-	own, ok := platform.OwnRestore(site, platform.Backup{File: file, Size: r.Size, SHA256: r.SHA256}, r.guard(site))
+	own, ok := platform.OwnRestore(site, r.backupAt(file), r.guard(site))
 	if !ok {
 		return nil
 	}
@@ -104,8 +100,20 @@ func (r Restore) guard(site platform.Site) []string {
 	return r.Guard(site)
 }
 
-func (r Restore) requireBackup() []string {
-	return platform.Backup{File: r.File, SHA256: r.SHA256}.Require()
+func (r Restore) backupAt(file string) platform.Backup {
+	return platform.Backup{File: file, Size: r.Size, SHA256: r.SHA256, Live: r.Copied && r.CopyTo != ""}
+}
+
+func (r Restore) requireBackup(site platform.Site) []string { return r.backupAt(r.File).Require(site) }
+
+func (r Restore) copying(outside string) platform.ManualStep {
+	const text = "Copy the database out of the data directory, which a later step moves away."
+
+	// A second run must not remove the copy of a file that has moved since.
+	isThere := display.Require(platform.Call("test -e", r.File), "The database to copy is not on this machine.")
+	return platform.Manual("this machine: copies the database to "+r.CopyTo, text, func(site platform.Site) []string {
+		return slices.Concat([]string{isThere}, r.requireBackup(site), r.writing(outside, platform.Call("cp", r.File, outside)))
+	})
 }
 
 func (r Restore) unpacking() platform.ManualStep {
@@ -133,7 +141,7 @@ func (r Restore) prepare(i int) platform.ManualStep {
 	}
 
 	return platform.Manual(outline, text, func(site platform.Site) []string {
-		commands := slices.Concat(platform.RequireLogInPlace(site), []string{r.mark().Absent()}, r.requireBackup())
+		commands := slices.Concat(platform.RequireLogInPlace(site), []string{r.mark().Absent()}, r.requireBackup(site))
 		if site.StopsInWords() { // The volume of a pod can only be reached afterwards.
 			commands = slices.Concat(r.guard(site), site.Stop(), commands, []string{platform.Call("require_unused", r.DataDir)})
 		}
@@ -196,7 +204,7 @@ func (r Restore) swap(site platform.Site, pods []string) []string {
 	return slices.Concat(
 		identify,
 		display.IfElse(postponed,
-			append(r.requireIntact(), "rm -rf "+r.stage(""), r.measure(), r.requireRoom()),
+			append(r.requireIntact(site), "rm -rf "+r.stage(""), r.measure(), r.requireRoom()),
 			[]string{r.requireRoomFor("0")}),
 		r.guard(site),
 		site.Stop(pods...),

@@ -38,11 +38,11 @@ func (r Restore) fitsBesideMember() string {
 }
 
 // requireIntact returns the lines that check this machine's file again before a postponed restore.
-func (r Restore) requireIntact() []string {
+func (r Restore) requireIntact(site platform.Site) []string {
 	if r.SHA256 == "" {
 		return []string{r.status()}
 	}
-	return r.requireBackup()
+	return r.requireBackup(site)
 }
 
 func (r Restore) status() string { return platform.Call("etcdutl", "snapshot", "status", r.File) }
