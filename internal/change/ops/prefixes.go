@@ -2,6 +2,7 @@ package ops
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -87,12 +88,12 @@ func takeSample(ctx context.Context, read func(context.Context, *pb.RangeRequest
 		if !page.GetMore() {
 			return nil
 		}
-		seen, enough := sample.Enough()
+		seen, before, enough := sample.Enough()
 		if !enough {
 			continue
 		}
 
-		end := []byte(clientv3.GetPrefixRangeEnd(seen.Prefix))
+		end := []byte(cmp.Or(before, clientv3.GetPrefixRangeEnd(seen.Prefix)))
 		unread, err := read(ctx, &pb.RangeRequest{Key: from, RangeEnd: end, CountOnly: true, Serializable: true})
 		if err != nil {
 			return err

@@ -37,6 +37,11 @@ func TestLargestPrefixSparesOtherKindsOrIsMarkedAsMixed(t *testing.T) {
 		"a key above":             {many: "/app/prod/reports/%d", other: "/app/prod/config", value: plain, want: "/app/prod/reports/"},
 		"a longer name":           {many: "/jobs/%d", other: "/jobs-archive/1", value: plain, want: "/jobs/"},
 		"a directory below":       {many: "/jobs/run-%d", other: "/jobs/settings/a", value: plain, want: "/jobs/", mixed: true},
+		"the same initial":        {many: "/jobs/report-%d", other: "/jobs/rules/a", value: plain, want: "/jobs/", mixed: true},
+		"the same word":           {many: "/jobs/report-%d", other: "/jobs/report-templates/a", value: plain, want: "/jobs/", mixed: true},
+		"another name before":     {many: "/jobs/run-%d", other: "/jobs/config", value: plain, want: "/jobs/", mixed: true},
+		"another name after":      {many: "/jobs/report-%d", other: "/jobs/rules", value: plain, want: "/jobs/", mixed: true},
+		"numbered names":          {many: "/jobs/run-%d", other: "/users/a", value: plain, want: "/jobs/"},
 		"a directory for each":    {many: "/app/jobs/%d/state", other: "/app/users/a", value: plain, want: "/app/jobs/", mixed: true},
 		"no directory of its own": {many: "/key%d", other: "/users/a", value: plain, want: "*", mixed: true},
 	} {

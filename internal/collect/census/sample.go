@@ -16,6 +16,8 @@ const enoughSamples = 50
 type Sample struct {
 	counter *LiveCounter     // has the directories, and groups them
 	sums    map[int]Estimate // by the position of a directory
+	stems   map[int]string   // of the first name in each directory
+	mixed   map[int]bool     // the directories that have several stems, or were skipped along with others
 	last    string
 	// runs has, for each directory above the last key, the entries that begin with the same byte as
 	// that key's. Skipping whole directories instead would hide what else they hold.
@@ -36,7 +38,8 @@ type Estimate struct {
 	Writes int64 // since the keys were created
 	// Resource is empty unless the keys are objects of Kubernetes.
 	Resource string
-	// Mixed means that the keys are in several directories, and may be of several kinds.
+	// Mixed means that the keys may be of several kinds, because they are in several directories or
+	// their names differ before the first digit.
 	Mixed bool
 }
 
@@ -47,7 +50,9 @@ func (e *Estimate) add(o Estimate) {
 }
 
 // NewSample returns a sample without keys.
-func NewSample() *Sample { return &Sample{counter: NewLiveCounter(), sums: map[int]Estimate{}} }
+func NewSample() *Sample {
+	return &Sample{counter: NewLiveCounter(), sums: map[int]Estimate{}, stems: map[int]string{}, mixed: map[int]bool{}}
+}
 
 // Add counts the next key. Its version is how often it was written.
 func (s *Sample) Add(name, value []byte, version int64) {
@@ -57,6 +62,7 @@ func (s *Sample) Add(name, value []byte, version int64) {
 	if o := kubernetes.Parse(value); kubernetes.Wrote(name, o) {
 		s.counter.recordObject(at, name, o)
 	}
+	s.noteStem(at, key)
 
 	s.runs = slices.DeleteFunc(s.runs, func(r run) bool { return !strings.HasPrefix(key, r.Prefix) })
 	for depth, start := 0, 0; start < min(len(key), maxName); depth++ {
@@ -74,6 +80,20 @@ func (s *Sample) Add(name, value []byte, version int64) {
 	s.last = key
 }
 
+// noteStem compares a key with the first of its directory. A stem is a name up to its first digit, such as run- for run-17.
+func (s *Sample) noteStem(directory int, key string) {
+	stem := key[len(s.counter.directories[directory].path):min(len(key), maxName)]
+	if digit := strings.IndexAny(stem, "0123456789"); digit >= 0 {
+		stem = stem[:digit]
+	}
+
+	if first, known := s.stems[directory]; !known {
+		s.stems[directory] = strings.Clone(stem)
+	} else if stem != first {
+		s.mixed[directory] = true
+	}
+}
+
 // count adds to the directory of a key, and returns its position.
 func (s *Sample) count(key string, e Estimate) int {
 	at := s.counter.directory([]byte(key))
@@ -87,26 +107,44 @@ func (s *Sample) count(key string, e Estimate) int {
 }
 
 // Enough returns the keys read so far of a range that has the last key, if they can stand for the
-// rest of that range.
-func (s *Sample) Enough() (read Estimate, ok bool) {
+// rest of that range. The range ends before end, or with the prefix of the estimate if end is "".
+func (s *Sample) Enough() (read Estimate, end string, ok bool) {
 	path := s.last[:strings.LastIndexByte(s.last, '/')+1]
 	if resource := layoutOf(s.counter.directories).locate(path).prefix; resource != "" {
 		read = s.below(resource)
-		return read, read.Keys >= enoughSamples
+		return read, "", read.Keys >= enoughSamples
 	}
 
 	for _, r := range s.runs {
 		if r.entries >= enoughSamples {
-			return r.Estimate, true
+			return r.Estimate, s.endOfStem(r), true
 		}
 	}
-	return Estimate{}, false
+	return Estimate{}, "", false
+}
+
+// endOfStem returns where the numbered names of a run end if its directory has shown no others, and otherwise "".
+// What follows them must be read, or the directory would pass for one kind of keys.
+func (s *Sample) endOfStem(r run) string {
+	const afterDigits = string('9' + 1)
+
+	at := s.counter.directory([]byte(s.last))
+	path, stem := s.counter.directories[at].path, s.stems[at]
+	if s.mixed[at] || stem == "" || r.Prefix != path+stem[:1] {
+		return ""
+	}
+	return path + stem + afterDigits
 }
 
 // Skip counts the unread keys of a range that [Sample.Enough] has returned.
 func (s *Sample) Skip(read Estimate, keys int64) {
 	scaled := func(n int64) int64 { return int64(float64(n) / float64(read.Keys) * float64(keys)) }
-	s.count(read.Prefix, Estimate{Keys: keys, Bytes: scaled(read.Bytes), Writes: scaled(read.Writes)})
+	at := s.count(read.Prefix, Estimate{Keys: keys, Bytes: scaled(read.Bytes), Writes: scaled(read.Writes)})
+	s.runs = slices.DeleteFunc(s.runs, func(r run) bool { return strings.HasPrefix(r.Prefix, read.Prefix) })
+
+	if partlyRead := s.counter.directory([]byte(s.last)); partlyRead != at {
+		s.mixed[partlyRead] = true
+	}
 }
 
 // below sums up a directory and those below it.
@@ -115,7 +153,7 @@ func (s *Sample) below(prefix string) Estimate {
 	for i := range s.counter.directories {
 		if path := s.counter.directories[i].path; strings.HasPrefix(path, prefix) {
 			sum.add(s.sums[i])
-			sum.Mixed = sum.Mixed || path != prefix
+			sum.Mixed = sum.Mixed || s.mixed[i] || path != prefix
 		}
 	}
 	return sum

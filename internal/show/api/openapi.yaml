@@ -2458,7 +2458,7 @@ components:
               bytes: {type: integer, description: An estimate from a sample.}
               writes_per_key: {type: number}
               resource: {type: string, description: 'The Kubernetes resource, if the keys are its objects.'}
-              mixed: {type: boolean, description: The keys are in several directories and may be of several kinds.}
+              mixed: {type: boolean, description: The keys may be of several kinds because they are in several directories or have unlike names.}
     OperationStep:
       description: One step, with its result once it has begun.
       type: object
