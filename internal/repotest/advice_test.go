@@ -8,28 +8,51 @@ import (
 
 // People repeat a runbook when it has not helped, and by then the first backup may be the only good one.
 func TestRunbooksNeverOverwriteABackup(t *testing.T) {
-	fixedName := regexp.MustCompile("snapshot save ([^\"`\n]+\\.db)")
-	for path, text := range documents(t) {
-		if !strings.Contains(path, "runbooks") {
-			continue
+	backup := regexp.MustCompile(`snapshot save (\S+)`)
+	fixedName := regexp.MustCompile("^[^\"`]+\\.db")
+	eachMatch(t, backup, func(path, text string, match []string) {
+		name := fixedName.FindString(match[1])
+		movedAside := strings.Contains(text, "mv "+name+" ")
+		if strings.Contains(path, "runbooks") && name != "" && !movedAside {
+			t.Errorf("%s: %q overwrites an earlier backup", path, match[0])
 		}
-
-		for _, match := range fixedName.FindAllStringSubmatch(text, -1) {
-			if movedAside := strings.Contains(text, "mv "+match[1]+" "); !movedAside {
-				t.Errorf("%s: %q overwrites an earlier backup", path, match[0])
-			}
-		}
-	}
+	})
 }
 
 func TestDocumentsDeleteKeysOnlyAfterASuccessfulBackup(t *testing.T) {
-	deletion := regexp.MustCompile(`(?m)^(.*)(ctl (del --prefix|rm --recursive|lease revoke) |xargs .*kubectl delete)`)
+	deletion := regexp.MustCompile(`(?m)^(.*)(ctl (del (\S+ )?--(prefix|from-key)|rm --recursive|lease revoke )|xargs .*kubectl delete)`)
 	backup := regexp.MustCompile(`(snapshot save|mktemp).*&&`)
-	for path, text := range documents(t) {
-		for _, match := range deletion.FindAllStringSubmatch(strings.ReplaceAll(text, "&&\n", "&&"), -1) {
-			if !backup.MatchString(match[1]) {
-				t.Errorf("%s: %q does not depend on a backup", path, match[0])
-			}
+	eachMatch(t, deletion, func(path, _ string, match []string) {
+		if !backup.MatchString(match[1]) {
+			t.Errorf("%s: %q does not depend on a backup", path, match[0])
 		}
+	})
+}
+
+// A compaction makes earlier deletions final, but may also be what repairs a full disk.
+func TestRunbooksTryABackupBeforeACompaction(t *testing.T) {
+	block := regexp.MustCompile("```sh\n([^`]*)ctl (--\\S+ )?(compact|repair nospace\n)")
+	attempt := regexp.MustCompile(`snapshot save .* \|\| `)
+	eachMatch(t, block, func(path, _ string, match []string) {
+		if strings.Contains(path, "runbooks") && !attempt.MatchString(match[1]) {
+			t.Errorf("%s: %q does not try a backup first", path, match[0])
+		}
+	})
+}
+
+// eachMatch calls check for each match in the documents, in which chained commands are one line. Without any
+// match, the expression is outdated.
+func eachMatch(t *testing.T, expression *regexp.Regexp, check func(path, text string, match []string)) {
+	t.Helper()
+	matched := false
+	for path, text := range documents(t) {
+		for _, match := range expression.FindAllStringSubmatch(strings.ReplaceAll(text, "&&\n", "&&"), -1) {
+			matched = true
+			check(path, text, match)
+		}
+	}
+
+	if !matched {
+		t.Errorf("no document matches %s", expression)
 	}
 }

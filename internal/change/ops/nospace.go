@@ -89,7 +89,7 @@ func (r RepairNoSpace) free(p *Plan, f *Facts) {
 	CompactHistory{Keep: r.Keep, Behind: r.Behind}.add(p, f)
 	if len(p.Steps) > 0 {
 		p.refuse(f.checkWatchers(r.Behind))
-		p.advise("The compaction makes earlier deletions final. If you may need deleted keys again, first save a backup with " + f.quoted(saveBackup) + ".")
+		p.advise("The compaction makes earlier deletions final. If you may need deleted keys again, first save a backup with " + f.quoted(space.SaveBackup) + ".")
 	}
 	Defragment{Outage: r.Outage}.addAll(p, f)
 }
@@ -248,23 +248,23 @@ func (f *Facts) adviceToFree(survey space.Survey, d space.Database, r RepairNoSp
 		" " + f.adviceToDelete()
 }
 
-// saveBackup names a directory, in which each backup gets a new name, so that repeating the
-// command never overwrites the only copy of what was deleted.
-const saveBackup = "snapshot save etcd-backups/"
+// backupElsewhere is the way on if the backup that a deletion depends on cannot be kept here.
+const backupElsewhere = "If the backup's directory is read-only or full, name another one. " +
+	"A backup in a pod is lost with the pod, so replace the directory with - there, and redirect the output to a new file on your machine."
 
 // adviceToDelete says how to delete current keys so that they can be brought back.
 func (f *Facts) adviceToDelete() string {
 	if f.Kubernetes {
 		return "If you cannot raise the quota, see the EtcdAlarmActive runbook. Otherwise, repeat this repair so that writes work again, " +
-			"save a backup with " + f.quoted(saveBackup) + ", and delete unneeded objects with kubectl: " +
-			"deleting their keys in etcd would skip their finalizers."
+			"save a backup with " + f.quoted(space.SaveBackup) + ", and delete unneeded objects with kubectl: " +
+			"deleting their keys in etcd would skip their finalizers. " + backupElsewhere
 	}
 
 	advice := "Or save a backup and delete keys that are no longer needed (etcd still accepts deletions): " +
-		f.quoted(saveBackup, "&&", f.ctl(), "del --prefix PREFIX") + ". That deletes every key below the prefix, so keep its trailing slash. " +
-		"After the next compaction, only the backup has those keys."
+		f.quoted(space.SaveBackup, "&&", f.ctl(), "del --prefix PREFIX") + ". That deletes every key below the prefix, so keep its trailing slash. " +
+		"After the next compaction, only the backup has those keys. " + backupElsewhere
 	if f.KubernetesUnknown {
-		advice += " If they belong to Kubernetes, delete the objects with kubectl instead."
+		advice += " If the keys belong to Kubernetes, delete the objects with kubectl instead."
 	}
 	return advice
 }

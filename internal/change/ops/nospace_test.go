@@ -36,7 +36,9 @@ func TestWhyTheAlarmStays(t *testing.T) {
 		facts Facts
 		want  []string
 	}{
-		{"current keys", 0, healthy(3, sized(399, 399, 1, 2, 3)), []string{"`CTL snapshot save etcd-backups/ && CTL del --prefix PREFIX`", "--config-file", again}},
+		{"current keys", 0, healthy(3, sized(399, 399, 1, 2, 3)), []string{
+			"`CTL snapshot save --no-proof etcd-backups/ && CTL del --prefix PREFIX`", "in a pod", "--config-file", again,
+		}},
 		{"objects of Kubernetes", 0, healthy(1, sized(399, 399, 1), func(f *Facts) { f.Kubernetes = true }), []string{"snapshot save", "with kubectl", again}},
 		{"current keys, also on a learner", 0, healthy(2, learner(1), sized(399, 399, 1, 2)), []string{"del --prefix", again}},
 		{"kept revisions", 50, healthy(3, sized(399, 399, 1, 2, 3)), []string{"the last 50 revisions", "Compact those too", again}},

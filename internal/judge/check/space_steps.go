@@ -178,15 +178,19 @@ func compaction(s *Situation, through cluster.ID) []display.Step {
 	}
 
 	revision := s.revision()
-	const text = "Delete the old revisions. Lagging watchers will have to read their keys again:"
+	const text = "Delete the old revisions, after a backup if one can be saved. Lagging watchers will have to read their keys again:"
+
+	// A compaction makes earlier deletions final, but a full disk must not keep it from freeing space.
+	backup := s.ctl(space.SaveBackup) + " || echo 'Continuing without a backup.' >&2"
+
 	switch at, known := s.compactedAt().Get(); {
 	case !known || revision == 0 || compactedUnevenly(s):
 		// Unlike etcdctl, ctl accepts that a member has nothing to compact, and finds a revision that all have.
-		return do(text, s.ctl("compaction --keep-revisions=0 --ignore-watchers --yes"))
+		return do(text, backup, s.ctl("compaction --keep-revisions=0 --ignore-watchers --yes"))
 	case int64(at) >= revision:
 		return nil
 	}
-	return do(text, s.etcdctlAt(through, fmt.Sprintf("--command-timeout=5m compact --physical %d", revision)))
+	return do(text, backup, s.etcdctlAt(through, fmt.Sprintf("--command-timeout=5m compact --physical %d", revision)))
 }
 
 // defragmentation suggests to defragment these voting members.
@@ -210,17 +214,17 @@ func defragmentation(s *Situation, voters []cluster.ID) []display.Step {
 	return []display.Step{step}
 }
 
-// whatFills suggests to look at the keys. A census refuses to take a snapshot of a database that
+// whatFills suggests to look at the keys, and to save them. A census refuses to take a snapshot of a database that
 // is nearly full and still accepts writes.
 func whatFills(s *Situation) display.Step {
-	remedy := "it is full of current keys: save a backup, delete the ones you do not need,"
+	remedy := "it is full of current keys: delete the ones you do not need,"
 	if cluster.IsTrue(s.Kubernetes) { // It keeps the latest history, and a key deleted behind its back skips the finalizers.
-		remedy = "it is full of objects or writes from the last few minutes: save a backup and delete unneeded objects with kubectl, or stop the writer,"
+		remedy = "it is full of objects or writes from the last few minutes: delete unneeded objects with kubectl, or stop the writer,"
 	}
 
 	return display.Step{
 		Text: "If a database is still large afterwards, " + remedy + " and run this diagnosis again, or raise --quota-backend-bytes. " +
-			"This read-only command shows the largest prefixes:",
-		Commands: []string{s.ctl("repair nospace --dry-run")},
+			"First list the largest prefixes and save a backup. Delete nothing unless the backup has succeeded:",
+		Commands: []string{s.ctl("repair nospace --dry-run"), s.ctl(space.SaveBackup)},
 	}
 }

@@ -156,3 +156,30 @@ func TestStepsForALog(t *testing.T) {
 		}
 	}
 }
+
+// Scripts chain the commands with &&, and a full disk must not keep them from freeing space.
+func TestABackupPrecedesCompactionsAndDeletions(t *testing.T) {
+	for name, c := range map[string]Cluster{
+		"etcdctl":    Of(Holds(0.9*GiB)).Metrics(1, values{cluster.DigestCompactRevision: 0}),
+		"ctl":        Of(Holds(0.9 * GiB)),
+		"Kubernetes": Of(Holds(0.9 * GiB)).With(func(v *View) { v.Kubernetes = cluster.Known(true) }),
+	} {
+		view, checked := c.Judged(), 0
+		for _, step := range check.Plan(view.Findings(config.Cluster{}, "", Now)) {
+			commands := strings.Join(step.Commands, "\n")
+			backup, _, compacts := strings.Cut(commands, " compact")
+			deletes := strings.Contains(step.Text, "still large")
+			if !compacts && !deletes {
+				continue
+			}
+
+			checked++
+			if !strings.Contains(backup, "snapshot save") || strings.Contains(backup, " || ") != compacts {
+				t.Errorf("%s: want a backup whose failure stops only a deletion: %s", name, step)
+			}
+		}
+		if checked == 0 {
+			t.Errorf("%s: no step compacts or deletes", name)
+		}
+	}
+}

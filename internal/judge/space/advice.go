@@ -12,6 +12,11 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
+// SaveBackup is the command of ctl that precedes a deletion or a compaction. It names a directory, in which each
+// backup gets a new name, so that repeating it never overwrites the only copy of what was deleted. It checks the
+// hash but skips the test restore, for which a tight disk or a pod may have no room.
+const SaveBackup = "snapshot save --no-proof etcd-backups/"
+
 // QuotaFlag returns the flag of ctl repair nospace, after a space, that passes on the quota which
 // the user gave. It is "" if no member needs it.
 func QuotaFlag(quotas map[cluster.ID]cluster.Quota) string {

@@ -15,6 +15,7 @@ const (
 	repairNoSpace  = "EtcdAlarmActive#nospace"
 	repairByHand   = "EtcdAlarmActive#nospace-with-etcdctl"
 	deleteKeys     = "EtcdAlarmActive#delete-keys"
+	deleteObjects  = "EtcdAlarmActive#delete-kubernetes-objects"
 	raiseQuota     = "EtcdAlarmActive#raise-the-quota"
 	shrinkLearner  = "EtcdAlarmActive#shrink-a-learner"
 	nearQuota      = "EtcdDatabaseNearQuota#mitigation"
@@ -50,7 +51,10 @@ var noSpaceDrills = []Drill{{
 		m1 := overflow(s, sameKeys)
 		m1.Inspect(alarmDiagnosis, "IS LEADER", "alarm:NOSPACE", "etcd_mvcc_db_total_size_in_bytes", "etcd_server_quota_backend_bytes 1.6777216e+07")
 
-		lacks(s, m1.Follow(repairNoSpace), "current keys")
+		m1.Run("touch etcd-backups") // The backup fails, because this is no directory.
+		output := m1.Follow(repairNoSpace)
+		s.Shows(output, "Continuing without a backup")
+		lacks(s, output, "current keys")
 		relieved(s, 3)
 	},
 }, {
@@ -76,7 +80,7 @@ var noSpaceDrills = []Drill{{
 	Options: three,
 	Run: func(s *Site) {
 		m1 := overflow(s, newKeys)
-		output := m1.Refused(s.Commands(repairNoSpace)[0])
+		output := m1.Refused(s.Commands(repairNoSpace)[1])
 		s.Shows(output, "The current keys take about", "the current keys fill it")
 
 		s.Set("PREFIX", s.Find(output, `WRITES PER KEY\n +(\S+)`))
@@ -118,7 +122,7 @@ var noSpaceDrills = []Drill{{
 	Run: func(s *Site) {
 		m1, m3 := overflow(s, sameKeys), s.Machine(3)
 		m3.Crash()
-		refusal := m1.Refused(s.Commands(repairNoSpace)[0])
+		refusal := m1.Refused(s.Commands(repairNoSpace)[1])
 		s.Shows(m1.Run(quoted(s, refusal, "repair nospace")...), "m3 is down")
 		etcdtest.OK(s.T, write(s, sameKeys, writeSize))
 
@@ -318,6 +322,19 @@ var databaseDrills = []Drill{{
 		m1.Follow(deleteKeys)
 		m1.Follow(nearQuota)
 		relieved(s, 3)
+	},
+}, {
+	Name:    "objects of Kubernetes are deleted only after a backup",
+	Follows: []string{deleteObjects},
+	Options: alone,
+	Run: func(s *Site) {
+		m1 := leading(s)
+		m1.Run("mkdir echoes && ln -s /bin/echo echoes/kubectl", `export PATH="$PWD/echoes:$PATH" NAMESPACE=shop`, "echo job/old > to-delete.txt")
+		s.Shows(m1.Follow(deleteObjects), "Snapshot saved", "delete --namespace=shop --wait=false job/old")
+
+		m1.Run("etcdctl() { false; }")
+		lacks(s, m1.Refused(s.Commands(deleteObjects)[0]), "job/old")
+		s.Recovered(1)
 	},
 }, {
 	Name:    "the only member is fragmented",
