@@ -81,19 +81,31 @@ func TestReplacementNamesTheListedMember(t *testing.T) {
 
 func TestReplacementAsksTheOtherMembers(t *testing.T) {
 	const local = "etcd-monitor ctl --local"
+	advertised := stored(func(d *host.Stored) {
+		for i, m := range d.Members {
+			d.Members[i].ClientURLs = []string{"http://" + m.Name + ":2379"}
+		}
+	})
+
 	for name, c := range map[string]struct {
-		given     hostChange
-		ctl, want string
+		given      hostChange
+		answeredAt string
+		ctl, want  string
 	}{
-		"--local loses its member": {given: othersGoOn, ctl: local, want: "ctl --endpoints=http://m2:2379,http://m3:2379 member replace"},
-		"no other is known":        {given: all(), ctl: local, want: "ctl --endpoints=OTHER_MEMBER member replace"},
-		"only it is configured":    {given: othersGoOn, ctl: "ctl --config.file=a", want: "--config.file=a --endpoints=http://m2:2379,"},
-		"nothing responds":         {given: all(), ctl: "ctl --config.file=a", want: "--config.file=a --endpoints=OTHER_MEMBER member replace"},
+		"m2 has another address":    {given: othersGoOn, answeredAt: "http://nat:1", ctl: local, want: "ctl --endpoints=http://nat:1,http://m3:2379 member replace"},
+		"the data lists the others": {given: advertised, ctl: local, want: "ctl --endpoints=http://m2:2379,http://m3:2379 member replace"},
+		"--local loses its member":  {given: othersGoOn, ctl: local, want: "ctl --endpoints=http://m2:2379,http://m3:2379 member replace"},
+		"no other is known":         {given: all(), ctl: local, want: "ctl --endpoints=OTHER_MEMBER member replace"},
+		"only it is configured":     {given: othersGoOn, ctl: "ctl --config.file=a", want: "--config.file=a --endpoints=http://m2:2379,"},
+		"nothing responds":          {given: all(), ctl: "ctl --config.file=a", want: "--config.file=a --endpoints=OTHER_MEMBER member replace"},
 	} {
 		s := newScene(t, all(damagedLog, c.given))
 		health, e := s.judged()
 		situation := check.Situation{Evidence: *e, Ctl: c.ctl, Host: s.here}
 		situation.Config.Endpoints = []string{clientURL}
+		if c.answeredAt != "" {
+			situation.Endpoints = map[cluster.ID]string{2: c.answeredAt}
+		}
 
 		if steps := fmt.Sprint(check.Plan(check.Advise(health.Findings, situation))); !strings.Contains(steps, c.want) {
 			t.Errorf("%s: want %q in %s", name, c.want, steps)

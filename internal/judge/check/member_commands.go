@@ -83,18 +83,43 @@ func (s *Situation) ctlWithout(label string) string {
 	}
 
 	others := s.Config
-	others.Endpoints = nil
-	for _, listed := range s.Verdict.List {
-		if m := s.Verdict.Member(listed.ID); runs(m) && !m.Learner && m.Label != label {
-			others.Endpoints = append(others.Endpoints, host.ClientEndpoint(listed.ClientURLs)...)
-		}
-	}
-	if len(others.Endpoints) == 0 {
-		others.Endpoints = []string{"OTHER_MEMBER"}
-	}
-
+	others.Endpoints = s.otherVoters(label)
 	if strings.Contains(usual, " --config.file=") { // The file may have a login, which no flag can replace.
 		return usual + " --endpoints=" + display.ShellQuote(strings.Join(others.Endpoints, ","))
 	}
 	return others.Ctl()
+}
+
+// otherVoters returns the endpoints of the other voting members that are running. If none is known to be
+// running, it returns those that the members advertise, or a placeholder.
+func (s *Situation) otherVoters(label string) []string {
+	list := s.Verdict.List
+	if m := s.onThisHost(label); len(list) == 0 && m != nil && m.GetsLogin() {
+		list = m.Data.Stored.V.Members
+	}
+
+	var running, advertised []string
+	own := s.listedAs(label).ID
+	for _, listed := range list {
+		if listed.ID == own || listed.IsLearner {
+			continue
+		}
+
+		endpoint := host.ClientEndpoint(listed.ClientURLs)
+		advertised = append(advertised, endpoint...)
+		if answeredAt := s.Endpoints[listed.ID]; answeredAt != "" {
+			endpoint = []string{cluster.SafeEndpoint(answeredAt)}
+		}
+		if runs(s.Verdict.Member(listed.ID)) {
+			running = append(running, endpoint...)
+		}
+	}
+
+	switch {
+	case len(running) > 0:
+		return running
+	case len(advertised) > 0:
+		return advertised
+	}
+	return []string{"OTHER_MEMBER"}
 }
