@@ -107,6 +107,30 @@ var meanings = []meaning{
 		text: "A restore was refused because --bump-revision and --mark-compacted must be used together.",
 	},
 	{
+		id: check.RestoreFlagsInvalid, phrases: []string{"unknown flag: --bump-revision", "unknown flag: --mark-compacted"},
+		text: "A restore was refused because this program cannot raise the revision. " +
+			"Use etcdutl 3.5.10 or later: without those flags, Kubernetes keeps its outdated caches.",
+	},
+	{
+		id:   check.RestoreFlagsInvalid,
+		text: "A flag for a restore was given to a command that does not restore. Since etcd 3.6, only etcdutl does, not etcdctl.",
+		phrases: []string{
+			"Error: unknown flag: --data-dir", "Error: unknown flag: --wal-dir", "Error: unknown flag: --initial-cluster",
+			"Error: unknown flag: --initial-advertise-peer-urls", "Error: unknown flag: --skip-hash-check",
+		},
+	},
+	{
+		id: check.RestoreFlagsInvalid, phrases: []string{"Error: unknown flag: --endpoints", "Error: unknown flag: --cacert"},
+		text: "A connection flag was given to a command that has none. etcdutl works on files, and takes no endpoints or certificates.",
+	},
+	{
+		id: check.RestoreFlagsInvalid, text: "A restore was refused because the value of a flag is missing or malformed.",
+		phrases: []string{
+			`for "--bump-revision" flag`, "flag needs an argument: --bump-revision", "flag needs an argument: --data-dir",
+			"flag needs an argument: --initial-",
+		},
+	},
+	{
 		id: check.RestoreFlagsInvalid, phrases: []string{"snapshot restore requires exactly one argument"},
 		text: "A restore was refused because it was given no backup, or more than one.",
 	},

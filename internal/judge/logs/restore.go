@@ -2,13 +2,15 @@ package logs
 
 import (
 	"bytes"
+	"regexp"
 	"slices"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcdlog"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
 
-// Any program can have these errors, so they count only after etcdutl has announced a restore.
+// Any program can have these errors, so they count only after etcdutl has announced a restore,
+// or if they name one of its files.
 var (
 	emptyBackup      = meaning{id: check.RestoreBackupUnusable, text: "A restore failed because the backup is empty or truncated to a few bytes."}
 	unusableBackup   = meaning{id: check.RestoreBackupUnusable}
@@ -17,12 +19,15 @@ var (
 	inaccessibleFile = meaning{id: check.RestoreFileError}
 )
 
+// errorAboutRestoreFile matches the last line of etcdutl if it names a backup, or what a restore creates.
+var errorAboutRestoreFile = regexp.MustCompile(`^Error: (open|stat|read|seek|write|sync|mkdir) \S*(\.db|snapshot[^/\s]*|/member(/\S+)?): `)
+
 // followRestore notes whether a restore is under way, and returns the meaning of the error that ends it, if any.
 func (a *Analysis) followRestore(message []byte) *meaning {
 	switch {
 	case containsAny(message, "v3_snapshot.go") && containsAny(message, "restoring snapshot", "restored snapshot"):
 		a.restoring, a.restoreCrashed = containsAny(message, "restoring snapshot"), false
-	case a.restoring && containsAny(message, "Error: "):
+	case a.restoring && containsAny(message, "Error: "), errorAboutRestoreFile.Match(message):
 		a.restoring = false
 		return restoreFailure(message)
 	}

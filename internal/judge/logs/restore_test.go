@@ -13,8 +13,15 @@ func TestAFailedRestoreHasOneFinding(t *testing.T) {
 		title, output, _ := strings.Cut(section, "\n")
 		want, _, _ := strings.Cut(title, " ")
 
-		if r := explain(t, output); len(r.Findings) != 1 || string(r.Findings[0].ID) != want {
-			t.Errorf("%s\ngot %d findings: %s", section, len(r.Findings), r.Summary)
+		pasted := []string{output}
+		if at := strings.Index(output, "\nError: "); at >= 0 { // People often paste only the last line.
+			pasted = append(pasted, output[at+1:])
+		}
+
+		for _, text := range pasted {
+			if r := explain(t, text); len(r.Findings) != 1 || string(r.Findings[0].ID) != want {
+				t.Errorf("%s\n%s\ngot %d findings: %s", title, text, len(r.Findings), r.Summary)
+			}
 		}
 	}
 }
