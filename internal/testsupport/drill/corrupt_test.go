@@ -148,6 +148,8 @@ var alarmedDrills = []Drill{{
 		spoil(m3, "WRONG")
 		letEtcdNotice(m3)
 
+		s.Shows(m3.Refused(s.Blocks(corruptByHand)[1][0]), "different data")
+
 		s.Set("MEMBER_ID", m3.HexID())
 		m3.Follow(corruptByHand)
 		s.Recovered(2)

@@ -180,7 +180,9 @@ var quorumDrills = []Drill{{
 		for _, m := range s.Machines() {
 			s.Eventually(m.Name()+" serves", m.Read)
 		}
-		s.Shows(m1.Run(last), "m3 has different data", "THE MEMBERS DIFFER")
+		compared := m1.Run(last)
+		s.Shows(compared, "m3 has different data", "THE MEMBERS DIFFER")
+		lacks(s, compared, "member replace")
 
 		// Without a majority for either copy, the comparison has other words.
 		s.Machine(2).Run("systemctl stop etcd")
@@ -267,6 +269,7 @@ var quorumDrills = []Drill{{
 		for _, m := range s.Machines() {
 			m.Run(blocks[1]...)
 		}
+		s.Machine(1).Repeat(blocks[2][0])
 		s.Recovered(3)
 		s.Shows(s.Machine(1).Run("etcdctl get x -w fields"), `"Revision" : 10000000`)
 	},
