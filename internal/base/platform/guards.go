@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 )
@@ -46,7 +47,7 @@ type Backup struct {
 
 // Require returns the lines that fail unless the machine has that very file; none if its hash is unknown.
 func (b Backup) Require(s Site) []string {
-	return b.require(s, "Then copy the plan's file from the machine that printed the plan. If it has changed there, print a new plan.")
+	return b.require(s, "Then copy the backup from the machine that printed the plan, or print a new plan if it has changed there.")
 }
 
 // require is [Backup.Require] with what to do once another file has been moved out of the way.
@@ -55,9 +56,12 @@ func (b Backup) require(s Site, next string) []string {
 		return nil
 	}
 
-	advice := "This machine's file may be newer, so keep it: `" + Call("mv --backup=numbered", b.File, b.File+".kept") + "`. " + next
+	advice := "Keep the file on this machine, which may be newer. " + next + " To keep it, run: " + Call("mv --backup=numbered", b.File, b.File+".kept")
 	if b.Live {
-		advice = display.Do("Each attempt to start etcd changes that file. Keep etcd stopped:", s.Stop()...).String() + " Then print a new plan."
+		advice = "Each attempt to start etcd changes that file. Stop etcd, then print a new plan."
+		if !s.StopsInWords() {
+			advice += " To stop it, run: " + strings.Join(s.Stop(), "; ")
+		}
 	}
 	return []string{Call("require_backup", b.File, b.SHA256, advice)}
 }

@@ -88,7 +88,7 @@ func (s Site) ownLines(command string, in ownInput) []string {
 			return nil
 		}
 
-		const next = "Then repeat the step. Only the server that resets the cluster needs a copy of the plan's file."
+		const next = "Then repeat the step. Only the server that resets the cluster needs the backup."
 		return display.If("[ -e "+quoted(in.File)+" ]", in.require(s, next)...)
 	case keepEarlierCopy:
 		return MoveToNew("db", "db.old")

@@ -99,7 +99,7 @@ func TestARefusedBackupIsKeptBeforeItIsReplaced(t *testing.T) {
 			t.Fatal(err)
 		}
 		refusal, _ := exec.CommandContext(t.Context(), "sh", "-c", step).CombinedOutput()
-		keep := regexp.MustCompile("`(mv .*)`").FindSubmatch(refusal)
+		keep := regexp.MustCompile("run: (.*)").FindSubmatch(refusal)
 		if keep == nil || exec.CommandContext(t.Context(), "sh", "-c", string(keep[1])).Run() != nil {
 			t.Fatalf("no command keeps the file: %s", refusal)
 		}
@@ -119,9 +119,9 @@ func TestAChangedDatabaseLeadsToTheStopCommand(t *testing.T) {
 	}
 
 	for want, commands := range map[string][]string{
-		"`systemctl stop etcd`": Script(live.Require(Site{Name: Systemd})...),
-		"mv " + usualManifest:   Script(live.Require(Site{Name: Kubeadm})...),
-		"`systemctl stop k3s`":  k3s.Commands[3:4],
+		"run: systemctl stop etcd": Script(live.Require(Site{Name: Systemd})...),
+		"mv " + usualManifest:      Script(live.Require(Site{Name: Kubeadm})...),
+		"run: systemctl stop k3s":  k3s.Commands[3:4],
 	} {
 		out, err := exec.CommandContext(t.Context(), "sh", "-c", strings.Join(commands, "\n")).CombinedOutput()
 		if err == nil || !strings.Contains(string(out), want) {
