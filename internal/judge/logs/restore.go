@@ -20,7 +20,8 @@ var (
 )
 
 // errorAboutRestoreFile matches the last line of etcdutl if it names a backup, or what a restore creates.
-var errorAboutRestoreFile = regexp.MustCompile(`^Error: (open|stat|read|seek|write|sync|mkdir) \S*(\.db|snapshot[^/\s]*|/member(/\S+)?): `)
+var errorAboutRestoreFile = regexp.MustCompile(
+	`^Error: (mkdir \S*etcd\S*|(open|read|seek|write|sync|mkdir) \S*((\.db|snapshot|backup)[^/\s]*|/member(/\S+)?)): `)
 
 // followRestore notes whether a restore is under way, and returns the meaning of the error that ends it, if any.
 func (a *Analysis) followRestore(message []byte) *meaning {
