@@ -84,7 +84,7 @@ func TestSelfCheck(t *testing.T) {
 		}(), "read incorrect data"},
 		{"failing", func(c *rpc.Call) { c.Code, c.Message = codes.Internal, "broken" }, "cannot write the test keys: broken"},
 	} {
-		r, err := execute(t.Context(), cfg, faulty{test.change}, true)
+		r, err := execute(t.Context(), cfg, faulty{test.change}, true, (*run).measure)
 		switch {
 		case test.says == "" && (err != nil || r.Engine != "faulty" || !strings.Contains(r.Note, "self-check")):
 			t.Errorf("%s: %v, engine %s, %q", test.name, err, r.Engine, r.Note)

@@ -3,6 +3,9 @@ package benchmark
 import (
 	"context"
 	"errors"
+	"math"
+	"runtime"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -94,5 +97,132 @@ func TestPreparationOnRealEtcd(t *testing.T) {
 		if n := keysLeft(t, c); n != 0 {
 			t.Errorf("%s: %d keys too many were written", flag, n)
 		}
+	}
+}
+
+// countDeletions makes a member confirm each deletion of one key.
+func countDeletions(method string, answer []byte) []byte {
+	if method != "KV/DeleteRange" {
+		return answer
+	}
+	return encode(&pb.DeleteRangeResponse{Deleted: 1})
+}
+
+func TestPacedDeletePreparesOnlyWhatItCanUse(t *testing.T) {
+	for name, test := range map[string]struct {
+		change             func(*Config)
+		prepared, keySpace int64
+	}{
+		"a duration":     {change: func(*Config) {}, prepared: 300, keySpace: 100_000},
+		"with a warm-up": {change: func(c *Config) { c.Ramp, c.Warmup = time.Second, 5*time.Second }, prepared: 300, keySpace: 100_000},
+		"a key space":    {change: func(c *Config) { c.KeySpace = 1000 }, prepared: 1000, keySpace: 1000},
+		"a count":        {change: func(c *Config) { c.Ops, c.Duration = 300, 0 }, prepared: 300, keySpace: 300},
+	} {
+		t.Run(name, func(t *testing.T) {
+			onFakes(t, 1, func(t *testing.T, c *fake.Cluster, cfg Config) {
+				c.Server(0).Tell(fake.Script{Bytes: countDeletions})
+				cfg.Type, cfg.KeySpace = Delete, 0
+				test.change(&cfg)
+
+				r := mustComplete(t, cfg, Operations{Succeeded: 300})
+				if r.Preparation.Keys != test.prepared || r.Settings.KeySpace != test.keySpace {
+					t.Errorf("%d keys were prepared of a key space of %d, want %d of %d",
+						r.Preparation.Keys, r.Settings.KeySpace, test.prepared, test.keySpace)
+				}
+				equal(t, "transactions", float64(c.Calls()["KV/Txn"]), math.Ceil(float64(test.prepared)/maxBatchKeys))
+			})
+		})
+	}
+}
+
+func TestWarmUpOfDeleteWritesOnlyPreparedKeys(t *testing.T) {
+	suite.MainJob(t)
+	c := etcdtest.New(t, etcdtest.Options{Members: 1, LogLevel: "error"})
+	cfg := configFor(t, c)
+	cfg.Type, cfg.KeySpace, cfg.Keep = Delete, 0, true
+	cfg.Ops, cfg.Duration, cfg.Warmup, cfg.Rate = 0, 100*time.Millisecond, 300*time.Millisecond, 200
+	cfg.Timeout, cfg.Cluster.DialTimeout = time.Minute, time.Minute
+
+	mustComplete(t, cfg, Operations{Succeeded: 20})
+	if n := keysLeft(t, c); n != 0 {
+		t.Errorf("%d keys too many were written", n)
+	}
+}
+
+// Ten clients whose calls take 100 ms send 100 requests a second, whatever the rate.
+func TestPreparationEstimatesItsEnd(t *testing.T) {
+	for name, test := range map[string]struct {
+		rate float64
+		keys int64
+	}{
+		"at full speed":       {keys: 2000},
+		"slower than planned": {rate: 1000, keys: 2000 * maxBatchKeys},
+	} {
+		t.Run(name, func(t *testing.T) {
+			onFakes(t, 1, func(t *testing.T, c *fake.Cluster, cfg Config) {
+				script := withLatency(100 * time.Millisecond)
+				script.Range = findsEveryKey
+				c.Server(0).Tell(script)
+
+				var estimates []float64
+				cfg.Progress = func(p Progress) {
+					if p.Phase == "populate" && p.Elapsed > 0 {
+						estimates = append(estimates, p.Elapsed.Seconds()+p.Left)
+					}
+				}
+				cfg.Type, cfg.Ops, cfg.Duration = Read, 10, 0
+				cfg.Rate, cfg.KeySpace = test.rate, test.keys
+				mustComplete(t, cfg, Operations{Succeeded: 10})
+
+				if len(estimates) < 19 || slices.Min(estimates) < 17 || slices.Max(estimates) > 23 {
+					t.Errorf("the estimates for a preparation of 20 s are %v", estimates)
+				}
+			})
+		})
+	}
+}
+
+func TestPreparationOfHugeKeySpaceNeedsLittleMemory(t *testing.T) {
+	onFakes(t, 1, func(t *testing.T, _ *fake.Cluster, cfg Config) {
+		ctx, cancel := context.WithCancel(t.Context())
+		defer cancel()
+
+		var before, during runtime.MemStats
+		cfg.Progress = func(p Progress) {
+			if p.Phase == "populate" && p.Done > 0 {
+				runtime.GC()
+				runtime.ReadMemStats(&during)
+				cancel()
+			}
+		}
+		cfg.Type, cfg.KeySpace = Read, 200_000_000
+		runtime.GC()
+		runtime.ReadMemStats(&before)
+
+		_, err := Run(ctx, cfg)
+		grown := int64(during.HeapAlloc) - int64(before.HeapAlloc)
+		if !errors.Is(err, context.Canceled) || during.HeapAlloc == 0 || grown > 32<<20 {
+			t.Errorf("the heap grew by %d bytes: %v", grown, err)
+		}
+	})
+}
+
+func TestPreparationWritesEveryRound(t *testing.T) {
+	onFakes(t, 1, func(t *testing.T, c *fake.Cluster, cfg Config) {
+		c.Server(0).Tell(fake.Script{Range: findsEveryKey})
+		cfg.Type, cfg.Ops, cfg.Duration, cfg.Rate = Read, 10, 0, 5000
+		cfg.ValueSize, cfg.KeySpace = 0, (batchesPerRound+2)*maxBatchKeys+1
+
+		mustComplete(t, cfg, Operations{Succeeded: 10})
+		if got := c.Calls()["KV/Txn"]; got != batchesPerRound+3 {
+			t.Errorf("%d transactions, want %d", got, batchesPerRound+3)
+		}
+	})
+}
+
+func TestReportIsReadAfterAnAnnouncement(t *testing.T) {
+	text := "etcd-monitor: writing 10,000 keys\n" + `{"schema": "` + Schema + `", "type": "read"}`
+	if r, err := ReadReport(strings.NewReader(text)); err != nil || r.Type != Read {
+		t.Errorf("%+v, %v", r.Type, err)
 	}
 }

@@ -1,6 +1,7 @@
 package benchmark
 
 import (
+	"bufio"
 	"cmp"
 	"encoding/json"
 	"errors"
@@ -68,7 +69,7 @@ type Report struct {
 // ReadReport reads a report from JSON.
 func ReadReport(from io.Reader) (Report, error) {
 	var r Report
-	decoder := json.NewDecoder(from)
+	decoder := json.NewDecoder(skipMessages(from))
 	if err := decoder.Decode(&r); err != nil {
 		return r, fmt.Errorf("not a JSON benchmark report: %w", err)
 	}
@@ -83,6 +84,21 @@ func ReadReport(from io.Reader) (Report, error) {
 		return r, fmt.Errorf("unsupported report: its schema is %q, not %q", r.Schema, Schema)
 	}
 	return r, nil
+}
+
+// skipMessages skips the lines that the command prints before its report, such as the announcement of
+// a long preparation. They are in the file if standard error was redirected to it.
+func skipMessages(from io.Reader) io.Reader {
+	const prefix = "etcd-monitor: "
+
+	buffered := bufio.NewReader(from)
+	for {
+		// Peek returns fewer bytes after a read error, which the decoder then meets too.
+		if start, _ := buffered.Peek(len(prefix)); string(start) != prefix {
+			return buffered
+		}
+		_, _ = buffered.ReadString('\n')
+	}
 }
 
 // WriteJSON writes the report as JSON.

@@ -25,6 +25,9 @@ type run struct {
 	keys       keyspace
 	seed       uint64
 	work       workload
+	prepared   preparedKeys
+	// reportedLeaderChanges is the number of leader changes that earlier steps of a rate search have reported.
+	reportedLeaderChanges int
 
 	watchers *watchers // set only in the watch benchmark
 }
@@ -34,13 +37,13 @@ type run struct {
 // as interrupted.
 func Run(ctx context.Context, c Config) (Report, error) {
 	e, selfCheck := selectEngine(c)
-	report, err := execute(ctx, c, e, selfCheck)
+	report, err := execute(ctx, c, e, selfCheck, (*run).measure)
 	return report.Conclude(ctx, err), err
 }
 
-// execute runs a benchmark with the given engine. If selfCheck is true, it first verifies the engine
-// with checkEngine.
-func execute(ctx context.Context, c Config, e rpc.Engine, selfCheck bool) (Report, error) {
+// execute connects with the given engine, calls measure and cleans up. If selfCheck is true, it first
+// verifies the engine with checkEngine.
+func execute(ctx context.Context, c Config, e rpc.Engine, selfCheck bool, measure func(*run) (Report, error)) (Report, error) {
 	c.Logger = cmp.Or(c.Logger, slog.New(slog.DiscardHandler))
 	if err := c.Validate(); err != nil {
 		return Report{}, err
@@ -83,7 +86,7 @@ func execute(ctx context.Context, c Config, e rpc.Engine, selfCheck bool) (Repor
 
 	monitorCtx, stopMonitor := context.WithCancel(r.ctx)
 	r.goroutines.Go(func() { o.monitor(monitorCtx, r.driver) })
-	report, err := r.measure()
+	report, err := measure(r)
 	stopMonitor()
 	report.Interrupted = ctx.Err() != nil && report.Schema != ""
 
@@ -145,21 +148,24 @@ func (r *run) measure() (Report, error) {
 	report := r.report(result)
 	report.Preparation = preparation
 	report.Server = r.serverReport(newMemberReports(before, after, v), result)
-	report.Bottleneck = bottleneck(report)
 	report.SLOs = r.c.SLO.evaluate(report, r.c.Targets)
+	report.Bottleneck = bottleneck(report)
 	if failure != nil {
 		report.Stopped = failure.Error()
 	}
 	return report, failure
 }
 
-// serverReport describes the cluster and this host during the measurement.
+// serverReport describes the cluster and this host during the measurement. Leader changes and
+// connections are counted since the previous report, if any.
 func (r *run) serverReport(members []MemberReport, result phaseResult) ServerReport {
 	s := ServerReport{
-		Members: members, LeaderChanges: r.observer.leaderChanges(),
+		Members: members, LeaderChanges: r.observer.leaderChanges() - r.reportedLeaderChanges,
 		Client: ClientReport{Cores: runtime.GOMAXPROCS(0), HostBusy: result.hostBusy, Login: new(r.c.Cluster.Auth.Enabled())},
 	}
-	s.Reconnects, s.Moves = int(r.lostConns.Load()), int(r.movedConns.Load())
+	r.reportedLeaderChanges += s.LeaderChanges
+	s.Reconnects, s.Moves = int(r.lostConns.Swap(0)), int(r.movedConns.Swap(0))
+
 	s.Client.SameHost = len(result.recorders) > 0 && !slices.ContainsFunc(result.recorders, (*recorder).isRemote)
 	if result.cpu > 0 && result.ended > 0 {
 		used := result.cpu.Seconds()
@@ -176,9 +182,7 @@ func (r *run) warmUp() error {
 	}
 	work := r.work
 	if r.c.Type == Delete { // warm up with writes, so that the measurement still has keys to delete
-		c := r.c
-		c.Type, c.KeySpace = Write, r.c.keyCount()
-		work = newWorkload(c, r.keys, r.seed)
+		work = r.writesTo(r.prepared.count, r.c.Distribution)
 	}
 	p := newPhase(work, unlimited)
 	p.ramp = r.c.Ramp
@@ -205,7 +209,7 @@ func (r *run) load() (phaseResult, error) {
 	}
 
 	if r.c.Type == Delete {
-		p.limit.Store(min(p.limit.Load(), r.c.keyCount()))
+		p.limit.Store(min(p.limit.Load(), r.prepared.count))
 	}
 	plannedOps := p.limit.Load()
 	if w, ok := r.work.(*watchedWrites); ok {
@@ -213,6 +217,9 @@ func (r *run) load() (phaseResult, error) {
 	}
 
 	result, err := r.runPhase(p, r.c.Duration)
+	if r.c.Type == Delete {
+		r.prepared.deleted = result.started
+	}
 	if r.watchers != nil && err == nil {
 		result.undeliveredEvents = r.watchers.drain(result.succeeded(), r.c.Timeout)
 	}

@@ -49,15 +49,36 @@ func (s Search) run(ctx context.Context, c Config) (Report, error) {
 	// Clear the throughput targets. Otherwise, every step below the target rate would miss the SLO.
 	c.SLO.ReadThroughput, c.SLO.WriteThroughput = 0, 0
 
+	// A workload that creates its keys must find none of them, so each of its steps is a separate run.
+	if !c.needsKeys() {
+		return s.tryRates(func(rate float64) (Report, error) {
+			c.Rate = rate
+			return Run(ctx, c)
+		})
+	}
+
+	// The steps of the other workloads share one run, so that its keys are written only once.
+	c.Rate = s.From
+	e, selfCheck := selectEngine(c)
+	return execute(ctx, c, e, selfCheck, func(r *run) (Report, error) {
+		return s.tryRates(func(rate float64) (Report, error) {
+			r.c.Rate = rate
+			report, err := r.measure()
+			return report.Conclude(ctx, err), err
+		})
+	})
+}
+
+// tryRates doubles the rate until a step fails, and then bisects. measureAt runs one step.
+func (s Search) tryRates(measureAt func(rate float64) (Report, error)) (Report, error) {
 	var steps []SearchStep
 	var best Report
 	highestPassing, lowestFailing, rate := 0.0, 0.0, s.From // lowestFailing is 0 until a rate fails
 
 	for lowestFailing == 0 && highestPassing < s.Most || highestPassing > 0 && lowestFailing > highestPassing*(1+searchPrecision) {
-		c.Rate = rate
-		r, err := Run(ctx, c)
+		r, err := measureAt(rate)
 		if err != nil {
-			return best, fmt.Errorf("the search stopped at %s operations per second: %w", formatNumber(rate), err)
+			return best, fmt.Errorf("%w\nthe search stopped at %s operations per second", err, formatNumber(rate))
 		}
 
 		achieved := r.keptUp() || r.Schedule.Achieved >= minAchievedFraction*rate

@@ -2,6 +2,7 @@ package benchmark
 
 import (
 	"slices"
+	"sync"
 	"testing"
 	"time"
 
@@ -48,6 +49,47 @@ func TestFindRateEndsIfTheFirstStepIsLate(t *testing.T) {
 		r, err := FindRate(t.Context(), cfg, Search{From: 100, Most: 2000, Step: time.Second})
 		if err != nil || len(r.Search) != 1 || r.Search[0].Met || r.Settings.Rate != 100 {
 			t.Errorf("%+v, %v", r.Search, err)
+		}
+	})
+}
+
+func TestFindRateWritesOnlyMissingKeys(t *testing.T) {
+	for name, test := range map[string]struct {
+		kind     string
+		keySpace int64
+		batches  int
+	}{
+		"read":                    {kind: Read, keySpace: 1600, batches: 100},
+		"mixed":                   {kind: Mixed, keySpace: 1600, batches: 100},
+		"delete":                  {kind: Delete, batches: 10 + 20 + 40},
+		"delete with a key space": {kind: Delete, keySpace: 1600, batches: 100 + 10 + 20},
+	} {
+		t.Run(name, func(t *testing.T) {
+			onFakes(t, 1, func(t *testing.T, c *fake.Cluster, cfg Config) {
+				c.Server(0).Tell(fake.Script{Range: findsEveryKey, Bytes: countDeletions})
+				cfg.Type, cfg.KeySpace, cfg.SLO.P99Seconds = test.kind, test.keySpace, 1
+
+				r, err := FindRate(t.Context(), cfg, Search{From: 160, Most: 640, Step: time.Second})
+				if err != nil || len(r.Search) != 3 || r.Settings.Rate != 640 || r.Preparation.Keys == 0 {
+					t.Fatalf("%+v after %+v: %v", r.Search, r.Preparation, err)
+				}
+				equal(t, "transactions", float64(c.Calls()["KV/Txn"]), float64(test.batches))
+			})
+		})
+	}
+}
+
+func TestFindRateReportsOnlyTheLeaderChangesOfItsStep(t *testing.T) {
+	onFakes(t, 3, func(t *testing.T, c *fake.Cluster, cfg Config) {
+		for _, s := range c.Servers() {
+			s.Tell(fake.Script{Range: findsEveryKey})
+		}
+		cfg.Type, cfg.SLO.P99Seconds = Read, 1
+		cfg.Ready = sync.OnceFunc(func() { c.Elect(1) })
+
+		r, err := FindRate(t.Context(), cfg, Search{From: 100, Most: 200, Step: 2 * time.Second})
+		if err != nil || r.Settings.Rate != 200 || r.Server.LeaderChanges != 0 {
+			t.Errorf("%d leader changes at %v/s: %v", r.Server.LeaderChanges, r.Settings.Rate, err)
 		}
 	})
 }

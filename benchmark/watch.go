@@ -159,6 +159,7 @@ func (ws *watchers) dial(endpoint string) (*grpc.ClientConn, error) {
 
 	options := []grpc.DialOption{
 		grpc.WithTransportCredentials(creds), grpc.WithDisableServiceConfig(),
+		grpc.WithNoProxy(), // The watchers must take the same route as the writes, which ignore HTTPS_PROXY.
 		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(1 << 30)),
 	}
 	if dial := ws.driver.dialer(); dial != nil {

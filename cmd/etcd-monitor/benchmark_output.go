@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -148,49 +147,6 @@ func (f *benchmarkFlags) withTempFile(fn func(*os.File) error) error {
 		return fmt.Errorf("--output: %w", err)
 	}
 	return nil
-}
-
-// progress is a status line on a terminal.
-type progress struct {
-	w     io.Writer
-	width int // length of the current line
-}
-
-func newProgress(w io.Writer, quiet bool) *progress {
-	if quiet || !cli.IsTerminal(w) {
-		return &progress{w: io.Discard}
-	}
-	return &progress{w: cli.Direct(w)}
-}
-
-func (p *progress) show(s benchmark.Progress) {
-	line := s.Phase
-	if s.Total > 0 {
-		line += fmt.Sprintf(" %d of %d", s.Done, s.Total)
-	}
-	if s.Elapsed > 0 {
-		line += fmt.Sprintf("  %.0f/s", s.Rate)
-		if !math.IsNaN(s.P99) {
-			line += fmt.Sprintf("  p99 %.2f ms", 1000*s.P99)
-		}
-		line += fmt.Sprintf("  %d errors  %s", s.Errors, s.Elapsed.Round(time.Second))
-	}
-	if s.Left >= 0 {
-		line += fmt.Sprintf("  %s left", time.Duration(s.Left*float64(time.Second)).Round(time.Second))
-	}
-	p.write(line)
-}
-
-func (p *progress) write(line string) {
-	fmt.Fprintf(p.w, "\r%s%s", line, strings.Repeat(" ", max(0, p.width-len(line))))
-	p.width = len(line)
-}
-
-func (p *progress) clear() {
-	if p.width > 0 {
-		p.write("")
-		fmt.Fprint(p.w, "\r")
-	}
 }
 
 func addCompare(benchmarkCmd *kingpin.CmdClause, in *cli.Input) command {
