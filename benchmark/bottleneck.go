@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 )
@@ -44,6 +45,8 @@ type bottleneckRule struct {
 var bottleneckRules = []bottleneckRule{
 	{resource: "disk", detect: diskIsBusy, exclusions: []func(Report, MemberReport) bool{noWriteWaitedForDisk, latencyFarExceedsFsync}},
 	{resource: "disk", detect: diskIsSlow, exclusions: []func(Report, MemberReport) bool{noWriteWaitedForDisk, cpuSaturated}},
+	{resource: "disk", detect: fsyncsStalled, exclusions: []func(Report, MemberReport) bool{cpuSaturated}},
+	{resource: "disk", detect: commitsStalled, exclusions: []func(Report, MemberReport) bool{cpuSaturated}},
 	{resource: "network", detect: peerRoundTripIsSlow, exclusions: []func(Report, MemberReport) bool{fasterThanRoundTrip, cpuSaturated}},
 	{resource: "cpu", detect: memberIsBusy},
 	{resource: "cpu", detect: sharedHostIsBusy, exclusions: []func(Report, MemberReport) bool{clientUsesMostCPU}},
@@ -57,8 +60,25 @@ type bottleneckCandidate struct {
 	fraction           float64
 }
 
-// bottleneck derives the bottleneck from the other parts of a report.
+// bottleneck derives the bottleneck from the other parts of a report. It names long syncs even if they
+// are not the bottleneck, because no percentile in the report shows them.
 func bottleneck(r Report) Bottleneck {
+	b := busiestResource(r)
+	for _, m := range r.Server.Members {
+		for _, syncs := range []string{m.describeLongFsyncs(), m.describeLongCommits()} {
+			named := slices.ContainsFunc(b.Evidence, func(evidence string) bool {
+				return strings.TrimPrefix(evidence, "also disk: ") == syncs
+			})
+			if syncs != "" && !named {
+				b.Evidence = append(b.Evidence, syncs)
+			}
+		}
+	}
+	return b
+}
+
+// busiestResource applies bottleneckRules to a report.
+func busiestResource(r Report) Bottleneck {
 	if r.Operations.Succeeded < minOperations || r.Duration < minRunSeconds {
 		evidence := fmt.Sprintf("too few measurements: only %s in %s", display.Count(r.Operations.Succeeded, "successful operation"), display.PreciseSeconds(r.Duration))
 		return Bottleneck{What: "unknown", Evidence: []string{evidence}}
@@ -106,20 +126,33 @@ func bottleneckCandidates(r Report) []bottleneckCandidate {
 	return slices.Compact(candidates)
 }
 
-// explainNoBottleneck returns the result for a run in which no rule matched. The bottleneck is
-// "none" only if etcd kept up with the offered rate; otherwise it is "unknown".
+// explainNoBottleneck returns the result for a run in which no rule matched. The bottleneck is "none"
+// only if every member was checked, and etcd kept up with the offered rate and any p99 target.
 func explainNoBottleneck(r Report) Bottleneck {
-	b := Bottleneck{What: "unknown", Evidence: []string{"nothing that was measured is at its limit, so more clients or connections may increase the throughput"}}
-	membersWithoutMetrics := slices.DeleteFunc(slices.Clone(r.Server.Members), func(m MemberReport) bool { return m.CPUCores != nil })
-	if len(membersWithoutMetrics) == len(r.Server.Members) {
+	var unchecked []string
+	for _, m := range r.Server.Members {
+		switch {
+		case m.CPUCores == nil:
+			unchecked = append(unchecked, "the metrics of "+m.Member+" could not be read")
+		case m.LongFsyncs == nil || m.LongCommits == nil:
+			unchecked = append(unchecked, "the metrics of "+m.Member+" lack the durations of its disk syncs")
+		}
+	}
+	anyMetrics := slices.ContainsFunc(r.Server.Members, func(m MemberReport) bool { return m.CPUCores != nil })
+	keptUp := r.keptUp() && r.Operations.ErrorRate() == 0
+
+	b := Bottleneck{What: "unknown"}
+	switch {
+	case !anyMetrics:
 		b.Evidence = []string{"no member's metrics could be read both before and after the run"}
-	} else {
-		for _, m := range membersWithoutMetrics {
-			b.Evidence = append(b.Evidence, "the metrics of "+m.Member+" could not be read")
-		}
-		if r.keptUp() && r.Operations.ErrorRate() == 0 {
-			b.What, b.Evidence[0] = "none", "etcd kept up with the offered rate, and nothing that was measured is at its limit"
-		}
+	case len(unchecked) > 0:
+		b.Evidence = append([]string{"nothing that was measured is at its limit"}, unchecked...)
+	case !keptUp:
+		b.Evidence = []string{"nothing that was measured is at its limit, so more clients or connections may increase the throughput"}
+	case r.missedP99():
+		b.Evidence = []string{"etcd kept up with the offered rate, but no limit was found that explains the missed p99 target"}
+	default:
+		b.What, b.Evidence = "none", []string{"etcd kept up with the offered rate, and nothing that was measured is at its limit"}
 	}
 
 	// A busy host does not prove a bottleneck, because low-priority jobs may be using the spare CPU.

@@ -15,6 +15,12 @@ func TestBottleneck(t *testing.T) {
 		m.FsyncMean, m.FsyncBusy = v(0.025), v(0.94)
 		take(r, 0.027)
 	}
+	paced := func(r *Report) { r.Schedule = &Schedule{Offered: 100, Achieved: 100} }
+	stalled := func(r *Report) {
+		paced(r)
+		r.Latency.P99, r.Latency.Max = v(0.7), v(0.8)
+	}
+	twoStalls := &LongSyncs{Count: 2, LongestAbove: 0.512}
 
 	for _, c := range []struct {
 		name, want, says string
@@ -37,6 +43,40 @@ func TestBottleneck(t *testing.T) {
 		{name: "a fast disk that is always syncing", want: "unknown", change: func(m *MemberReport, r *Report) { m.FsyncBusy = v(0.7); take(r, 0.1) }},
 		{name: "rare slow fsyncs", want: "unknown", change: func(m *MemberReport, _ *Report) { m.FsyncP99 = v(0.016) }},
 		{name: "fsyncs are a small part", want: "unknown", change: func(m *MemberReport, r *Report) { m.FsyncMean = v(0.012); take(r, 0.3) }},
+
+		{name: "long fsyncs make the p99", want: "disk", says: "m0 had 2 long WAL fsyncs, the longest over 512 ms", change: func(m *MemberReport, r *Report) {
+			stalled(r)
+			m.LongFsyncs = twoStalls
+		}},
+		{name: "long commits make the p99", want: "disk", says: "2 long backend commits", change: func(m *MemberReport, r *Report) {
+			stalled(r)
+			m.LongCommits = twoStalls
+		}},
+		{name: "long fsyncs delay nothing", want: "none", says: "2 long WAL fsyncs", change: func(m *MemberReport, r *Report) {
+			paced(r)
+			m.LongFsyncs = twoStalls
+		}},
+		{name: "long fsyncs are too rare for the p99", want: "none", says: "2 long WAL fsyncs", change: func(m *MemberReport, r *Report) {
+			stalled(r)
+			m.LongFsyncs, r.Duration = twoStalls, 600
+		}},
+		{name: "long fsyncs are too short for the p99", want: "none", says: "9 long WAL fsyncs", change: func(m *MemberReport, r *Report) {
+			stalled(r)
+			m.LongFsyncs = &LongSyncs{Count: 9, LongestAbove: 0.032}
+		}},
+		{name: "long fsyncs in a closed loop", want: "unknown", says: "2 long WAL fsyncs", change: func(m *MemberReport, _ *Report) { m.LongFsyncs = twoStalls }},
+		{name: "a long fsync beside a busy client", want: "client", says: "a long WAL fsync of over 128 ms", change: func(m *MemberReport, r *Report) {
+			m.LongFsyncs, r.Server.Client.CPUSeconds = &LongSyncs{Count: 1, LongestAbove: 0.128}, v(39)
+		}},
+		{name: "the syncs are unknown", want: "unknown", says: "lack the durations", change: func(m *MemberReport, r *Report) { paced(r); m.LongFsyncs = nil }},
+		{name: "a member is unknown", want: "unknown", says: "m1 could not be read", change: func(_ *MemberReport, r *Report) {
+			paced(r)
+			r.Server.Members = []MemberReport{{Member: "m1"}}
+		}},
+		{name: "nothing explains a missed p99", want: "unknown", says: "missed p99", change: func(_ *MemberReport, r *Report) {
+			stalled(r)
+			r.SLOs = SLO{P99Seconds: 0.1}.evaluate(*r, SLO{})
+		}},
 
 		{name: "distant peers", want: "network", change: func(m *MemberReport, r *Report) { m.PeerP25 = v(0.0512); take(r, 0.05) }},
 		{name: "slow setup of connections", want: "unknown", change: func(m *MemberReport, _ *Report) { m.PeerP99 = v(0.2048) }},
@@ -62,13 +102,14 @@ func TestBottleneck(t *testing.T) {
 		}},
 	} {
 		m := MemberReport{Member: "m0", Leader: true, CPUCores: v(0.5), CPULimit: v(4), FsyncMean: v(0.001), FsyncBusy: v(0.2), PeerP25: v(0.0008)}
+		m.LongFsyncs, m.LongCommits = &LongSyncs{}, &LongSyncs{}
 		r := Report{Duration: 10, Operations: Operations{Succeeded: 1000}, Server: ServerReport{Client: ClientReport{CPUSeconds: v(5), Cores: 4}}}
 		take(&r, 0.005)
 		c.change(&m, &r)
-		r.Server.Members = []MemberReport{m}
+		r.Server.Members = append(r.Server.Members, m)
 
 		got := bottleneck(r)
-		if evidence := strings.Join(got.Evidence, "; "); got.What != c.want || evidence == "" || !strings.Contains(evidence, c.says) {
+		if evidence := strings.Join(got.Evidence, "; "); got.What != c.want || evidence == "" || c.says != "" && strings.Count(evidence, c.says) != 1 {
 			t.Errorf("%s: %+v, want %s and %q", c.name, got, c.want, c.says)
 		}
 	}

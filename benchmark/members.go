@@ -39,7 +39,10 @@ func (m *MemberReport) fillFromDigests(before, after cluster.Digest) {
 	if fsync.Count > 0 && elapsed > 0 {
 		m.FsyncBusy, m.FsyncMean = new(fsync.Sum/elapsed), new(fsync.Sum/float64(fsync.Count))
 	}
-	m.CommitP99 = nilIfUnknown(after.HistogramIncrease(before, cluster.DigestBackendCommit).Quantile(0.99))
+
+	commits := after.HistogramIncrease(before, cluster.DigestBackendCommit)
+	m.CommitP99 = nilIfUnknown(commits.Quantile(0.99))
+	m.LongFsyncs, m.LongCommits = longSyncsOf(fsync, longFsync), longSyncsOf(commits, longCommit)
 
 	roundTrips := after.HistogramIncrease(before, cluster.DigestPeerRoundTrip)
 	m.PeerP99 = nilIfUnknown(roundTrips.Quantile(0.99))

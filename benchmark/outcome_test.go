@@ -49,3 +49,16 @@ func TestRateIsNotComparedWithDefaultThroughput(t *testing.T) {
 	}
 	assertPrints(t, r, "write_throughput: PASS", "SLO p99_latency")
 }
+
+func TestRunWithoutTargetIsCompletedOnlyInTheText(t *testing.T) {
+	r := Report{Operations: Operations{Succeeded: 1000}, Latency: Distribution{Count: 1000, P99: new(3.0)}}
+	r.SLOs = SLO{}.evaluate(r, SeedSLO())
+	r = r.Conclude(t.Context(), nil)
+
+	var text, asJSON strings.Builder
+	etcdtest.OK(t, errors.Join(r.WriteText(&text), r.WriteJSON(&asJSON)))
+	if strings.Contains(text.String(), "passed") || !strings.Contains(asJSON.String(), `"outcome": "passed"`) {
+		t.Errorf("%s\n%s", &text, &asJSON)
+	}
+	assertPrints(t, r, "outcome: completed")
+}

@@ -329,6 +329,9 @@ type MemberReport struct {
 	FailedProposal *float64 `json:"proposals_failed"`
 	SlowApplies    *float64 `json:"slow_applies"`
 	DBSizeBytes    *int64   `json:"db_size_bytes"` // size at the end of the run
+	// LongFsyncs and LongCommits show the slow syncs that are too rare for a percentile.
+	LongFsyncs  *LongSyncs `json:"long_wal_fsyncs"`
+	LongCommits *LongSyncs `json:"long_backend_commits"`
 	// Version is the member's etcd version at the end of the run. It is empty if unknown.
 	Version string `json:"version,omitempty"`
 }

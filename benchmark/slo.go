@@ -157,5 +157,17 @@ func (r Report) Missed() bool {
 	return slices.ContainsFunc(r.SLOs, func(s SLOResult) bool { return s.Asked && !s.Met })
 }
 
+// missedP99 reports whether the p99 is known to have missed a requested target.
+func (r Report) missedP99() bool {
+	return slices.ContainsFunc(r.SLOs, func(s SLOResult) bool {
+		return s.Name == "p99_latency" && s.Asked && !s.Met && !r.tooFewSamples(s)
+	})
+}
+
+// HasTarget reports whether any target was requested. Without one, OutcomePassed only means that the run completed.
+func (r Report) HasTarget() bool {
+	return slices.ContainsFunc(r.SLOs, func(s SLOResult) bool { return s.Asked })
+}
+
 // TooManyErrors reports whether more operations failed than allowed.
 func (r Report) TooManyErrors() bool { return r.Operations.ErrorRate() > r.MaxErrors }

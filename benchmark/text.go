@@ -286,9 +286,13 @@ func (t *textWriter) outcome(r Report) {
 	}
 
 	text := string(r.Outcome)
-	if r.Reason != "" && r.Stopped == "" {
+	switch {
+	case r.Outcome == OutcomePassed && !r.HasTarget():
+		text = "completed: no target was set"
+	case r.Reason != "" && r.Stopped == "":
 		text += ": " + r.Reason
 	}
+
 	t.line("")
 	t.line("  outcome: %s", text)
 }

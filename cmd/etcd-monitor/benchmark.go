@@ -182,7 +182,11 @@ func pushReport(ctx context.Context, g benchmark.Gateway, r benchmark.Report, st
 		return err
 	}
 
-	fmt.Fprintf(stderr, "etcd-monitor: outcome %q pushed to %s\n", r.Outcome, g.Destination(r.Cluster, r.Type))
+	pushed := fmt.Sprintf("outcome %q", r.Outcome)
+	if r.Outcome == benchmark.OutcomePassed && !r.HasTarget() {
+		pushed = "results" // Nothing was judged, so the message must not say "passed".
+	}
+	fmt.Fprintf(stderr, "etcd-monitor: %s pushed to %s\n", pushed, g.Destination(r.Cluster, r.Type))
 	return nil
 }
 
