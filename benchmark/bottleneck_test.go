@@ -96,7 +96,7 @@ func TestBottleneck(t *testing.T) {
 			slowDisk(m, r)
 			r.Server.Client.CPUSeconds = v(35)
 		}},
-		{name: "the client is busier than the disk", want: "client", says: "also disk", change: func(m *MemberReport, r *Report) {
+		{name: "the client is busier than the disk", want: "client", says: "also disk: m0 spends", change: func(m *MemberReport, r *Report) {
 			slowDisk(m, r)
 			r.Server.Client.CPUSeconds = v(39)
 		}},

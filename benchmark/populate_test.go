@@ -100,12 +100,12 @@ func TestPreparationOnRealEtcd(t *testing.T) {
 	}
 }
 
-// countDeletions makes a member confirm each deletion of one key.
-func countDeletions(method string, answer []byte) []byte {
-	if method != "KV/DeleteRange" {
-		return answer
+// confirmDeletions makes a member answer each deletion as if it had deleted one key.
+func confirmDeletions(kind string) *fake.Fault {
+	if !strings.HasPrefix(kind, "KV/DeleteRange") {
+		return nil
 	}
-	return encode(&pb.DeleteRangeResponse{Deleted: 1})
+	return &fake.Fault{Answer: func(context.Context) ([]byte, error) { return encode(&pb.DeleteRangeResponse{Deleted: 1}), nil }}
 }
 
 func TestPacedDeletePreparesOnlyWhatItCanUse(t *testing.T) {
@@ -120,7 +120,7 @@ func TestPacedDeletePreparesOnlyWhatItCanUse(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			onFakes(t, 1, func(t *testing.T, c *fake.Cluster, cfg Config) {
-				c.Server(0).Tell(fake.Script{Bytes: countDeletions})
+				c.Server(0).Tell(fake.Script{Fault: confirmDeletions})
 				cfg.Type, cfg.KeySpace = Delete, 0
 				test.change(&cfg)
 

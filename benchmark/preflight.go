@@ -55,7 +55,7 @@ func checkQuorum(v cluster.Verdict, c Config) error {
 	var failures []string
 	for _, f := range v.Failed {
 		if slices.Contains(c.Cluster.Endpoints, f.Endpoint) {
-			failures = append(failures, fmt.Sprintf("endpoint %s: %s: %s", f.Endpoint, f.Failure.Reason, f.Failure.Text))
+			failures = append(failures, fmt.Sprintf("%s [%s]", cluster.DescribeFailure(f.Endpoint, f.Failure), f.Failure.Reason))
 		}
 	}
 	switch {
@@ -64,7 +64,8 @@ func checkQuorum(v cluster.Verdict, c Config) error {
 	case cluster.IsFalse(v.HasQuorum):
 		return errors.New("the cluster has no quorum")
 	case !v.HasQuorum.OK:
-		return fmt.Errorf("it is unknown whether the cluster has a quorum: %s", v.QuorumUnknown)
+		lines := append(cluster.DescribeFailures(&v), fmt.Sprintf("it is unknown whether the cluster has a quorum: %s", v.QuorumUnknown))
+		return errors.New(strings.Join(lines, "\n"))
 	}
 	return nil
 }

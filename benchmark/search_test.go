@@ -66,7 +66,7 @@ func TestFindRateWritesOnlyMissingKeys(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			onFakes(t, 1, func(t *testing.T, c *fake.Cluster, cfg Config) {
-				c.Server(0).Tell(fake.Script{Range: findsEveryKey, Bytes: countDeletions})
+				c.Server(0).Tell(fake.Script{Range: findsEveryKey, Fault: confirmDeletions})
 				cfg.Type, cfg.KeySpace, cfg.SLO.P99Seconds = test.kind, test.keySpace, 1
 
 				r, err := FindRate(t.Context(), cfg, Search{From: 160, Most: 640, Step: time.Second})

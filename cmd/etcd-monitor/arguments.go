@@ -97,7 +97,7 @@ func (s *argScanner) scanCommand() bool {
 
 	word := s.rest[0]
 	takesArgs := s.command != nil && len(s.command.Args) > 0
-	i := slices.IndexFunc(s.subcommands(), func(c *kingpin.CmdModel) bool { return c.Name == word })
+	i := slices.IndexFunc(s.subcommands(), func(c *kingpin.CmdModel) bool { return c.Name == word || slices.Contains(c.Aliases, word) })
 	switch {
 	case word == "help" && !s.help && !takesArgs:
 		s.help = true

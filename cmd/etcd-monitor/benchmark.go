@@ -66,12 +66,15 @@ func addBenchmark(app *kingpin.Application) []command {
 		{name: benchmark.Mixed, help: "Benchmark a mix of reads and writes."},
 		{name: benchmark.Ranges, help: "Benchmark range reads."},
 		{name: benchmark.Delete, help: "Benchmark deletes. The keys are written before the measurement."},
-		{name: benchmark.Txns, help: "Benchmark transactions with one comparison and several writes."},
+		{name: benchmark.Txns, help: "Benchmark transactions with one comparison and several writes. Alias: transaction."},
 		{name: benchmark.CAS, help: "Benchmark compare-and-swap: read a key and update it if it is unchanged, with retries."},
 		{name: benchmark.Lease, help: "Benchmark granting and revoking leases."},
 		{name: benchmark.Watch, help: "Benchmark how long a write takes to reach watchers."},
 	} {
 		sub := cmd.Command(t.name, t.help)
+		if t.name == benchmark.Txns {
+			sub.Alias(config.TransactionAlias)
+		}
 		commands = append(commands, command{name: sub.FullCommand(), run: func(ctx context.Context, stdout, stderr io.Writer) error {
 			return f.run(ctx, t.name, stdout, stderr)
 		}})

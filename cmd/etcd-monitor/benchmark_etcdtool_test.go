@@ -28,12 +28,30 @@ func TestCommandLinesOfEtcdsBenchmarkTool(t *testing.T) {
 	}
 }
 
+func TestLoginFlagsOfEtcdctlLeadToOursAndToNoOtherLoad(t *testing.T) {
+	for line, ours := range map[string]string{
+		"benchmark read --rate=20 --user=shop:secret":             "--username",
+		"benchmark read --rate=20 --user shop:secret":             "--username",
+		"benchmark read --rate=20 --user=shop --password=secret":  "--username",
+		"benchmark read --rate=20 --password=secret --user=shop":  "--password-file",
+		"--user shop:secret benchmark read --rate=20":             "--username",
+		"benchmark --user=shop":                                   "--username",
+		"benchmark read --rate=20 --total=100 --user=shop:secret": "--username",
+		"--run-benchmark --user=shop:secret":                      "--username",
+	} {
+		code, _, errs := commandLine(t.Context(), line)
+		if code != cli.ExitUsage || !strings.Contains(errs, ours) || strings.Contains(errs, "write") || strings.Contains(errs, "secret") {
+			t.Errorf("%s: exit code %d, and %s", line, code, errs)
+		}
+	}
+}
+
 func TestEquivalentsAreComplete(t *testing.T) {
 	page, err := os.ReadFile("../../docs/" + equivalentsPage)
 	etcdtest.OK(t, err)
 
 	words := regexp.MustCompile(`[a-z-]+`).FindAllString(string(page), -1)
-	for _, word := range slices.Concat(etcdToolCommands, etcdToolFlags) {
+	for word := range etcdToolWords {
 		if !slices.Contains(words, word) {
 			t.Errorf("%s does not mention %s", equivalentsPage, word)
 		}

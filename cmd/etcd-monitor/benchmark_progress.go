@@ -17,9 +17,9 @@ const longPreparation = 5 * time.Second
 
 // progress is a status line on a terminal. Without a terminal, it only announces long preparations.
 type progress struct {
-	w        io.Writer
-	terminal bool
-	width    int // length of the current line
+	terminal, log io.Writer // at least one of them is io.Discard
+
+	width int // length of the current line
 	// announced is how long the current preparation was said to take in total, or 0 if it was not announced.
 	announced time.Duration
 }
@@ -27,18 +27,15 @@ type progress struct {
 func newProgress(w io.Writer, quiet bool) *progress {
 	switch {
 	case quiet:
-		return &progress{w: io.Discard}
+		return &progress{terminal: io.Discard, log: io.Discard}
 	case cli.IsTerminal(w):
-		return &progress{w: cli.Direct(w), terminal: true}
+		return &progress{terminal: cli.Direct(w), log: io.Discard}
 	}
-	return &progress{w: w}
+	return &progress{terminal: io.Discard, log: w}
 }
 
 func (p *progress) show(s benchmark.Progress) {
-	if !p.terminal {
-		p.announce(s)
-		return
-	}
+	p.announce(s)
 
 	line := s.Phase
 	if s.Total > 0 {
@@ -72,7 +69,7 @@ func (p *progress) announce(s benchmark.Progress) {
 	}
 
 	p.announced = total
-	fmt.Fprintf(p.w, "etcd-monitor: writing %s before the measurement, which will take about %s\n", display.Count(s.Total-s.Done, "key"), left)
+	fmt.Fprintf(p.log, "etcd-monitor: writing %s before the measurement, which will take about %s\n", display.Count(s.Total-s.Done, "key"), left)
 }
 
 func timeLeft(s benchmark.Progress) time.Duration {
@@ -80,13 +77,13 @@ func timeLeft(s benchmark.Progress) time.Duration {
 }
 
 func (p *progress) write(line string) {
-	fmt.Fprintf(p.w, "\r%s%s", line, strings.Repeat(" ", max(0, p.width-len(line))))
+	fmt.Fprintf(p.terminal, "\r%s%s", line, strings.Repeat(" ", max(0, p.width-len(line))))
 	p.width = len(line)
 }
 
 func (p *progress) clear() {
 	if p.width > 0 {
 		p.write("")
-		fmt.Fprint(p.w, "\r")
+		fmt.Fprint(p.terminal, "\r")
 	}
 }

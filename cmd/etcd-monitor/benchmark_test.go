@@ -17,6 +17,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/benchmark"
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest/fake"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
@@ -303,6 +304,22 @@ func TestBenchmarkPushesFailure(t *testing.T) {
 		close(pushes)
 		if got := <-pushes; code != cli.ExitFailed || got != http.MethodPost {
 			t.Errorf("%s: exit %d, pushed %q\n%s", engine, code, got, errs)
+		}
+	}
+}
+
+func TestTransactionIsAcceptedForTxn(t *testing.T) {
+	c := fake.New(t, 1)
+	file := filepath.Join(t.TempDir(), "config.yml")
+	etcdtest.OK(t, os.WriteFile(file, []byte("benchmark: {default: {type: transaction}}\n"), 0o600))
+
+	for _, line := range []string{
+		"benchmark transaction", "--txn-ops=2 benchmark transaction", "benchmark --benchmark-type=transaction",
+		"benchmark txn --benchmark-type=transaction", "benchmark --config.file=" + file,
+	} {
+		code, out, errs := commandLine(t.Context(), line, "--engine=h2", "--ops=1", "--format=json", "--fuse-quota-share=0", "--endpoints="+c.Endpoints()[0])
+		if code != cli.ExitOK || !strings.Contains(out, `"type": "txn"`) || strings.Contains(errs, "no effect") {
+			t.Errorf("%s: %s%s", line, out, errs)
 		}
 	}
 }

@@ -44,9 +44,21 @@ type Pushgateway struct {
 	InsecureSkipVerify bool   `key:"insecure_skip_verify"`
 }
 
+// TransactionAlias is accepted for the workload type txn. Reports and metrics always use txn.
+const TransactionAlias = "transaction"
+
+// BenchmarkType returns the workload type for a name that a user gave, which may be an alias.
+func BenchmarkType(name string) string {
+	if name == TransactionAlias {
+		return "txn"
+	}
+	return name
+}
+
 // Benchmark returns the defaults of benchmarks.
 func (f *File) Benchmark() Benchmark {
 	b := decode[Benchmark](f.c.doc, "benchmark")
+	b.Type = BenchmarkType(b.Type)
 	b.KeyPrefix = strings.TrimRight(b.KeyPrefix, "/")
 	b.P99Seconds = get[float64](f.c.doc, "benchmark.slo.p99_latency_ms") / 1000
 	return b

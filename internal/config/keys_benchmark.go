@@ -33,8 +33,9 @@ var benchmarkKeys = []key{
 	},
 	{path: "benchmark.default", kind: kindSection, doc: "Default benchmark settings."},
 	{
-		path: "benchmark.default.type", kind: kindText, def: "mixed", check: oneOf("write", "read", "mixed", "range", "delete", "txn", "cas", "lease", "watch"), flag: "benchmark-type",
-		doc: "Workload type: write, read, mixed, range, delete, txn, cas, lease or watch.",
+		path: "benchmark.default.type", kind: kindText, def: "mixed", flag: "benchmark-type",
+		check: oneOf("write", "read", "mixed", "range", "delete", "txn", TransactionAlias, "cas", "lease", "watch"),
+		doc:   "Workload type: write, read, mixed, range, delete, txn (or transaction), cas, lease or watch.",
 	},
 	{path: "benchmark.default.connections", kind: kindInt, def: "10", check: within(1, 10_000), doc: "Number of TCP connections."},
 	{path: "benchmark.default.clients", kind: kindInt, def: "10", check: within(1, 10_000), doc: "Concurrent calls per connection."},

@@ -47,6 +47,7 @@ func RunAsEtcdctl() {
 		_ = os.Unsetenv(settingsVariable)
 	}
 	_ = os.Unsetenv(VariablePrefix + "API") // most scripts set it, and etcdctl has warned about it since 3.6
+	explainFailures(os.Args[1:], os.Stderr)
 	ctlv3.MustStart()
 	os.Exit(cli.ExitOK)
 }
@@ -93,10 +94,16 @@ func (t *target) hintBeforeEtcdctl(ctx context.Context, args []string) {
 	}
 }
 
-// connects reports whether a command line of etcdctl has a command that needs etcd.
+// connects is like needsEtcd, but excludes a single word, which is usually a group of commands or lacks its arguments.
 func connects(args []string) bool {
 	_, words := splitFlags(args)
-	return len(words) > 1 && !slices.Contains([]string{"help", "completion", "version", "options"}, words[0])
+	return len(words) > 1 && needsEtcd(args)
+}
+
+// needsEtcd reports whether a command line of etcdctl has a command that needs etcd.
+func needsEtcd(args []string) bool {
+	_, words := splitFlags(args)
+	return len(words) > 0 && !slices.Contains([]string{"help", "completion", "version", "options"}, words[0])
 }
 
 // keepPrefix makes make-mirror write the keys under the prefix that they have at the source,

@@ -229,7 +229,11 @@ func (t *target) settings(ctx context.Context) (config.Cluster, error) {
 	if err != nil {
 		return c, err
 	}
+	return t.withFlags(c)
+}
 
+// withFlags applies the flags to the settings of a cluster.
+func (t *target) withFlags(c config.Cluster) (_ config.Cluster, err error) {
 	c.TLS.CAFile = cmp.Or(t.cacert, c.TLS.CAFile)
 	c.TLS.CertFile = cmp.Or(t.cert, c.TLS.CertFile)
 	c.TLS.KeyFile = cmp.Or(t.key, c.TLS.KeyFile)

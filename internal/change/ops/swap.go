@@ -10,6 +10,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
@@ -65,6 +66,9 @@ func CompareAndSwap(ctx context.Context, c config.Cluster, s Swap, limit time.Du
 		if ctx.Err() != nil || outcomeUnknown(err) { // never retried: the second attempt would fail because of the first
 			return Swapped{}, fmt.Errorf("%s: %s; it is unknown whether %s was swapped", conn.URL, failure.Text, s.Key)
 		}
+		if failure.Reason == cluster.ReasonAuth {
+			return Swapped{}, errors.New(cluster.DescribeFailure(conn.URL, *failure))
+		}
 		return Swapped{}, fmt.Errorf("%s: %s", conn.URL, failure.Text)
 	}
 
@@ -104,7 +108,7 @@ func dialVoter(ctx context.Context, dialer *etcd.Dialer, endpoints []string) (*e
 		}
 		conn.Close()
 		if failure != nil {
-			errs = append(errs, fmt.Errorf("%s: %s", url, failure.Text))
+			errs = append(errs, errors.New(cluster.DescribeFailure(url, *failure)))
 		} else {
 			errs = append(errs, fmt.Errorf("%s has no leader, or is a learner", url))
 		}

@@ -171,16 +171,11 @@ func (c *Conn) HashKV(ctx context.Context, revision int64) (cluster.Hash, error)
 	}, Identified(resp, err)
 }
 
-// explain adds to an authentication failure why our last login failed, or why there was none.
+// explain adds to an authentication failure why there was no login.
 func (c *Conn) explain(f *cluster.Failure) *cluster.Failure {
 	if f.Reason == cluster.ReasonAuth && c.withheld {
 		f.Login = cluster.LoginWithheld
 		f.Text = "no password is sent to " + c.URL + ", which was discovered and does not use TLS: add it to the endpoints (--endpoints)"
-	}
-	if f.Reason == cluster.ReasonAuth && f.Login == 0 && c.login != nil {
-		if err := c.login.lastErr(); err != nil {
-			f.Text = shorten(f.Text + ": " + err.Error())
-		}
 	}
 	return f
 }

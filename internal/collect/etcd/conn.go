@@ -98,7 +98,15 @@ func (c *Conn) AwaitDisconnect(ctx context.Context) {
 // Failure returns why a call failed that was made on this connection at since.
 func (c *Conn) Failure(err error, since time.Time) *cluster.Failure {
 	own, _ := errors.AsType[connectError](err)
-	return FailureOf(err, own.err, time.Since(since))
+	f := FailureOf(err, own.err, time.Since(since))
+
+	// After a failed login, the call itself only reports that it had no valid token.
+	if f.Reason == cluster.ReasonAuth && f.Login == 0 && c.login != nil {
+		if loginErr := c.login.lastErr(); loginErr != nil {
+			f.Text = shorten(loginErr.Error())
+		}
+	}
+	return f
 }
 
 // Call makes a call with the current token. If etcd requires a login, Call logs

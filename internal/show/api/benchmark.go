@@ -8,6 +8,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/benchmark"
 	"github.com/etcd-monitor/etcd-monitor/benchmark/jobs"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 )
 
@@ -64,6 +65,7 @@ func (b *benchmarkRequest) config(c benchmark.Config, maxOps int64) (benchmark.C
 	setIfGiven(&c.Rate, b.RateLimit)
 	setIfGiven(&c.ReadRatio, b.ReadRatio)
 
+	c.Type = config.BenchmarkType(c.Type)
 	if b.TargetLeader != nil {
 		c.EndpointMode = benchmark.AllEndpoints
 		if *b.TargetLeader {

@@ -77,7 +77,7 @@ func TestBenchmarkRequests(t *testing.T) {
 		{`{"value_size":100000}`, "value_size", 400},
 		{`{"type":"drop"}`, "is not one of", 400},
 		{`{"cluster":"other"}`, "no cluster with this name", 404},
-		{`{"type":"write","operations":100,"target_leader":true}`, `"state":"running"`, 202},
+		{`{"type":"transaction","operations":100,"target_leader":true}`, `"type":"txn","state":"running"`, 202},
 		{`{}`, "already running", 409},
 	} {
 		if w := askBy(h, "operator", http.MethodPost, path, there, c.body); w.Code != c.status || !strings.Contains(w.Body.String(), c.says) {

@@ -2339,7 +2339,8 @@ components:
         cluster: {type: string, description: Name of the cluster; the default is the default cluster.}
         type:
           type: string
-          enum: [write, read, mixed, range, delete, txn, cas, lease, watch]
+          description: The run reports `transaction` as `txn`.
+          enum: [write, read, mixed, range, delete, txn, transaction, cas, lease, watch]
         operations: {type: integer, description: At most `benchmark.max_api_operations`.}
         connections: {type: integer}
         clients: {type: integer, description: Concurrent requests on each connection.}

@@ -48,7 +48,7 @@ func sources(ctx context.Context, dialer *etcd.Dialer, endpoints []string) ([]so
 
 	found = slices.DeleteFunc(found, func(s source) bool { return s.conn == nil })
 	if len(found) == 0 {
-		return nil, fmt.Errorf("no member is responding: %w", errors.Join(errs...))
+		return nil, fmt.Errorf("%w; no member is responding", errors.Join(errs...))
 	}
 
 	assess(ctx, found)
@@ -74,7 +74,7 @@ func probe(ctx context.Context, dialer *etcd.Dialer, url string) (source, error)
 	r := <-read
 	if failure != nil {
 		conn.Close()
-		return source{}, fmt.Errorf("%s: %s", url, failure.Text)
+		return source{}, errors.New(cluster.DescribeFailure(url, *failure))
 	}
 	revision := r.Revision.Or(0) // A member that confirmed no revision sets no minimum for its backup.
 	return source{conn: conn, status: *status, confirmed: r.Confirmed(), revision: revision}, nil

@@ -1,0 +1,226 @@
+package ctl
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/url"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/alecthomas/kingpin/v2"
+	"go.etcd.io/etcd/client/pkg/v3/logutil"
+	"go.uber.org/zap"
+	"golang.org/x/net/http/httpproxy"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/cli"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+)
+
+const (
+	// etcdctlEndpoint and etcdctlDialTimeout are the defaults of etcdctl.
+	etcdctlEndpoint    = "127.0.0.1:2379"
+	etcdctlDialTimeout = 2 * time.Second
+
+	// checkDelay is how long etcdctl may run before its endpoints are checked. Most commands have
+	// ended by then, and so open no extra connection.
+	checkDelay = time.Second
+)
+
+// failureExplainer prints the real reason why etcdctl cannot connect or log in. etcdctl itself reports
+// every failed connection as "context deadline exceeded", and watch and lock wait in silence.
+//
+// It runs in the process of etcdctl, whose exit codes and retries therefore stay the same. It is the
+// output of etcdctl's log, which is the first to learn of a failed request.
+type failureExplainer struct {
+	stderr    io.Writer
+	check     func() connectionCheck // connects only the first time that it is called
+	explained sync.Once
+}
+
+// connectionCheck is the result of connecting to the endpoints of etcdctl.
+type connectionCheck struct {
+	failures  []string
+	allFailed bool
+	// proxied are the endpoints that etcdctl reaches through a proxy. They are not checked, because a direct
+	// connection shows nothing about that route.
+	proxied []string
+}
+
+// reasons returns the reasons for a request that timed out with this message of gRPC.
+func (c connectionCheck) reasons(message string) []string {
+	neverConnected := strings.Contains(message, "connection")
+	if len(c.proxied) == 0 || !neverConnected {
+		return c.failures
+	}
+
+	throughProxy := fmt.Sprintf("cannot connect to %s through the proxy in HTTPS_PROXY (to connect directly, add the host to NO_PROXY): %s",
+		strings.Join(c.proxied, ", "), message)
+	return append([]string{throughProxy}, c.failures...)
+}
+
+// explainFailures installs a failureExplainer for a command line of etcdctl.
+func explainFailures(args []string, stderr io.Writer) {
+	if !needsEtcd(args) {
+		return
+	}
+	e := &failureExplainer{stderr: stderr, check: sync.OnceValue(func() connectionCheck { return checkEndpoints(args) })}
+
+	const scheme = "explained"
+	if err := zap.RegisterSink(scheme, func(*url.URL) (zap.Sink, error) { return e, nil }); err != nil {
+		fmt.Fprintf(stderr, "%sfailed connections will not be explained: %s\n", cli.WarningPrefix, err)
+		return
+	}
+	logutil.DefaultZapLoggerConfig.OutputPaths = []string{scheme + ":"}
+
+	time.AfterFunc(checkDelay, func() {
+		if check := e.check(); check.allFailed {
+			e.explain(check.failures...)
+		}
+	})
+}
+
+// Write implements zap.Sink. It passes on a line of the log, after the reason for the error in it.
+func (e *failureExplainer) Write(line []byte) (int, error) {
+	var entry struct {
+		Error string `json:"error"`
+	}
+	_ = json.Unmarshal(line, &entry) // Any other line is passed on without a reason.
+
+	code, message, _ := strings.Cut(strings.TrimPrefix(entry.Error, "rpc error: code = "), " desc = ")
+	switch {
+	case lacksLogin(message):
+		e.explain(cluster.ReasonAuth.Short() + ": " + etcd.Plain("", message))
+	case code == "DeadlineExceeded":
+		e.explain(e.check().reasons(message)...)
+	}
+	return e.stderr.Write(line)
+}
+
+// Sync implements zap.Sink.
+func (*failureExplainer) Sync() error { return nil }
+
+// Close implements zap.Sink.
+func (*failureExplainer) Close() error { return nil }
+
+// lacksLogin reports whether an error of etcd means that the credentials are missing or wrong. An expired
+// token does not count, because etcdctl then logs in again.
+func lacksLogin(message string) bool {
+	return strings.Contains(message, "authentication failed") || strings.Contains(message, "user name is empty")
+}
+
+// explain prints the reasons, unless others have been printed before.
+func (e *failureExplainer) explain(reasons ...string) {
+	if len(reasons) > 0 {
+		e.explained.Do(func() { cli.Fail(e.stderr, errors.New(strings.Join(reasons, "\n"))) })
+	}
+}
+
+// checkEndpoints connects to the endpoints of a command line of etcdctl. It sends no password. If the
+// settings are invalid, it finds no failure, because etcdctl reports that itself.
+func checkEndpoints(args []string) connectionCheck {
+	t, err := connectionOf(args)
+	if err != nil {
+		return connectionCheck{}
+	}
+
+	timeout := cmp.Or(t.dialTimeout, etcdctlDialTimeout)
+	timeout = min(timeout, cmp.Or(t.commandTimeout, timeout))
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
+	defer cancel()
+
+	c, err := t.withFlags(config.Cluster{DialTimeout: timeout})
+	if err == nil {
+		c, err = cli.WithEndpoints(ctx, c)
+	}
+	if err != nil {
+		return connectionCheck{}
+	}
+	dialer, err := etcd.NewDialer(etcd.Options{Cluster: c})
+	if err != nil {
+		return connectionCheck{}
+	}
+	defer dialer.Close()
+
+	var check connectionCheck
+	failures := make([]string, len(c.Endpoints))
+	var checking sync.WaitGroup
+	for i, endpoint := range c.Endpoints {
+		if usesProxy(endpoint) {
+			check.proxied = append(check.proxied, endpoint)
+			continue
+		}
+		checking.Go(func() { failures[i] = connectionFailure(ctx, dialer, endpoint) })
+	}
+	checking.Wait()
+
+	check.failures = slices.DeleteFunc(failures, func(text string) bool { return text == "" })
+	check.allFailed = len(check.failures) == len(c.Endpoints)
+	return check
+}
+
+// connectionFailure returns why no connection to an endpoint can be opened, or "" if one can.
+func connectionFailure(ctx context.Context, dialer *etcd.Dialer, endpoint string) string {
+	conn, err := dialer.Dial(etcd.Address{URL: endpoint})
+	if err != nil {
+		return err.Error()
+	}
+	defer conn.Close()
+
+	_, failure := conn.StatusUntil(ctx)
+	if failure == nil || conn.Connected() {
+		return ""
+	}
+	return cluster.DescribeFailure(endpoint, *failure)
+}
+
+// connectionOf returns the flags and variables with which etcdctl connects, except for the login.
+func connectionOf(args []string) (*target, error) {
+	values := map[string][]string{}
+	for len(args) > 0 && args[0] != "--" {
+		name, value, length := flagAt(args)
+		values[name] = append(values[name], value)
+		args = args[max(length, 1):]
+	}
+
+	t := new(target)
+	for name, flag := range t.addFlags(kingpin.New(etcdctlName, "").Command("connect", "")) {
+		if variable := os.Getenv(variableOf(name)); variable != "" && values[name] == nil {
+			values[name] = []string{variable}
+		}
+
+		for _, value := range values[name] {
+			if flag.IsBoolFlag() {
+				value = cmp.Or(value, "true")
+			}
+			if err := flag.Set(value); err != nil {
+				return nil, fmt.Errorf("--%s: %w", name, err)
+			}
+		}
+	}
+
+	t.user, t.token = "", ""
+	if len(t.endpoints) == 0 {
+		t.endpoints = []string{etcdctlEndpoint}
+	}
+	return t, nil
+}
+
+// usesProxy reports whether etcdctl reaches an endpoint through a proxy. gRPC looks up every endpoint
+// as if it used https.
+func usesProxy(endpoint string) bool {
+	u, err := url.Parse(endpoint)
+	if err != nil || config.Socket(endpoint) != "" {
+		return false
+	}
+	proxy, err := httpproxy.FromEnvironment().ProxyFunc()(&url.URL{Scheme: "https", Host: u.Host})
+	return err == nil && proxy != nil
+}
