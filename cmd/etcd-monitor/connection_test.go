@@ -40,8 +40,13 @@ func TestFailedConnectionOrLoginBeginsWithItsReason(t *testing.T) {
 	lines := []string{
 		"benchmark read --dial-timeout=2s", "benchmark read --dial-timeout=2s --find-rate --slo-p99-ms=100",
 		"ctl get k --command-timeout=2s", "ctl endpoint health --command-timeout=2s",
-		"ctl defrag", "ctl unlock", "ctl cas k old new", "ctl census", "ctl snapshot save " + filepath.Join(t.TempDir(), "b.db"),
+		"ctl defrag", "ctl repair quorum", "ctl cas k old new", "ctl census", "ctl snapshot save " + filepath.Join(t.TempDir(), "b.db"),
 	}
+
+	// unlock keeps trying for a long time, so it runs beside all other commands.
+	var unlocking sync.WaitGroup
+	defer unlocking.Wait()
+
 	for name, test := range map[string]struct{ flags, user, begins, says string }{
 		"refused":        {flags: "--endpoints=http://127.0.0.1:1", begins: "connection refused"},
 		"timeout":        {flags: "--endpoints=" + silent.URL, begins: "no answer"},
@@ -51,22 +56,28 @@ func TestFailedConnectionOrLoginBeginsWithItsReason(t *testing.T) {
 		"no login":       {flags: login, begins: "etcd-monitor's login was rejected", says: "requires a login"},
 		"wrong password": {flags: login, user: "root:wrong", begins: "etcd-monitor's login was rejected", says: "invalid user ID or password"},
 	} {
-		t.Run(name, func(t *testing.T) {
-			// The commands spend their time waiting for etcd, so they all run at once.
-			var running sync.WaitGroup
-			defer running.Wait()
+		var variables []string
+		if test.user != "" {
+			variables = []string{"ETCDCTL_USER=" + test.user}
+		}
 
-			for _, line := range lines {
-				running.Go(func() {
-					code, output := runProgram(t, program, line+" "+test.flags, "ETCDCTL_USER="+test.user)
-					first, _, _ := strings.Cut(output, "\n")
-					asksForPassword := test.user != "" && strings.Contains(first, "requires a login")
-					if code == cli.ExitOK || !strings.HasPrefix(first, "etcd-monitor: "+test.begins) || !strings.Contains(first, test.says) || asksForPassword {
-						t.Errorf("%s: exit code %d, and %s", line, code, output)
-					}
-				})
+		expect := func(line string) {
+			code, output := runProgram(t, program, line+" "+test.flags, variables...)
+			first, _, _ := strings.Cut(strings.TrimPrefix(output, "# "), "\n")
+			hasReason := strings.HasPrefix(first, "etcd-monitor: "+test.begins) && strings.Contains(first, test.says)
+			asksForLogin := test.user != "" && strings.Contains(first, "requires a login")
+			if code == cli.ExitOK || !hasReason || asksForLogin {
+				t.Errorf("%s: %s: exit code %d, and %s", name, line, code, output)
 			}
-		})
+		}
+		unlocking.Go(func() { expect("ctl unlock") })
+
+		// The commands spend their time waiting for etcd, so they all run at once.
+		var running sync.WaitGroup
+		for _, line := range lines {
+			running.Go(func() { expect(line) })
+		}
+		running.Wait()
 	}
 }
 

@@ -139,7 +139,7 @@ func (c *censusCommand) countCluster(ctx context.Context, stderr io.Writer) (*ce
 	file := filepath.Join(directory, "db")
 	r, err := snapshot.Save(ctx, c.options(cluster.Settings(), true, stderr), file)
 	if err != nil {
-		return nil, fmt.Errorf("take a snapshot: %w", err)
+		return nil, snapshotError("take a snapshot", err)
 	}
 
 	result, err := census.Count(file)

@@ -167,7 +167,7 @@ func checkEndpoints(args []string) connectionCheck {
 	return check
 }
 
-// connectionFailure returns why no connection to an endpoint can be opened, or "" if one can.
+// connectionFailure returns why an endpoint does not respond, or "" if it does.
 func connectionFailure(ctx context.Context, dialer *etcd.Dialer, endpoint string) string {
 	conn, err := dialer.Dial(etcd.Address{URL: endpoint})
 	if err != nil {
@@ -176,7 +176,12 @@ func connectionFailure(ctx context.Context, dialer *etcd.Dialer, endpoint string
 	defer conn.Close()
 
 	_, failure := conn.StatusUntil(ctx)
-	if failure == nil || conn.Connected() {
+	if failure == nil {
+		return ""
+	}
+
+	// A member that rejects this request, which has no login, may well accept those of etcdctl.
+	if answered := conn.Connected() && failure.Reason != cluster.ReasonTimeout; answered {
 		return ""
 	}
 	return cluster.DescribeFailure(endpoint, *failure)

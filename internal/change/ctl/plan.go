@@ -81,7 +81,7 @@ func (f *changeFlags) execute(ctx context.Context, c *ops.Cluster, o ops.Operati
 	}
 
 	if !asJSON && len(p.Refusals) > 0 {
-		return printRefusal(text, stderr, &p)
+		return f.target.printRefusal(text, stderr, &p)
 	}
 	if !asJSON {
 		if err := printPlan(text, &p); err != nil {
@@ -184,15 +184,21 @@ func (t *target) notConfirmed() error {
 }
 
 // printRefusal prints a refused plan and returns an error that is not printed again. The reason goes
-// to stderr only. It comes before the advice, which refers to it.
-func printRefusal(w, stderr io.Writer, p *ops.Plan) error {
+// to stderr only. It comes before the advice, which refers to it. A failed connection or login also
+// comes before the plan, because it has nothing to do with the operation.
+func (t *target) printRefusal(w, stderr io.Writer, p *ops.Plan) error {
+	before, after := formatPlan(p)+"  Refused: nothing was changed.\n", formatAdvice(p)
+	if t.cannotConnect {
+		before, after = "", before+after
+	}
+
 	refused := ops.Refused{Plan: *p}
-	if _, err := io.WriteString(w, formatPlan(p)+"  Refused: nothing was changed.\n"); err != nil {
+	if _, err := io.WriteString(w, before); err != nil {
 		return errors.Join(refused, fmt.Errorf("cannot write to standard output: %w", err))
 	}
 	cli.Fail(stderr, refused)
 
-	if _, err := io.WriteString(w, formatAdvice(p)); err != nil {
+	if _, err := io.WriteString(w, after); err != nil {
 		return fmt.Errorf("cannot write to standard output: %w", err)
 	}
 	return cli.LoggedError(refused)

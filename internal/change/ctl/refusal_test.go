@@ -55,7 +55,6 @@ func TestRefusalIsPrintedOnce(t *testing.T) {
 		}
 	}
 
-	reasonWithoutEtcd := map[string]string{"cas": "connection refused"}
 	reasonWithoutQuorum := map[string]string{"cas": "has no leader"}
 	needsNoQuorum := map[string]bool{"repair quorum": true, "snapshot save": true, "census": true}
 	for _, c := range commands() {
@@ -65,7 +64,7 @@ func TestRefusalIsPrintedOnce(t *testing.T) {
 			continue
 		}
 
-		expect(noEtcd, line, cmp.Or(reasonWithoutEtcd[c.name], "no member"))
+		expect(noEtcd, line, "connection refused")
 		if !needsNoQuorum[c.name] {
 			expect(noQuorum, line, cmp.Or(reasonWithoutQuorum[c.name], `\[quorum_(lost|unknown)\]`))
 		}

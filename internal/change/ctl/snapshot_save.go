@@ -83,7 +83,7 @@ func (s *snapshotSave) run(ctx context.Context, stdout, stderr io.Writer) error 
 	if s.file == "-" {
 		r, err := snapshot.Stream(ctx, o, stdout)
 		if err != nil {
-			return fmt.Errorf("snapshot save: %w", err)
+			return snapshotError("snapshot save", err)
 		}
 		return printRecord(stderr, s.target.output, "standard output", r)
 	}
@@ -143,7 +143,7 @@ func (s *snapshotSave) save(ctx context.Context, o snapshot.Options, stdout io.W
 		r, err = snapshot.Save(ctx, o, s.file)
 	}
 	if err != nil {
-		return r, fmt.Errorf("snapshot save: %w", err)
+		return r, snapshotError("snapshot save", err)
 	}
 
 	err = printRecord(stdout, s.target.output, s.file, r)
@@ -204,4 +204,12 @@ func printRecord(w io.Writer, form, file string, r backup.Record) error {
 	}
 	_, err := io.WriteString(w, text)
 	return err
+}
+
+// snapshotError adds the action to the error of a snapshot. If no connection or login succeeded, the reason comes first.
+func snapshotError(action string, err error) error {
+	if _, noSource := errors.AsType[snapshot.NoSourceError](err); noSource {
+		return fmt.Errorf("%w\nno member can provide a snapshot", err)
+	}
+	return fmt.Errorf("%s: %w", action, err)
 }

@@ -51,6 +51,7 @@ type target struct {
 
 	hasOwnEndpoints bool // a command of etcdctl was given --endpoints
 	hinted          bool // at --local
+	cannotConnect   bool // open has found that the connections or logins fail
 
 	stderr       io.Writer       // for warnings; nil for none
 	stdin        io.Reader       // nil if the command must not read it
@@ -382,6 +383,7 @@ func (t *target) open(ctx context.Context) (*ops.Cluster, ops.Facts, error) {
 	if err != nil {
 		c.Close()
 	}
+	t.cannotConnect = f.CannotConnect()
 	t.warnOfUnusedQuota(&f)
 	return c, f, cli.Interrupted(ctx, err)
 }

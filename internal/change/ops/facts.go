@@ -144,7 +144,7 @@ var errNoLeader = errors.New("the leader is unknown: repeat the command when the
 func (f *Facts) checkOperable() error {
 	switch {
 	case !f.Up:
-		return f.refusedFor(check.Unreachable, f.afterFailures("no member is responding"))
+		return f.refusedFor(check.Unreachable, f.AfterFailures("no member is responding"))
 	case cluster.IsTrue(f.SplitBrain.ClusterID):
 		return f.refusedFor(check.ClusterIDMismatch, "the endpoints belong to different clusters: specify the endpoints of one cluster only")
 	case cluster.IsTrue(f.SplitBrain.Leaders):
@@ -152,7 +152,7 @@ func (f *Facts) checkOperable() error {
 	case cluster.IsFalse(f.HasQuorum):
 		return f.refusedFor(check.QuorumLost, "the cluster has lost its quorum")
 	case !f.HasQuorum.OK:
-		return f.refusedFor(check.QuorumUnknown, f.afterFailures(fmt.Sprintf("it is unknown whether the cluster has a quorum (%s)", f.QuorumUnknown)))
+		return f.refusedFor(check.QuorumUnknown, f.AfterFailures(fmt.Sprintf("it is unknown whether the cluster has a quorum (%s)", f.QuorumUnknown)))
 	case !f.Voters.OK || !f.QuorumSize.OK || !cluster.IsFalse(f.MembershipStale):
 		return errors.New("cannot confirm the member list: specify the endpoint of a voting member and a user with permission to list members")
 	case f.Leader.Leader == 0:
@@ -168,9 +168,16 @@ func (f *Facts) voters() int { return f.Voters.Or(0) }
 // quorum returns the size of the quorum, and like voters 0 if it is unknown.
 func (f *Facts) quorum() int { return f.QuorumSize.Or(0) }
 
-// afterFailures puts the failed connections and logins before their consequence, because they are what the
+// CannotConnect reports whether failed connections or logins hide the state of the cluster. Every
+// operation is then refused.
+func (f *Facts) CannotConnect() bool {
+	rejected := f.QuorumUnknown == cluster.UnknownAuth || f.QuorumUnknown == cluster.UnknownTLS
+	return !f.Up || !f.HasQuorum.OK && rejected
+}
+
+// AfterFailures puts the failed connections and logins before their consequence, because they are what the
 // user has to correct.
-func (f *Facts) afterFailures(consequence string) string {
+func (f *Facts) AfterFailures(consequence string) string {
 	return strings.Join(append(cluster.DescribeFailures(&f.Verdict), consequence), "; ")
 }
 

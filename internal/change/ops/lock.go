@@ -14,7 +14,6 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
 )
 
@@ -232,9 +231,8 @@ func (c *Cluster) explainReadError(err error) error {
 	c.mu.Unlock()
 
 	why := f.checkOperable()
-	shutOut := why != nil && (!f.Up || f.QuorumUnknown == cluster.UnknownAuth)
 	switch {
-	case shutOut && !errors.Is(err, context.Canceled): // err would only repeat that the connection or the login failed.
+	case f.CannotConnect() && !errors.Is(err, context.Canceled): // err would only repeat that the connection or the login failed.
 		return why
 	case why != nil:
 		return fmt.Errorf("read the cluster lock: %w; %w", err, why)

@@ -324,7 +324,7 @@ func trouble(t *testing.T, c *etcdtest.Cluster, o Options, notices *[]string) {
 	}
 	only := o
 	only.Cluster.Endpoints = o.Cluster.Endpoints[:1]
-	if _, err := Stream(t.Context(), only, io.Discard); err == nil || !strings.Contains(err.Error(), "no member is responding") {
+	if _, err := Stream(t.Context(), only, io.Discard); err == nil || !strings.HasPrefix(err.Error(), "no answer at ") {
 		t.Errorf("a member that hangs, alone: %v", err)
 	}
 	etcdtest.OK(t, c.Member(1).Kill())

@@ -48,7 +48,7 @@ func sources(ctx context.Context, dialer *etcd.Dialer, endpoints []string) ([]so
 
 	found = slices.DeleteFunc(found, func(s source) bool { return s.conn == nil })
 	if len(found) == 0 {
-		return nil, fmt.Errorf("%w; no member is responding", errors.Join(errs...))
+		return nil, NoSourceError{errors.Join(errs...)}
 	}
 
 	assess(ctx, found)
@@ -164,3 +164,6 @@ func (s source) download(ctx context.Context, w io.Writer) error {
 type writeError struct{ error }
 
 func (e writeError) Unwrap() error { return e.error }
+
+// NoSourceError means that the connection or the login failed at every endpoint. It has a line for each.
+type NoSourceError struct{ error }
