@@ -183,25 +183,23 @@ func TestPreparationEstimatesItsEnd(t *testing.T) {
 }
 
 func TestPreparationOfHugeKeySpaceNeedsLittleMemory(t *testing.T) {
-	onFakes(t, 1, func(t *testing.T, _ *fake.Cluster, cfg Config) {
+	onFakes(t, 1, func(t *testing.T, c *fake.Cluster, cfg Config) {
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
 
 		var before, during runtime.MemStats
-		cfg.Progress = func(p Progress) {
-			if p.Phase == "populate" && p.Done > 0 {
-				runtime.GC()
-				runtime.ReadMemStats(&during)
-				cancel()
-			}
-		}
+		time.AfterFunc(5*time.Second, func() {
+			runtime.GC()
+			runtime.ReadMemStats(&during)
+			cancel()
+		})
 		cfg.Type, cfg.KeySpace = Read, 200_000_000
 		runtime.GC()
 		runtime.ReadMemStats(&before)
 
 		_, err := Run(ctx, cfg)
 		grown := int64(during.HeapAlloc) - int64(before.HeapAlloc)
-		if !errors.Is(err, context.Canceled) || during.HeapAlloc == 0 || grown > 32<<20 {
+		if !errors.Is(err, context.Canceled) || c.Calls()["KV/Txn"] < 100 || grown > 32<<20 {
 			t.Errorf("the heap grew by %d bytes: %v", grown, err)
 		}
 	})
