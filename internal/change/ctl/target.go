@@ -51,6 +51,7 @@ type target struct {
 
 	hasOwnEndpoints bool // a command of etcdctl was given --endpoints
 	hinted          bool // at --local
+	cannotConnect   bool // open has found that the connections or logins fail
 
 	stderr       io.Writer       // for warnings; nil for none
 	stdin        io.Reader       // nil if the command must not read it
@@ -229,7 +230,11 @@ func (t *target) settings(ctx context.Context) (config.Cluster, error) {
 	if err != nil {
 		return c, err
 	}
+	return t.withFlags(c)
+}
 
+// withFlags applies the flags to the settings of a cluster.
+func (t *target) withFlags(c config.Cluster) (_ config.Cluster, err error) {
 	c.TLS.CAFile = cmp.Or(t.cacert, c.TLS.CAFile)
 	c.TLS.CertFile = cmp.Or(t.cert, c.TLS.CertFile)
 	c.TLS.KeyFile = cmp.Or(t.key, c.TLS.KeyFile)
@@ -378,6 +383,7 @@ func (t *target) open(ctx context.Context) (*ops.Cluster, ops.Facts, error) {
 	if err != nil {
 		c.Close()
 	}
+	t.cannotConnect = f.CannotConnect()
 	t.warnOfUnusedQuota(&f)
 	return c, f, cli.Interrupted(ctx, err)
 }

@@ -232,8 +232,8 @@ func (c *Cluster) explainReadError(err error) error {
 
 	why := f.checkOperable()
 	switch {
-	case !f.Up && !errors.Is(err, context.Canceled): // err would only repeat that no member is reachable.
-		return fmt.Errorf("read the cluster lock: %w", why)
+	case f.CannotConnect() && !errors.Is(err, context.Canceled): // err would only repeat that the connection or the login failed.
+		return why
 	case why != nil:
 		return fmt.Errorf("read the cluster lock: %w; %w", err, why)
 	}
