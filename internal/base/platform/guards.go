@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 )
@@ -41,14 +42,28 @@ type Backup struct {
 	File   string
 	Size   int64  // in bytes
 	SHA256 string // "" if it is unknown
+	Live   bool   // It is in a data directory, so etcd may change it.
 }
 
 // Require returns the lines that fail unless the machine has that very file; none if its hash is unknown.
-func (b Backup) Require() []string {
+func (b Backup) Require(s Site) []string {
+	return b.require(s, "Then copy the backup from the machine that printed the plan, or print a new plan if it has changed there.")
+}
+
+// require is [Backup.Require] with what to do once another file has been moved out of the way.
+func (b Backup) require(s Site, next string) []string {
 	if b.SHA256 == "" {
 		return nil
 	}
-	return []string{Call("require_backup", b.File, b.SHA256)}
+
+	advice := "Keep the file on this machine, which may be newer. " + next + " To keep it, run: " + Call("mv --backup=numbered", b.File, b.File+".kept")
+	if b.Live {
+		advice = "Each attempt to start etcd changes that file. Stop etcd, then print a new plan."
+		if !s.StopsInWords() {
+			advice += " To stop it, run: " + strings.Join(s.Stop(), "; ")
+		}
+	}
+	return []string{Call("require_backup", b.File, b.SHA256, advice)}
 }
 
 // StopsInWords reports whether no command stops the member.

@@ -2339,7 +2339,8 @@ components:
         cluster: {type: string, description: Name of the cluster; the default is the default cluster.}
         type:
           type: string
-          enum: [write, read, mixed, range, delete, txn, cas, lease, watch]
+          description: The run reports `transaction` as `txn`.
+          enum: [write, read, mixed, range, delete, txn, transaction, cas, lease, watch]
         operations: {type: integer, description: At most `benchmark.max_api_operations`.}
         connections: {type: integer}
         clients: {type: integer, description: Concurrent requests on each connection.}
@@ -2458,7 +2459,7 @@ components:
               bytes: {type: integer, description: An estimate from a sample.}
               writes_per_key: {type: number}
               resource: {type: string, description: 'The Kubernetes resource, if the keys are its objects.'}
-              mixed: {type: boolean, description: The keys are in several directories and may be of several kinds.}
+              mixed: {type: boolean, description: The keys may be of several kinds because they are in several directories or have unlike names.}
     OperationStep:
       description: One step, with its result once it has begun.
       type: object
