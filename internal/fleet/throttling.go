@@ -19,6 +19,8 @@ const (
 	// A probe that takes longer than slowProbe is slow, whatever the latency threshold. Linux throttles for up to
 	// 100 ms at a time, which distorts the percentiles well before it reaches the default threshold.
 	slowProbe = 50 * time.Millisecond
+	// Fewer slow probes than this share do not affect the p99. Even a sensible limit causes some.
+	minSlowShare = 0.01
 	// Slow probes are kept for the window of the latency alerts. With a long metrics interval, they are kept
 	// for as many intervals as that window has by default, because there would be too few otherwise.
 	slowProbeWindow, slowProbeIntervals = 5 * time.Minute, 30
@@ -71,17 +73,31 @@ type throttlingTracker struct {
 	current map[probeSeries]check.SlowProbes // since the previous reading
 	recent  []check.SlowProbes               // oldest first
 	found   []check.Finding
+
+	probes  int          // all probes since the previous reading
+	counted []probeCount // all probes of the recent intervals, oldest first
+}
+
+// probeCount is the number of probes in the metrics interval that ended at a time.
+type probeCount struct {
+	at     time.Time
+	probes int
 }
 
 type probeSeries struct{ member, op string }
 
-// recordProbe counts the slow probes of a request that was answered or timed out.
+// recordProbe counts the probes of a request that was answered or timed out.
 func (t *throttlingTracker) recordProbe(member string, r observe.ProbeResult) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	isSlow := func(latency time.Duration) bool { return t.threshold > 0 && latency > t.threshold }
 	measured := r.Failure == "" || r.Failure == cluster.ReasonTimeout
-	if !measured || !slices.ContainsFunc(r.Latencies, isSlow) {
+	if !measured {
+		return
+	}
+
+	t.probes += len(r.Latencies)
+	if !slices.ContainsFunc(r.Latencies, isSlow) {
 		return
 	}
 
@@ -110,10 +126,12 @@ func (t *throttlingTracker) endInterval(r throttlingReading, threshold time.Dura
 		slow.Throttled += r.throttled
 		t.recent = append(t.recent, slow)
 	}
-	t.previous, t.threshold, t.current = r, threshold, map[probeSeries]check.SlowProbes{}
+	t.counted = append(t.counted, probeCount{at: r.at, probes: t.probes})
+	t.previous, t.threshold, t.current, t.probes = r, threshold, map[probeSeries]check.SlowProbes{}, 0
 
 	window := max(slowProbeWindow, slowProbeIntervals*r.interval)
 	t.recent = slices.DeleteFunc(t.recent, func(p check.SlowProbes) bool { return r.at.Sub(p.At) >= window })
+	t.counted = slices.DeleteFunc(t.counted, func(c probeCount) bool { return r.at.Sub(c.at) >= window })
 
 	if r.throttled > 0 {
 		t.lastThrottled = r.at
@@ -123,7 +141,22 @@ func (t *throttlingTracker) endInterval(r throttlingReading, threshold time.Dura
 		t.recent = nil
 	}
 
-	t.found = check.ThrottlingFindings(t.recent)
+	t.found = nil
+	if t.slowShare() >= minSlowShare {
+		t.found = check.ThrottlingFindings(t.recent)
+	}
+}
+
+// slowShare returns the share of the recent probes that were slow. The caller must hold mu.
+func (t *throttlingTracker) slowShare() float64 {
+	var slow, all int
+	for _, p := range t.recent {
+		slow += p.Count
+	}
+	for _, c := range t.counted {
+		all += c.probes
+	}
+	return float64(slow) / float64(max(all, 1))
 }
 
 // addFindings returns the health with the finding on throttling, if there is one.

@@ -35,6 +35,7 @@ func TestThrottlingOverTime(t *testing.T) {
 		"etcd becomes slow too": {throttled, {length: 30 * time.Second, throttled: time.Second, slowEvery: 1}},
 		"only at the start":     {{length: 55 * time.Second, throttled: time.Second, slowEvery: 15}, {length: 20 * time.Second}},
 		"below the threshold":   {{length: 95 * time.Second, throttled: time.Second, slowEvery: 15, slowRead: 80 * time.Millisecond, want: true}},
+		"too rare for the p99":  {{length: 5 * time.Minute, throttled: time.Second, slowEvery: 150}},
 		"only etcd is slow":     {{length: 95 * time.Second, slowEvery: 15}},
 		"at different times":    {{length: 65 * time.Second, throttled: time.Second}, {length: 50 * time.Second, slowEvery: 15}},
 	} {
