@@ -1,6 +1,9 @@
 package logging
 
 import (
+	"io"
+	"net/url"
+
 	"go.uber.org/zap"
 	"go.uber.org/zap/zapcore"
 )
@@ -10,3 +13,15 @@ import (
 func SilentZap() *zap.Logger {
 	return zap.New(zapcore.NewNopCore(), zap.WithFatalHook(zapcore.WriteThenPanic))
 }
+
+// RegisterZapOutput returns the output path by which a zap configuration can write to w. A process can
+// register only one.
+func RegisterZapOutput(w io.Writer) (path string, err error) {
+	const scheme = "registered"
+	return scheme + ":", zap.RegisterSink(scheme, func(*url.URL) (zap.Sink, error) { return writerSink{w}, nil })
+}
+
+type writerSink struct{ io.Writer }
+
+func (writerSink) Sync() error  { return nil }
+func (writerSink) Close() error { return nil }

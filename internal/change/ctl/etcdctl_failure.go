@@ -15,8 +15,6 @@ import (
 	"time"
 
 	"github.com/alecthomas/kingpin/v2"
-	"go.etcd.io/etcd/client/pkg/v3/logutil"
-	"go.uber.org/zap"
 	"golang.org/x/net/http/httpproxy"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
@@ -74,12 +72,10 @@ func explainFailures(args []string, stderr io.Writer) {
 	}
 	e := &failureExplainer{stderr: stderr, check: sync.OnceValue(func() connectionCheck { return checkEndpoints(args) })}
 
-	const scheme = "explained"
-	if err := zap.RegisterSink(scheme, func(*url.URL) (zap.Sink, error) { return e, nil }); err != nil {
+	if err := etcd.RedirectClientLog(e); err != nil {
 		fmt.Fprintf(stderr, "%sfailed connections will not be explained: %s\n", cli.WarningPrefix, err)
 		return
 	}
-	logutil.DefaultZapLoggerConfig.OutputPaths = []string{scheme + ":"}
 
 	time.AfterFunc(checkDelay, func() {
 		if check := e.check(); check.allFailed {
@@ -88,7 +84,7 @@ func explainFailures(args []string, stderr io.Writer) {
 	})
 }
 
-// Write implements zap.Sink. It passes on a line of the log, after the reason for the error in it.
+// Write passes on a line of the log, after the reason for the error in it.
 func (e *failureExplainer) Write(line []byte) (int, error) {
 	var entry struct {
 		Error string `json:"error"`
@@ -104,12 +100,6 @@ func (e *failureExplainer) Write(line []byte) (int, error) {
 	}
 	return e.stderr.Write(line)
 }
-
-// Sync implements zap.Sink.
-func (*failureExplainer) Sync() error { return nil }
-
-// Close implements zap.Sink.
-func (*failureExplainer) Close() error { return nil }
 
 // lacksLogin reports whether an error of etcd means that the credentials are missing or wrong. An expired
 // token does not count, because etcdctl then logs in again.

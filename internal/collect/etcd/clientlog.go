@@ -1,0 +1,21 @@
+package etcd
+
+import (
+	"io"
+
+	"go.etcd.io/etcd/client/pkg/v3/logutil"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/logging"
+)
+
+// RedirectClientLog sends the default log of etcd's client library to w, as one JSON object per call. It
+// affects the whole process, and must be called before the first client is created.
+func RedirectClientLog(w io.Writer) error {
+	path, err := logging.RegisterZapOutput(w)
+	if err != nil {
+		return err
+	}
+
+	logutil.DefaultZapLoggerConfig.OutputPaths = []string{path}
+	return nil
+}
