@@ -95,7 +95,7 @@ func (s *Situation) ctlWithout(label string) string {
 func (s *Situation) otherVoters(label string) []string {
 	list := s.Verdict.List
 	if m := s.onThisHost(label); len(list) == 0 && m != nil && m.GetsLogin() {
-		list = m.Data.Stored.V.Members
+		list = m.Data.Stored.Or(host.Stored{}).Members
 	}
 
 	var running, advertised []string

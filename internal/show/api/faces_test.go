@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
@@ -86,8 +87,14 @@ func expectFinding(t *testing.T, face, body string, want check.Finding) {
 		t.Fatal(err)
 	}
 
+	// In JSON, a command with alternatives is put in braces, so that scripts can chain it.
+	var step display.Step
+	if err := json.Unmarshal([]byte(asJSON(t, want.Steps[0])), &step); err != nil {
+		t.Fatal(err)
+	}
+
 	if !slices.ContainsFunc(shown.Findings, func(f check.Finding) bool {
-		return f.ID == want.ID && f.Severity == want.Severity && f.Text == want.Text && f.Steps[0].String() == want.Steps[0].String()
+		return f.ID == want.ID && f.Severity == want.Severity && f.Text == want.Text && f.Steps[0].String() == step.String()
 	}) {
 		t.Errorf("%s lacks %+v:\n%s", face, want, body)
 	}
