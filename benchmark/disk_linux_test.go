@@ -1,6 +1,7 @@
 package benchmark
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -35,7 +36,11 @@ func TestSlowDisk(t *testing.T) {
 	if r.Latency.P50 == nil || *r.Latency.P50 < delay.Seconds() {
 		t.Errorf("the median write took %v", r.Latency.P50)
 	}
-	if got := r.Bottleneck; got.What != "disk" || len(got.Evidence) != 2 {
-		t.Errorf("the bottleneck is %s: %v", got.What, got.Evidence)
+
+	// The evidence also names the longest syncs, which depend on the machine.
+	evidence := strings.Join(r.Bottleneck.Evidence, "; ")
+	slowAndBusy := strings.Contains(evidence, "on average") && strings.Contains(evidence, "of the time on WAL fsyncs")
+	if r.Bottleneck.What != "disk" || !slowAndBusy {
+		t.Errorf("the bottleneck is %s: %s", r.Bottleneck.What, evidence)
 	}
 }
