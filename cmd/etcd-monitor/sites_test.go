@@ -137,7 +137,7 @@ func TestTwoSitesWithTheirLabels(t *testing.T) {
 	}
 	etcdtest.Eventually(t, time.Minute, "one alert on the lost quorum from each rule set", func() bool { return len(active()) == 2 })
 	alert := slices.DeleteFunc(active(), func(a alerttest.Alert) bool { return a.Labels["origin"] != "exporter" })[0]
-	contains(t, fmt.Sprint(alert.Labels, alert.Annotations), []string{"cluster:north", "etcd:main", "team:db", "needed: 2"}, nil)
+	contains(t, fmt.Sprint(alert.Labels, alert.Annotations), []string{"cluster:north", "etcd:main", "team:db", "(member_down on m0)"}, nil)
 	if code, _ := get(t, alert.Annotations["status_url"]); code != http.StatusOK {
 		t.Errorf("the link to the status page gets the status %d", code)
 	}
