@@ -62,7 +62,7 @@ const judged = "max-latency-ms max-db-size-mb min-available-nodes min-disk-space
 // does not warn.
 var readDirectly = map[string]string{
 	"serve": "run-benchmark", "check config": "print", "token": "group file",
-	"diagnose": "cluster format hash duration log " + judged, "top": judged,
+	"diagnose": "cluster format hash duration log web.listen-address " + judged, "top": judged,
 	"explain": "format platform", "export": "format", "remedies test": "cluster from to", "remedies reset": "cluster",
 	"render dashboards": "out", "render alertmanager": "out secrets-dir", "benchmark compare": "allowed allow-differences",
 	"benchmark disk": "force",
@@ -155,7 +155,7 @@ func usedByServe(t *testing.T, flags []string) any {
 	if slices.ContainsFunc(c.Warnings, func(w config.Warning) bool { return w.Origin.Source == config.CommandLine }) {
 		return "a warning in the log"
 	}
-	o.File, o.Load = nil, nil
+	o.File, o.Load, o.Throttled = nil, nil, nil
 	return []any{o, c.File.Logging(), c.File.Prometheus()}
 }
 

@@ -60,7 +60,7 @@ var mistakes = map[string]struct {
 	"a zero duration":           {"group_interval: 5m", "group_interval: 0s", "must not be 0", false},
 	"an invalid matcher":        {`severity = "critical"`, `severity == "critical"`, "route.routes[2].matchers[0]: ", false},
 	"an invalid regular expression": {
-		`severity =~ "warning|info"`, `severity =~ "warning|(info"`, "target_matchers[2]: ", false,
+		`severity =~ "warning|info"`, `severity =~ "warning|(info"`, "target_matchers[3]: ", false,
 	},
 	"a duplicate key": {"group_wait: 30s", "group_wait: 30s\n  group_wait: 10s", "duplicate key", false},
 	"invalid YAML":    {"global:", "global: {", "invalid YAML", false},
