@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/checktest"
 )
@@ -24,7 +25,9 @@ func TestConditionShowsFindings(t *testing.T) {
 
 		wanted := []string{string(e.ID)}
 		if faults, _ := check.Split(findings); len(faults) > 0 {
-			wanted = append(wanted, check.Plan(faults)[0].String())
+			step := check.Plan(faults)[0]
+			step.Commands = display.OneLineEach(step.Commands) // This is their form in JSON.
+			wanted = append(wanted, step.String())
 		}
 		for _, want := range wanted {
 			if got := report.message(); !strings.Contains(got, want) {

@@ -87,11 +87,8 @@ func expectFinding(t *testing.T, face, body string, want check.Finding) {
 		t.Fatal(err)
 	}
 
-	// In JSON, a command with alternatives is put in braces, so that scripts can chain it.
-	var step display.Step
-	if err := json.Unmarshal([]byte(asJSON(t, want.Steps[0])), &step); err != nil {
-		t.Fatal(err)
-	}
+	step := want.Steps[0]
+	step.Commands = display.OneLineEach(step.Commands) // This is their form in JSON.
 
 	if !slices.ContainsFunc(shown.Findings, func(f check.Finding) bool {
 		return f.ID == want.ID && f.Severity == want.Severity && f.Text == want.Text && f.Steps[0].String() == step.String()
