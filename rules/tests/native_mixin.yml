@@ -113,7 +113,7 @@ tests:
     promql_expr_test:
       - {eval_time: 2h, expr: 'count by (alertname, cluster) (count_over_time(ALERTS{alertname=~"EtcdServerGRPCErrorBudgetBurn|EtcdServerGRPCErrorsSlowBurn",alertstate="firing"}[2h]))', exp_samples: []}
 
-  - name: maintenance calls may be slow, and a few slow requests are too few for a percentile
+  - name: maintenance calls may be slow, and a few slow transactions are too few for a percentile, so they are counted
     interval: 1m
     input_series:
       - {series: 'grpc_server_handling_seconds_bucket{cluster="c",grpc_method="Compact",grpc_service="etcdserverpb.KV",grpc_type="unary",instance="1",job="etcd",le="1"}', values: '0x60'}
@@ -129,7 +129,7 @@ tests:
       - {series: 'grpc_server_handling_seconds_bucket{cluster="c",grpc_method="Txn",grpc_service="etcdserverpb.KV",grpc_type="unary",instance="1",job="etcd",le="10"}', values: '0+6x60'}
       - {series: 'grpc_server_handling_seconds_bucket{cluster="c",grpc_method="Txn",grpc_service="etcdserverpb.KV",grpc_type="unary",instance="1",job="etcd",le="+Inf"}', values: '0+6x60'}
     promql_expr_test:
-      - {eval_time: 1h, expr: 'count by (alertname, method) (count_over_time(ALERTS{alertstate="firing",kind!="server_metrics_missing",alertname!="EtcdServerFaultKnown"}[1h]))', exp_samples: []}
+      - {eval_time: 1h, expr: 'count by (alertname, method) (count_over_time(ALERTS{alertstate="firing",kind!="server_metrics_missing",alertname!="EtcdServerFaultKnown"}[1h]))', exp_samples: [{value: 1, labels: '{alertname="EtcdServerWritesSlow"}'}]}
 
   - name: ten failed proposals in five minutes are ten in the message
     interval: 1m
