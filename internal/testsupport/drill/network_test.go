@@ -70,7 +70,7 @@ var networkDrills = []Drill{{
 		}
 		writeThroughEach(s)
 
-		s.Set("MEMBER_ID", s.Find(keepOneSide(m1, m2, m3), `(\w+) \| +started`))
+		s.Set("MEMBER_ID", s.Find(keepOneSide(m1, m2, m3), `(\w+) [|│] +started`))
 		m1.Follow("EtcdSplitBrain#correct-the-peer-url")
 		rejoin(m3, addAgain)
 		m2.InPlaceOf(3)
