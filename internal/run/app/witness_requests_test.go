@@ -142,7 +142,7 @@ func TestRequestsThatEachReleaseMeasures(t *testing.T) {
 			for op, n := range c.counts {
 				interval{n, n}.check(t, op+"s", metrics.of("member_request_duration_seconds_count", "m0", `op="`+op+`"`, source))
 				m.wantShown("/", fmt.Sprintf(`<td>%s</td><td class="figure">%v</td>`, op, n))
-				m.wantShown("/api/v1/metrics/current", fmt.Sprintf(`"op": ?%q,\s*%s,[^}]*"requests": ?%v,`, op, `"source": ?"`+c.source+`"`, n))
+				m.wantShown("/api/v1/metrics/latency", fmt.Sprintf(`"op": ?%q,\s*%s,[^}]*"requests": ?%v,`, op, `"source": ?"`+c.source+`"`, n))
 			}
 		})
 	}
