@@ -151,7 +151,7 @@ var flaws = []flaw{
 	// Percentiles of the wrong metric, or with hardly any samples.
 	{
 		"EtcdServerGRPCRequestsSlow", "expr", `histogram_quantile(0.99, sum by (cluster, le, method) (label_replace(rate(grpc_server_handling_seconds_bucket{grpc_type="unary"}[5m]), "method", "$1", "grpc_method", "(.*)"))) > 0.15`,
-		"native_mixin.yml", "maintenance calls may be slow, and a few slow requests are too few for a percentile",
+		"native_mixin.yml", "maintenance calls may be slow, and a few slow transactions are too few for a percentile, so they are counted",
 	},
 	{
 		"etcd_server:request_duration_measured", "expr", `group by (cluster, via) (etcd_server:request_duration_seconds_bucket:rate5m)`,

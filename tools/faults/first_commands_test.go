@@ -111,7 +111,7 @@ func hardToShow() []*scenario {
 		{
 			name: "data lost", fault: "the only member starts with an empty data directory", cluster: single, quick: true,
 			exporters: twentyWrites, inject: loseData,
-			must: wentBack, may: gone, says: "revision 21.",
+			must: wentBack, may: gone, says: "lost data or was restored",
 		},
 		{
 			name: "data and exporter lost", fault: "the same, and the exporter restarts without stored history", cluster: single,
@@ -121,7 +121,7 @@ func hardToShow() []*scenario {
 				loseData(r)
 				r.restartExporter(r.allEndpoints(), "--config.file="+remedies(r))
 			},
-			must: wentBack, may: gone, says: "revision 21.", shows: `, revision 1"|"Revision" : 1\n`,
+			must: wentBack, may: gone, says: "lost data or was restored", shows: `, revision 1"|"Revision" : 1\n`,
 		},
 		{
 			name: "writes lost on a follower", fault: "a follower has lost its last revisions", cluster: three(),
