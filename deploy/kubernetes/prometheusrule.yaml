@@ -2130,14 +2130,18 @@ spec:
             )
 
         # Each member is judged on its own, because clients stay with one, but a cluster gets one alert.
-        # In a nearly idle cluster, one or two slow writes in five minutes are not enough.
+        # In a nearly idle cluster, one or two slow writes in five minutes are not enough. With native
+        # histograms, proposals stand in for their number.
         - alert: EtcdWritesSlow
           expr: >-
             max by (cluster) (
               etcd_monitor:writes_slow:ratio5m > 0.1
               unless on (cluster, member) max_over_time(etcd_monitor_member_defrag_inflight[6m]) == 1
             )
-            unless on (cluster) sum by (cluster) (etcd_monitor:writes_slow:rate5m) < 3 / 300
+            unless on (cluster) (
+              sum by (cluster) (etcd_monitor:writes_slow:rate5m)
+              or on (cluster) max by (cluster) (rate(etcd_monitor_member_proposals_committed[5m]))
+            ) < 3 / 300
           for: 10m
           keep_firing_for: 3m
           labels: {severity: warning, origin: exporter, kind: writes_slow, type: high_latency}

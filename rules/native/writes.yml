@@ -38,13 +38,19 @@ groups:
           , "was", "", "job"), "job", "", "cluster", ".+"))
 
       # Each member is judged on its own, because clients stay with one, but a cluster gets one alert.
-      # In a nearly idle cluster, one or two slow writes in five minutes are not enough.
+      # In a nearly idle cluster, one or two slow writes in five minutes are not enough. With native
+      # histograms, proposals stand in for their number.
       - alert: EtcdServerWritesSlow
         expr: >-
           max by (cluster, via) (label_replace(label_join(
             etcd_server:writes_slow:ratio5m > 0.1
             unless on (cluster, via, instance) max_over_time(etcd_disk_defrag_inflight[6m]) == 1
-            unless on (cluster, job, via) sum by (cluster, job, via) (etcd_server:writes_slow:rate5m) < 3 / 300
+            unless on (cluster, job, via) (
+              sum by (cluster, job, via) (etcd_server:writes_slow:rate5m)
+              or on (cluster, job, via) max by (cluster, job, via) (label_replace(label_join(
+                rate(etcd_server_proposals_committed_total[5m])
+              , "was", "", "job"), "job", "", "cluster", ".+"))
+            ) < 3 / 300
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
         for: 10m
         keep_firing_for: 3m

@@ -52,6 +52,8 @@ tests:
   - name: a cluster needs three slow writes in five minutes
     interval: 1m
     input_series:
+      - {series: 'etcd_monitor_member_proposals_committed{cluster="idle",member="m1",instance="a:8080",job="etcd-monitor"}', values: '0+0.5x30'}
+      - {series: 'etcd_monitor_member_proposals_committed{cluster="prod",member="m1",instance="a:8080",job="etcd-monitor"}', values: '0+0.7x30'}
       - {series: 'etcd_monitor_member_request_duration_seconds_bucket{cluster="idle",member="m1",instance="a:8080",job="etcd-monitor",op="write",source="request_histogram",le="1.024"}', values: '0x30'}
       - {series: 'etcd_monitor_member_request_duration_seconds_bucket{cluster="idle",member="m1",instance="a:8080",job="etcd-monitor",op="write",source="request_histogram",le="+Inf"}', values: '0+0.5x30'}
       - {series: 'etcd_monitor_member_request_duration_seconds_bucket{cluster="prod",member="m1",instance="a:8080",job="etcd-monitor",op="write",source="request_histogram",le="1.024"}', values: '0x30'}

@@ -61,6 +61,8 @@ tests:
   - name: a cluster needs three slow writes in five minutes
     interval: 1m
     input_series:
+      - {series: 'etcd_server_proposals_committed_total{cluster="idle",instance="m1:2379",job="etcd"}', values: '0+0.5x30'}
+      - {series: 'etcd_server_proposals_committed_total{cluster="prod",instance="m1:2379",job="etcd"}', values: '0+0.7x30'}
       - {series: 'etcd_server_request_duration_seconds_bucket{cluster="idle",instance="m1:2379",job="etcd",success="true",type="Put",le="1.024"}', values: '0x30'}
       - {series: 'etcd_server_request_duration_seconds_bucket{cluster="idle",instance="m1:2379",job="etcd",success="true",type="Put",le="+Inf"}', values: '0+0.5x30'}
       - {series: 'etcd_server_request_duration_seconds_bucket{cluster="prod",instance="m1:2379",job="etcd",success="true",type="Put",le="1.024"}', values: '0x30'}

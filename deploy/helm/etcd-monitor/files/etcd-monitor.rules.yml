@@ -1537,7 +1537,10 @@ groups:
           max by («cluster:»«keep:, LABEL») (
             etcd_monitor:writes_slow:ratio5m > 0.1
             unless on («cluster:», member«keep:, LABEL») max_over_time(etcd_monitor_member_defrag_inflight[6m]) == 1
-          ) unless on («cluster:»«keep:, LABEL») sum by («cluster:»«keep:, LABEL») (etcd_monitor:writes_slow:rate5m) < 3 / 300
+          ) unless on («cluster:»«keep:, LABEL») (
+            sum by («cluster:»«keep:, LABEL») (etcd_monitor:writes_slow:rate5m)
+            or on («cluster:»«keep:, LABEL») max by («cluster:»«keep:, LABEL») (rate(etcd_monitor_member_proposals_committed[5m]))
+          ) < 3 / 300
         for: 10m
         keep_firing_for: 3m
         labels: {severity: warning, origin: exporter, kind: writes_slow, type: high_latency}

@@ -777,7 +777,12 @@ groups:
           max by («cluster:», via«keep:, LABEL») (label_replace(label_join(
             etcd_server:writes_slow:ratio5m > 0.1
             unless on («cluster:», via, instance«keep:, LABEL») max_over_time(etcd_disk_defrag_inflight«selector:{SELECTOR}»[6m]) == 1
-            unless on («cluster:», job, via«keep:, LABEL») sum by («cluster:», job, via«keep:, LABEL») (etcd_server:writes_slow:rate5m) < 3 / 300
+            unless on («cluster:», job, via«keep:, LABEL») (
+              sum by («cluster:», job, via«keep:, LABEL») (etcd_server:writes_slow:rate5m)
+              or on («cluster:», job, via«keep:, LABEL») max by («cluster:», job, via«keep:, LABEL») (label_replace(label_join(
+                rate(etcd_server_proposals_committed_total«selector:{SELECTOR}»[5m])
+              , "was", "", "job"), "job", "", "«cluster:»", ".+"))
+            ) < 3 / 300
           , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)"))
         for: 10m
         keep_firing_for: 3m
