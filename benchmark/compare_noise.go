@@ -18,7 +18,7 @@ type figureSpec struct {
 	// cannot be ruled out.
 	resolution float64
 	// maxAllowance is the largest loss that noise can excuse, on the scale of figureSpec.cost. It lies between
-	// the differences of equal runs and the staged losses in testdata/runs/tuning.
+	// the differences of most equal runs and the staged losses in testdata/runs/tuning.
 	maxAllowance float64
 	// spiky is true if the figure has spikes even in healthy runs. Its allowance then also covers the
 	// spread of the baseline's slices.
