@@ -20,7 +20,7 @@ PACKAGES ?= ./...
 # Unless PACKAGES is given, make test leaves these to make test-race: the operator, whose Kubernetes
 # libraries take minutes to compile, and the harnesses of the other tiers.
 OPERATOR = /api/etcd/|operator$$
-HARNESSES = /testsupport/|/tools/(benchcompare|demo|faults|mutate|testrun)$$
+HARNESSES = /testsupport/|/faulttest$$|/tools/(benchcompare|demo|mutate|testrun)$$
 NEWCOMER_PACKAGES = $$($(COMPILE) list -find ./... | grep -Ev '$(OPERATOR)|$(HARNESSES)')
 BASIC_PACKAGES = $(if $(filter file,$(origin PACKAGES)),$(NEWCOMER_PACKAGES),$(PACKAGES))
 # A regular expression for the names of the tests that test-rules, test-integration and golden run.
@@ -267,13 +267,13 @@ soak: tools ## run the soak tests and all randomised tests with a new seed (hour
 
 FAULTS ?= all
 faults: tools ## test the bundled alerts against real faults and write docs/fault-matrix.md (half an hour; FAULTS="a,b" selects a subset)
-	ETCD_MONITOR_FAULTS="$(FAULTS)" $(ALL_TIERS) $(GO) test -count 1 -v -parallel 4 -timeout 2h ./tools/faults -run '^Test(Faults|Messages)$$' -update -update-matrix
-	$(ALL_TIERS) $(GO) test -count 1 ./tools/faults -run '^TestSecondMessagesHaveReasons$$'
+	ETCD_MONITOR_FAULTS="$(FAULTS)" $(ALL_TIERS) $(GO) test -count 1 -v -parallel 4 -timeout 2h ./internal/faulttest -run '^Test(Faults|Messages)$$' -update -update-matrix
+	$(ALL_TIERS) $(GO) test -count 1 ./internal/faulttest -run '^TestSecondMessagesHaveReasons$$'
 
 SCRAPES ?= .build/scrapes
 faults-record: ## record the faults missing from the SCRAPES directory, used to count notifications (needs an idle machine)
 	mkdir -p $(SCRAPES)
-	$(ALL_TIERS) $(GO) test -count 1 -v -timeout 2h -parallel 12 ./tools/faults -run '^TestRecord$$' -scrapes $(abspath $(SCRAPES))
+	$(ALL_TIERS) $(GO) test -count 1 -v -timeout 2h -parallel 12 ./internal/faulttest -run '^TestRecord$$' -scrapes $(abspath $(SCRAPES))
 
 fuzz: ## fuzz every target for FUZZTIME (10s each)
 	@GO='$(GO)' tools/fuzz.sh $(FUZZTIME)

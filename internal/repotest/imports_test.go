@@ -59,11 +59,11 @@ var layers = []struct {
 	{testSide, []string{"internal/testsupport/staging"}},
 	{testSide, []string{"internal/testsupport/s3test", "internal/testsupport/drill", "internal/testsupport/incident", "internal/testsupport/checktest", "internal/testsupport/shelltest", "internal/testsupport/hosttest", "internal/testsupport/setups"}},
 	{"shared by test programs", []string{"tools/local"}},
-	{"test programs", []string{"tools/run", "tools/demo", "tools/faults", "tools/benchcompare", "tools/mutate", "tools/testrun"}},
+	{"test programs", []string{"tools/run", "tools/demo", "tools/benchcompare", "tools/mutate", "tools/testrun"}},
 	{"generators", []string{"tools/dashboards", "tools/rules"}},
-	{"the rules", []string{"internal/ruletest"}},      // tests only
-	{"installation", []string{"internal/deploytest"}}, // tests only
-	{"the repository", []string{"internal/repotest"}}, // tests only
+	{"the rules", []string{"internal/ruletest", "internal/faulttest"}}, // tests only
+	{"installation", []string{"internal/deploytest"}},                  // tests only
+	{"the repository", []string{"internal/repotest"}},                  // tests only
 }
 
 // testSide is the layer that packages of the product may import in tests only,
