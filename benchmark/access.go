@@ -25,11 +25,11 @@ const accessTimeout = 2 * time.Second
 func (d *driver) checkAccess(ctx context.Context, k keyspace, needsRead bool) error {
 	endpoint, err := d.observer.endpointFor(0)
 	if err != nil {
-		return nil //nolint:nilerr // see above
+		return nil
 	}
 	c, err := d.dialCaller(ctx, grpc.Engine{}, endpoint, accessTimeout)
 	if err != nil {
-		return nil //nolint:nilerr // see above
+		return nil
 	}
 	defer c.close()
 

@@ -140,7 +140,7 @@ func runCurl() {
 		if !strings.Contains(url, "://") {
 			url = "http://" + url
 		}
-		resp, err := http.Get(url) //nolint:noctx // the test ends this process
+		resp, err := http.Get(url)
 		if err == nil && resp.StatusCode >= http.StatusBadRequest {
 			err = errors.New(resp.Status)
 		}

@@ -23,7 +23,7 @@ func TestLogWithoutReader(t *testing.T) {
 
 	read, write, err := os.Pipe()
 	etcdtest.OK(t, err)
-	cmd := exec.Command(os.Args[0], "--web.listen-address=127.0.0.1:0", "--endpoints=127.0.0.1:1") //nolint:noctx // ended below
+	cmd := exec.Command(os.Args[0], "--web.listen-address=127.0.0.1:0", "--endpoints=127.0.0.1:1")
 	cmd.Env = append(os.Environ(), "RUN_AS_PROGRAM=1")
 	cmd.Stdout, cmd.Stderr = write, write
 	etcdtest.OK(t, cmd.Start())
@@ -38,7 +38,7 @@ func TestLogWithoutReader(t *testing.T) {
 	for range 3 {
 		reload(t, url) // logs a line
 	}
-	resp, err := http.Get(url + "/metrics") //nolint:noctx // of a process that ends below
+	resp, err := http.Get(url + "/metrics")
 	etcdtest.OK(t, err)
 	_ = resp.Body.Close()
 	etcdtest.OK(t, cmd.Process.Signal(syscall.SIGTERM))

@@ -58,7 +58,7 @@ func programWith(t *testing.T, variables []string, args ...string) *process {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p.cmd = exec.Command(exe, args...) //nolint:noctx // ended by the test
+	p.cmd = exec.Command(exe, args...)
 	p.cmd.Env = append([]string{"RUN_AS_PROGRAM=1", "PATH=" + os.Getenv("PATH"), "GOCOVERDIR=" + t.TempDir()}, variables...)
 	p.cmd.Stdout, p.cmd.Stderr = p.log, p.log
 	if err := p.cmd.Start(); err != nil {

@@ -43,7 +43,7 @@ func apart(t *testing.T, programs []string, script string, args ...string) []str
 		process.Stop()
 		_ = log.Close()
 		etcdtest.Eventually(t, startLimit, "the control groups are empty and can be removed", func() bool {
-			return exec.Command("find", "/sys/fs/cgroup", "-depth", "-type", "d", "-path", "*/"+cgroupOf(t)+"*", "-exec", "rmdir", "{}", "+").Run() == nil //nolint:noctx // it terminates
+			return exec.Command("find", "/sys/fs/cgroup", "-depth", "-type", "d", "-path", "*/"+cgroupOf(t)+"*", "-exec", "rmdir", "{}", "+").Run() == nil
 		})
 		if text := read(t, log.Name()); t.Failed() {
 			t.Logf("%s: %s", script, text[max(0, len(text)-4000):])

@@ -53,11 +53,11 @@ func newSandbox(t *testing.T, pod object, config string) sandbox {
 		directory(0o777, s.volumes, in[string](t, volume.(object), "name"))
 	}
 
-	etcdtest.OK(t, os.WriteFile(filepath.Join(s.volumes, "config/etcd-monitor.yml"), []byte(config), 0o644)) //nolint:gosec // as the kubelet does
+	etcdtest.OK(t, os.WriteFile(filepath.Join(s.volumes, "config/etcd-monitor.yml"), []byte(config), 0o644))
 	for _, build := range []func() (string, error){binary, operatorBinary} {
 		program, err := build()
 		etcdtest.OK(t, err)
-		etcdtest.OK(t, os.WriteFile(filepath.Join(s.root, "bin", filepath.Base(program)), read(t, program), 0o755)) //nolint:gosec // a program
+		etcdtest.OK(t, os.WriteFile(filepath.Join(s.root, "bin", filepath.Base(program)), read(t, program), 0o755))
 	}
 	return s
 }
@@ -74,7 +74,7 @@ func (s sandbox) run(t *testing.T, container object, command ...string) (stdout,
 		args = append(args, filepath.Join(s.volumes, in[string](t, mount, "name")), in[string](t, mount, "mountPath"), mode)
 	}
 
-	cmd := suite.Command(t, "unshare", slices.Concat(args, []string{"--"}, command)...) //nolint:gosec // commands of our manual
+	cmd := suite.Command(t, "unshare", slices.Concat(args, []string{"--"}, command)...)
 	cmd.Env = []string{"PATH=/bin:/usr/bin"}
 	variables, _ := container["env"].([]any)
 	for _, v := range variables {

@@ -79,7 +79,7 @@ func (k *controlPlane) ctl(t *testing.T, args string) string {
 func (k *controlPlane) writes(t *testing.T) func(during string) []string {
 	t.Helper()
 	server := k.kubectl(t, "config", "view", "--output=jsonpath={.clusters[0].cluster.server}")
-	client := &http.Client{Timeout: time.Minute, Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}} //nolint:gosec // as kubectl in this test
+	client := &http.Client{Timeout: time.Minute, Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}}
 	write := func(n int) error {
 		body := fmt.Sprintf(`{"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "written"}, "data": {"n": "%d"}}`, n)
 		req, err := http.NewRequestWithContext(t.Context(), http.MethodPatch, server+"/api/v1/namespaces/default/configmaps/written?fieldManager=test&force=true", strings.NewReader(body))

@@ -117,7 +117,7 @@ func (k *controlPlane) startReplica(t *testing.T, namespace string, manifest map
 		}
 		return args
 	}
-	if out, err := suite.Command(t, operator, args("initContainers", 0)...).CombinedOutput(); err != nil { //nolint:gosec // our own program
+	if out, err := suite.Command(t, operator, args("initContainers", 0)...).CombinedOutput(); err != nil {
 		t.Fatalf("prepare: %v: %s", err, out)
 	}
 	r.pod = &pod{start(t, "exporter", exporter, args("containers", 0)...), "http://" + address, &http.Client{Timeout: time.Minute}, config}

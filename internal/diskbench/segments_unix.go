@@ -47,9 +47,9 @@ func newSegments(dir string, target volume) (s *segments, warning string) {
 }
 
 // startCleaner starts a shell that removes the segment when this process ends. It has a session
-// of its own, so that signals to our process group do not reach it.
+// of its own, so that signals to our process group do not reach it. It has no context, because it must outlive us.
 func (s *segments) startCleaner() error {
-	cmd := exec.Command("/bin/sh", "-c", `read -r line; rm -f -- "$0"`, s.path) //nolint:gosec,noctx // the path is an argument, and it must outlive us
+	cmd := exec.Command("/bin/sh", "-c", `read -r line; rm -f -- "$0"`, s.path)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	alive, err := cmd.StdinPipe()
 	if err != nil {

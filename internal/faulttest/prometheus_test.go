@@ -49,7 +49,7 @@ func startPrometheus(t testing.TB, exporters []string, lost *atomic.Bool) *prome
 	var logs bytes.Buffer
 
 	// Several of them load and evaluate all rules at once, which must not make the members slow.
-	p.cmd = exec.Command("nice", buildtest.Tool(t, "prometheus"), //nolint:noctx // stopped cleanly below
+	p.cmd = exec.Command("nice", buildtest.Tool(t, "prometheus"),
 		"--config.file="+filepath.Join(p.dir, "prometheus.yml"),
 		"--storage.tsdb.path="+filepath.Join(p.dir, "data"), "--web.listen-address="+listen, "--log.level=warn")
 	p.cmd.Stdout, p.cmd.Stderr = &logs, &logs

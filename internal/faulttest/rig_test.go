@@ -80,7 +80,7 @@ func startExporter(t testing.TB, address string, flags ...string) *exporter {
 
 	e := &exporter{address: address}
 	args := append([]string{"--web.listen-address=" + e.address, "--cluster.name=c1", "--log.level=warn"}, flags...)
-	e.cmd = exec.Command(exporterBinary, args...) //nolint:noctx // killed below
+	e.cmd = exec.Command(exporterBinary, args...)
 	log, err := os.Create(filepath.Join(t.TempDir(), "exporter.log"))
 	if err != nil {
 		t.Fatal(err)

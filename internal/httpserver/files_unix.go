@@ -11,5 +11,5 @@ func maxFiles() int {
 	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &l); err != nil {
 		return 0
 	}
-	return int(min(uint64(l.Cur), 1<<30)) //nolint:gosec,unconvert // the type depends on the platform
+	return int(min(uint64(l.Cur), 1<<30)) //nolint:unconvert // the type depends on the platform
 }

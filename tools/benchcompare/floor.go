@@ -118,7 +118,7 @@ func dial(o order, index int, left *atomic.Int64) (*stream, error) {
 		if err != nil {
 			return nil, err
 		}
-		conn = tls.Client(conn, &tls.Config{InsecureSkipVerify: true, Certificates: []tls.Certificate{pair}, NextProtos: []string{http2.NextProtoTLS}}) //nolint:gosec // a member of this program
+		conn = tls.Client(conn, &tls.Config{InsecureSkipVerify: true, Certificates: []tls.Certificate{pair}, NextProtos: []string{http2.NextProtoTLS}}) // This program started the member.
 	}
 	s := &stream{left: left, conn: conn, in: make([]byte, 0, 64<<10), next: 1}
 	var request proto.Message = &pb.RangeRequest{Key: []byte(readKey), Serializable: o.Load == "serializable read"}

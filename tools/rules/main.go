@@ -32,7 +32,7 @@ func generate(root string) error {
 			return err
 		}
 
-		err = os.WriteFile(filepath.Join(root, file), []byte(text), 0o644) //nolint:gosec // The rules are public.
+		err = os.WriteFile(filepath.Join(root, file), []byte(text), 0o644)
 		if err != nil {
 			return err
 		}

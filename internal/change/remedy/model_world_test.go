@@ -52,7 +52,7 @@ func clockAt(elapsed, offset time.Duration) time.Time {
 		monotonic int64
 	}
 	t := simStart.Add(elapsed + offset)
-	(*layout)(unsafe.Pointer(&t)).monotonic -= int64(offset) //nolint:gosec // See above.
+	(*layout)(unsafe.Pointer(&t)).monotonic -= int64(offset)
 	return t
 }
 
@@ -230,7 +230,7 @@ func (w *simWorld) busy(e *simExporter) bool {
 }
 
 func newWorld(seed uint64) *simWorld {
-	w := &simWorld{rand: rand.New(rand.NewPCG(seed, 0))} //nolint:gosec // It must be repeatable.
+	w := &simWorld{rand: rand.New(rand.NewPCG(seed, 0))}
 	w.interval = pick(w, 15*time.Second, time.Minute, 2*time.Minute, 10*time.Minute, 30*time.Minute, time.Hour)
 	w.unrest, w.failing = pick(w, 0.1, 0.5, 1, 2), pick(w, 0, 0.2, 0.7)
 	w.elapsed = time.Duration(w.rand.IntN(24*60)) * time.Minute

@@ -158,7 +158,7 @@ func (b *browser) picture(name string, height ...int) {
 		shot = top(b.t, shot, height[0])
 	}
 	path := filepath.Join(out, name+".png")
-	etcdtest.OK(b.t, os.WriteFile(path, shot, 0o644))    //nolint:gosec // a document
+	etcdtest.OK(b.t, os.WriteFile(path, shot, 0o644))
 	if _, err := exec.LookPath("pngquant"); err == nil { // a third of the size
 		etcdtest.OK(b.t, suite.Command(b.t, "pngquant", "--force", "--ext", ".png", path).Run())
 	}

@@ -33,7 +33,7 @@ func fakeFleet(t testing.TB, clusters int) []*fake.Cluster {
 	t.Helper()
 	e := etcdtest.New(t, etcdtest.Options{})
 	etcdtest.OK(t, e.Put(t.Context(), 20, 100))
-	resp, err := http.Get(e.Member(0).MetricsURL()) //nolint:noctx // of a test
+	resp, err := http.Get(e.Member(0).MetricsURL())
 	etcdtest.OK(t, err)
 	text, err := io.ReadAll(resp.Body)
 	etcdtest.OK(t, err)

@@ -44,7 +44,7 @@ func run(t testing.TB, binary string, flags ...string) product {
 
 	addr, err := freeport.Addr()
 	etcdtest.OK(t, err)
-	cmd := exec.Command(binary, append([]string{"--web.listen-address=" + addr, "--log.level=warn"}, flags...)...) //nolint:noctx // killed below
+	cmd := exec.Command(binary, append([]string{"--web.listen-address=" + addr, "--log.level=warn"}, flags...)...)
 	cmd.Stdout, cmd.Stderr = t.Output(), t.Output()
 	etcdtest.OK(t, etcdtest.StartCommand(cmd))
 	t.Cleanup(func() {
@@ -53,7 +53,7 @@ func run(t testing.TB, binary string, flags ...string) product {
 	})
 	p := product{cmd.Process.Pid, "http://" + addr}
 	etcdtest.Eventually(t, 2*time.Minute, "the exporter is ready", func() bool {
-		resp, err := http.Get(p.url + "/-/ready") //nolint:noctx // of a process that is killed with the test
+		resp, err := http.Get(p.url + "/-/ready")
 		if err != nil {
 			return false
 		}

@@ -251,7 +251,7 @@ func (w *walker) findSplitBrain(stop <-chan struct{}) {
 			return
 		case <-tick.C:
 		}
-		resp, err := http.Get(w.monitor.url + "/metrics") //nolint:noctx // ends with the monitor
+		resp, err := http.Get(w.monitor.url + "/metrics")
 		if err != nil {
 			w.t.Error(err)
 			return

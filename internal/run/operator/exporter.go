@@ -106,7 +106,7 @@ func (e Exporter) tlsConfig(address *url.URL) (*tls.Config, error) {
 	case e.CAFile == "" && e.ServerName != "":
 		return nil, errors.New("--exporter.server-name needs --exporter.ca-file")
 	case e.CAFile == "":
-		return &tls.Config{InsecureSkipVerify: true}, nil //nolint:gosec // newClient warns if that matters.
+		return &tls.Config{InsecureSkipVerify: true}, nil // newClient warns if that matters.
 	case address.Scheme != "https":
 		return nil, errors.New("--exporter.ca-file needs an --exporter.url that begins with https")
 	}

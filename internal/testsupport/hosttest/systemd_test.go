@@ -40,7 +40,7 @@ func withSystemd(t *testing.T, monitor, etcd string) *Machine {
 	t.Cleanup(func() {
 		_ = cmd.Wait() // The context of the test has ended it.
 		etcdtest.Eventually(t, time.Minute, "the control groups are empty and can be removed", func() bool {
-			return exec.Command("find", "/sys/fs/cgroup", "-ignore_readdir_race", "-depth", "-type", "d", //nolint:noctx // it terminates
+			return exec.Command("find", "/sys/fs/cgroup", "-ignore_readdir_race", "-depth", "-type", "d",
 				"(", "-name", group, "-o", "-path", "*/"+group+"/*", ")", "-exec", "rmdir", "{}", "+").Run() == nil
 		})
 	})

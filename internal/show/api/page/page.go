@@ -161,7 +161,7 @@ func (p *pages) sendPage(w http.ResponseWriter, r *http.Request, f frame) error 
 	if err != nil {
 		return err
 	}
-	f.Body = template.HTML(body) //nolint:gosec // html/template has escaped it
+	f.Body = template.HTML(body) // html/template has already escaped the body.
 	whole, err := render("frame", f)
 	if err != nil {
 		return err

@@ -103,5 +103,5 @@ func renderMarkdown(page []byte) (template.HTML, error) {
 		return "", err
 	}
 	// Commands wider than the screen can be scrolled, with the keyboard too.
-	return template.HTML(strings.ReplaceAll(html.String(), "<pre>", `<pre tabindex="0">`)), nil //nolint:gosec // the source is a bundled file
+	return template.HTML(strings.ReplaceAll(html.String(), "<pre>", `<pre tabindex="0">`)), nil // The source is a bundled file, so it is trusted.
 }
