@@ -30,29 +30,33 @@ type exception struct {
 
 const corrections = "corrections.txt"
 
-// read reads all releases.
+// read returns the promises of one kind that any release has made, with their exceptions.
 func read(dir, kind string) (*history, error) {
-	entries, err := os.ReadDir(filepath.Join(dir, "released")) // sorted by name, which begins with the date
+	l, err := readLedger(dir, kind)
 	if err != nil {
 		return nil, err
 	}
+	if len(l.madeBy) == 0 {
+		return nil, fmt.Errorf("no release has recorded %s", ledgerFile(dir, kind))
+	}
+
 	h := &history{}
+	for _, promise := range l.promises() {
+		name, meaning, _ := strings.Cut(promise, "\t")
+		releases := l.madeBy[promise]
+		h.promises = append(h.promises, &Promise{Kind: kind, Name: name, Meaning: meaning, Since: releases[0], Last: releases[len(releases)-1]})
+	}
+
+	// The entries are sorted by name, which begins with the date.
+	entries, err := os.ReadDir(filepath.Join(dir, "released"))
+	if err != nil {
+		return nil, err
+	}
 	for i, e := range entries {
 		h.releases = append(h.releases, e.Name())
-		path := filepath.Join("released", e.Name())
-		err := lines(filepath.Join(dir, path, kind+".txt"), func(fields []string) error {
-			h.add(kind, fields, e.Name())
-			return nil
-		})
-		if err == nil {
-			err = h.except(dir, filepath.Join(path, "lost.txt"), kind, i)
-		}
-		if err != nil {
+		if err := h.except(dir, filepath.Join("released", e.Name(), "lost.txt"), kind, i); err != nil {
 			return nil, err
 		}
-	}
-	if len(h.promises) == 0 {
-		return nil, fmt.Errorf("no release in %s has %s.txt", dir, kind)
 	}
 	return h, h.except(dir, corrections, kind, len(entries))
 }
@@ -76,20 +80,6 @@ func lines(path string, do func(fields []string) error) error {
 		}
 	}
 	return nil
-}
-
-func (h *history) add(kind string, fields []string, release string) {
-	p := &Promise{Kind: kind, Name: fields[0], Since: release, Last: release}
-	if len(fields) > 1 {
-		p.Meaning = fields[1]
-	}
-	for _, old := range h.promises {
-		if old.Name == p.Name && old.Meaning == p.Meaning {
-			old.Last = release
-			return
-		}
-	}
-	h.promises = append(h.promises, p)
 }
 
 func (h *history) except(dir, file, kind string, before int) error {

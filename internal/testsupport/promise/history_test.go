@@ -24,11 +24,12 @@ func tree(t *testing.T, files map[string]string) string {
 	return root
 }
 
-func TestHistory(t *testing.T) {
+func TestBrokenPromiseNeedsAnException(t *testing.T) {
 	releases := map[string]string{
-		"released/1_old/flags.txt": "--both\ttext\n--changed\tdefault 1\n--lost\n",
-		"released/2_new/flags.txt": "--both\ttext\n--changed\tdefault 2\n--new\n",
-		"released/2_new/lost.txt":  "# comment\nflags\t--lost\tno longer needed\nflags\t--ch*\tthe default was wrong\n",
+		"interfaces/flags.txt": "releases\t1_old\t2_new\n" +
+			"old..\t--both\ttext\nold..old\t--changed\tdefault 1\nnew..\t--changed\tdefault 2\nold..old\t--lost\nnew..\t--new\n",
+		"released/1_old/lost.txt": "",
+		"released/2_new/lost.txt": "# comment\nflags\t--lost\tno longer needed\nflags\t--ch*\tthe default was wrong\n",
 	}
 	for _, c := range []struct {
 		name        string
@@ -71,27 +72,28 @@ func TestHistory(t *testing.T) {
 
 func TestExceptionsNeedReasons(t *testing.T) {
 	for _, line := range []string{"flags\t--lost", "flags\t--lost\t", "flags --lost why"} {
-		_, err := read(tree(t, map[string]string{"released/1/flags.txt": "--lost\n", "corrections.txt": line}), "flags")
+		files := map[string]string{"interfaces/flags.txt": "releases\t1_a\na..\t--lost\n", "released/1_a/lost.txt": "", "corrections.txt": line}
+		_, err := read(tree(t, files), "flags")
 		if err == nil || !strings.Contains(err.Error(), "corrections.txt:1: want a kind, a name and a reason") {
 			t.Errorf("%q: %v", line, err)
 		}
 	}
 }
 
-func TestReleasesNeverChange(t *testing.T) {
+func TestSampleIsNeverRewritten(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "1")
-	if err := write(dir, "flags.txt", Offer{"--b": "", "--a": "text"}.text()); err != nil {
+	if err := writeSample(dir, "result.json", []byte("{}")); err != nil {
 		t.Fatal(err)
 	}
-	if err := write(dir, "flags.txt", nil); err == nil || !strings.Contains(err.Error(), "never rewritten") {
+	if err := writeSample(dir, "result.json", nil); err == nil || !strings.Contains(err.Error(), "never rewritten") {
 		t.Errorf("written again: %v", err)
 	}
-	if text, err := os.ReadFile(filepath.Join(dir, "flags.txt")); err != nil || string(text) != "--a\ttext\n--b\n" {
+	if text, err := os.ReadFile(filepath.Join(dir, "result.json")); err != nil || string(text) != "{}" {
 		t.Errorf("%q, %v", text, err)
 	}
 }
 
-func TestKept(t *testing.T) {
+func TestKeptNamesTheFirstLostValue(t *testing.T) {
 	for _, c := range []struct{ before, after, want string }{
 		{`{"a": 1, "b": [{"c": "x"}], "d": null}`, `{"a": 1, "b": [{"c": "x", "e": 2}]}`, ""},
 		{`{"a": 1}`, `{"a": 2}`, "$.a is lost or changed"},

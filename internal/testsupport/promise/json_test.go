@@ -1,6 +1,7 @@
 package promise
 
 import (
+	"strings"
 	"testing"
 	"time"
 )
@@ -22,7 +23,7 @@ func TestAddPrinted(t *testing.T) {
 	}
 
 	want := "a\tobject\na.at\ttime\na.list\tlist\na.list[]\tobject\na.list[].n\tnumber\na.list[].s\tstring\nb\tobject\nb.*\tboolean\n"
-	if got := string(o.text()); got != want {
+	if got := strings.Join(o.promises(), "\n") + "\n"; got != want {
 		t.Errorf("got\n%swant\n%s", got, want)
 	}
 	if o.AddPrinted("c", []byte("OK")) == nil {

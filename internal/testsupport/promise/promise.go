@@ -2,15 +2,13 @@
 // offered, so that nothing that users build on disappears unnoticed. Only tests
 // import it.
 //
-// The directory released has a subdirectory for each release, in order. There, each
-// kind of offer, such as commands or metrics, has a file with a line per promised
-// thing: its name, a tab, and its meaning, such as a type and a default.
+// The directory interfaces has a file for each kind of promise, such as commands or metrics. Each line
+// gives the releases that made a promise, its name, and its meaning, such as a type and a default. The
+// directory released has a subdirectory for each release, with sample files that the release wrote.
 package promise
 
 import (
-	"errors"
 	"fmt"
-	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -76,7 +74,7 @@ func CheckFunc(t *testing.T, kind string, now Offer, broken func(Promise) string
 	t.Helper()
 	dir := Dir(t)
 	if release := os.Getenv(Variable); release != "" {
-		if err := write(filepath.Join(dir, "released", release), kind+".txt", now.text()); err != nil {
+		if err := recordOffer(dir, kind, release, now); err != nil {
 			t.Error(err)
 		}
 		return
@@ -93,24 +91,12 @@ func CheckFunc(t *testing.T, kind string, now Offer, broken func(Promise) string
 	}
 }
 
-// text returns the file of an offer.
-func (o Offer) text() []byte {
-	var text strings.Builder
-	for _, name := range slices.Sorted(maps.Keys(o)) {
-		text.WriteString(strings.TrimSuffix(name+"\t"+o[name], "\t") + "\n")
+// promises returns each name with its meaning, sorted and in the form that a ledger stores.
+func (o Offer) promises() []string {
+	var promises []string
+	for name, meaning := range o {
+		promises = append(promises, strings.TrimSuffix(name+"\t"+meaning, "\t"))
 	}
-	return []byte(text.String())
-}
-
-// write writes a file of a release, which never changes afterwards.
-func write(dir, name string, data []byte) error {
-	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return err
-	}
-	f, err := os.OpenFile(filepath.Join(dir, name), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
-	if err != nil {
-		return fmt.Errorf("a recorded release is never rewritten: %w", err)
-	}
-	_, err = f.Write(data)
-	return errors.Join(err, f.Close())
+	slices.Sort(promises)
+	return promises
 }

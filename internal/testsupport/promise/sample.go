@@ -21,7 +21,7 @@ func Samples(t *testing.T, name string, create func() []byte) []string {
 	t.Helper()
 	released := filepath.Join(Dir(t), "released")
 	if release := os.Getenv(Variable); release != "" {
-		if err := write(filepath.Join(released, release), name, create()); err != nil {
+		if err := writeSample(filepath.Join(released, release), name, create()); err != nil {
 			t.Error(err)
 		}
 		return nil
@@ -31,6 +31,19 @@ func Samples(t *testing.T, name string, create func() []byte) []string {
 		t.Fatalf("no release has %s: %v", name, err)
 	}
 	return paths
+}
+
+// writeSample writes a file of a release. It fails if the file exists, because a release never changes.
+func writeSample(dir, name string, data []byte) error {
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return err
+	}
+	f, err := os.OpenFile(filepath.Join(dir, name), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
+	if err != nil {
+		return fmt.Errorf("a recorded release is never rewritten: %w", err)
+	}
+	_, err = f.Write(data)
+	return errors.Join(err, f.Close())
 }
 
 // Zip compresses a sample that is larger than it has to be.
