@@ -1,6 +1,9 @@
 package cluster
 
-import "slices"
+import (
+	"cmp"
+	"slices"
+)
 
 // QuorumSize is the number of voters that must agree.
 func QuorumSize(voters int) int { return voters/2 + 1 }
@@ -17,30 +20,13 @@ func QuorumSize(voters int) int { return voters/2 + 1 }
 // some other advertised address is reachable from here. Without this rule, restarting etcd-monitor during an
 // outage would change the quorum's state from lost to unknown.
 func quorum(o Observation, main ID, r roster, list chosenList) (Opt[bool], Unknown) {
-	for _, a := range o.Answers {
-		id := a.Identity().Cluster
-		if id == 0 {
-			// A denied read returns no cluster ID, so use the ID last seen at this endpoint.
-			id = a.Last.Cluster
-		}
-		if a.Read.Confirmed() && (id == main || id == 0) {
-			return Known(true), ""
-		}
+	if anyReadConfirmed(o.Answers, main) {
+		return Known(true), ""
 	}
 
-	answered := func(match func(rosterEntry) bool) bool {
-		return slices.ContainsFunc(r.entries, func(e rosterEntry) bool { return e.best.Status != nil && match(e) })
-	}
-	switch {
-	case answered(func(e rosterEntry) bool { return e.voter }): // A voter responded, so the reads are examined below.
-	case answered(func(e rosterEntry) bool { return e.learner }):
-		return Opt[bool]{}, UnknownLearnerOnly
-	case list.ok && slices.ContainsFunc(o.Answers, func(a Answer) bool { return a.Status != nil && a.Balanced && !a.Scattered }):
-		return Opt[bool]{}, UnknownUnconfigured
-	case slices.ContainsFunc(o.Answers, func(a Answer) bool { return a.Status != nil && a.unattributable(list) }):
-		return Opt[bool]{}, UnknownProxy
-	default:
-		return Opt[bool]{}, noStatusReason(o.Answers)
+	voterResponded := slices.ContainsFunc(r.entries, func(e rosterEntry) bool { return e.voter && e.best.Status != nil })
+	if !voterResponded {
+		return Opt[bool]{}, noVoterReason(o.Answers, r, list)
 	}
 	if !list.ok {
 		return Opt[bool]{}, noMemberListReason(o.Answers, list)
@@ -52,7 +38,9 @@ func quorum(o Observation, main ID, r roster, list chosenList) (Opt[bool], Unkno
 	}
 	routable := advertisedURLsReachable(o, list)
 	for _, e := range r.entries {
-		if !e.listed || e.learner || e.neverReached && len(e.answers) == 0 && routable {
+		isListedVoter := e.listed && !e.learner
+		readPresumedFailed := e.neverReached && len(e.answers) == 0 && routable
+		if !isListedVoter || readPresumedFailed {
 			continue
 		}
 		if confirmed, reason := e.confirmed(); !confirmed.OK {
@@ -67,6 +55,37 @@ func quorum(o Observation, main ID, r roster, list chosenList) (Opt[bool], Unkno
 		}
 	}
 	return Known(false), ""
+}
+
+// anyReadConfirmed reports whether an endpoint served a linearizable read, unless that endpoint is
+// known to belong to another cluster.
+func anyReadConfirmed(answers []Answer, main ID) bool {
+	return slices.ContainsFunc(answers, func(a Answer) bool {
+		// A denied read returns no cluster ID, so fall back to the ID last seen at this endpoint.
+		id := cmp.Or(a.Identity().Cluster, a.Last.Cluster)
+		isOtherCluster := id != 0 && id != main
+		return a.Read.Confirmed() && !isOtherCluster
+	})
+}
+
+// noVoterReason says why the quorum is unknown when no voter returned its Status.
+func noVoterReason(answers []Answer, r roster, list chosenList) Unknown {
+	learnerResponded := slices.ContainsFunc(r.entries, func(e rosterEntry) bool { return e.learner && e.best.Status != nil })
+	loadBalancerResponded := slices.ContainsFunc(answers, func(a Answer) bool {
+		balancesConnections := a.Balanced && !a.Scattered
+		return a.Status != nil && balancesConnections
+	})
+	proxyResponded := slices.ContainsFunc(answers, func(a Answer) bool { return a.Status != nil && a.unattributable(list) })
+
+	switch {
+	case learnerResponded:
+		return UnknownLearnerOnly
+	case loadBalancerResponded && list.ok:
+		return UnknownUnconfigured
+	case proxyResponded:
+		return UnknownProxy
+	}
+	return noStatusReason(answers)
 }
 
 // advertisedURLsReachable reports whether any member responds at a URL that it advertises. If one
@@ -84,12 +103,14 @@ func noStatusReason(answers []Answer) Unknown {
 			return a.StatusFailure != nil && match(a.StatusFailure.Reason)
 		})
 	}
+	anyHadEnoughTime := slices.ContainsFunc(answers, func(a Answer) bool { return !a.deadlineTooShort() })
+
 	switch {
 	case failed(Reason.isAuthError):
 		return UnknownAuth
 	case failed(Reason.TLS):
 		return UnknownTLS
-	case len(answers) > 0 && !slices.ContainsFunc(answers, func(a Answer) bool { return !a.deadlineTooShort() }):
+	case len(answers) > 0 && !anyHadEnoughTime:
 		return UnknownDeadlineTooShort
 	}
 	return UnknownNoAnswer
@@ -100,9 +121,10 @@ func noMemberListReason(answers []Answer, list chosenList) Unknown {
 	if list.proxy {
 		return UnknownProxy
 	}
-	if slices.ContainsFunc(answers, func(a Answer) bool {
+	listWasDenied := slices.ContainsFunc(answers, func(a Answer) bool {
 		return a.ListFailure != nil && a.ListFailure.Reason.isAuthError()
-	}) {
+	})
+	if listWasDenied {
 		return UnknownAuth
 	}
 	return UnknownNoMemberList
@@ -114,7 +136,8 @@ func noMemberListReason(answers []Answer, list chosenList) Unknown {
 func (v *Verdict) determineLeader(o Observation, main ID) {
 	v.HasLeader = v.HasQuorum
 	for _, a := range o.Answers {
-		if !a.confirmed() || a.Identity().Cluster != main || main == 0 {
+		isInMainCluster := main != 0 && a.Identity().Cluster == main
+		if !isInMainCluster || !a.confirmed() {
 			continue
 		}
 		term := a.Read.Term
@@ -124,8 +147,11 @@ func (v *Verdict) determineLeader(o Observation, main ID) {
 		if term > 0 {
 			v.Term = Known(max(v.Term.Or(term), term))
 		}
-		if c, ok := a.Claim(); ok && (v.Leader.Leader == 0 || c.Term > v.Leader.Term) {
-			v.Leader = c
+
+		claim, ok := a.Claim()
+		isNewestClaim := v.Leader.Leader == 0 || claim.Term > v.Leader.Term
+		if ok && isNewestClaim {
+			v.Leader = claim
 		}
 	}
 
