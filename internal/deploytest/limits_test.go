@@ -2,6 +2,7 @@ package deploytest
 
 import (
 	"encoding/json"
+	"fmt"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -144,6 +145,25 @@ func TestChartScopesAsManyClustersAsBefore(t *testing.T) {
 	withNames(9)
 }
 
+// Every selector repeats the names, so a new rule in the largest object reduces the number of clusters that fit.
+// Version 1.4.0 accepted 50 of these clusters, and kubectl could apply it with 19.
+func TestChartScopesAsManyNamedClustersAsBefore(t *testing.T) {
+	suite.Kubernetes(t)
+	withClusters := func(count int) []object {
+		var clusters []object
+		for i := range count {
+			clusters = append(clusters, object{"name": fmt.Sprintf("prod-eu-west-%02d", i), "endpoints": []string{"http://etcd:2379"}})
+		}
+
+		file := filepath.Join(t.TempDir(), "values.json")
+		writeJSON(t, file, object{"preset": "external", "config": object{"clusters": clusters}})
+		return render(t, "a", chart, "--values="+file, ownOnly, "--set=dashboards.enabled=false,prometheusOperator.enabled=true")
+	}
+
+	checkSizes(t, withClusters(19))
+	withClusters(50)
+}
+
 // Prometheus keeps the state of an alert only while its group stays in the same object.
 func TestChartUpgradeKeepsRules(t *testing.T) {
 	suite.Kubernetes(t)
@@ -165,7 +185,7 @@ func TestChartUpgradeKeepsRules(t *testing.T) {
 	}
 
 	now := places(chart)
-	for version, commit := range map[string]string{"1.1.0": "e8f1d884", "1.2.0": "c0008bf2", "1.3.0": "4ee301ec"} {
+	for version, commit := range map[string]string{"1.1.0": "e8f1d884", "1.2.0": "c0008bf2", "1.3.0": "4ee301ec", "1.4.0": "16f9e6c0"} {
 		before := places(earlierChart(t, commit))
 		for name := range before {
 			if len(now[name]) != 1 {

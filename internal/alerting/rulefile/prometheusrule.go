@@ -42,7 +42,7 @@ func (m Manifest) validate() error {
 
 // additionalGroups are the exporter's groups that go into a second object, without their common prefix. The list
 // is fixed, because a group that moves loses the state of its alerts. The chart's prometheusrule.yaml has it too.
-var additionalGroups = []string{"backups", "benchmark", "causes", "duties", "growth", "input", "keys", "members", "raft", "resources"}
+var additionalGroups = []string{"backups", "benchmark", "causes", "duties", "growth", "input", "keys", "members", "raft", "resources", "returns", "writes"}
 
 // maxAppliedSize is six sevenths of Kubernetes' TotalAnnotationSizeLimitB. kubectl apply stores an
 // object's JSON in an annotation, and the rest is left for the user's own changes. The limit must

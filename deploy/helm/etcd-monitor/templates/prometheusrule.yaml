@@ -7,7 +7,7 @@
 One object would be too large for kubectl apply. The split is fixed, because a group that moves loses the state
 of its alerts. internal/alerting/rulefile/prometheusrule.go has the same list, and a test compares the two.
 */}}
-{{- $additional := list "backups" "benchmark" "causes" "duties" "growth" "input" "keys" "members" "raft" "resources" }}
+{{- $additional := list "backups" "benchmark" "causes" "duties" "growth" "input" "keys" "members" "raft" "resources" "returns" "writes" }}
 {{- $bySuffix := dict "" list "-additional" list }}
 {{- range include "etcd-monitor.groups" (dict "root" . "file" "files/etcd-monitor.rules.yml") | fromYamlArray }}
 {{- $suffix := ternary "-additional" "" (has (trimPrefix "etcd-monitor-" .name) $additional) }}
