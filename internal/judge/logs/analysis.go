@@ -1,15 +1,16 @@
-// Package logs finds what the logs of etcd's members show: why the cluster was slow or a member
+// Package logs analyses the logs of etcd members. It reports why the cluster was slow or a member
 // did not start, what happened when, and which requests were expensive.
 //
-// Most slow requests are victims: while the disk stalls, the read of a missing key can be the slowest
-// request in the log. So no request is blamed for its duration, only for the work that it caused.
+// Most slow requests are victims: during a disk stall, a read of a missing key can be the slowest
+// request in the log. A request is therefore blamed only for the work that it caused, never for its
+// duration.
 //
-// A log is read once, and everything that is kept of it has a limit. The lines go three ways: to the
-// problems that etcd names itself (problems.go), to the timeline (timeline.go), and to the signs of
-// slowness (signs.go), from which causes.go concludes.
+// Each log is read once, using a bounded amount of memory. Its lines feed three analyses: the
+// problems that etcd reports itself (problems.go), the timeline (timeline.go), and the symptoms of
+// slowness (signs.go), from which causes.go infers the causes.
 //
-// This package has the phrases, and the words for what it has seen. What a finding means for the
-// cluster, and what to do about it, is in package check.
+// This package matches log messages and describes what it found. Package check explains what a
+// finding means for the cluster and what to do about it.
 package logs
 
 import (
@@ -22,11 +23,12 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcdlog"
 )
 
-// Analysis collects what the logs of a cluster show.
+// Analysis accumulates evidence from the logs of one cluster. Call Read for each log, then Report.
 type Analysis struct {
-	// Site is what starts the members, for the steps. By default, the logs may show it.
+	// Site is the platform that runs the members, and determines the recommended steps. If it is unset, it
+	// may be inferred from the logs.
 	Site platform.Site
-	// Process is the writer of the logs, if that runs on this host; otherwise nil.
+	// Process is the etcd process that writes the logs, or nil unless it is running on this host.
 	Process *Process
 
 	now    time.Time
@@ -40,20 +42,20 @@ type Analysis struct {
 
 	clientErrors, warnings map[string]*repeats
 
-	fatalLine string // the last one of another program
+	fatalLine string // the last fatal line from a program other than etcd
 
 	restoring      bool // etcdutl has begun a restore and has not finished it
 	restoreCrashed bool // that restore has panicked for a known reason
 
 	from, to time.Time
 	sequence int64 // the number of entries so far
-	sampled  bool  // etcd has probably left out lines
-	newTrace bool  // a trace has the form of etcd 3.7
-	stopping bool  // the log ends with a shutdown, whose errors are those of any other
-	inPast   bool  // the last entry is older than the Process, or than the recent past
+	sampled  bool  // etcd's log sampling has probably dropped lines
+	newTrace bool  // a trace in the format of etcd 3.7 was seen
+	stopping bool  // the log ends with a shutdown, so its last errors are routine
+	inPast   bool  // the last entry predates the Process or recentWindow
 }
 
-// New returns an empty analysis. now supplies the year that syslog leaves out.
+// New returns an empty analysis. now supplies the year, which syslog timestamps omit.
 func New(now time.Time) *Analysis {
 	return &Analysis{
 		now: now, groups: groups{byName: map[string]*group{}}, periods: newPeriods(), problems: problems{},
@@ -61,7 +63,8 @@ func New(now time.Time) *Analysis {
 	}
 }
 
-// Read adds a log. If only a part of it can be read, the report says so.
+// Read adds a log to the analysis. If the log is only partly readable, that is noted in the report instead of
+// returned as an error.
 func (a *Analysis) Read(name string, r io.Reader) error {
 	a.members.open(name)
 	a.restoring = false
@@ -77,7 +80,7 @@ func (a *Analysis) Read(name string, r io.Reader) error {
 	return nil
 }
 
-// add takes one line of etcd.
+// add processes one etcd log entry.
 func (a *Analysis) add(e *etcdlog.Entry) {
 	a.sequence++
 	if a.Process != nil {
@@ -94,7 +97,8 @@ func (a *Analysis) add(e *etcdlog.Entry) {
 		e.Level = etcdlog.Fatal
 	}
 
-	// A process that runs may be about to end as the last one did. Otherwise, only the last start counts.
+	// A running process may be about to fail in the same way as its predecessor, so the fatal line is kept
+	// for it. Otherwise, only the most recent start matters.
 	if a.Process == nil && beginsProcess(e) {
 		a.fatalLine = ""
 	}
@@ -110,7 +114,7 @@ func (a *Analysis) add(e *etcdlog.Entry) {
 	a.stopping = m.shutdown != nil
 }
 
-// earliest returns the earlier time; a zero time does not count.
+// earliest returns the earlier of two times, ignoring a zero time.
 func earliest(a, b time.Time) time.Time {
 	if a.IsZero() || !b.IsZero() && b.Before(a) {
 		return b

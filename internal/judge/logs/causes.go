@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// reason is a way in which a log can show a cause. Several may show the same kind.
+// reason identifies the log pattern that indicates a cause. Several reasons can map to the same cause.Kind.
 type reason int
 
 const (
@@ -23,14 +23,14 @@ const (
 	unexplained
 )
 
-// suspect is a cause, and the member on which it acts; nil for the whole cluster.
+// suspect is a suspected cause and the member that it affects. member is nil if the whole cluster is affected.
 type suspect struct {
 	reason reason
 	member *member
 }
 
-// judge returns the causes that an episode shows. Almost every cause leaves the signs of the others
-// too, so each pattern states what must be seen and what rules it out.
+// judge returns the likely causes of an episode. Almost every cause also produces the symptoms of other
+// causes, so each pattern defines both the evidence that it requires and what rules it out.
 func judge(ep episode) []suspect {
 	total := ep.total()
 	if total.trouble() == 0 {
@@ -56,7 +56,8 @@ func judge(ep episode) []suspect {
 		found = append(found, suspect{reason: byRoundTrips})
 	}
 
-	// A peer that is starved or stalled still accepts connections, because its kernel does that.
+	// A timeout points to the network: the kernel accepts connections even for a peer that is stalled or
+	// starved of CPU.
 	if total.timeouts.n > 0 {
 		found = append(found, suspect{reason: byTimeouts})
 	}
@@ -70,12 +71,13 @@ func judge(ep episode) []suspect {
 	return found
 }
 
-// longMaintenance returns the maintenance that is worth naming although no slow request was logged.
+// longMaintenance returns the defragmentations and compactions that took long enough to report even though no
+// slow request was logged.
 func longMaintenance(ep episode) []suspect {
 	var found []suspect
 	for _, m := range ep.members() {
 		switch s := ep[m]; {
-		case s.defrags.longest >= time.Second, s.defrags.n > 0 && s.defrags.longest == 0: // The latter line was cut off.
+		case s.defrags.longest >= time.Second, s.defrags.n > 0 && s.defrags.longest == 0: // A duration of 0 means that the line was truncated.
 			found = append(found, suspect{byDefragmentation, m})
 		case s.compactions.longest >= 10*time.Second:
 			found = append(found, suspect{byCompaction, m})
@@ -84,15 +86,15 @@ func longMaintenance(ep episode) []suspect {
 	return found
 }
 
-// pattern is one way in which the log of a member shows a cause. Two patterns cannot rule each other
-// out, because the compiler rejects variables that depend on each other.
+// pattern recognises one cause in a member's log. Two patterns cannot rule each other out, because the
+// compiler rejects initialisation cycles.
 type pattern struct {
 	reason reason
-	seen   condition   // the evidence of its own
-	unless []condition // each of these rules it out
+	seen   condition   // the evidence that the pattern requires
+	unless []condition // any of these rules the pattern out
 }
 
-// condition asks something about the signs of a member, beside those of all members together.
+// condition is a predicate on the symptoms of one member (s) and of the whole cluster (total).
 type condition func(s, total *signs) bool
 
 func (p pattern) holds(s, total *signs) bool {
@@ -145,13 +147,13 @@ var (
 	}
 
 	holdsUpAnyRequest = anyOf(wasDefragmented.holds, syncedSlowly.holds, readMuch.holds, duringFlood)
-	// A line that is cut off may hide a large request or a long compaction.
+	// A truncated line may hide a large request or a long compaction.
 	holdsUpSmallRequests = anyOf(holdsUpAnyRequest, wroteMuch.holds, wasCompacted.holds, func(s, _ *signs) bool { return s.cutOff > 0 })
 
 	patterns = []pattern{wasDefragmented, syncedSlowly, readMuch, wroteMuch, wasCompacted, lackedCPU, committedSlowly}
 )
 
-// reasonsOf returns all causes that act on one member.
+// reasonsOf returns all causes that affect one member.
 func reasonsOf(s, total *signs) (found []reason) {
 	for _, p := range patterns {
 		if p.holds(s, total) {
@@ -161,11 +163,11 @@ func reasonsOf(s, total *signs) (found []reason) {
 	return found
 }
 
-// matters reports whether something can account for a good part of the longest delay.
+// matters reports whether the total time in t is at least a third of the slowest request's duration.
 func (s *signs) matters(t tally) bool { return t.n > 0 && t.sum >= s.slow.longest.Seconds()/3 }
 
-// heavy reports whether large requests matter. Without traces, one that has waited for a disk looks like
-// one that has worked.
+// heavy reports whether large requests account for a significant part of the delay. Without traces, a request
+// that waited for the disk looks the same as an expensive one, so long syncs rule this out.
 func (s *signs) heavy(l load, total *signs) bool {
 	waited := s.traced == 0 && total.syncs.longest >= l.longest/2
 	return s.matters(l.tally) && !waited && (l.sum >= s.slow.sum/20 || l.longest >= s.slow.longest*3/4)
@@ -182,22 +184,24 @@ func floodSlowsSomeSyncs(s, total *signs) bool {
 	return isFlood(total) && s.syncs.sum < s.to.Sub(s.from).Seconds()/2
 }
 
-// outlastsCompactions is the mark of a slow disk, which makes a compaction slow too.
+// outlastsCompactions reports whether the slowness lasted longer than the compactions. That points to a slow
+// disk, which also slows compactions down.
 func outlastsCompactions(s, _ *signs) bool { return s.to.Sub(s.from).Seconds() > s.compactions.sum+1 }
 
-// waitedForManyCommits rests on this: while the database is committed, writes cannot be applied and reads
-// wait for a lock. A process that is paused at random spends only a small fraction of its delays there.
+// waitedForManyCommits reports whether many small requests were delayed by backend commits. During a commit,
+// writes cannot be applied and reads wait for a lock. In contrast, a process that is paused at random incurs
+// only a small fraction of its delays in those steps.
 func waitedForManyCommits(s, _ *signs) bool {
 	return s.applies.n >= 3 && 3*s.inStore() >= s.slow.n && 5*s.starved.n < s.inStore()
 }
 
-// waitedForOneLongCommit is a single write that is held up, and all reads behind it.
+// waitedForOneLongCommit reports whether a single delayed write blocked all the reads behind it.
 func waitedForOneLongCommit(s, _ *signs) bool {
 	return s.inStore() >= 5 && 2*s.inStore() >= s.slow.n && s.starved.n == 0 && s.locked.longest >= time.Second
 }
 
-// writeRate returns the writes and their bytes a second, or 0 if the period is too short to tell.
-// The revisions in the traces count all writes, also those that were fast or were not logged.
+// writeRate returns the writes and bytes per second, or zeros if the period is too short. It uses the
+// revisions in the traces, which also account for writes that were fast or were not logged.
 func (s *signs) writeRate() (writes, bytes float64) {
 	period := s.lastRevision.at.Sub(s.firstRevision.at).Seconds()
 	if period < 2 || s.writes.n == 0 {
@@ -207,17 +211,17 @@ func (s *signs) writeRate() (writes, bytes float64) {
 	return writes, writes * s.writes.bytes / float64(s.writes.n)
 }
 
-// isFlood reports whether many writes waited at once although the cluster wrote a lot. If a disk or
-// the network holds writes up, few get through.
+// isFlood reports whether many writes were waiting concurrently despite high write throughput. A slow disk or
+// network also makes writes wait, but keeps the throughput low.
 func isFlood(total *signs) bool {
 	writes, bytes := total.writeRate()
 	atOnce := (total.writes.sum + total.unloggedWrites) / max(1, total.to.Sub(total.from).Seconds())
 	return atOnce >= 20 && (writes >= 2000 || writes >= 100 && bytes >= 2<<20)
 }
 
-// waitForRoundTrips reports whether the members show the pattern of a slow network: each does nothing
-// but wait, always about equally long, and the followers twice as long as the leader. A write takes
-// one round trip from the leader, and another one from a follower to the leader.
+// waitForRoundTrips reports whether the members show the pattern of a slow network: their requests only wait
+// for raft, the waits are nearly constant, and followers wait twice as long as the leader. A write needs one
+// round trip from the leader, plus another if it is sent to a follower.
 func waitForRoundTrips(members []*signs) bool {
 	var means []float64
 	for _, s := range members {

@@ -2,11 +2,11 @@ package logs
 
 import "regexp"
 
-// fatalLevel matches that level in the formats of logrus, JSON loggers and klog.
+// fatalLevel matches a fatal log line in the format of logrus, a JSON logger or klog.
 var fatalLevel = regexp.MustCompile(`^(time="[^"]*" level=fatal |FATA\[|\{.*"level":"fatal"|F\d{4} \d\d:)`)
 
-// FatalLines returns the last fatal line of the program around etcd, such as k3s, if there is one. That line
-// need not be about etcd, so it is also known if Report fails.
+// FatalLines returns the last fatal line, if any, of the program that embeds etcd, such as k3s. The line need
+// not concern etcd, so it is available even if Report fails.
 func (a *Analysis) FatalLines() []string {
 	if a.fatalLine == "" {
 		return nil

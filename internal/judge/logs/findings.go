@@ -11,24 +11,24 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
 
-// Finding is a finding of the catalogue, with the fields that explain had before there was one.
+// Finding is a check.Finding with the additional fields of the explain command's JSON output.
 type Finding struct {
 	check.Finding
 
-	Kind string       `json:"kind"` // a cause.Kind, that of a problemType, or client_error
+	Kind string       `json:"kind"` // a cause.Kind, a problemType's kind, or client_error
 	From time.Time    `json:"from,omitzero"`
 	To   time.Time    `json:"to,omitzero"`
-	Next display.Step `json:"next"` // the first of its steps, or of those of its cause
+	Next display.Step `json:"next"` // the first step for this finding or for its cause
 
 	harmless    bool
-	onlyWaiting bool // for an unknown cause: no request was slow
+	onlyWaiting bool // the cause is unknown and no request was slow
 }
 
 func newFinding(id check.ID, kind string, severity cluster.Severity, from, to time.Time) Finding {
 	return Finding{Finding: check.Finding{ID: id, Severity: severity, Source: check.Log, Since: from}, Kind: kind, From: from, To: to}
 }
 
-// findings returns all that the logs show, in the order of their harm.
+// findings returns all findings in the logs, the most harmful first.
 func (a *Analysis) findings() []Finding {
 	if a.Process != nil {
 		return a.presentFindings()
@@ -42,14 +42,14 @@ func (a *Analysis) findings() []Finding {
 	return slices.Concat(urgent, forced, named, minor, slices.DeleteFunc(unknown, explained), forcedEarlier, a.reportClientErrors())
 }
 
-// explainedByStops reports whether the elections or waits of f began when a member stopped.
+// explainedByStops reports whether the elections or waits in f can be explained by a member that had stopped.
 func explainedByStops(f Finding, urgent []Finding) bool {
 	return f.onlyWaiting && slices.ContainsFunc(urgent, func(stop Finding) bool {
 		return stop.ID.Has(check.Stops) && !f.From.Before(stop.From.Add(-time.Minute))
 	})
 }
 
-// evidence returns what other evidence can be combined with.
+// evidence returns the results in a form that package check can combine with evidence from other sources.
 func (a *Analysis) evidence(found []Finding) check.Logs {
 	l := check.Logs{Voters: a.members.voters(), Repeated: a.repeatedErrors(), Fatal: a.FatalLines(), MissesPeers: a.missesPeers()}
 	for _, m := range a.members.distinct() {
@@ -66,8 +66,8 @@ func (a *Analysis) evidence(found []Finding) check.Logs {
 	return l
 }
 
-// conclude returns the findings in the order of the verdict and with their steps, the remarks on the
-// releases, and the plan.
+// conclude returns the findings in verdict order with their steps, the remarks about the etcd versions, and
+// the overall plan.
 func conclude(found []Finding, l check.Logs, site platform.Site) (concluded []Finding, versions []check.Finding, plan []display.Step) {
 	all := slices.Concat(check.Conclude(l.Findings[:len(found)]), check.Conclude(check.OfLoggedReleases(l.Members)))
 	all = check.Advise(all, check.Situation{Logs: l, LogAlone: true, Config: config.Cluster{Site: site}})
@@ -86,7 +86,7 @@ func conclude(found []Finding, l check.Logs, site platform.Site) (concluded []Fi
 	return concluded, all[len(found):], plan
 }
 
-// indexOf finds a finding again after the verdict has moved it.
+// indexOf returns the original index of a finding that check.Conclude has reordered.
 func indexOf(found []Finding, c check.Finding) int {
 	return slices.IndexFunc(found, func(f Finding) bool {
 		return f.ID == c.ID && f.Member == c.Member && f.Text == c.Text && f.Since.Equal(c.Since)

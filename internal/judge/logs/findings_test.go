@@ -82,7 +82,7 @@ func TestACrashHasItsEvidence(t *testing.T) {
 	}
 }
 
-// Real members have ended with these errors, which come from libraries and so are not in the list of exits.
+// Real members have exited with these errors. They come from libraries, so they are not listed in testdata/exits.tsv.
 func TestErrorsOfLibraries(t *testing.T) {
 	const missing = `,"error":"open /etc/a: no such file or directory"`
 	for log, want := range map[string]check.ID{
@@ -100,7 +100,7 @@ func TestErrorsOfLibraries(t *testing.T) {
 	}
 }
 
-// Each of these lines has the words of a more usual cause, or has several.
+// Each of these lines either resembles a more common problem or has several possible causes.
 func TestLookalikes(t *testing.T) {
 	fatal := func(err string) string { return line(0, "fatal", "discovery failed", fmt.Sprintf(`,"error":%q`, err)) }
 	warned := func(message, err string) string {
@@ -192,7 +192,7 @@ func TestAnUnknownCauseIsNoSymptomOfAnotherEpisode(t *testing.T) {
 	}
 }
 
-// At whatever width a terminal cuts or wraps the lines, the cause is the true one or none.
+// Whatever the width at which a terminal truncates or wraps the lines, the report names the true cause or none.
 func TestCutLinesBlameNothingElse(t *testing.T) {
 	var zap, text string
 	for i := range 6 {

@@ -8,25 +8,27 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
 
-// forcedStart is the start with --force-new-cluster that has last left a member alone.
+// forcedStart records the most recent start with --force-new-cluster that left a member without peers.
 type forcedStart struct {
 	at, last time.Time
 	quote    string
 
-	removing bool // removals that the member logs now are the work of the flag
+	removing bool // the flag is the cause of any removals being logged
 	removed  bool
 	rejected bool // a removed member was still running
 	joined   bool // a member has been added since
 }
 
-// followForcedStart notes such a start, and what has come of it. Until a member serves, it replays old changes of the list.
+// followForcedStart tracks a start with --force-new-cluster and its consequences. Until a member serves
+// clients, the membership changes that it logs are old ones being replayed.
 func (m *member) followForcedStart(e *etcdlog.Entry) {
 	switch f := m.forced; {
 	case hasPrefix(e.Message, "forcing restart member", "forcing restart of member"):
 		if f == nil || f.joined || !f.removed {
 			m.forced = &forcedStart{at: e.Time, last: e.Time, quote: quote(e, e.Message)}
 		}
-		// etcd appends an entry for each removal. Older releases do not log the index before that.
+		// etcd appends a raft entry for each removal, which raises the commit index. Older releases do not
+		// log the previous index.
 		before := e.Number("wal-commit-index")
 		m.forced.removing = before == 0 || e.Number("commit-index") > before
 	case f == nil, f.joined:
@@ -42,7 +44,8 @@ func (m *member) followForcedStart(e *etcdlog.Entry) {
 	}
 }
 
-// reportForcedStarts returns those that have removed members which are still missing, and the rest.
+// reportForcedStarts returns a finding for each start with --force-new-cluster. A finding is urgent if the
+// start removed members and none have been added since.
 func (a *Analysis) reportForcedStarts() (urgent, minor []Finding) {
 	for _, writer := range a.members.all {
 		start, m := writer.forced, writer.resolved()

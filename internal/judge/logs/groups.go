@@ -14,7 +14,7 @@ import (
 
 const (
 	maxGroups  = 2048
-	maxCallers = 16 // of a group
+	maxCallers = 16 // per group
 	maxAddress = 64 // bytes
 
 	others     = "(others)"
@@ -29,11 +29,11 @@ type group struct {
 	worked bool
 
 	took        tally
-	bytes, keys int64 // of the largest request
+	bytes, keys int64 // the maximum in any one request
 	callers     map[string]int64
 }
 
-// groups has the groups that took most time. The others are added up.
+// groups holds the request groups that took the most time. The remaining requests are totalled under "(others)".
 type groups struct {
 	byName map[string]*group // by outcome, operation and prefix
 	buffer []byte
@@ -71,7 +71,8 @@ func (gs *groups) get(worked bool, op operation, prefix []byte) *group {
 	return g
 }
 
-// isBinary reports whether a prefix is no text. The end of a long one may be half a character.
+// isBinary reports whether a prefix is binary data. Only short prefixes are checked for invalid UTF-8,
+// because a long one may have been truncated in the middle of a character.
 func isBinary(prefix []byte) bool {
 	return bytes.ContainsFunc(prefix[:min(len(prefix), 64)], func(c rune) bool { return c < '\t' }) ||
 		len(prefix) < 64 && bytes.ContainsRune(prefix, utf8.RuneError)
@@ -87,8 +88,8 @@ func (g *group) addCaller(host string, requests int64) {
 	g.callers[host] += requests
 }
 
-// fold adds the lighter half of the groups to the others, so that a heavy group is found wherever
-// in the log it begins.
+// fold merges the less significant half of the groups into "(others)". That makes room for new groups, so an
+// expensive one is found however late in the log it first appears.
 func (gs *groups) fold() {
 	keys := slices.SortedFunc(maps.Keys(gs.byName), func(a, b string) int {
 		return cmp.Or(heavierFirst(gs.byName[a], gs.byName[b]), cmp.Compare(a, b))
@@ -110,7 +111,7 @@ func (g *group) absorb(other *group) {
 	}
 }
 
-// heavierFirst sorts the groups that worked before those that waited, and each by their time.
+// heavierFirst sorts expensive groups before those that only waited, and then by descending total time.
 func heavierFirst(a, b *group) int {
 	switch {
 	case a.worked && !b.worked:
@@ -132,7 +133,7 @@ func prefixOf(key []byte) []byte {
 		from := max(end, 1)
 		slash := bytes.IndexByte(key[from:], '/')
 		if slash < 0 {
-			if depth == 0 || isKubernetes(key) { // A list of Kubernetes may leave out the last slash.
+			if depth == 0 || isKubernetes(key) { // A Kubernetes list request may omit the trailing slash.
 				return key
 			}
 			break
@@ -142,14 +143,15 @@ func prefixOf(key []byte) []byte {
 	return key[:end]
 }
 
-// kubernetesPrefixes are the usual values of --etcd-prefix. A log has no values that could prove more.
+// kubernetesPrefixes are the usual values of the API server's --etcd-prefix. Logs do not contain stored
+// values, so the prefix is the only way to recognise a Kubernetes key.
 var kubernetesPrefixes = []string{"/registry/", "/kubernetes.io/", "/openshift.io/"}
 
 func isKubernetes(key []byte) bool {
 	return slices.ContainsFunc(kubernetesPrefixes, func(p string) bool { return bytes.HasPrefix(key, []byte(p)) })
 }
 
-// hasSubdirectories reports whether a directory of Kubernetes holds several resources.
+// hasSubdirectories reports whether a Kubernetes key prefix contains several resource types.
 func hasSubdirectories(prefix []byte) bool {
 	if !isKubernetes(prefix) {
 		return false
@@ -158,7 +160,7 @@ func hasSubdirectories(prefix []byte) bool {
 	return bytes.IndexByte(directory, '.') >= 0 || string(directory) == "services/" || string(directory) == "oauth/"
 }
 
-// nameOf returns the resource that is stored under a prefix, as kubectl calls it, or the prefix.
+// nameOf returns kubectl's name for the resource stored under a prefix, or the prefix itself if it is not recognised.
 func nameOf(prefix string) string {
 	if !isKubernetes([]byte(prefix)) {
 		return prefix
@@ -174,7 +176,7 @@ func nameOf(prefix string) string {
 	return prefix
 }
 
-// tally counts things that take time.
+// tally holds the count, sum and maximum of a set of durations.
 type tally struct {
 	n       int64
 	sum     float64 // seconds, because a Duration can overflow

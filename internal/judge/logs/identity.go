@@ -10,7 +10,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcdlog"
 )
 
-// learn takes what a member logs about itself and its cluster.
+// learn records the name, version, paths and cluster details that a member logs about itself.
 func (m *member) learn(e *etcdlog.Entry) {
 	switch string(e.Message) {
 	case "Running: ":
@@ -43,8 +43,8 @@ var (
 	pathFlag = regexp.MustCompile(`"--?(?:cert|config)-file(?:=|", ?")([^"]+)"`)
 )
 
-// nameAtStart returns the name with which a process begins. Its arguments come first, and are all
-// that a member logs if it rejects its settings.
+// nameAtStart returns the member name in a startup entry, or "" for any other entry. It also checks the
+// command line, which etcd logs first and which is the only source if etcd rejects its settings.
 func nameAtStart(e *etcdlog.Entry) string {
 	if !beginsProcess(e) {
 		return ""
@@ -66,12 +66,12 @@ func membersIn(initial []byte) int {
 	return len(names)
 }
 
-// learnFromRaft takes the voters from a message of raft, and the ID of a member if no other line has
-// had it. Each value must have its end, because the message may be cut off.
+// learnFromRaft extracts the number of voters from a raft message, and the member ID if it is still unknown.
+// The message may be truncated, so a value is used only if its closing delimiter is present.
 func (ms *members) learnFromRaft(m *member, message []byte) {
 	if _, rest, ok := bytes.Cut(message, []byte(" switched to configuration voters=(")); ok {
 		if voters, _, whole := bytes.Cut(rest, []byte(")")); whole {
-			m.voters = max(m.voters, len(bytes.Fields(voters))) // A restart replays the list from its first member.
+			m.voters = max(m.voters, len(bytes.Fields(voters))) // A restart replays the additions one at a time.
 		}
 	}
 
@@ -82,8 +82,8 @@ func (ms *members) learnFromRaft(m *member, message []byte) {
 	}
 }
 
-// voters returns the size of the cluster. A member that stops while it replays its log has seen only
-// the first members, so the largest number counts.
+// voters returns the largest number of voters that any member logged. Smaller numbers are ignored because a
+// member that stops while replaying its WAL has seen only the first few members.
 func (ms *members) voters() cluster.Opt[int] {
 	most := 0
 	for _, m := range ms.distinct() {

@@ -6,24 +6,24 @@ import (
 )
 
 const (
-	// joinWindow is how far apart the lines about a request can be. etcd writes them one after the other.
+	// joinWindow is the maximum time between the lines about one request. etcd writes them in quick succession.
 	joinWindow = 250 * time.Millisecond
-	// maxRecent limits the requests of a member that wait for further lines.
+	// maxRecent is the maximum number of requests per member that are held while waiting for further lines.
 	maxRecent = 128
-	// After sampledFrom equal messages in a second, etcd logs only one of sampledEvery. The source is
-	// DefaultZapLoggerConfig in its client/pkg/logutil/zap.go.
+	// After sampledFrom identical messages in a second, etcd logs only one in every sampledEvery. See
+	// DefaultZapLoggerConfig in etcd's client/pkg/logutil/zap.go.
 	sampledFrom, sampledEvery = 100, 100
-	// probeKey is what our probes read, and etcdctl endpoint health.
+	// probeKey is the key read by our probes and by etcdctl endpoint health.
 	probeKey = "health"
 )
 
-// recentRequests is a queue of the requests of a member about which more lines may follow.
+// recentRequests is a queue of a member's requests for which more log lines may follow.
 type recentRequests struct {
 	ring       [maxRecent]request
 	first, len int
 
 	second   int64
-	inSecond [statsLine + 1]int // lines of each kind
+	inSecond [statsLine + 1]int // the number of lines of each kind in that second
 }
 
 func (q *recentRequests) at(i int) *request { return &q.ring[(q.first+i)%maxRecent] }
@@ -73,7 +73,7 @@ func (r *request) continuesWith(line *request) bool {
 		return false
 	}
 
-	// The apply of a write is only a part of it.
+	// The apply is only part of a write, so the other lines report at least as long a duration.
 	if r.lines == applyLine && r.applying > 0 {
 		return line.took >= r.took
 	}
@@ -81,7 +81,7 @@ func (r *request) continuesWith(line *request) bool {
 }
 
 func (r *request) merge(line *request) {
-	// A trace has no size, and either of the other lines is enough.
+	// A trace does not include the size, but either of the other two lines provides it.
 	if line.lines != traceLine {
 		r.sizeLost = line.sizeLost && (r.sizeLost || r.lines == traceLine)
 	}
@@ -102,13 +102,13 @@ func (r *request) merge(line *request) {
 	}
 }
 
-// finishOldest counts the request that has waited longest for further lines.
+// finishOldest removes the oldest request from the member's queue and adds it to the statistics.
 func (a *Analysis) finishOldest(m *member) {
 	q := &m.recent
 	r := q.at(0)
 	q.first, q.len = (q.first+1)%maxRecent, q.len-1
 	if r.failed && r.op == opRead && string(r.key) == probeKey {
-		return // It has waited for as long as the probe let it, which says nothing about the member.
+		return // Its duration reflects the probe's timeout, not the member's speed.
 	}
 
 	g := a.groups.add(r)

@@ -10,23 +10,23 @@ import (
 
 const (
 	maxLastWords = 3
-	// lastWordsWithin is how long before the end of a process an error can bear on it.
+	// lastWordsWithin is how long before a process exits an error is still considered relevant to the exit.
 	lastWordsWithin = 30 * time.Second
 )
 
-// lastWords has the latest warnings and errors of a process, the oldest first. They are the evidence
-// if it ends with a line that gives no reason.
+// lastWords holds the latest warnings and errors of a process, oldest first. They serve as evidence if the
+// process exits without logging a reason.
 type lastWords []lastWord
 
 type lastWord struct {
 	at          time.Time
 	level       etcdlog.Level
 	bare, whole bool
-	text        []byte // not yet masked, which takes too long for every line
-	message     int    // the length of the message, with which the text begins
+	text        []byte // unmasked, because masking every line would be too slow
+	message     int    // the length of the message at the start of text
 }
 
-// routine reports whether the line has no level, and so may be mere information.
+// routine reports whether the line has no log level and may therefore be merely informational.
 func (w lastWord) routine() bool { return w.bare && w.level != etcdlog.Fatal }
 
 func (w *lastWords) add(e *etcdlog.Entry, text []byte) {
@@ -40,8 +40,8 @@ func (w *lastWords) add(e *etcdlog.Entry, text []byte) {
 	*w = append(*w, lastWord{at: e.Time, level: e.Level, bare: e.Bare, whole: !e.Lacks("error"), text: text, message: min(len(e.Message), len(text))})
 }
 
-// repeatedBy reports whether a line is Go's copy of a panic that etcd has just logged. The copy lacks
-// the error, and so would lead to another cause.
+// repeatedBy reports whether e is the Go runtime's copy of a panic that etcd has just logged. The copy omits
+// the error, so it would be attributed to a different cause.
 func (w lastWords) repeatedBy(e *etcdlog.Entry) bool {
 	message, isPanic := bytes.CutPrefix(e.Message, []byte("panic: "))
 	return isPanic && slices.ContainsFunc(w, func(old lastWord) bool {
@@ -49,7 +49,7 @@ func (w lastWords) repeatedBy(e *etcdlog.Entry) bool {
 	})
 }
 
-// addAttempts takes the requests for the member list that have failed, because they have the addresses.
+// addAttempts attaches the failed requests for the member list to p, because they contain the peer addresses.
 func (p *problem) addAttempts(w lastWords) {
 	var attempts []string
 	for _, word := range w {
@@ -62,10 +62,10 @@ func (p *problem) addAttempts(w lastWords) {
 	}
 }
 
-// addCrash takes a fatal line that gives no known reason, and looks for one in the lines before it.
+// addCrash records a fatal line that gives no known reason, and searches the preceding lines for the cause.
 func (a *Analysis) addCrash(crashed *problemType, m *member, e *etcdlog.Entry, text []byte) {
-	// In the journal, the fatal line of etcd 3.4 has no level, and only systemd shows that it was the last.
-	// Before any other end, such a line is routine.
+	// In the journal, etcd 3.4's fatal line has no level, and only systemd's exit message shows that it was
+	// fatal. Without that message, a line with no level is treated as routine.
 	exited := containsAny(e.Message, "process exited")
 	recent := slices.DeleteFunc(slices.Clone(m.lastWords), func(w lastWord) bool {
 		known := meaningOf(w.text, true)

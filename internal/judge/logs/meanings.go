@@ -5,26 +5,27 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
 
-// meaning leads from an error of a client or a warning of the server to its entry.
+// meaning maps a client error or a server warning to its entry in the check catalogue.
 type meaning struct {
 	id     check.ID
 	detail string
-	text   string // empty if the Meaning of the entry says it
+	text   string // if empty, the catalogue entry's Meaning is used
 
 	phrases  []string
-	general  bool // other services cause it too, so the line must mention etcd
-	alone    bool // counts only as a message that is pasted by itself, not as a piece of a wrapped line
+	general  bool // not specific to etcd, so the line must mention etcd
+	alone    bool // matches only a message pasted on its own, not part of a wrapped line
 	harmless bool
-	// mayHideData marks a routine notice that can also be the reason why a member has started without its data.
-	// It ranks as harmless, but is not called so.
+	// mayHideData marks a routine notice that can also explain why a member started without its data. The
+	// notice is ranked as harmless but is not described as harmless.
 	mayHideData bool
 
-	// withoutLog means that beside a log of etcd, the line is about another program or another time.
+	// withoutLog suppresses the rule if the input includes an etcd log, because the line must then concern
+	// another program or another time.
 	withoutLog bool
 }
 
-// meanings are tried in this order, without regard to case, because clients reword etcd's errors. So
-// the reason of an error comes before the timeout that it causes.
+// meanings are tried in order, so the cause of an error is listed before the timeout that results from it.
+// Matching ignores case because clients reword etcd's errors.
 var meanings = []meaning{
 	{id: check.RevisionCompacted, harmless: true, phrases: []string{"required revision has been compacted"}},
 	{id: check.RevisionInFuture, phrases: []string{"required revision is a future revision"}},
@@ -78,7 +79,8 @@ var meanings = []meaning{
 	{id: check.PathNotFound, general: true, phrases: []string{"404 page not found", "404 Not Found"}},
 	{id: check.ServerStopped, phrases: []string{"etcdserver: server stopped"}},
 
-	// These are from etcdutl snapshot restore. "Error: " tells them from the same words of a starting member.
+	// These errors come from etcdutl snapshot restore. The "Error: " prefix distinguishes them from the same
+	// messages logged by a starting member.
 	{
 		id: check.RestoreBackupUnusable, phrases: []string{"snapshot missing hash"},
 		text: "A restore failed because the backup does not end with a hash: it is truncated, compressed, or a copy of a member's database.",
@@ -146,7 +148,7 @@ var meanings = []meaning{
 	{id: check.HealthCheckNeedsCurl, phrases: []string{`"curl": executable file not found`, `\"curl\": executable file not found`}},
 	{id: check.CurlMissing, withoutLog: true, phrases: []string{"curl: not found"}},
 	{id: check.ClientRequestSlow, phrases: []string{"Slow etcd operation"}},
-	{ // Vault and clients of DHCP have leases, too. The bracket ends the header of klog.
+	{ // Vault and DHCP clients also renew leases, so these phrases include the bracket that ends a klog header.
 		id: check.ControllerLostLease,
 		phrases: []string{
 			"leaderelection lost", "leader election lost", "] failed to renew lease", `] "failed to renew lease`, "failed to renew lease kube-",
@@ -198,12 +200,12 @@ var meanings = []meaning{
 	{id: check.RequestRejected, phrases: []string{"desc = etcdserver: ", "Error: etcdserver: ", `"etcdserver: `, "'etcdserver: "}},
 }
 
-// These take more than a phrase to recognise.
+// These rules cannot be recognised from a phrase alone.
 var (
 	// plainScrape is a request without TLS to a port that requires it.
 	plainScrape = meaning{id: check.ScrapeWithoutTLS}
 	// portCheck is a connection that ends before its handshake.
 	portCheck = meaning{id: check.PortChecked, harmless: true}
-	// endedHandshake is like portCheck, but the line has a server name, which only a client of TLS sends.
+	// endedHandshake is like portCheck, but the line includes a server name, which only a TLS client sends.
 	endedHandshake = meaning{id: check.HandshakeEnded}
 )

@@ -10,45 +10,45 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcdlog"
 )
 
-// maxMembers limits the members that are told apart. The lines of further ones count for the last.
+// maxMembers is the maximum number of members tracked. Lines from any further members are attributed to the last one.
 const maxMembers = 64
 
-// maxID is the length of the ID of a member, in hexadecimal digits.
+// maxID is the maximum length of a member ID, in hexadecimal digits.
 const maxID = 16
 
 // unnamed is the label of a member about which nothing is known.
 const unnamed = "the member"
 
-// someMember stands for the writer of a line in a log in which members cannot be told apart.
+// someMember is the label used if a log mixes lines from members that cannot be distinguished.
 const someMember = "a member"
 
-// member is the writer of some lines.
+// member holds what the logs reveal about one etcd member.
 type member struct {
-	id, name, version string // empty until a line has them
+	id, name, version string // empty until they appear in the log
 	clusterID         string
-	paths             [2]string // of its data and its certificate
-	voters            int       // the most in any configuration; 0 if it has logged none
-	source, file      string    // source is in the prefix of its lines
-	same              *member   // set if it has turned out to be an earlier one, as with rotated logs
+	paths             [2]string // its data directory, and its certificate or configuration file
+	voters            int       // the maximum in any logged configuration; 0 if none was logged
+	source, file      string    // source is the host or pod in the line prefix
+	same              *member   // set if this is a duplicate of another member, as with rotated logs
 	label             string    // set when all logs have been read
 
-	mixed  bool // lines of other members may have been taken for its own
-	parted bool // since the last line with its ID, the log of another process may have begun
+	mixed  bool // lines from other members may have been attributed to it
+	parted bool // another process's log may have begun since its ID last appeared
 
 	lines     int64
-	lastAt    time.Time // of its last line
+	lastAt    time.Time // the time of its last line
 	startedAt moment
 	readyAt   moment // when it last began to serve clients
 	serving   bool   // its process has served clients, and has not ended since
 	fatalAt   moment
 	lastWords lastWords
-	forced    *forcedStart // nil if it has logged none
-	shutdown  *shutdown    // nil unless its last process has begun one
+	forced    *forcedStart // nil unless it logged a start with --force-new-cluster
+	shutdown  *shutdown    // nil unless its latest process has begun to shut down
 	recent    recentRequests
-	defrag    moment // when a defragmentation began that has not ended
+	defrag    moment // the start of a defragmentation that has not finished
 
-	plainCalls   [2]time.Time           // the last connections without TLS at its peer port
-	dialFailures map[string]dialFailure // by the ID of the peer
+	plainCalls   [2]time.Time           // the times of the last two non-TLS connections to its peer port
+	dialFailures map[string]dialFailure // keyed by peer ID
 }
 
 // resolved returns the member under which the lines of m are reported.
@@ -59,8 +59,8 @@ func (m *member) resolved() *member {
 	return m
 }
 
-// members finds out who wrote a line. Few lines name their member, so a line belongs to the same
-// member as the previous one with that prefix in that file, until another ID appears.
+// members attributes log lines to members. Few lines name their member, so a line is attributed to the same
+// member as the previous line with the same prefix in the same file, until a different ID appears.
 type members struct {
 	all      []*member
 	file     string
@@ -82,7 +82,7 @@ func (ms *members) of(e *etcdlog.Entry) *member {
 		ms.assign(source, m)
 	}
 
-	// Logs that were joined go back in time, or have a gap.
+	// Where two logs were concatenated, the timestamps jump backwards or leave a gap.
 	gap := e.Time.Sub(m.lastAt)
 	m.parted = m.parted || beginsProcess(e) || e.Time.IsZero() || gap < -time.Second || gap > 30*time.Second
 
@@ -110,7 +110,7 @@ func (ms *members) assign(source []byte, m *member) {
 	}
 }
 
-// bySourceOrNew continues with the member that had this prefix in an earlier file.
+// bySourceOrNew returns the member that had this line prefix in an earlier file, or creates a new member.
 func (ms *members) bySourceOrNew(source string) *member {
 	for _, m := range ms.all {
 		if source != "" && m.source == source {
@@ -130,9 +130,9 @@ func (ms *members) create(source string) *member {
 	return m
 }
 
-// identify returns the member with that ID, which has appeared among the lines of current.
+// identify returns the member with the given ID, which appeared in a line attributed to current.
 func (ms *members) identify(current *member, id string) *member {
-	// Two members take turns under one prefix, so a line without an ID may be of either.
+	// If two members' lines are interleaved under one prefix, a line without an ID could come from either.
 	mixed := current.mixed || current.id != "" && !current.parted
 	current.mixed = mixed
 
@@ -170,7 +170,7 @@ func (ms *members) distinct() []*member {
 	return slices.DeleteFunc(slices.Clone(ms.all), func(m *member) bool { return m.same != nil })
 }
 
-// labelled gives every member a label of its own, and returns those that are reported.
+// labelled assigns a unique label to each distinct member and returns those members.
 func (ms *members) labelled() []*member {
 	distinct := ms.distinct()
 	uses := map[string]int{}
@@ -179,7 +179,7 @@ func (ms *members) labelled() []*member {
 		if m.file == StandardInput || ms.files == 1 && len(distinct) == 1 {
 			file = ""
 		}
-		if m.name == "default" { // That is etcd's name for a member without one.
+		if m.name == "default" { // etcd uses this name if none is configured.
 			m.name = ""
 		}
 		m.label = cmp.Or(m.name, m.source, file, m.id, unnamed)
@@ -211,7 +211,7 @@ func (m *member) shown() string {
 	return m.label
 }
 
-// identity returns the member of a finding; "" if the log does not identify it.
+// identity returns the member's label for use in a finding, or "" if the log does not identify the member.
 func (m *member) identity() string {
 	if m.mixed || m.label == unnamed {
 		return ""
@@ -219,7 +219,7 @@ func (m *member) identity() string {
 	return m.label
 }
 
-// called returns how a sentence refers to a member.
+// called returns the phrase that refers to the member in a sentence, such as "member m1".
 func (m *member) called() string {
 	if m.identity() == "" {
 		return m.shown()
@@ -227,5 +227,5 @@ func (m *member) called() string {
 	return "member " + m.label
 }
 
-// sentence begins a sentence with a member.
+// sentence returns a sentence with the member as its subject, followed by rest.
 func (m *member) sentence(rest string) string { return capitalised(m.called()) + " " + rest }

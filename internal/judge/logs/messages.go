@@ -23,24 +23,24 @@ const (
 	shownWarnings = 10
 )
 
-// Warning is a warning or error of etcd that belongs to no finding.
+// Warning is an etcd warning or error that belongs to no finding.
 type Warning struct {
 	ID       check.ID `json:"id,omitempty"` // empty if its meaning is unknown
-	Text     string   `json:"text"`         // of the first such line
+	Text     string   `json:"text"`         // the text of the first matching line
 	Count    int64    `json:"count"`
 	Meaning  string   `json:"meaning,omitempty"` // empty if it is unknown
 	Harmless bool     `json:"harmless"`
 }
 
-// repeats counts the lines with one meaning.
+// repeats counts the lines that match one rule or share one message.
 type repeats struct {
 	meaning *meaning
 	quote   string
 	count   int64
 	rhythm             // zero for the lines of other programs
-	caller  netip.Addr // of the last line, if that is about a connection
+	caller  netip.Addr // the remote address in the last line, if any
 
-	variants map[string]*repeats // the different lines, if the meaning says little about them
+	variants map[string]*repeats // the distinct lines, if the rule is a generic one
 }
 
 // figures quotes the first line, or the most frequent variants.
@@ -63,7 +63,7 @@ func containsAny(text []byte, phrases ...string) bool {
 	return slices.ContainsFunc(phrases, func(phrase string) bool { return bytes.Contains(text, []byte(phrase)) })
 }
 
-// lowerPhrases has the phrases of each meaning in lower case.
+// lowerPhrases holds the phrases of each rule in lower case.
 var lowerPhrases = func() [][]string {
 	all := make([][]string, len(meanings))
 	for i, m := range meanings {
@@ -92,10 +92,11 @@ func meaningOf(text []byte, aboutEtcd bool) *meaning {
 	return nil
 }
 
-// tellingFields are the ends of the names of the fields that are quoted. Others may hold tokens or values.
+// tellingFields are the name suffixes of the log fields that may be quoted. Other fields may contain tokens
+// or stored values.
 var tellingFields = []string{"version", "addr", "address", "addresses", "server-name", "dns-names", "url", "urls", "path", "dir", "cluster-id", "peer-id"}
 
-// quote returns the message and the error of a line, and the fields by which a reader can judge it.
+// quote returns the message and error of an entry, followed by the fields that help a reader to interpret it.
 func quote(e *etcdlog.Entry, text []byte) string {
 	const maxQuoted = 6
 
@@ -112,14 +113,15 @@ func quote(e *etcdlog.Entry, text []byte) string {
 	return masked(text) + " (" + strings.Join(fields, ", ") + ")"
 }
 
-// masked returns a text of a log without the secrets that can be recognised, and short enough to keep.
+// masked returns log text with recognisable secrets masked, truncated to maxText bytes.
 func masked(text []byte) string { return clip([]byte(logging.MaskedQuote(string(text)))) }
 
 func hasPrefix(line []byte, prefixes ...string) bool {
 	return slices.ContainsFunc(prefixes, func(prefix string) bool { return bytes.HasPrefix(line, []byte(prefix)) })
 }
 
-// pastedProblem recognises a message without time and level, if no other program has such words.
+// pastedProblem recognises a startup error that was pasted without its timestamp and level. It matches only
+// messages that are unique to etcd.
 func pastedProblem(line []byte) *meaning {
 	for i := range problemTypes {
 		switch t := &problemTypes[i]; t.id {
@@ -155,7 +157,7 @@ func (m *meaning) sentences() string {
 	return text
 }
 
-// finding returns what lines with a meaning show.
+// finding returns the finding for the counted lines, which must match a rule.
 func (r *repeats) finding() Finding {
 	m := r.meaning
 	f := newFinding(m.id, "client_error", cluster.Warning, time.Time{}, r.last)
@@ -178,7 +180,8 @@ func (a *Analysis) reportClientErrors() (all []Finding) {
 
 var numbers = regexp.MustCompile(`[0-9a-f]*[0-9][0-9a-f]*`)
 
-// addWarning keeps a line that names no problem, unless the timeline and the causes account for it.
+// addWarning records a line that matches no problem type, unless the timeline and the cause analysis already
+// cover it.
 func (a *Analysis) addWarning(e *etcdlog.Entry, text []byte) {
 	if containsAny(e.Message, "slow fdatasync", "heartbeat on time", "ReadIndex response", "read index response", "likely overloaded",
 		"peer became inactive", "lost TCP streaming connection", "dropped internal Raft message") {
@@ -211,14 +214,15 @@ func (a *Analysis) addWarning(e *etcdlog.Entry, text []byte) {
 	r.caller = callerOf(e)
 }
 
-// knownWarnings returns the warnings that have an entry. They name no problem, so they are only remarks.
+// knownWarnings returns findings for the warnings that have a catalogue entry. They match no problem type, so
+// they are normally only informational.
 func (a *Analysis) knownWarnings() (all []Finding) {
 	for _, r := range mostFirst(a.warnings) {
 		if r.meaning == nil {
 			continue
 		}
 
-		// Of a Process, only a client that keeps being turned away is worth that.
+		// For a running Process, report only a client that is still being rejected repeatedly.
 		f := r.finding()
 		if a.Process == nil {
 			f.Severity = cluster.Info

@@ -10,7 +10,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
 
-// The meanings of a failure that mentions etcd and has none of the known phrases.
+// These are the fallback rules for a failure that mentions etcd but matches no known phrase.
 var (
 	someTimeout = meaning{id: check.OtherTimeout}
 	someRefusal = meaning{id: check.OtherRefusal}
@@ -18,7 +18,7 @@ var (
 	noRule      = meaning{id: check.OtherFailure}
 )
 
-// addOtherLine looks for a failure about etcd in a line of another program, and reports whether it has one.
+// addOtherLine records an etcd-related failure in a line from another program, and reports whether it found one.
 func (a *Analysis) addOtherLine(line, message []byte) bool {
 	if fatalLevel.Match(message) {
 		a.fatalLine = quoteLine(message)
@@ -32,7 +32,7 @@ func (a *Analysis) addOtherLine(line, message []byte) bool {
 		return false
 	}
 
-	// Only the message counts here, or every error on a host with etcd in its name would.
+	// Check only the message. Otherwise, every error on a host with "etcd" in its name would match.
 	general := m == nil && aboutEtcd && mentionsEtcd(message) && !isPieceOfJSON(message)
 	if general {
 		m = generalMeaning(message)
@@ -61,7 +61,7 @@ func (a *Analysis) countClientError(m *meaning, line []byte) *repeats {
 	return r
 }
 
-// addVariant counts the lines together that differ only in their numbers.
+// addVariant counts a line, grouping it with lines that differ only in their numbers.
 func (r *repeats) addVariant(line, message []byte) {
 	key := make([]byte, 0, maxText)
 	for _, c := range message[:min(len(message), 2*maxText)] {
@@ -77,7 +77,8 @@ func (r *repeats) addVariant(line, message []byte) {
 	}
 }
 
-// quoteLine shortens a long line in its middle, because the error is at the end.
+// quoteLine masks secrets in a line. It shortens a long line by cutting out the middle, because the error is
+// at the end.
 func quoteLine(line []byte) string {
 	text := strings.TrimSpace(logging.MaskedQuote(string(line)))
 	if len(text) > 2*maxText {
@@ -90,13 +91,14 @@ func mentionsEtcd(text []byte) bool {
 	return containsAny(text, "etcd", "Etcd", "ETCD", ":2379", ":2380", "retrying of unary invoker")
 }
 
-// failsElsewhere reports whether the connection in a line is to the API server, a registry or a download, and etcd
-// is only the name of a pod, an image or a file.
+// failsElsewhere reports whether a line concerns the API server, an image registry or a download, and
+// mentions etcd only as the name of a pod, an image or a file.
 func failsElsewhere(line []byte) bool {
 	return containsAny(line, ":6443", "pull image", "pulling image", "ImagePull", "/releases/download/") && !containsAny(line, ":2379", ":2380")
 }
 
-// isPieceOfJSON recognises a part of a wrapped or indented entry, which must count as not understood.
+// isPieceOfJSON reports whether text is a fragment of a wrapped or indented JSON entry. Such a line must be
+// counted as not understood.
 func isPieceOfJSON(text []byte) bool {
 	before, _, _ := bytes.Cut(text, []byte("{"))
 	return containsAny(before, `":"`) || hasPrefix(bytes.TrimSpace(before), `"`) && containsAny(before, `": `)
@@ -104,7 +106,8 @@ func isPieceOfJSON(text []byte) bool {
 
 var klogLevel = regexp.MustCompile(`\b([IWEF])\d{4} \d\d:`)
 
-// generalMeaning returns what the words of a line mean, or nil if it reports no failure.
+// generalMeaning classifies a message by generic keywords such as "timeout". It returns nil if the message
+// reports no failure.
 func generalMeaning(message []byte) *meaning {
 	head, level := message[:min(len(message), 64)], ""
 	if match := klogLevel.FindSubmatch(head); match != nil {
@@ -114,7 +117,8 @@ func generalMeaning(message []byte) *meaning {
 	timeout := hasWord(text, "timeout", "timed out", "deadline", "etimedout")
 	refused := hasWord(text, "refused", "econnrefused")
 
-	// Lines of information name timeouts and errors among their settings, but k3s also logs failures as such.
+	// Info lines often mention timeouts and errors in the names of settings, but k3s also logs real failures
+	// at info level.
 	informs := level == "I" || hasWord(text[:min(len(text), 64)], "info", "debug")
 	failed := level == "E" || level == "F" || refused ||
 		hasWord(text, "failed", "failure", "unable", "cannot", "can't", "could not", "couldn't", "unhealthy", "not healthy", "timed out") ||
@@ -134,7 +138,8 @@ func generalMeaning(message []byte) *meaning {
 	return &noRule
 }
 
-// hasWord reports whether text, in lower case, has one of the words outside the names of flags, settings and files.
+// hasWord reports whether the lower-case text contains one of the words, other than as part of a flag,
+// setting or file name.
 func hasWord(text []byte, words ...string) bool {
 	joins := func(i int, marks string) bool {
 		return i >= 0 && i < len(text) && ('a' <= text[i] && text[i] <= 'z' || strings.IndexByte(marks, text[i]) >= 0)

@@ -26,7 +26,7 @@ func TestAMemberThatRunsHasStarted(t *testing.T) {
 	}
 }
 
-// Every error of etcd's API has a meaning, as Go's client and as the gateway pass it on.
+// Every error in etcd's API matches a rule, in the formats of both the Go client and the gateway.
 func TestEveryErrorOfEtcd(t *testing.T) {
 	dir, err := exec.CommandContext(t.Context(), "go", "list", "-f", "{{.Dir}}", "go.etcd.io/etcd/api/v3/v3rpc/rpctypes").Output()
 	if err != nil {
@@ -83,7 +83,7 @@ func TestQuotedCommandsHaveNoSecrets(t *testing.T) {
 	}
 }
 
-// The journal of a host has lines of other programs, and of earlier times.
+// A host's journal also contains lines from other programs and from earlier periods.
 func TestAStrayLineDoesNotJudgeEtcd(t *testing.T) {
 	for _, stray := range []string{
 		`time="2026-03-04T08:00:00Z" level=info msg="Kine available at unix://kine.sock"`,

@@ -14,10 +14,10 @@ type dialFailure struct {
 	at     time.Time
 }
 
-// reasonOfDialError tells a peer that does not answer from one whose host rejects the connection.
+// reasonOfDialError distinguishes an unreachable peer (byTimeouts) from one that refuses the connection (byRefusals).
 func reasonOfDialError(text []byte) reason {
 	switch {
-	case containsAny(text, "lookup ") && !containsAny(text, "canceled"): // Whatever follows is about the DNS server, not about the peer.
+	case containsAny(text, "lookup ") && !containsAny(text, "canceled"): // The rest of the error concerns the DNS server, not the peer.
 		return byTimeouts
 	case containsAny(text, "connection refused"):
 		return byRefusals
@@ -31,7 +31,7 @@ func reasonOfDialError(text []byte) reason {
 	return unexplained
 }
 
-// addDialFailure takes a line about a peer that the member has lost.
+// addDialFailure records why the member failed to connect to a peer.
 func (m *member) addDialFailure(peer []byte, e *etcdlog.Entry) {
 	id := string(peer[:min(len(peer), maxID)])
 	_, known := m.dialFailures[id]
@@ -42,10 +42,12 @@ func (m *member) addDialFailure(peer []byte, e *etcdlog.Entry) {
 	}
 }
 
-// dialled matches the address or the host name in an error of Go's dialer. Neither can be taken for an option.
+// dialled matches the address or host name in a Go dial error. A match never starts with a dash, so it cannot
+// be mistaken for a command-line option.
 var dialled = regexp.MustCompile(`dial tcp ([\d.]+:\d+|\[[\da-f:.]+\]:\d+)|lookup (\w[\w.-]*)[: ]`)
 
-// failingPeers returns [check.Finding.Peers] for the connections that fail for that reason.
+// failingPeers returns the peers to which connections are still failing for the given reason, in the format
+// of [check.Finding.Peers].
 func (a *Analysis) failingPeers(why reason) map[string]string {
 	addresses := map[string]string{}
 	for _, m := range a.members.all {
@@ -63,7 +65,7 @@ func (a *Analysis) failingPeers(why reason) map[string]string {
 	return addresses
 }
 
-// missesPeers reports whether the Process keeps logging that it lacks a peer or a quorum, for whatever reason.
+// missesPeers reports whether the Process is still logging that it cannot reach a peer or a quorum, for any reason.
 func (a *Analysis) missesPeers() bool {
 	for _, r := range a.warnings {
 		aboutPeers := hasPrefix([]byte(r.quote), "prober detected unhealthy", "failed to publish local member", "publish error")

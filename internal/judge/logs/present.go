@@ -10,35 +10,37 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
 
-// Process is a member of this host that runs while its log is read. That log reaches to the present and has our
-// clock, so an error that it no longer repeats has ended.
+// Process describes a local member that is running while its log is read. The log is up to date and uses our
+// clock, so an error that has stopped repeating can be treated as resolved.
 type Process struct {
 	Name    string
 	Started time.Time
 	Watched time.Time // when our own requests began
 
 	Serves    bool
-	Healthy   bool // its cluster, as we have just measured it
+	Healthy   bool // its cluster has just been measured as healthy
 	RejectsUs bool // our own TLS handshakes fail
 	OnHost    func(netip.Addr) bool
 }
 
 const (
-	// recentPast is how long an error that has ended is still worth a remark.
+	// recentPast is how long a resolved error is still reported.
 	recentPast = 10 * time.Minute
-	// longestPause is above the two minutes that gRPC waits at most before it connects again.
+	// longestPause is the longest expected interval between retries. It exceeds gRPC's maximum reconnect
+	// backoff of two minutes.
 	longestPause = 150 * time.Second
-	// proberPause is the time between two lines about a peer that cannot be reached (statusErrorInterval in rafthttp).
+	// proberPause is the interval at which etcd logs an unreachable peer (statusErrorInterval in rafthttp).
 	proberPause = 5 * time.Second
 )
 
-// rhythm follows how often a line is repeated.
+// rhythm tracks when a line was last logged and how often it repeats.
 type rhythm struct {
 	last  time.Time
-	pause time.Duration // the latest one between two attempts; 0 if there was only one
+	pause time.Duration // the latest interval between attempts; 0 after a single attempt
 }
 
-// beat takes the time of a line. One attempt often has several.
+// beat records the time of a line. Lines up to a second apart count as one attempt, because an attempt often
+// logs several.
 func (r *rhythm) beat(at time.Time) {
 	if gap := at.Sub(r.last); gap > longestPause {
 		r.pause = 0
@@ -48,18 +50,21 @@ func (r *rhythm) beat(at time.Time) {
 	r.last = latest(r.last, at)
 }
 
-// isPresent reports whether the process has logged a line of that time lately. A later time is of a clock that was set back.
+// isPresent reports whether a timestamp is recent and falls within the lifetime of the Process. A timestamp
+// in the future is rejected, because it means that the clock has since been set back.
 func (a *Analysis) isPresent(at time.Time) bool {
-	const slack = 200 * time.Millisecond // The kernel counts the start of a process in ticks.
+	const slack = 200 * time.Millisecond // The kernel records process start times in clock ticks.
 	return at.After(latest(a.Process.Started.Add(-slack), a.now.Add(-recentPast))) && at.Before(a.now.Add(time.Minute))
 }
 
-// lasts reports whether a line came while we watched, or is not overdue yet.
+// lasts reports whether a repeating line is ongoing: either it was logged after our probes began, or its next
+// repetition is not overdue yet.
 func (a *Analysis) lasts(r rhythm) bool {
 	return a.isPresent(r.last) && (r.last.After(a.Process.Watched) || a.now.Sub(r.last) < r.pause*3/2)
 }
 
-// followPresent forgets the signs and warnings of the past when the log has come to the present.
+// followPresent discards symptoms and warnings that came from entries which are not recent. It also
+// interprets timestamps without a zone as local time.
 func (a *Analysis) followPresent(e *etcdlog.Entry) {
 	if e.NoZone && !e.Time.IsZero() {
 		_, offset := a.now.Zone()
@@ -80,17 +85,17 @@ func (a *Analysis) forgetSigns() {
 	}
 }
 
-// callerOf returns the address from which a rejected connection came; it is invalid if the line has none.
+// callerOf returns the source address of a rejected connection, or an invalid address if the entry has none.
 func callerOf(e *etcdlog.Entry) netip.Addr {
 	caller, _ := netip.ParseAddrPort(string(e.Text("remote-addr")))
 	return caller.Addr().Unmap().WithZone("")
 }
 
-// mayBeUs reports whether a client at that address may be this command, an earlier one, or an exporter beside it.
+// mayBeUs reports whether the caller could be this command, an earlier run of it, or an exporter on the same host.
 func (p *Process) mayBeUs(caller netip.Addr) bool { return !caller.IsValid() || p.OnHost(caller) }
 
-// isOurHandshake reports whether a failed handshake may be our own. If ours succeed, a certificate that etcd has
-// examined and rejected is that of another program.
+// isOurHandshake reports whether a failed handshake may be our own. If our handshakes succeed, any
+// certificate that etcd examined and rejected must belong to another program.
 func (a *Analysis) isOurHandshake(t *problemType, m *member, e *etcdlog.Entry, text []byte) bool {
 	if a.Process == nil || !t.handshake || e.Level == etcdlog.Fatal || betweenPeers(m, e, text) {
 		return false
@@ -98,7 +103,9 @@ func (a *Analysis) isOurHandshake(t *problemType, m *member, e *etcdlog.Entry, t
 	return a.Process.mayBeUs(callerOf(e)) && (t.vague || a.Process.RejectsUs)
 }
 
-// isOurWarning is isOurHandshake for the other warnings. We present no certificate at peer ports, from any host.
+// isOurWarning reports whether our own probes may have caused a warning. A warning about a peer port may be
+// ours whatever its source address, because etcd-monitor probes those ports from any host without a
+// certificate.
 func (a *Analysis) isOurWarning(m *meaning, e *etcdlog.Entry) bool {
 	if a.Process == nil || m == nil || !m.id.FollowsProbes() || containsAny(e.Message, "prober", "peer URL") {
 		return false
@@ -106,19 +113,20 @@ func (a *Analysis) isOurWarning(m *meaning, e *etcdlog.Entry) bool {
 	return a.Process.mayBeUs(callerOf(e)) || !containsAny(e.Message, "client endpoint")
 }
 
-// outlives reports whether the process has come further than the earlier one that had this problem. One that
-// keeps crashing has not.
+// outlives reports whether the current process has got past the point at which an earlier process hit this
+// problem. It is false during a crash loop.
 func (a *Analysis) outlives(p *problem) bool {
 	age := a.now.Sub(a.Process.Started)
 	return p.last.at.Before(a.Process.Started) && (a.Process.Serves || age > min(2*p.lived+3*time.Second, time.Minute))
 }
 
-// problemNow returns the finding for a problem as it stands now; shown is false if it is not worth a remark.
+// problemNow returns the finding for a problem, given the current state of the Process. shown is false if the
+// problem is not worth reporting.
 func (a *Analysis) problemNow(p *problem, all []*problem) (f Finding, shown bool) {
 	ends, ofClients := p.fatal || p.typ.effect == stops, p.typ.handshake && p.ofPeers == 0 && !p.fatal
 	ours := ofClients && a.Process.mayBeUs(p.caller)
 	if ours {
-		p.rhythm.pause = 0 // What came before we watched may have been an earlier run of this command.
+		p.rhythm.pause = 0 // Lines from before our probes may be due to an earlier run of this command.
 	}
 
 	p.survived = p.survived || (a.Process.Serves && !p.typ.exits && a.isPresent(p.last.at))
@@ -152,8 +160,8 @@ func (a *Analysis) problemNow(p *problem, all []*problem) (f Finding, shown bool
 	return f, a.isPresent(p.last.at)
 }
 
-// causesNow marks the causes that have ended. Whether a cluster is slow without one is for our measurements to say,
-// and a peer that is back has only been restarted.
+// causesNow marks the causes that have ended. It drops unknown causes, because live measurements decide
+// whether the cluster is slow. It also drops a down peer that has come back, because that was only a restart.
 func (a *Analysis) causesNow(named []Finding) (now []Finding) {
 	for _, f := range named {
 		over := a.Process.Healthy || !a.lasts(rhythm{last: f.To, pause: proberPause})
@@ -167,11 +175,11 @@ func (a *Analysis) causesNow(named []Finding) (now []Finding) {
 	return now
 }
 
-// presentFindings is findings for the log of a Process.
+// presentFindings returns the findings for the log of a running Process.
 func (a *Analysis) presentFindings() []Finding {
 	urgent, minor := a.reportProblems()
 	named, _ := a.reportCauses()
-	if a.Process.Serves { // The lines of other programs have no time, and a forced start is judged with the settings.
+	if a.Process.Serves { // Skip other programs' lines, which lack timestamps, and forced starts, which the settings checks cover.
 		return slices.Concat(urgent, a.causesNow(named), minor)
 	}
 
@@ -179,7 +187,8 @@ func (a *Analysis) presentFindings() []Finding {
 	return slices.Concat(urgent, forced, a.causesNow(named), minor, forcedEarlier, a.reportClientErrors())
 }
 
-// repeatedErrors quotes the most frequent warnings and errors that belong to no finding, and that the log ends with.
+// repeatedErrors quotes the most frequent warnings and errors that belong to no finding and were still
+// occurring at the end of the log.
 func (a *Analysis) repeatedErrors() (figures []string) {
 	const shown, often = 3, 2
 	for _, r := range mostFirst(a.warnings) {

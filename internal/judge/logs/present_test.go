@@ -18,7 +18,7 @@ func every(step, from, to float64, level, message, fields string) (log string) {
 	return log
 }
 
-// The process has started at second 0. We have watched it from second 3595, and read its log at 3600.
+// The process started at second 0. Our probes began at second 3595, and the log is read at second 3600.
 func TestTheLogOfAProcess(t *testing.T) {
 	const (
 		ofClient, ofPeer = "rejected connection on client endpoint", "rejected connection on peer endpoint"
@@ -115,7 +115,7 @@ func TestErrorsOfAShutdownAreNotRepeatedErrors(t *testing.T) {
 	}
 }
 
-// etcd 3.4 writes the time of its host without a zone.
+// etcd 3.4 logs local time without a zone.
 func TestAnOldErrorEastOfGreenwich(t *testing.T) {
 	now := start.In(time.FixedZone("", 3600))
 	for age, want := range map[time.Duration]check.ID{time.Hour: "", time.Second: check.ClusterIDMismatch} {

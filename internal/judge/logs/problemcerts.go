@@ -10,7 +10,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
 
-// fewRejections can come from a person or a scanner. Peers retry several times a second.
+// fewRejections is the number of rejected connections that a manual test or a port scanner could explain.
+// Peers cause many more, because they retry several times a second.
 const fewRejections = 2
 
 // betweenPeers reports whether a line about a certificate concerns a connection between members.
@@ -22,16 +23,17 @@ func betweenPeers(m *member, e *etcdlog.Entry, text []byte) bool {
 		return true
 	}
 
-	// Older releases do not name the port, but they accept no client until they are ready.
+	// Older releases do not log which port was used, but they accept no clients until they are ready.
 	return m.startedAt.sequence > 0 && !m.serving
 }
 
-// keepsFromJoining reports whether p is why the member of other could not ask its peers for the member list.
+// keepsFromJoining reports whether the certificate problem p caused other, a failure to fetch the member list
+// from the peers.
 func (p *problem) keepsFromJoining(other *problem) bool {
 	return p.ofPeers > 0 && other.typ.id == check.JoinPeersUnreachable && p.near(other)
 }
 
-// givesReasonFor reports whether p says why the certificates in other were rejected.
+// givesReasonFor reports whether p explains why the certificates in other were rejected.
 func (p *problem) givesReasonFor(other *problem) bool {
 	return p.ofPeers > 0 && !p.typ.vague && other.ofPeers > 0 && other.typ.vague && p.near(other)
 }
@@ -41,13 +43,13 @@ func (p *problem) near(other *problem) bool {
 	return p.member.resolved() == other.member.resolved() && p.last.at.Sub(other.last.at).Abs() < time.Minute
 }
 
-// separates reports whether the members still rejected each other when the log ended.
+// separates reports whether the members were still rejecting each other's connections at the end of the log.
 func (p *problem) separates() bool {
 	return p.ofPeers > fewRejections && p.member.resolved().lastAt.Sub(p.last.at) < time.Minute
 }
 
-// explainedByCertificates reports whether f is about elections or waits of unknown cause, during
-// all of which members rejected each other.
+// explainedByCertificates reports whether f describes unexplained elections or waits that occurred entirely
+// while members were rejecting each other's certificates.
 func (a *Analysis) explainedByCertificates(f Finding) bool {
 	const margin = 15 * time.Second
 
@@ -65,7 +67,8 @@ var (
 	serverNotNamed = regexp.MustCompile(`certificate is valid for (.+), not ([\w.:-]+)`)
 )
 
-// certificateDetails returns the sentences that follow the text of a problem with certificates.
+// certificateDetails returns extra sentences for a certificate problem: which names the certificate covers,
+// and whether it prevents the member from joining.
 func (p *problem) certificateDetails(all []*problem) (text string) {
 	line := strings.ReplaceAll(printable(p.quote), `\"`, `"`)
 	if m := callerNotNamed.FindStringSubmatch(line); m != nil {

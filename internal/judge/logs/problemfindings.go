@@ -13,7 +13,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
 
-// reportProblems returns the problems that come before the causes of slowness, and those after them.
+// reportProblems returns the findings for the logged problems. Urgent ones are listed before the causes of
+// slowness, and minor ones after them.
 func (a *Analysis) reportProblems() (urgent, minor []Finding) {
 	all := slices.SortedFunc(maps.Values(a.problems), func(p, q *problem) int {
 		return cmp.Or(cmp.Compare(p.rank(), q.rank()), q.last.at.Compare(p.last.at), cmp.Compare(p.last.sequence, q.last.sequence))
@@ -23,7 +24,7 @@ func (a *Analysis) reportProblems() (urgent, minor []Finding) {
 		p.outlived = a.Process != nil && a.outlives(p)
 	}
 
-	// Several types may have the same words.
+	// Several problem types can produce the same text, which is reported only once.
 	type statement struct {
 		text   string
 		member *member
@@ -75,7 +76,8 @@ func (p *problem) finding(all []*problem) Finding {
 	return f
 }
 
-// text returns what follows the member and the verb. Without a known reason, that is what the log has.
+// text returns the description that follows the member and the verb. If the cause is unknown, it quotes the
+// log instead.
 func (p *problem) text() string {
 	if n := len(p.before); n > 0 && p.typ.id == check.JoinPeersUnreachable {
 		_, attempt, _ := strings.Cut(p.before[n-1], "cluster response")
@@ -95,7 +97,7 @@ func (p *problem) text() string {
 	return text
 }
 
-// rank orders problems by their effect, and then puts the vague ones last.
+// rank returns a sort key that orders problems by effect, with the vague ones last within each effect.
 func (p *problem) rank() int {
 	if p.typ.vague {
 		return 2*int(p.typ.effect) + 1
@@ -107,8 +109,8 @@ func (p *problem) startedSince() bool {
 	return p.outlived || p.member.resolved().readyAt.after(p.last) || p.member.readyAt.after(p.last)
 }
 
-// ranOn reports whether the same process served clients in spite of the problem, or was still
-// logging well after it began.
+// ranOn reports whether the process survived the problem: it either served clients or was still logging long
+// afterwards.
 func (p *problem) ranOn() bool {
 	m := p.member.resolved()
 	if p.fatal || m.fatalAt.after(p.last) && m.fatalAt.at.Sub(p.last.at) < time.Minute {
@@ -122,14 +124,14 @@ func (p *problem) ranOn() bool {
 	return p.survived || !since.IsZero() && m.lastAt.Sub(since) > 30*time.Second && !m.startedAt.after(p.last) && !m.readyAt.after(p.last)
 }
 
-// followsFrom reports whether p is only a consequence of a known problem, such as the crash that ends it.
+// followsFrom reports whether p is only a consequence of other, such as the crash that follows a known error.
 func (p *problem) followsFrom(other *problem) bool {
 	if other.keepsFromJoining(p) || other.givesReasonFor(p) {
 		return true
 	}
 
 	if p.typ.id == check.MissingSnapshot && !p.fatal && other.typ.id == check.SnapshotNotApplied && p.near(other) {
-		return true // The missing file is the leader's snapshot, and the member's own database may be whole.
+		return true // The missing file is the leader's snapshot, so the member's own database may be intact.
 	}
 
 	// A full database or an expired certificate does not end the process, unless its line is fatal.

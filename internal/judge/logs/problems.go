@@ -13,16 +13,16 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
 
-// effect says how a problem ranks among the findings.
+// effect is the impact of a problem on its member. It determines the order of the findings.
 type effect int
 
 const (
 	stops    effect = iota // the member cannot run
-	disables               // it runs, but does not do its work
-	disturbs               // it comes after the causes of slowness
+	disables               // the member runs but cannot do its work
+	disturbs               // a minor problem, listed after the causes of slowness
 )
 
-// verb stands between a member and the text of a problem. It is zero if the text has its own.
+// verb is the phrase between the member's name and the text of a problem. It is empty if the text includes a verb.
 type verb struct{ present, past string }
 
 var (
@@ -31,26 +31,26 @@ var (
 	hasStopped   = verb{present: "has stopped: ", past: "had stopped: "}
 )
 
-// problemType leads from a problem that etcd names itself to its entry.
+// problemType maps a problem that etcd logs explicitly to its entry in the check catalogue.
 type problemType struct {
 	id     check.ID
 	detail string
-	kind   string // appears in JSON; empty if it is the ID
+	kind   string // appears in JSON; defaults to the ID
 	effect effect
 	verb   verb
 	text   string // follows the name of the member and the verb
 
-	level   etcdlog.Level  // the lowest at which a phrase counts
-	phrases []string       // one of them is in the message or its error
-	pattern *regexp.Regexp // for what no phrase can match; may be nil
+	level   etcdlog.Level  // the minimum log level for a match
+	phrases []string       // matches if the message or its error contains any of these
+	pattern *regexp.Regexp // optional, for messages that no fixed phrase can match
 
-	vague     bool // it gives no reason, so it follows the problems that do
-	broad     bool // its phrases are also in harmless lines
-	byDefault bool // it holds only if the error has no other reason, so all of the error must be there
+	vague     bool // names no cause, so it is listed after problems that do
+	broad     bool // its phrases also occur in harmless lines
+	byDefault bool // applies only if no other cause matches, so it needs the untruncated error
 	exits     bool // the process ends although the line is not fatal
-	handshake bool // it is about connections with TLS
+	handshake bool // concerns TLS connections
 
-	ofPeersOnly bool // of a client, it is only a warning
+	ofPeersOnly bool // treated as a mere warning unless the connection is between peers
 }
 
 func (t *problemType) matches(text []byte) bool {
@@ -59,7 +59,7 @@ func (t *problemType) matches(text []byte) bool {
 
 func (t *problemType) kindOrID() string { return cmp.Or(t.kind, string(t.id)) }
 
-// typeOf returns the first type that a text of that level shows, or nil.
+// typeOf returns the first problem type that matches the text at the given log level, or nil.
 func typeOf(text []byte, level etcdlog.Level, cutOff bool) *problemType {
 	for i := range problemTypes {
 		if t := &problemTypes[i]; level >= t.level && (!cutOff || !t.byDefault) && t.matches(text) {
@@ -69,7 +69,7 @@ func typeOf(text []byte, level etcdlog.Level, cutOff bool) *problemType {
 	return nil
 }
 
-// moment is a place in the logs. Lines without a time are ordered as they were read.
+// moment is a position in the logs. Lines without a timestamp are ordered as they were read.
 type moment struct {
 	at       time.Time
 	sequence int64
@@ -82,26 +82,26 @@ func (m moment) after(other moment) bool {
 type problemKey struct {
 	typ    *problemType
 	member *member
-	peers  bool // keeps the handshakes of a Process with its peers apart from those with clients
+	peers  bool // separates a Process's peer handshakes from its client handshakes
 }
 
 type problem struct {
 	problemKey
 
 	count    int64
-	ofPeers  int64 // the lines about certificates between members
+	ofPeers  int64 // the number of lines about TLS failures between members
 	fatal    bool
 	survived bool // the process served clients when it logged the last line, or later
 	from     time.Time
 	last     moment
 	quote    string   // the first line
-	cutOff   bool     // the error of that line is incomplete
-	before   []string // the errors that preceded it, if it gives no reason itself
+	cutOff   bool     // the error in the quoted line is truncated
+	before   []string // the preceding errors, if the quoted line gives no reason
 
-	// These are for the log of a Process.
+	// These fields are used only for the log of a running Process.
 	rhythm   rhythm
-	caller   netip.Addr    // of the last connection, if that came from outside
-	lived    time.Duration // from the start of its process to the last line
+	caller   netip.Addr    // the source of the last connection, if it was incoming
+	lived    time.Duration // the process's uptime when it logged the last line
 	outlived bool
 }
 
@@ -118,9 +118,9 @@ func endsProcess(e *etcdlog.Entry) bool {
 	) || e.Level == etcdlog.Error && hasPrefix(e.Message, "running etcd on unsupported architecture")
 }
 
-// addProblem takes a line that may name a problem.
+// addProblem records an entry as a problem if it matches a problem type, and otherwise as a warning.
 func (a *Analysis) addProblem(m *member, e *etcdlog.Entry) {
-	// A line without a level may be of any; etcd 3.4 sends them to the journal like that.
+	// A line without a level may be an error. etcd 3.4 writes its lines to the journal that way.
 	level := e.Level
 	if e.Bare {
 		level = max(level, etcdlog.Error)
@@ -157,21 +157,22 @@ func (a *Analysis) addProblem(m *member, e *etcdlog.Entry) {
 	m.lastWords.add(e, text)
 }
 
-// tooRareForAPeer notes a connection without TLS, and reports whether the last three have taken more than a second.
-// A peer tries ten times a second (DialRetryFrequency in rafthttp), and a health check or a scanner much less often.
+// tooRareForAPeer records a non-TLS connection and reports whether the last three were spread over more than
+// a second. A peer retries ten times a second (DialRetryFrequency in rafthttp), while a health check or a
+// scanner connects much less often.
 func (m *member) tooRareForAPeer(at time.Time) bool {
 	before := m.plainCalls[0]
 	m.plainCalls = [2]time.Time{m.plainCalls[1], at}
 	return !before.IsZero() && at.Sub(before) > time.Second
 }
 
-// soundsWorse reports whether a line only has the words of a problem with files or versions.
+// soundsWorse reports whether a line uses the wording of a file or version problem without being one.
 func soundsWorse(text []byte) bool {
 	return hasPrefix(text, "failed to lock file", "failed to update storage version") ||
 		containsAny(text, "auth: permission denied", "etcdserver: permission denied", "connect: permission denied", "connect: operation not permitted")
 }
 
-// followProcess notes whether a member serves clients, and which problems its process has outlived.
+// followProcess tracks whether a member is serving clients, and which problems its process has survived.
 func (a *Analysis) followProcess(m *member, e *etcdlog.Entry) {
 	switch {
 	case e.Level == etcdlog.Fatal:
@@ -196,7 +197,8 @@ func beginsProcess(e *etcdlog.Entry) bool {
 	return hasPrefix(e.Message, "Running: ", "starting an etcd server")
 }
 
-// addErrorOfRequest finds the alarms, which a log may show only as the errors of requests.
+// addErrorOfRequest checks a request's error for problems such as alarms, which may not appear anywhere else
+// in the log.
 func (a *Analysis) addErrorOfRequest(m *member, e *etcdlog.Entry) {
 	text := e.Text("error")
 	if response := e.Text("response"); bytes.HasPrefix(response, []byte("error:")) {
@@ -219,7 +221,7 @@ func (a *Analysis) record(t *problemType, m *member, e *etcdlog.Entry, text []by
 		a.problems[key] = p
 	}
 	if a.Process != nil {
-		if e.Time.Sub(p.rhythm.last) > time.Second || p.count%100 == 0 { // The address in it may have changed.
+		if e.Time.Sub(p.rhythm.last) > time.Second || p.count%100 == 0 { // Refresh the quote, as its address may have changed.
 			p.quote = quote(e, text)
 		}
 		p.rhythm.beat(e.Time)

@@ -9,11 +9,12 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
 
-// problemTypes are tried in this order, so the reason of an error comes before what it has prevented:
-// a database that cannot be opened because the disk is full is not damaged.
+// problemTypes are tried in order, with root causes before their consequences. For example, a database that
+// cannot be opened because the disk is full must not be reported as damaged.
 var problemTypes = slices.Concat(hostProblems, dataProblems, clusterProblems, settingProblems, runningProblems, lastResorts)
 
-// The kinds that several rows have. Kinds were released before there were IDs, and some cover several entries.
+// These JSON kinds are shared by several problem types. They are kept for compatibility, and some cover
+// several check IDs.
 const (
 	kindVersion       = "version"
 	kindCannotJoin    = "cannot_join"
@@ -91,7 +92,7 @@ var dataProblems = []problemType{
 			"failed to find database snapshot file", "of the backend is missing", "does not match with snapshot", "is older than snapshot index",
 		},
 	},
-	{ // Later releases have other words.
+	{ // Later releases word this error differently.
 		id: check.CorruptWAL, level: etcdlog.Error, verb: doesNotStart, phrases: []string{"wal: max entry size limit exceeded"},
 		text: "its write-ahead log is damaged, or has an entry that is truncated or larger than 10 MB; from 3.5.7 onwards, etcd starts despite such an entry",
 	},
@@ -100,9 +101,9 @@ var dataProblems = []problemType{
 		phrases: []string{
 			"crc mismatch", "max entry size limit exceeded", "unexpected block type", "failed to parse WAL",
 			"bad wal name", "parse correct name should never fail", "failed to recover from snapshot", "recovered store from snapshot error",
-			"cannot use none as id", // An empty log has no ID.
+			"cannot use none as id", // An empty WAL contains no member ID.
 		},
-		pattern: regexp.MustCompile(`(^|[ (])(wal|walpb|snap): `), // The errors of these packages, not paths that end so.
+		pattern: regexp.MustCompile(`(^|[ (])(wal|walpb|snap): `), // Match these packages' errors, but not paths ending in their names.
 	},
 	{
 		id: check.LostLog, level: etcdlog.Error, verb: doesNotStart,
@@ -121,22 +122,22 @@ var dataProblems = []problemType{
 	{
 		id: check.CorruptDatabase, level: etcdlog.Error, verb: doesNotStart, text: "its database file is damaged",
 		phrases: []string{
-			// of bbolt
+			// bbolt errors
 			"invalid database", "checksum error", "invalid page type", "invalid freelist page", "freepages: failed", "already freed",
 			"Page expected to be", "page expected to be", "file size too small", "cannot free page", "above high water mark",
-			// of the keys
+			// errors in the key bucket
 			"cannot unmarshal event", "failed to unmarshal mvccpb", "range failed to find revision pair", "range cannot find rev", "store.keyindex: ",
 			"with an unexpected smaller revision", "got an unexpected empty keyIndex", "unexpected non-empty generations", "tombstone an existing key",
 			"invalid revision length", "invalid separator in bucket key", "negative revision", "failed to recover store from backend",
 			"failed to delete during compaction", "delete failure during compaction",
-			// of the other buckets
+			// errors in the other buckets
 			"failed to find a bucket", "failed to unmarshal 'authpb", "failed to unmarshal user struct", "failed to unmarshal role struct",
 			"failed to unmarshal lease", "lease ID must be 8-byte", "unmarshal confState json", "when getting cluster version from backend",
 			"failed to unmarshal downgrade information", "downgrade target version from backend",
 		},
 		pattern: regexp.MustCompile(`^bucket \S+ does not exist`),
 	},
-	{ // etcd reads its database through mmap, so an error of the disk is a fault, too.
+	{ // etcd reads its database through mmap, so a disk error also appears as a memory fault.
 		id: check.CorruptDatabase, level: etcdlog.Error, verb: hasStopped, phrases: []string{"unexpected fault address"},
 		text: "it could not read a memory address, for example because its database file is truncated or damaged, or its disk or memory is failing",
 	},
@@ -229,7 +230,7 @@ var settingProblems = []problemType{
 		id: check.AddressNotOfHost, kind: kindConfiguration, level: etcdlog.Error, verb: doesNotStart,
 		text: "its host does not have the address it is configured to listen on", phrases: []string{"bind: cannot assign requested address"},
 	},
-	{ // The outer error also says "failed to resolve" if the names have resolved, and the URLs differ.
+	{ // The outer error says "failed to resolve" even if the names resolved and only the URLs differ.
 		id: check.InitialClusterWrong, kind: kindConfiguration, level: etcdlog.Error, verb: doesNotStart,
 		text: "the host name in its own peer URL does not resolve", phrases: []string{`(failed to resolve "`},
 	},
@@ -332,7 +333,8 @@ var runningProblems = []problemType{
 	{
 		id: check.CertificateFiles, level: etcdlog.Fatal, verb: doesNotStart, text: "it cannot load its certificate or key",
 		phrases: []string{"self-signed c", "could not get certs", "failed to find any PEM", "private key does not match"},
-		// Errors about the data directory say so. Only those about certificates and keys come without any words.
+		// Data directory errors name the directory as such. Only certificate and key errors are logged
+		// without context.
 		pattern: regexp.MustCompile(`^((listener|discovery) failed: )?open \S+: no such file`),
 	},
 	{
@@ -364,7 +366,7 @@ var runningProblems = []problemType{
 			"crypto/rsa: verification error", "ECDSA verification failure", "Ed25519 verification failure", "signature algorithm specifies an",
 		},
 	},
-	{ // Go calls a CA unknown, too, if it is trusted and its signature is not accepted.
+	{ // Go also reports an unknown authority if the CA is trusted but its signature is rejected.
 		id: check.CertificateRejected, effect: disturbs, level: etcdlog.Warn, handshake: true,
 		text: "is rejecting a certificate that is signed with an insecure algorithm such as SHA-1, " +
 			"or by a certificate that is not marked as a CA",
@@ -385,7 +387,7 @@ var runningProblems = []problemType{
 		text:    "has connections that are failing because a certificate is missing or rejected",
 		phrases: []string{"x509: ", "bad certificate", "unknown certificate", "certificate required"},
 	},
-	{ // Anybody can connect to a peer port. Only the connections that the member makes are surely with a peer.
+	{ // Any program can connect to a peer port, so only outgoing connections are certain to involve a peer.
 		id: check.PeerSchemeDiffers, effect: disturbs, level: etcdlog.Warn, handshake: true, ofPeersOnly: true, vague: true,
 		text:    "is rejecting connections without TLS on its peer port, either from a peer that has an http URL for it or from another program",
 		pattern: regexp.MustCompile(`^rejected connection.*does not look like a TLS handshake`),
@@ -401,7 +403,8 @@ var runningProblems = []problemType{
 	},
 }
 
-// lastResorts name what etcd was doing. They hold if its error has none of the reasons above.
+// lastResorts identify only the operation that failed. They apply if the error matches none of the specific
+// causes above.
 var lastResorts = []problemType{
 	{
 		id: check.CorruptWAL, level: etcdlog.Error, byDefault: true, verb: doesNotStart, text: "it cannot read its write-ahead log",
@@ -458,7 +461,7 @@ var lastResorts = []problemType{
 	{
 		id: check.DefinitionInvalid, kind: "crashed", level: etcdlog.Fatal, verb: doesNotStart, text: "systemd fails before it runs etcd",
 		phrases: []string{"status=203/EXEC"},
-		pattern: regexp.MustCompile(`code=exited, status=2[0-4]\d/[A-Z]`), // These are systemd's own; see systemd.exec(5).
+		pattern: regexp.MustCompile(`code=exited, status=2[0-4]\d/[A-Z]`), // systemd's own exit codes; see systemd.exec(5).
 	},
 	{id: check.Killed, kind: "crashed", level: etcdlog.Fatal, vague: true, text: "was killed", phrases: []string{"code=killed, status=9/"}},
 	{id: check.Killed, kind: "crashed", level: etcdlog.Fatal, text: "was killed by SIGQUIT", phrases: []string{"SIGQUIT: quit"}},

@@ -14,16 +14,17 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
 
-// StandardInput is the name of the log that is not a file.
+// StandardInput is the input name for a log that is read from stdin.
 const StandardInput = "standard input"
 
-// Report is the result. All text in it is safe to print, on one line.
+// Report is the result of an analysis. Every string in it is a single line and is safe to print.
 type Report struct {
 	Summary  string         `json:"summary"`
 	Unread   string         `json:"unread,omitempty"` // set if most of the input, or a part that may matter, was not understood
-	Findings []Finding      `json:"findings"`         // the deepest cause first
-	Steps    []display.Step `json:"steps"`            // for the whole situation
-	// Versions are remarks on the releases in the logs. They are apart, so that a quiet log has no findings.
+	Findings []Finding      `json:"findings"`         // root cause first
+	Steps    []display.Step `json:"steps"`            // the plan that covers all findings
+	// Versions are remarks about the etcd versions in the logs. They are separate from Findings so that a
+	// healthy log has no findings.
 	Versions []check.Finding `json:"versions"`
 
 	From     time.Time `json:"from,omitzero"`
@@ -39,7 +40,7 @@ type Report struct {
 	Inputs []Input  `json:"inputs"`
 	Notes  []string `json:"notes"`
 
-	// Evidence has all findings before the verdict, for one that also takes other evidence.
+	// Evidence holds the raw findings, for callers that combine them with other evidence to reach a verdict.
 	Evidence check.Logs `json:"-"`
 }
 
@@ -62,7 +63,7 @@ type Event struct {
 	LongestSeconds float64   `json:"longest_seconds,omitempty"`
 }
 
-// Requests are the slow requests of one kind for one prefix or Kubernetes resource.
+// Requests summarises the slow requests of one operation for one prefix or Kubernetes resource.
 type Requests struct {
 	Group          string   `json:"group"`
 	Operation      string   `json:"operation"`
@@ -74,20 +75,21 @@ type Requests struct {
 	Callers        []Caller `json:"callers"`
 }
 
-// Caller is the address from which requests came.
+// Caller is a client address and the number of slow requests that came from it.
 type Caller struct {
 	Address string `json:"address"`
 	Count   int64  `json:"count"`
 }
 
-// Input is a file that was read.
+// Input describes a log that was read.
 type Input struct {
 	Name  string         `json:"name"`
 	Lines etcdlog.Counts `json:"lines"`
-	Error string         `json:"error,omitempty"` // why its end could not be read
+	Error string         `json:"error,omitempty"` // why the log could not be read to the end
 }
 
-// Report ends the analysis. It fails if no line was of etcd or about it, because nothing is known then.
+// Report finishes the analysis and returns the result. It fails if no line came from etcd or concerned etcd,
+// because nothing can be concluded from such input.
 func (a *Analysis) Report() (Report, error) {
 	if a.sequence == 0 && len(a.clientErrors) == 0 {
 		return Report{}, a.nothingRead()
@@ -98,7 +100,7 @@ func (a *Analysis) Report() (Report, error) {
 		a.forgetSigns()
 	}
 	for _, m := range a.members.all {
-		if a.Process != nil { // The end of a log seldom has the name.
+		if a.Process != nil { // The tail of a log rarely includes the member name.
 			m.name = cmp.Or(m.name, a.Process.Name)
 		}
 		for m.recent.len > 0 {
@@ -130,7 +132,8 @@ func (a *Analysis) Report() (Report, error) {
 	return r, nil
 }
 
-// summarize never calls a log quiet that has open warnings or was not read.
+// summarize fills in the summary and the warnings. It never describes a log as healthy if the log has
+// warnings that may matter or was not understood.
 func (a *Analysis) summarize(r *Report) {
 	var open int64
 	r.Warnings, open = a.reportWarnings(r.Evidence)
@@ -151,7 +154,7 @@ func (a *Analysis) summarize(r *Report) {
 		r.Summary += " Part of the input could not be used: see the notes."
 	}
 
-	// Harmless errors of clients come last, so if one is first, there is no other kind of finding.
+	// Harmless client errors sort last, so if one comes first, there is no other kind of finding.
 	harmless := len(r.Findings) > 0 && r.Findings[0].harmless
 	if len(r.Findings) > 0 && (!harmless || lines.Etcd == 0) {
 		r.Summary = r.Findings[0].Text
@@ -171,7 +174,8 @@ func (a *Analysis) summarize(r *Report) {
 	}
 }
 
-// longestPaste is how many lines may surround the error of a client, as its stack trace does.
+// longestPaste is the maximum number of unrecognised lines, such as a stack trace, expected around a pasted
+// client error.
 const longestPaste = 50
 
 const oneEntryALine = "each entry must be complete and on one line of at most 1 MiB: " +
@@ -196,8 +200,8 @@ func (a *Analysis) nothingRead() error {
 		"etcd logs to standard error, so a pipe may need 2>&1; journalctl may need sudo, or a unit name other than etcd"))...)
 }
 
-// restarts counts the starts of members that were seen running before. etcd 3.4 logs its start only
-// after its first election, so an event just before a start does not show that.
+// restarts counts the starts of members that had already been seen running. etcd 3.4 logs its start only
+// after its first election, so an event just before a start does not prove a restart.
 func (r Report) restarts() (n int64) {
 	first, ran := map[string]time.Time{}, map[string]bool{}
 	for _, e := range r.Timeline {
@@ -235,9 +239,9 @@ const (
 	shownGroups   = 10
 )
 
-// reportGroups returns the groups that took most time, and the rest added up by operation.
+// reportGroups returns the groups that took the most time, with the remainder totalled by operation.
 func (a *Analysis) reportGroups(worked bool) []Requests {
-	byName := map[[2]string]*group{} // Several prefixes can be one resource.
+	byName := map[[2]string]*group{} // Several prefixes can map to one resource.
 	rows := func() []*group {
 		return slices.SortedFunc(maps.Values(byName), func(a, b *group) int {
 			return cmp.Or(heavierFirst(a, b), cmp.Compare(a.name, b.name), cmp.Compare(a.op, b.op))
@@ -279,7 +283,7 @@ func (a *Analysis) reportGroups(worked bool) []Requests {
 	return all
 }
 
-// notesOnInput says what could not be read, or not be assigned to a member.
+// notesOnInput describes input that could not be read or could not be attributed to a member.
 func (a *Analysis) notesOnInput() (notes []string) {
 	add := func(when bool, text string) {
 		if when {
@@ -299,7 +303,7 @@ func (a *Analysis) notesOnInput() (notes []string) {
 	return notes
 }
 
-// notes says what else the report cannot show.
+// notes describes the limitations of the report, such as omitted findings and log sampling.
 func (a *Analysis) notes(r Report, findings int) (notes []string) {
 	add := func(when bool, text string) {
 		if when {

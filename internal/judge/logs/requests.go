@@ -23,12 +23,12 @@ const (
 type lineKind uint8
 
 const (
-	applyLine lineKind = 1 << iota // from 100 ms; for a write, it covers only the apply, on every member
-	traceLine                      // from 100 ms, with the steps
-	statsLine                      // from 300 ms, with the caller
+	applyLine lineKind = 1 << iota // logged from 100 ms; for a write, every member logs only its apply time
+	traceLine                      // logged from 100 ms; lists the steps
+	statsLine                      // logged from 300 ms; names the caller
 )
 
-// request is what the lines about one request say.
+// request combines the information from all log lines about one request.
 type request struct {
 	lines lineKind
 	op    operation
@@ -38,22 +38,22 @@ type request struct {
 	took  time.Duration
 
 	caller   []byte
-	bytes    int64 // of the response to a read, or of the values of a write
+	bytes    int64 // the size of a read's response or of a write's values
 	keys     int64 // returned, counted or deleted
 	revision int64
 
-	applying time.Duration // how long a write was applied, if that was slow
+	applying time.Duration // how long a write took to apply, if that was slow
 	steps    steps
 
-	sizeLost, stepsLost bool // the line was cut off before them
+	sizeLost, stepsLost bool // the line was truncated before the size or the steps
 	failed              bool
 
-	// Since etcd 3.7, all traces have the same message, and so are sampled like other frequent lines.
+	// Since etcd 3.7, all traces have the same message, so they are sampled like other frequent lines.
 	sampleable bool
-	unlogged   int // the requests like this one that sampling has left out
+	unlogged   int // the number of similar requests dropped by sampling
 }
 
-// addRequestLine takes a line about a request, and reports whether it is one.
+// addRequestLine processes the entry if it describes a request, and reports whether it does.
 func (a *Analysis) addRequestLine(m *member, e *etcdlog.Entry) bool {
 	r := request{end: e.Time}
 	switch {
@@ -119,7 +119,7 @@ func (r *request) readStats(e *etcdlog.Entry) {
 		if r.op == opOther {
 			r.op = opRead
 		}
-	case "Defragment", "Snapshot", "Hash", "HashKV": // They are slow by nature, and delay others in the same log.
+	case "Defragment", "Snapshot", "Hash", "HashKV": // These are inherently slow, and the log shows the requests they delay.
 		r.lines = 0
 	default:
 		r.op = opOther
@@ -145,7 +145,7 @@ func (r *request) readTrace(e *etcdlog.Entry, name []byte) {
 		if bytes.Contains(detail, []byte("read_only:true")) {
 			r.op = opRead
 		}
-	default: // The others, such as linearizableReadLoop, are not requests of clients.
+	default: // Other traces, such as linearizableReadLoop, are not client requests.
 		return
 	}
 
@@ -163,9 +163,9 @@ func writeOperation(content []byte) operation {
 	return opOther
 }
 
-// steps adds up the steps of a trace by what they can wait for.
+// steps totals the durations of a trace's steps, grouped by what each step can wait for.
 type steps struct {
-	raft      time.Duration // for the disk, the network, the leader or earlier requests
+	raft      time.Duration // waits for the disk, the network, the leader or earlier requests
 	store     time.Duration // reads the index or the database, after waiting for their locks
 	computing time.Duration // needs nothing but the CPU
 }
@@ -233,12 +233,12 @@ func hostOf(remote []byte) string {
 	return host
 }
 
-// Sizes from which a request is work for etcd. A smaller one takes a few milliseconds.
+// These are the sizes from which a request is expensive for etcd. A smaller request takes a few milliseconds.
 const (
 	largeBytes = 1 << 20
 	manyKeys   = 1000
 
-	// A read that returns this much takes longer than others, but not 100 ms by itself.
+	// A read of this size is slower than most, but does not take 100 ms on its own.
 	sizeableBytes = 256 << 10
 )
 
@@ -246,7 +246,7 @@ const (
 func (r *request) worked() bool {
 	own := r.took - r.steps.raft
 	if r.op != opRead {
-		own = r.applying // The step of a write in raft includes its apply.
+		own = r.applying // A write's raft step includes the apply, so use the apply time.
 	}
 
 	// Even a busy machine handles a megabyte in a second, or 5,000 keys. A request that took longer than

@@ -9,8 +9,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
 
-// Any program can have these errors, so they count only after etcdutl has announced a restore,
-// or if they name one of its files.
+// Any program can print these errors, so they are attributed to a restore only if etcdutl has announced one
+// or if they name a file that a restore uses.
 var (
 	emptyBackup      = meaning{id: check.RestoreBackupUnusable, text: "A restore failed because the backup is empty or truncated to a few bytes."}
 	unusableBackup   = meaning{id: check.RestoreBackupUnusable}
@@ -19,11 +19,12 @@ var (
 	inaccessibleFile = meaning{id: check.RestoreFileError}
 )
 
-// errorAboutRestoreFile matches the last line of etcdutl if it names a backup, or what a restore creates.
+// errorAboutRestoreFile matches etcdutl's final error if it names a backup or a path that a restore creates.
 var errorAboutRestoreFile = regexp.MustCompile(
 	`^Error: (mkdir \S*etcd\S*|(open|read|seek|write|sync|mkdir) \S*((\.db|snapshot|backup)[^/\s]*|/member(/\S+)?)): `)
 
-// followRestore notes whether a restore is under way, and returns the meaning of the error that ends it, if any.
+// followRestore tracks whether a restore is in progress. If the message is a known error that ends a restore,
+// it returns the matching rule.
 func (a *Analysis) followRestore(message []byte) *meaning {
 	switch {
 	case containsAny(message, "v3_snapshot.go") && containsAny(message, "restoring snapshot", "restored snapshot"):
@@ -35,8 +36,8 @@ func (a *Analysis) followRestore(message []byte) *meaning {
 	return nil
 }
 
-// addRestorePanic reports whether the entry is the failure of a restore. etcdutl panics on a damaged backup
-// with the same words as a member does on its own database.
+// addRestorePanic records the entry if it is a panic during a restore, and reports whether it was. etcdutl
+// panics on a damaged backup with the same message as a member does on a damaged database.
 func (a *Analysis) addRestorePanic(e *etcdlog.Entry) bool {
 	if beginsProcess(e) {
 		a.restoring = false
@@ -45,7 +46,7 @@ func (a *Analysis) addRestorePanic(e *etcdlog.Entry) bool {
 		return false
 	}
 
-	// Only the first line counts, because Go's runtime repeats the message without its error.
+	// Only the first line is counted, because the Go runtime repeats the message without its error.
 	text := slices.Concat(e.Message, []byte(" "), e.Text("error"))
 	if m := restoreFailure(text); m != nil && !a.restoreCrashed {
 		a.countClientError(m, text)
@@ -54,7 +55,7 @@ func (a *Analysis) addRestorePanic(e *etcdlog.Entry) bool {
 	return a.restoreCrashed
 }
 
-// restoreFailure returns the meaning of an error that has ended a restore, or nil if it is unknown.
+// restoreFailure returns the rule for an error that ended a restore, or nil if the error is not recognised.
 func restoreFailure(text []byte) *meaning {
 	var problem check.ID
 	if t := typeOf(text, etcdlog.Fatal, false); t != nil {

@@ -9,26 +9,27 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
 
-// longestShutdown is above the 90 seconds after which systemd kills a process that has not stopped.
+// longestShutdown is the maximum duration of a shutdown. It exceeds the 90 seconds after which systemd kills
+// a process that has not stopped.
 const longestShutdown = 2 * time.Minute
 
-// shutdown is the end of a process that has received a signal, or has learnt that its member was removed.
+// shutdown tracks a process that is stopping because it received a signal or its member was removed.
 type shutdown struct {
 	began  moment
-	noZone bool   // the time is that of an unknown zone
-	signal string // empty for a removal
+	noZone bool   // the timestamp has no time zone
+	signal string // empty if the member was removed
 	closed bool   // the server has closed, so the process is about to exit
-	failed bool   // etcd has logged a fatal line on its way out
+	failed bool   // etcd logged a fatal error while shutting down
 }
 
 // signalNames translates Go's names of the two signals that etcd handles.
 var signalNames = map[string]string{"terminated": "SIGTERM", "interrupt": "SIGINT"}
 
-// resultsOfShutdown are the problems that come from closing the listeners and the database while they are in use,
-// or from taking too long for that.
+// resultsOfShutdown are the problems that a shutdown itself can cause, either by closing the listeners and
+// the database while they are in use or by taking too long.
 var resultsOfShutdown = []check.ID{check.ListenerFailed, check.WriteFailed, check.TransactionFailed, check.Crashed, check.Killed}
 
-// followShutdown notes whether the process of a member is shutting down.
+// followShutdown tracks whether the member's process is shutting down.
 func (a *Analysis) followShutdown(m *member, e *etcdlog.Entry) {
 	now := moment{e.Time, a.sequence}
 	switch {
@@ -43,7 +44,8 @@ func (a *Analysis) followShutdown(m *member, e *etcdlog.Entry) {
 	}
 }
 
-// noteInShutdown takes a line that names a problem, and reports whether that is only a result of a shutdown.
+// noteInShutdown reports whether a logged problem is only a side effect of a shutdown. It also updates the
+// member's shutdown state.
 func (a *Analysis) noteInShutdown(t *problemType, m *member, e *etcdlog.Entry) bool {
 	if t != nil && t.id == check.MemberRemoved {
 		m.shutdown = &shutdown{began: moment{e.Time, a.sequence}}
@@ -53,7 +55,7 @@ func (a *Analysis) noteInShutdown(t *problemType, m *member, e *etcdlog.Entry) b
 		return false
 	}
 
-	// A clean shutdown has no exit status for systemd to log, so that line is about the next start.
+	// systemd logs no exit status after a clean shutdown, so such a line must belong to the next start.
 	ofNextStart := containsAny(e.Message, "code=exited") && !m.shutdown.failed
 	panicsAfterwards := m.shutdown.closed && hasPrefix(e.Message, "panic: ", "fatal error: ")
 	if ofNextStart || panicsAfterwards || !slices.Contains(resultsOfShutdown, t.id) {
@@ -65,7 +67,8 @@ func (a *Analysis) noteInShutdown(t *problemType, m *member, e *etcdlog.Entry) b
 	return true
 }
 
-// lastSignal returns the signal with which the log of a member ends; "" if there is none. Its time is zero if unknown.
+// lastSignal returns the signal that stopped the member at the end of its log, or "" if there was none. The
+// time is zero if it is unknown.
 func (a *Analysis) lastSignal(m *member) (signal string, at time.Time) {
 	s := m.shutdown
 	if s == nil {
@@ -83,7 +86,7 @@ func (a *Analysis) lastSignal(m *member) (signal string, at time.Time) {
 	return s.signal, s.began.at
 }
 
-// describeSignals returns a sentence, after a space, for each member whose log ends with a signal.
+// describeSignals returns one sentence, with a leading space, for each member whose log ends with a signal.
 func (a *Analysis) describeSignals() (text string) {
 	for _, m := range a.members.distinct() {
 		if signal, _ := a.lastSignal(m); signal != "" {

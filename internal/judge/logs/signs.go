@@ -8,15 +8,15 @@ import (
 	"time"
 )
 
-// signs is what one member has logged in a period that can show why it was slow.
+// signs holds the evidence of slowness that one member logged during a period.
 type signs struct {
 	from, to            time.Time
 	firstSlow, lastSlow time.Time
 
 	slow       tally // all slow requests
-	traced     int64 // those with a trace
-	cutOff     int64 // lines that have lost a size or a duration
-	waits      tally // spent their time waiting for raft
+	traced     int64 // slow requests that have a trace
+	cutOff     int64 // lines truncated before a size or a duration
+	waits      tally // requests that spent their time waiting for raft
 	applies    tally // small writes whose apply was slow
 	locked     tally // small requests that were slow in the store
 	starved    tally // small requests that were slow in steps that need only the CPU
@@ -24,7 +24,7 @@ type signs struct {
 	writes     load // all slow writes
 	bigWrites  load // large values, and deletions of many keys
 
-	unloggedWrites float64 // about the seconds of the slow writes that sampling has left out
+	unloggedWrites float64 // estimated total seconds of the slow writes dropped by sampling
 
 	firstRevision, lastRevision revisionAt
 
@@ -34,13 +34,13 @@ type signs struct {
 	timeouts, refusals peerErrors
 }
 
-// load counts requests by their size, and finds the group that has most of them.
+// load totals the duration and size of requests, and tracks the group that contributes the most.
 type load struct {
 	tally
 
 	bytes       float64
 	largest     int64
-	keys        int64 // of the largest request
+	keys        int64 // the maximum in any one request
 	group       string
 	groupWeight float64
 }
@@ -52,7 +52,8 @@ func (l *load) addRequest(r *request, group string) {
 	})
 }
 
-// merge uses Boyer and Moore's majority vote, which needs no counter for each group.
+// merge adds other to l. It finds the dominant group with the Boyer-Moore majority vote, which needs no
+// counter for each group.
 func (l *load) merge(other load) {
 	l.tally.merge(other.tally)
 	l.bytes, l.largest, l.keys = l.bytes+other.bytes, max(l.largest, other.largest), max(l.keys, other.keys)
@@ -76,14 +77,14 @@ type peerErrors struct {
 	n    int64
 	last time.Time
 
-	// These are of the one error that is quoted.
+	// These fields describe the single error that the report quotes.
 	peer   string // an ID
 	text   string
 	quoted time.Time
 }
 
 func (p *peerErrors) merge(other peerErrors) {
-	// A host limits the rate at which it rejects connections, so timeouts come between the errors that say more.
+	// Hosts rate-limit their rejections, so timeouts are interleaved with the more informative "no route" errors.
 	saysLess := strings.Contains(p.text, "no route") && strings.Contains(other.text, "timeout") && other.last.Sub(p.quoted) < time.Minute
 	if other.n > 0 && !saysLess {
 		p.peer, p.text, p.quoted = other.peer, other.text, other.quoted
@@ -93,7 +94,8 @@ func (p *peerErrors) merge(other peerErrors) {
 	p.last = latest(p.last, other.last)
 }
 
-// slowStep is the time from which a step of a small request cannot be its own work.
+// slowStep is the duration from which a step of a small request is too slow to be explained by the request's
+// own work.
 const slowStep = 50 * time.Millisecond
 
 func (s *signs) addRequest(r *request, group string) {
@@ -198,7 +200,8 @@ const (
 	firstWidth = 5 // seconds
 	maxPeriods = 6000
 
-	// An episode ends after this many quiet periods, or when it has reached that length.
+	// An episode ends after episodeGap quiet periods, or once it has lasted for episodeLength periods of the
+	// initial width.
 	episodeGap    = 2
 	episodeLength = 24
 )
@@ -208,8 +211,8 @@ type periodKey struct {
 	member *member
 }
 
-// periods has the signs of each member for each few seconds in which it logged any. If there are too
-// many, the periods become longer.
+// periods holds each member's symptoms in time buckets of a few seconds. The buckets are widened if there are
+// too many.
 type periods struct {
 	width int64 // seconds
 	all   map[periodKey]*signs
@@ -250,7 +253,8 @@ func (p *periods) sorted() []periodKey {
 	return slices.SortedFunc(maps.Keys(p.all), func(a, b periodKey) int { return cmp.Compare(a.number, b.number) })
 }
 
-// episode is a stretch of time that is judged as a whole. A long log has many, with different causes.
+// episode holds each member's symptoms for a span of time that is analysed as a whole. A long log can contain
+// many episodes with different causes.
 type episode map[*member]*signs
 
 func (ep episode) add(m *member, s *signs) {
@@ -260,7 +264,7 @@ func (ep episode) add(m *member, s *signs) {
 	ep[m].merge(s)
 }
 
-// total returns the signs of all members together.
+// total returns the combined symptoms of all members.
 func (ep episode) total() *signs {
 	var total signs
 	for _, m := range ep.members() {
@@ -273,12 +277,12 @@ func (ep episode) members() []*member {
 	return slices.SortedFunc(maps.Keys(ep), func(a, b *member) int { return cmp.Compare(a.label, b.label) })
 }
 
-// episodes yields them in the order of time.
+// episodes yields the episodes in chronological order.
 func (p *periods) episodes(yield func(episode) bool) {
 	current := episode{}
 	var first, previous int64
 	for _, key := range p.sorted() {
-		// Periods that have become long are already as long as an episode.
+		// The length limit is in seconds, because a widened period can be as long as a whole episode.
 		ended := key.number-previous > episodeGap || (key.number-first)*p.width >= episodeLength*firstWidth
 		if len(current) > 0 && ended {
 			if !yield(current) {

@@ -11,11 +11,11 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcdlog"
 )
 
-// eventType is something that can happen to a member.
+// eventType describes a kind of timeline event.
 type eventType struct {
 	kind string // appears in JSON
 	text string // %s is the peer or the problem
-	rank int    // If the timeline is too long, the highest numbers are left out first.
+	rank int    // events with the highest rank are dropped first from a long timeline
 }
 
 var (
@@ -27,7 +27,7 @@ var (
 	lostLeader   = &eventType{kind: "election", text: "loses its leader %s", rank: 1}
 	steppedDown  = &eventType{kind: "election", text: "steps down because it cannot reach a quorum", rank: 1}
 	campaigned   = &eventType{kind: "election", text: "calls an election", rank: 2}
-	askedForVote = &eventType{kind: "election"} // It is counted, but not shown.
+	askedForVote = &eventType{kind: "election"} // Counted, but not shown in the timeline.
 	memberGone   = &eventType{kind: "membership", text: "removes member %s", rank: 2}
 	slowSync     = &eventType{kind: "stall", text: "waits for its disk (fdatasync)", rank: 1}
 	lateBeat     = &eventType{kind: "stall", text: "sends heartbeats late", rank: 3}
@@ -40,7 +40,7 @@ var (
 	snapshotIn   = &eventType{kind: "snapshot", text: "replaces its database with a snapshot from the leader", rank: 2}
 )
 
-// addEvent takes a line that is not about a request.
+// addEvent updates the timeline and the symptoms from an entry that does not describe a request.
 func (a *Analysis) addEvent(m *member, e *etcdlog.Entry) {
 	note := func(t *eventType, peer []byte, took time.Duration) *signs {
 		a.timeline.add(event{eventKey: eventKey{t, m, clip(peer)}, from: e.Time, to: e.Time, took: tally{n: 1, longest: took}})
@@ -56,7 +56,7 @@ func (a *Analysis) addEvent(m *member, e *etcdlog.Entry) {
 	case "starting an etcd server":
 		m.defrag, m.startedAt = moment{}, moment{e.Time, a.sequence}
 		s := note(started, nil, 0)
-		if a.Process == nil || a.Process.Serves { // A start does not excuse the peers for which the member is still waiting.
+		if a.Process == nil || a.Process.Serves { // A restart does not explain away peers that the member is still waiting for.
 			s.restarts++
 		}
 	case "received signal":
@@ -70,7 +70,7 @@ func (a *Analysis) addEvent(m *member, e *etcdlog.Entry) {
 		m.defrag = moment{e.Time, a.sequence}
 	case "finished defragmenting directory":
 		took := e.Duration("took")
-		if took == 0 && !m.defrag.at.IsZero() { // etcd 3.4's text does not have the duration.
+		if took == 0 && !m.defrag.at.IsZero() { // etcd 3.4's text log omits the duration.
 			took = max(0, e.Time.Sub(m.defrag.at))
 		}
 		m.defrag = moment{}
@@ -87,7 +87,7 @@ func (a *Analysis) addEvent(m *member, e *etcdlog.Entry) {
 		note(snapshotIn, nil, 0)
 
 	case "peer became inactive", "peer became inactive (message send to peer failed)", "prober detected unhealthy status":
-		peer := slices.Concat(e.Text("peer-id"), e.Text("remote-peer-id")) // A line has one of them.
+		peer := slices.Concat(e.Text("peer-id"), e.Text("remote-peer-id")) // Each line has only one of these fields.
 		note(peerLost, peer, 0).addPeerError(peer, e.Text("error"))
 		m.addDialFailure(peer, e)
 	case "dropped internal Raft message since sending buffer is full", "dropped internal Raft message since sending buffer is full (overloaded network)":
@@ -109,7 +109,7 @@ func (a *Analysis) addEvent(m *member, e *etcdlog.Entry) {
 	}
 }
 
-// raftEvent reads the messages of raft, which have no fields.
+// raftEvent parses an election event from the text of a raft message, which has no structured fields.
 func raftEvent(message []byte) (t *eventType, peer []byte) {
 	if !bytes.Contains(message, []byte(" term ")) && !bytes.Contains(message, []byte("stepped down")) {
 		return nil, nil
@@ -152,13 +152,13 @@ type event struct {
 }
 
 const (
-	maxEvents   = 8192 // while reading
+	maxEvents   = 8192 // the limit while the logs are being read
 	shownEvents = 60
 	firstGap    = 30 * time.Second
 )
 
-// timeline folds equal events that are close to each other. The longer it gets, the further apart
-// they may be.
+// timeline collects events and merges identical ones that are close in time. The allowed gap grows as the
+// timeline gets longer.
 type timeline struct {
 	events  []event
 	gap     time.Duration
@@ -187,8 +187,8 @@ func (e *event) absorb(other event, gap time.Duration) bool {
 	return true
 }
 
-// shorten folds the events until at most limit are left, and sorts them by time. If folding is not
-// enough, it drops the least important and oldest.
+// shorten sorts the events by time and merges them until at most limit remain. If merging is not enough, it
+// drops the least important events, oldest first.
 func (t *timeline) shorten(limit int) {
 	const widestGap = 365 * 24 * time.Hour
 	byTime := func(a, b event) int { return a.from.Compare(b.from) }
@@ -210,7 +210,8 @@ func (t *timeline) shorten(limit int) {
 	slices.SortStableFunc(t.events, byTime)
 }
 
-// fold joins the events, which are sorted. Routine is folded over much longer times than trouble.
+// fold merges nearby identical events, which must be sorted by time. Compactions are routine, so they are
+// merged across much longer gaps.
 func (t *timeline) fold() {
 	last := map[eventKey]int{}
 	folded := t.events[:0]

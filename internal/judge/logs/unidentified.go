@@ -9,9 +9,11 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 )
 
-// etcd often ends before it logs its ID. This file keeps such a log from passing for that of a further member.
+// etcd often exits before it logs its member ID. The code in this file prevents such a log from being counted
+// as an additional member.
 
-// joinUnidentified gives each log without an ID to a member that has the same name, or the same series of files.
+// joinUnidentified attributes each log without a member ID to a member with the same name or the same series
+// of rotated files.
 func (ms *members) joinUnidentified() {
 	for _, m := range slices.Backward(ms.distinct()) {
 		if m.id != "" {
@@ -31,7 +33,7 @@ func (ms *members) joinUnidentified() {
 	}
 }
 
-// continues reports whether something shows that two logs have one writer, and nothing contradicts it.
+// continues reports whether there is evidence that two logs come from the same member, and none to the contrary.
 func (m *member) continues(other *member) bool {
 	differ := func(a, b string) bool { return a != "" && b != "" && a != b }
 	switch {
@@ -48,13 +50,13 @@ var (
 	restartOfPod   = regexp.MustCompile(`(_[^/]+/[^/]+)/\d+\.log$`)
 )
 
-// seriesOf returns the part of a path that stays when a log is rotated, or when the kubelet restarts a container.
+// seriesOf returns the part of a path that stays the same when a log is rotated or the kubelet restarts a container.
 func seriesOf(file string) string {
 	file = rotationSuffix.ReplaceAllString(filepath.ToSlash(file), ".log")
 	return restartOfPod.ReplaceAllString(file, "$1")
 }
 
-// absorb reports the lines of other under m.
+// absorb merges other into m, so that its lines are reported under m.
 func (m *member) absorb(other *member) {
 	other.same = m
 	m.lines += other.lines
@@ -77,7 +79,8 @@ func (m *member) absorb(other *member) {
 	m.lastAt = later.lastAt
 }
 
-// notesOnIdentity names the logs that only their files tell apart from the others.
+// notesOnIdentity returns a note about logs that are identified only by file name and so may come from the
+// same member.
 func (ms *members) notesOnIdentity() []string {
 	distinct := ms.distinct()
 	var labels []string

@@ -16,19 +16,20 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
 
-// evidence adds up the episodes in which a cause was found.
+// evidence accumulates the episodes in which one cause was found.
 type evidence struct {
 	suspect
 
 	signs    episode
 	episodes int64
-	weight   float64 // about the seconds that requests have lost
+	weight   float64 // roughly the total delay to requests, in seconds
 
-	writes, bytes float64 // a second, in the worst episode
+	writes, bytes float64 // per second, in the episode with the highest write rate
 }
 
-// reportCauses judges each episode and returns the causes, the most harmful first. Episodes that are
-// not explained get a finding too: before the causes, if they did far more harm.
+// reportCauses analyses each episode and returns the causes, the most harmful first. Unexplained episodes get
+// a finding too. It is returned in unknown, or at the start of named if those episodes did far more harm than
+// any known cause.
 func (a *Analysis) reportCauses() (named, unknown []Finding) {
 	bySuspect := map[suspect]*evidence{}
 	for ep := range a.periods.episodes {
@@ -85,7 +86,7 @@ func (e *evidence) label() string {
 	return e.member.label
 }
 
-// describe turns the evidence for a cause into words.
+// describe converts the evidence for a cause into a finding.
 func (a *Analysis) describe(e *evidence) Finding {
 	total := e.signs.total()
 	var f Finding
@@ -191,7 +192,7 @@ func calledPeer(label string) string {
 	return "member " + label
 }
 
-// describeUnknown says what is left as the cause.
+// describeUnknown describes slowness that no pattern explains, and suggests which causes remain possible.
 func (a *Analysis) describeUnknown(e *evidence, total *signs) string {
 	var troubled []*member
 	for _, m := range e.signs.members() {
@@ -244,7 +245,7 @@ func (l load) describe(noun string) string {
 	return text
 }
 
-// figures returns what a member has logged, in one line.
+// figures summarises a member's symptoms in one line.
 func (s *signs) figures() string {
 	var parts []string
 	add := func(n int64, text string) {

@@ -10,10 +10,10 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 )
 
-// maxText limits the bytes that are kept of a key, a name or an error.
+// maxText is the maximum number of bytes kept from a key, a name or an error.
 const maxText = 256
 
-// clip returns a copy of text from a log that is short enough to keep.
+// clip returns a copy of text, truncated to maxText bytes.
 func clip(text []byte) string {
 	if len(text) > maxText {
 		return string(text[:maxText]) + "..."
@@ -23,12 +23,12 @@ func clip(text []byte) string {
 
 var lineBreaks = strings.NewReplacer("\n", `\u000a`, "\t", `\u0009`)
 
-// printable returns text from a log so that it can neither control a terminal nor begin a line.
+// printable escapes log text so that it cannot control a terminal or start a new line.
 func printable(text string) string { return lineBreaks.Replace(textfile.Visible(text)) }
 
 func capitalised(text string) string { return strings.ToUpper(text[:1]) + text[1:] }
 
-// upTo returns "3 syncs, up to 1.5 s".
+// upTo formats the count and the longest duration, for example "3 syncs of up to 1.5 s".
 func (t tally) upTo(noun string) string {
 	if t.longest == 0 {
 		return display.Count(t.n, noun) + " of unknown length"
@@ -39,7 +39,7 @@ func (t tally) upTo(noun string) string {
 	return display.Count(t.n, noun) + " of up to " + display.Seconds(t.longest.Seconds())
 }
 
-// Describe says what became of the lines of a log.
+// Describe summarises how many lines of the log were recognised, skipped or truncated.
 func (in Input) Describe() string {
 	c := in.Lines
 	text := fmt.Sprintf("%s: %s from etcd, %s from other programs, %s not understood",
