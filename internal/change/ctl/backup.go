@@ -15,12 +15,13 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup/objectstore"
 )
 
-// backupFlags are the flags of all commands that need space for a copy of a backup.
+// backupFlags holds the flags shared by all commands that need disk space for a copy of a backup.
 type backupFlags struct {
 	target  *target
 	work    string
 	minFree int64
-	// several is set by a command that reads several backups. Only it knows whether one needed a copy.
+	// several is set by commands that read more than one backup. It suppresses the warning that --work-dir
+	// and --min-free have no effect, because only the command can tell whether any backup needed a copy.
 	several bool
 }
 
@@ -30,17 +31,18 @@ func addBackupFlags(cmd *kingpin.CmdClause, t *target, workHelp string) *backupF
 	cli.SetFlag(cmd, &b.minFree, "min-free", "", "Space to leave free on the disk, such as 2GiB, because etcd may be using the same disk. "+
 		"Default: 5%, but at least 192 MiB and at most 1 GiB.", func(text string) (int64, error) {
 		n, err := config.ParseSize(text)
-		return cmp.Or(n, -1), err // 0 would mean the default
+		return cmp.Or(n, -1), err // -1 reserves no space; 0 would select the default
 	}).PlaceHolder("SIZE")
 	return b
 }
 
-// options returns those of a new snapshot.
+// options returns the options for taking a new snapshot of c.
 func (b *backupFlags) options(c config.Cluster, skipTest bool, stderr io.Writer) snapshot.Options {
 	return snapshot.Options{Cluster: c, Work: b.work, MinFree: b.minFree, Unproven: skipTest, Notice: func(text string) { fmt.Fprintln(stderr, "etcd-monitor: "+text) }}
 }
 
-// localFile returns a backup as a file. One in an object store is a copy, which done removes.
+// localFile returns the path of a backup on local disk. A backup in an object store is downloaded to a
+// temporary file, which done removes.
 func (b *backupFlags) localFile(ctx context.Context, file string) (local string, done func(), err error) {
 	if !config.IsObjectAddress(file) {
 		return file, func() {}, nil
@@ -56,8 +58,8 @@ func (b *backupFlags) localFile(ctx context.Context, file string) (local string,
 	return local, done, err
 }
 
-// read reads a whole backup, packed or not, in an object store or not, and checks its hash. It
-// calls use with the backup as a file and with its database, both of which may be temporary.
+// read reads an entire backup and verifies its hash, downloading and unpacking it if necessary. It then calls
+// use with the local paths of the backup and of the database in it. Both may be temporary files.
 func (b *backupFlags) read(ctx context.Context, file string, stderr io.Writer, use func(local, database string) error) error {
 	local, removeDownload, err := b.localFile(ctx, file)
 	if err != nil {
@@ -85,7 +87,7 @@ func (b *backupFlags) read(ctx context.Context, file string, stderr io.Writer, u
 	return use(local, database)
 }
 
-// backendOf returns the backend of a backup, and its name there.
+// backendOf returns the storage backend that holds a backup, and the backup's name in that backend.
 func (t *target) backendOf(ctx context.Context, file string) (backup.Backend, string, error) {
 	if !config.IsObjectAddress(file) {
 		backend, name := backup.Of(file)
@@ -98,7 +100,7 @@ func (t *target) backendOf(ctx context.Context, file string) (backup.Backend, st
 	return objectstore.Of(file, c.Backups.Store)
 }
 
-// download copies a backup from an object store to a directory, and returns the copy.
+// download copies a backup from an object store into directory and returns the path of the copy.
 func (t *target) download(ctx context.Context, address, directory string, minFree int64) (string, error) {
 	backend, name, err := t.backendOf(ctx, address)
 	if err != nil {
@@ -111,13 +113,13 @@ func (t *target) download(ctx context.Context, address, directory string, minFre
 	return local, nil
 }
 
-// doubtWarning returns the warning about a backup whose record has a doubt. It is one line, whatever
-// the record contains.
+// doubtWarning returns the warning for a backup whose record notes that the data may be wrong. The warning is
+// always a single line, whatever the record contains.
 func doubtWarning(file string, r backup.Record) string {
 	return fmt.Sprintf("the data in %q may be wrong; the backup record notes this about the source member: %q", file, r.Doubt)
 }
 
-// copiedDatabaseWarning explains what is uncertain about a copied database file.
+// copiedDatabaseWarning returns the warning for a file that is a copy of a member's database rather than a snapshot.
 func copiedDatabaseWarning(file string) string {
 	return file + " is not a snapshot, but a copy of a member's database file (member/snap/db). " +
 		"It has no hash, so corruption may go unnoticed. " +

@@ -36,7 +36,7 @@ func addBatch(cmd *kingpin.CmdClause, t *target) cli.Action {
 	return b.run
 }
 
-// BatchLine is a command with its result.
+// BatchLine is one command in a batch, together with its result.
 type BatchLine struct {
 	Line     int      `json:"line"`
 	Command  []string `json:"command"`
@@ -90,11 +90,11 @@ func (b *batch) run(ctx context.Context, stdout, stderr io.Writer) error {
 	return nil
 }
 
-// maxBatch is the maximum size of all commands together, in bytes. They are kept in
-// memory, because a mistake in the last one must be found before the first one runs.
+// maxBatch is the maximum size of a batch, in bytes. The whole batch is held in memory so that a syntax error
+// in the last command is found before the first command runs.
 const maxBatch = 64 << 20
 
-// read parses all commands before the first one runs.
+// read reads and parses the whole batch without running any command.
 func (b *batch) read() ([]BatchLine, error) {
 	name, from := b.file, b.target.stdin
 	switch {
@@ -144,7 +144,8 @@ func (b *batch) read() ([]BatchLine, error) {
 	return lines, nil
 }
 
-// passWarnings prints the warnings of a command that has succeeded, because its result shows only its output.
+// passWarnings copies the warnings of a successful command to stderr. They would otherwise be lost, because
+// the text result of a successful command shows only its standard output.
 func (l BatchLine) passWarnings(stderr io.Writer) {
 	for line := range strings.Lines(l.Errors) {
 		if text, is := strings.CutPrefix(strings.TrimPrefix(line, "# "), cli.WarningPrefix); is {

@@ -26,7 +26,7 @@ type cas struct {
 	values   []string
 	absent   bool
 	revision int64
-	given    bool // --prev-revision
+	given    bool // whether --prev-revision was given
 }
 
 func addCAS(cmd *kingpin.CmdClause, t *target) cli.Action {
@@ -40,7 +40,8 @@ func addCAS(cmd *kingpin.CmdClause, t *target) cli.Action {
 	return c.run
 }
 
-// swap interprets the flags and arguments.
+// swap builds the compare-and-swap request from the flags and arguments. It reads the new value from standard
+// input if that argument is omitted.
 func (c *cas) swap() (ops.Swap, error) {
 	s := ops.Swap{Key: c.key, Absent: c.absent, Revision: c.revision}
 	values := c.values

@@ -24,7 +24,7 @@ const censusHelp = "Summarise a database's contents from a backup. " +
 	"Shows space usage by prefix or by Kubernetes resource and namespace, the largest and most frequently rewritten keys, " +
 	"and what can be cleaned up. With --live, shows who is currently writing. The output contains names and sizes but never values."
 
-// maxCensus is the maximum size of a census in JSON, in bytes.
+// maxCensus is the maximum size of the JSON file given with --since, in bytes.
 const maxCensus = 64 << 20
 
 type censusCommand struct {
@@ -101,7 +101,7 @@ func (c *censusCommand) run(ctx context.Context, stdout, stderr io.Writer) error
 	return err
 }
 
-// count counts the database in the backup or, without one, that of the cluster.
+// count takes a census of the backup file, or of the cluster if no file was given.
 func (c *censusCommand) count(ctx context.Context, stderr io.Writer) (result *census.Census, err error) {
 	if c.file == "" {
 		return c.countCluster(ctx, stderr)
@@ -117,7 +117,7 @@ func (c *censusCommand) count(ctx context.Context, stderr io.Writer) (result *ce
 	return result, err
 }
 
-// countCluster counts a new snapshot of the cluster.
+// countCluster saves a temporary snapshot of the cluster and takes a census of it.
 func (c *censusCommand) countCluster(ctx context.Context, stderr io.Writer) (*census.Census, error) {
 	cluster, facts, err := c.target.open(ctx)
 	if err != nil {
@@ -149,10 +149,11 @@ func (c *censusCommand) countCluster(ctx context.Context, stderr io.Writer) (*ce
 	return result, err
 }
 
-// censusJob is the label job of pushed metrics. The configured job is that of benchmarks.
+// censusJob is the job label of the pushed census metrics. The job name in the configuration applies only to
+// benchmarks.
 const censusJob = "etcd-monitor-census"
 
-// censusGateway returns the Pushgateway for the results, without a URL if none is configured.
+// censusGateway returns the Pushgateway to which census results are pushed. Its URL is empty if none is configured.
 func (t *target) censusGateway(ctx context.Context) (pushgateway.Gateway, error) {
 	file, err := t.config(ctx)
 	if err != nil {
@@ -163,8 +164,9 @@ func (t *target) censusGateway(ctx context.Context) (pushgateway.Gateway, error)
 	return g, nil
 }
 
-// pushCensus pushes a census for the cluster of the command, or that of the backup if the
-// configuration has several. Backups of other tools do not say which cluster they are from.
+// pushCensus pushes a census under the name of the selected cluster. If --cluster was not given and no
+// cluster can be selected, as when several are configured, it uses the cluster name in the backup's record.
+// Backups made by other tools do not record their cluster.
 func (t *target) pushCensus(ctx context.Context, g pushgateway.Gateway, c *census.Census) error {
 	configured, err := t.configured(ctx)
 	name := configured.Name
@@ -177,8 +179,8 @@ func (t *target) pushCensus(ctx context.Context, g pushgateway.Gateway, c *censu
 	return g.Replace(ctx, pushgateway.Group{Cluster: name}, c.Metrics())
 }
 
-// report prints the census of a backup that was just saved, and pushes it if a Pushgateway is
-// configured. In JSON, the record of the backup is the only output.
+// report prints the census of a backup that was just saved, and pushes it if a Pushgateway is configured.
+// With -w json it prints nothing, because the backup record must be the only output.
 func (t *target) report(ctx context.Context, c *census.Census, stdout, stderr io.Writer) error {
 	if t.output != "json" {
 		if _, err := fmt.Fprintln(stdout); err != nil {

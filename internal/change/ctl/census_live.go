@@ -12,8 +12,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// runLive counts what is written to the cluster from now on. If the watch ends early, it prints
-// what it has counted, and fails.
+// runLive implements --live: it watches the cluster and counts the writes. If the watch ends early, it prints
+// the partial result and returns an error.
 func (c *censusCommand) runLive(ctx context.Context, stdout, stderr io.Writer) error {
 	if c.file != "" {
 		return cli.UsageError(fmt.Errorf("--live watches a running cluster and cannot be combined with the backup file %s", c.file))
@@ -57,7 +57,7 @@ func (c *censusCommand) runLive(ctx context.Context, stdout, stderr io.Writer) e
 	return errors.Join(err, result.WriteText(stdout))
 }
 
-// spaceOf returns the size and the quota of each member's database.
+// spaceOf returns the used database space and the quota of each started member.
 func spaceOf(f *ops.Facts) []census.Space {
 	var list []census.Space
 	for _, m := range f.Members {

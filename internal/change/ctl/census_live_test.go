@@ -84,7 +84,7 @@ func TestLiveCensus(t *testing.T) {
 	}
 }
 
-// TestLiveCensusLosesItsLeader: the time is over before the follower reports it.
+// TestLiveCensusLosesItsLeader covers a watch whose duration ends before the follower reports the loss of its leader.
 func TestLiveCensusLosesItsLeader(t *testing.T) {
 	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{Members: 2, Election: 500 * time.Millisecond, Heartbeat: 50 * time.Millisecond})

@@ -111,7 +111,7 @@ func TestCensus(t *testing.T) {
 	}
 }
 
-// TestCensusOfCluster: a new snapshot is counted and removed, also of a cluster that is full.
+// TestCensusOfCluster checks that census counts a new snapshot and then removes it, even if the database is full.
 func TestCensusOfCluster(t *testing.T) {
 	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{Members: 1, QuotaBytes: 16 << 20})

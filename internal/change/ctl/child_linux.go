@@ -6,9 +6,10 @@ import (
 	"syscall"
 )
 
-// runChild runs a process that ends with this one, even after SIGKILL.
+// runChild runs cmd as a child process that receives SIGTERM when this process exits, even if this process is
+// killed with SIGKILL.
 func runChild(cmd *exec.Cmd) error {
-	runtime.LockOSThread() // Linux sends the signal when the thread ends that started the child
+	runtime.LockOSThread() // Linux sends Pdeathsig when the thread that started the child exits
 	defer runtime.UnlockOSThread()
 
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGTERM}

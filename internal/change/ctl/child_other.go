@@ -4,5 +4,6 @@ package ctl
 
 import "os/exec"
 
-// runChild runs a process. If this one is killed, the child ends at its next write to it.
+// runChild runs cmd as a child process. If this process is killed, the child exits the next time it writes to
+// the pipe between them.
 func runChild(cmd *exec.Cmd) error { return cmd.Run() }

@@ -12,26 +12,27 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 )
 
-// command is a command of ctl that etcdctl lacks, or that is safer than etcdctl's command of the
-// same name. "ctl raw" runs the original.
+// command describes a built-in ctl command: one that etcdctl lacks, or a safer replacement for the etcdctl
+// command of the same name. "ctl raw" runs etcdctl's version.
 type command struct {
 	name    string // one or two words: "defrag", "member remove"
-	help    string // its first sentence appears in the list of commands
-	example string // a whole command line for the help; optional
-	// add declares the command's own flags and arguments, and returns its action. The flags that
-	// all commands of etcdctl have, such as --endpoints and --write-out, are in the target.
+	help    string // the first sentence is shown in the list of commands
+	example string // optional example command line, shown in the help
+	// add declares the command's own flags and arguments, and returns its action. etcdctl's global flags,
+	// such as --endpoints and --write-out, are stored in the target.
 	add func(cmd *kingpin.CmdClause, t *target) cli.Action
 
-	// The other fields say which global flags the command uses. The user is warned about the rest.
-	formats       []string // the values of --write-out that it prints besides simple and json
-	hasTimeout    bool     // it ends after --command-timeout
-	printsMembers bool     // it prints the members in the response of etcdctl, which --hex changes
-	offline       bool     // it only reads a backup, and does not connect to etcd
-	printsScript  bool     // it prints commands for a shell, so its warnings must be comments
+	// The remaining fields determine which global flags the command uses. Passing any other global flag
+	// causes a warning.
+	formats       []string // supported --write-out formats besides simple and json
+	hasTimeout    bool     // honours --command-timeout
+	printsMembers bool     // prints etcdctl's member list, which --hex affects
+	offline       bool     // only reads a backup and does not connect to etcd
+	printsScript  bool     // prints shell commands, so warnings must be shell comments
 }
 
-// commands returns all commands of etcd-monitor, in the order of the help. It is no variable,
-// because batch runs the other commands, which would be a cycle in the initialization.
+// commands returns all built-in commands in the order in which the help lists them. It is a function because
+// batch runs the other commands, so a variable would cause an initialisation cycle.
 func commands() []command {
 	return []command{
 		{
@@ -94,7 +95,7 @@ func commands() []command {
 	}
 }
 
-// namesOf returns the names of the commands with a property, in alphabetical order.
+// namesOf returns the sorted names of the built-in commands for which has returns true.
 func namesOf(has func(command) bool) []string {
 	var names []string
 	for _, c := range commands() {
@@ -106,7 +107,7 @@ func namesOf(has func(command) bool) []string {
 	return names
 }
 
-// run parses the arguments of one of our commands and runs it.
+// run parses the command's arguments, runs it and returns the exit code.
 func (c *command) run(ctx context.Context, t *target, args []string, stdout, stderr io.Writer) int {
 	run, err := c.parse(t, args, stdout, stderr)
 	if err != nil {
@@ -121,7 +122,7 @@ func (c *command) run(ctx context.Context, t *target, args []string, stdout, std
 	return cli.Fail(stderr, run(ctx, stdout, stderr))
 }
 
-// parse returns the action that the arguments ask for, or nil if it has printed the help.
+// parse parses the command's arguments and returns its action. The action is nil if parse printed the help instead.
 func (c *command) parse(t *target, args []string, stdout, stderr io.Writer) (cli.Action, error) {
 	app := cli.NewApp(c.help, "", map[string]string{"ctl " + c.name: c.example}, stdout, stderr)
 	app.HelpFlag.Short('h').Help("Show help.")
@@ -134,14 +135,14 @@ func (c *command) parse(t *target, args []string, stdout, stderr io.Writer) (cli
 	t.Record(cmd)
 
 	line := []string{"ctl " + c.name}
-	literal := false // after --
+	literal := false // true once "--" has been seen
 	for i, a := range args {
 		literal = literal || a == "--"
 		if !literal {
 			a = normalizeFlag(cmd, a)
 		}
 		if a == "--cluster" && c.name == "defrag" && (i+1 == len(args) || strings.HasPrefix(args[i+1], "-")) {
-			continue // in etcdctl, this selects all members, which is the default here
+			continue // etcdctl's bare --cluster selects all members, which is our default
 		}
 		line = append(line, a)
 	}
@@ -159,9 +160,8 @@ func (c *command) parse(t *target, args []string, stdout, stderr io.Writer) (cli
 	return run, nil
 }
 
-// normalizeFlag returns --name=true as --name, and --name=false as --no-name, if it is a
-// flag without a value, and -w=json as -wjson. etcdctl accepts both forms, but kingpin
-// only one.
+// normalizeFlag rewrites flag syntax that etcdctl accepts but kingpin does not. For a boolean flag,
+// --name=true becomes --name and --name=false becomes --no-name. For a short flag, -w=json becomes -wjson.
 func normalizeFlag(cmd *kingpin.CmdClause, arg string) string {
 	long, ok := strings.CutPrefix(arg, "--")
 	if !ok && len(arg) > 2 && arg[0] == '-' && arg[2] == '=' {

@@ -63,8 +63,8 @@ func addIgnoreWatchers(cmd *kingpin.CmdClause, to *bool) {
 	cmd.Flag("ignore-watchers", "Proceed even if lagging watchers would miss events.").BoolVar(to)
 }
 
-// revisionBefore reads the current revision and returns it after the time keep has
-// passed. It does not wait if the compaction would be refused.
+// revisionBefore reads the current revision, waits for the duration keep, and then returns that revision. If
+// the compaction would be refused, it returns an error without waiting.
 func revisionBefore(ctx context.Context, t *target, o ops.CompactHistory, keep time.Duration, stderr io.Writer) (int64, error) {
 	c, f, err := t.open(ctx)
 	if err != nil {

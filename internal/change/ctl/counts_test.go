@@ -72,7 +72,7 @@ func compareCounts(t *testing.T, c *etcdtest.Cluster, when string) string {
 	return file
 }
 
-// The time and the cluster of a backup are facts only if its own record has them.
+// A backup's time and cluster are reported as facts only if they come from the backup's own record.
 func TestOriginWithoutRecord(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()

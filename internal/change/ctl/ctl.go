@@ -1,10 +1,10 @@
-// Package ctl is the verb ctl of etcd-monitor: all commands of etcdctl for the configured clusters,
-// and our own commands, which etcdctl lacks or which are safer than those of etcdctl.
+// Package ctl implements "etcd-monitor ctl". It runs every etcdctl command against the configured clusters,
+// and adds built-in commands that etcdctl lacks or that are safer than their etcdctl equivalents.
 //
-// Run takes the flags that choose the cluster (target.go) and looks the command up (names.go).
-// One of ours is a row in commands.go and a file of its name. If it changes the cluster, plan.go
-// prints the plan from package ops, asks for confirmation and executes it. Any other command
-// goes to etcdctl, which is linked into the program (etcdctl.go).
+// Run parses the flags that select the cluster (target.go) and looks up the command (names.go). Each built-in
+// command has an entry in commands.go and a file named after it. If the command changes the cluster, plan.go
+// prints the plan from package ops, asks for confirmation and executes the plan. All other commands are
+// passed to etcdctl, which is linked into this program (etcdctl.go).
 package ctl
 
 import (
@@ -37,7 +37,7 @@ Put these flags before the command. Everything else works as in etcdctl:
 
 `
 
-// Run runs a command of ctl and returns the exit code.
+// Run runs a ctl command line and returns the exit code.
 func Run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	t, args, err := newTarget(args)
 	if err != nil {
@@ -46,7 +46,7 @@ func Run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	return t.run(ctx, args, stdout, stderr)
 }
 
-// run runs one of our commands, or passes the command on to etcdctl.
+// run runs a built-in command, or passes any other command on to etcdctl.
 func (t *target) run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	t.stderr = stderr
 	flags, words := splitFlags(args)
@@ -74,7 +74,7 @@ func (t *target) run(ctx context.Context, args []string, stdout, stderr io.Write
 	}
 	if isAddedGroup(words[0]) {
 		switch {
-		case len(more) > 0: // checkName lets only "help" through.
+		case len(more) > 0: // checkName rejects any remaining subcommand except "help".
 			return t.help(ctx, slices.Concat(words[:1], more[1:]), stdout, stderr)
 		case asksForHelp(words):
 			return cli.ExitOK
@@ -126,7 +126,7 @@ func asksForHelp(args []string) bool {
 	return slices.Contains(args, "--help") || slices.Contains(args, "-h")
 }
 
-// usage prints the help of ctl, followed by that of etcdctl.
+// usage prints ctl's help, followed by etcdctl's help.
 func (t *target) usage(ctx context.Context, stdout, stderr io.Writer) int {
 	if _, err := io.WriteString(stdout, ctlHelp+ourCommands("")+"etcdctl commands:\n\n"); err != nil {
 		return cli.Fail(stderr, fmt.Errorf("cannot write to standard output: %w", err))
@@ -134,7 +134,8 @@ func (t *target) usage(ctx context.Context, stdout, stderr io.Writer) int {
 	return etcdctl(ctx, os.Environ(), []string{"help"}, nil, stdout, stderr)
 }
 
-// ourCommands lists our commands whose names start with prefix.
+// ourCommands returns the help section that lists the built-in commands whose names start with prefix, or ""
+// if there are none.
 func ourCommands(prefix string) string {
 	var b strings.Builder
 	for _, c := range commands() {

@@ -7,10 +7,10 @@ import (
 	"github.com/alecthomas/kingpin/v2"
 )
 
-// This file describes the command line of ctl without running anything. The tests of the whole
-// program check the manual and the promises of released versions with it.
+// This file exposes ctl's command-line interface without running anything. The program-wide tests use it to
+// check the manual and compatibility with released versions.
 
-// Commands returns our own commands with all their flags. Their names begin with "ctl".
+// Commands returns the built-in commands with all their flags. Each name begins with "ctl".
 func Commands() []*kingpin.CmdModel {
 	var models []*kingpin.CmdModel
 	for _, c := range commands() {
@@ -22,10 +22,10 @@ func Commands() []*kingpin.CmdModel {
 	return models
 }
 
-// EtcdctlCommands returns the commands of etcdctl and their subcommands, such as "member list".
+// EtcdctlCommands returns the names of etcdctl's commands and subcommands, such as "member list".
 func EtcdctlCommands() []string { return slices.Clone(etcdctlCommands()) }
 
-// GlobalFlags returns the flags that can come before a command: ours, and those of etcdctl.
+// GlobalFlags returns the flags that may precede a command, split into etcd-monitor's own flags and etcdctl's.
 func GlobalFlags() (own, etcdctl []*kingpin.FlagModel) {
 	for _, f := range new(target).declare().Model().Flags {
 		if slices.Contains(targetFlags, f.Name) {
@@ -37,8 +37,8 @@ func GlobalFlags() (own, etcdctl []*kingpin.FlagModel) {
 	return own, etcdctl
 }
 
-// Parse parses the arguments as Run does. If the command is none of ours, own is false, and
-// forEtcdctl has the arguments that etcdctl would get.
+// Parse parses args in the same way as Run, but does not run the command. If the command is not built in, own
+// is false and forEtcdctl contains the arguments that would be passed to etcdctl.
 func Parse(args []string) (own bool, forEtcdctl []string, err error) {
 	t, args, err := newTarget(args)
 	if err != nil {

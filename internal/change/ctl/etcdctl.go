@@ -23,21 +23,21 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// etcdctlName is the name under which this program acts as etcdctl: as a child
-// process of ctl, or through a link.
+// etcdctlName is the program name (argv[0]) that makes this binary act as etcdctl, either as a child process
+// of ctl or when started through a link.
 const etcdctlName = "etcdctl"
 
-// settingsVariable has the flags that ctl adds to the command line of etcdctl,
-// separated by settingsSeparator. Other users can see a command line, and the
-// programs that lock and watch start would inherit etcdctl's own variables.
+// settingsVariable is the environment variable in which ctl passes extra flags to etcdctl, separated by
+// settingsSeparator. The flags are not put on the command line, where other users could see them, or in
+// ETCDCTL_* variables, which the programs started by lock and watch would inherit.
 const (
 	settingsVariable  = "ETCD_MONITOR_CTL_SETTINGS"
 	settingsSeparator = "\x1f"
 )
 
-// RunAsEtcdctl runs etcdctl and exits, if the program was started under that
-// name. etcdctl needs its own process, because it reads os.Args and exits on
-// errors. That takes 50 ms for each command.
+// RunAsEtcdctl runs etcdctl and exits if the program was started under the name etcdctl. Otherwise it returns
+// immediately. etcdctl needs its own process because it reads os.Args and exits on errors. The extra process
+// costs 50 ms per command.
 func RunAsEtcdctl() {
 	if strings.TrimSuffix(filepath.Base(os.Args[0]), ".exe") != etcdctlName {
 		return
@@ -46,13 +46,14 @@ func RunAsEtcdctl() {
 		os.Args = slices.Insert(os.Args, 1, strings.Split(flags, settingsSeparator)...)
 		_ = os.Unsetenv(settingsVariable)
 	}
-	_ = os.Unsetenv(VariablePrefix + "API") // most scripts set it, and etcdctl has warned about it since 3.6
+	_ = os.Unsetenv(VariablePrefix + "API") // most scripts set ETCDCTL_API, which makes etcdctl 3.6 and later warn
 	explainFailures(os.Args[1:], os.Stderr)
 	ctlv3.MustStart()
 	os.Exit(cli.ExitOK)
 }
 
-// runInEtcdctl runs a command with etcdctl.
+// runInEtcdctl passes a command to etcdctl, together with the connection settings of the configured cluster,
+// if any. It returns the exit code.
 func (t *target) runInEtcdctl(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	flags, environ := flagsIn(args), os.Environ()
 	if t.unconfigured(environ) {
@@ -82,7 +83,8 @@ func (t *target) runInEtcdctl(ctx context.Context, args []string, stdout, stderr
 	return etcdctl(ctx, etcdctlEnv(environ, settings, flags), args, t.stdin, stdout, stderr)
 }
 
-// hintBeforeEtcdctl is hintAtLocal for a command line of etcdctl, whose flags and variables may name endpoints too.
+// hintBeforeEtcdctl calls hintAtLocal before an etcdctl command that connects to etcd, unless etcdctl's flags
+// or environment variables specify the endpoints or ask for help.
 func (t *target) hintBeforeEtcdctl(ctx context.Context, args []string) {
 	flags := flagsIn(args)
 	given := func(names ...string) bool {
@@ -94,27 +96,28 @@ func (t *target) hintBeforeEtcdctl(ctx context.Context, args []string) {
 	}
 }
 
-// connects is like needsEtcd, but excludes a single word, which is usually a group of commands or lacks its arguments.
+// connects reports whether an etcdctl command line is likely to connect to etcd. Unlike needsEtcd, it returns
+// false for a single word, which is usually a command group or a command without its arguments.
 func connects(args []string) bool {
 	_, words := splitFlags(args)
 	return len(words) > 1 && needsEtcd(args)
 }
 
-// needsEtcd reports whether a command line of etcdctl has a command that needs etcd.
+// needsEtcd reports whether the etcdctl command in args needs a connection to etcd.
 func needsEtcd(args []string) bool {
 	_, words := splitFlags(args)
 	return len(words) > 0 && !slices.Contains([]string{"help", "completion", "version", "options"}, words[0])
 }
 
-// keepPrefix makes make-mirror write the keys under the prefix that they have at the source,
-// unless another one is given. etcdctl documents this, but with --rev it removes the prefix,
-// and so may overwrite unrelated keys.
+// keepPrefix adds --dest-prefix to a make-mirror command line so that the keys keep their source prefix,
+// unless the user has chosen another destination prefix or none. etcdctl documents this as the default, but
+// with --rev it strips the prefix and so may overwrite unrelated keys.
 func keepPrefix(args []string) []string {
 	flags := ctlcommand.NewMakeMirrorCommand().Flags()
-	flags.ParseErrorsAllowlist.UnknownFlags = true // the global ones
+	flags.ParseErrorsAllowlist.UnknownFlags = true // ignore etcdctl's global flags
 	flags.SetOutput(io.Discard)
 	if err := flags.Parse(args); err != nil {
-		return args // which etcdctl reports
+		return args // etcdctl will report the error
 	}
 
 	prefix, _ := flags.GetString("prefix")
@@ -130,21 +133,22 @@ func keepPrefix(args []string) []string {
 	return slices.Insert(slices.Clone(args), end, "--dest-prefix="+prefix)
 }
 
-// unconfigured reports whether etcdctl's own flags and variables are all there is.
-// etcdctl accepts more of them than etcd-monitor, such as unix:// endpoints.
+// unconfigured reports whether no etcd-monitor configuration is in use, so that only etcdctl's flags and
+// environment variables define the connection. etcdctl accepts values for them that etcd-monitor does not,
+// such as unix:// endpoints.
 func (t *target) unconfigured(environ []string) bool {
 	ours := func(v string) bool {
-		return strings.HasPrefix(v, "ETCD_MONITOR_") && !strings.HasPrefix(v, "ETCD_MONITOR_PLATFORM=") // It changes no connection.
+		return strings.HasPrefix(v, "ETCD_MONITOR_") && !strings.HasPrefix(v, "ETCD_MONITOR_PLATFORM=") // The platform does not affect the connection.
 	}
 	return t.batchCluster == nil && t.file == "" && t.name == "" && !t.local && !slices.ContainsFunc(environ, ours)
 }
 
-// needsTerminal lists the commands of etcdctl that draw a progress bar, or run a program while
-// they hold a lock.
+// needsTerminal lists the etcdctl commands that need direct access to the terminal, because they draw a
+// progress bar or run a program while holding a lock.
 var needsTerminal = []string{"check", "elect", "lock"}
 
-// outputsFor returns where a command of etcdctl writes. etcdctl ignores errors of its output, so
-// this process passes on what goes to a file, as it does for a terminal.
+// outputsFor returns the stdout and stderr to give an etcdctl command. etcdctl ignores write errors, so
+// output to a file is relayed through this process, as is output to a terminal.
 func outputsFor(args []string, stdout, stderr io.Writer) (out, errs io.Writer) {
 	command := ""
 	if _, words := splitFlags(args); len(words) > 0 {
@@ -154,17 +158,17 @@ func outputsFor(args []string, stdout, stderr io.Writer) (out, errs io.Writer) {
 	switch {
 	case slices.Contains(needsTerminal, command):
 		return cli.Direct(stdout), cli.Direct(stderr)
-	case !cli.CanFill(stdout), command == "make-mirror": // it prints too rarely to notice that this process was killed
+	case !cli.CanFill(stdout), command == "make-mirror": // make-mirror prints too rarely to notice that this process was killed
 		return cli.Unchecked(stdout), stderr
-	case cli.SameFile(stdout, stderr): // one pipe keeps the order of the lines
+	case cli.SameFile(stdout, stderr): // sharing one pipe preserves the order of the lines
 		return stdout, stdout
 	}
 	return stdout, stderr
 }
 
-// etcdctl runs etcdctl and returns its exit code. If it uses the input and output of this
-// process, it replaces the process: then it gets all signals itself, and even SIGKILL leaves no
-// child that holds a lock. Windows cannot do that.
+// etcdctl runs the embedded etcdctl and returns its exit code. If etcdctl uses this process's standard
+// streams, it replaces this process with exec, except on Windows. etcdctl then receives all signals directly,
+// and not even SIGKILL can leave behind a child that holds a lock.
 func etcdctl(ctx context.Context, env, args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 	self, err := os.Executable()
 	if err != nil {
@@ -185,7 +189,7 @@ func etcdctl(ctx context.Context, env, args []string, stdin io.Reader, stdout, s
 	defer cancel()
 	out, checked := stdout.(*cli.Output)
 	if checked {
-		defer out.OnError(cancel)() // a watch would go on until its next event
+		defer out.OnError(cancel)() // otherwise a watch would keep running until its next event
 	}
 	cmd := exec.CommandContext(ctx, self)
 	cmd.Args, cmd.Env, cmd.Stdin, cmd.Stdout, cmd.Stderr = args, env, stdin, stdout, stderr
@@ -199,13 +203,13 @@ func etcdctl(ctx context.Context, env, args []string, stdin io.Reader, stdout, s
 		return cli.Fail(stderr, fmt.Errorf("start etcdctl: %w", err))
 	}
 	if status, ok := cmd.ProcessState.Sys().(syscall.WaitStatus); ok && status.Signaled() {
-		return 128 + int(status.Signal()) // as in a shell
+		return 128 + int(status.Signal()) // the shell convention for a process killed by a signal
 	}
 	return cmd.ProcessState.ExitCode()
 }
 
-// etcdctlSettings returns the flags of etcdctl for a cluster. An empty value means
-// that a variable for this flag must be ignored.
+// etcdctlSettings returns the etcdctl flags for connecting to c, keyed by flag name. An empty value means
+// that the flag's environment variable must be ignored.
 func etcdctlSettings(c config.Cluster) (map[string]string, error) {
 	s := map[string]string{
 		"cacert": c.TLS.CAFile, "cert": c.TLS.CertFile, "key": c.TLS.KeyFile,
@@ -235,12 +239,12 @@ func etcdctlSettings(c config.Cluster) (map[string]string, error) {
 	return s, nil
 }
 
-// etcdctlEnv returns the environment for etcdctl with these settings, which the
-// given flags override. It has no variables for either, because etcdctl rejects a
-// flag whose variable is set too.
+// etcdctlEnv returns the environment that passes settings to etcdctl. given lists the flags on the command
+// line, which override settings. The ETCDCTL_* variables for both are removed, because etcdctl rejects a flag
+// whose variable is also set.
 func etcdctlEnv(environ []string, settings map[string]string, given []string) []string {
 	if slices.Contains(given, "user") {
-		delete(settings, "password") // it is that of another user
+		delete(settings, "password") // the configured password belongs to the configured user
 	}
 
 	var env, flags []string
@@ -262,7 +266,7 @@ func etcdctlEnv(environ []string, settings map[string]string, given []string) []
 	return env
 }
 
-// flagOf returns the flag for a variable of etcdctl, "" for other variables.
+// flagOf returns the name of the flag that corresponds to an ETCDCTL_* variable, or "" for any other variable.
 func flagOf(variable string) string {
 	name, ok := strings.CutPrefix(variable, VariablePrefix)
 	if !ok {

@@ -24,36 +24,36 @@ import (
 )
 
 const (
-	// etcdctlEndpoint and etcdctlDialTimeout are the defaults of etcdctl.
+	// etcdctlEndpoint and etcdctlDialTimeout are etcdctl's default endpoint and dial timeout.
 	etcdctlEndpoint    = "127.0.0.1:2379"
 	etcdctlDialTimeout = 2 * time.Second
 
-	// checkDelay is how long etcdctl may run before its endpoints are checked. Most commands have
-	// ended by then, and so open no extra connection.
+	// checkDelay is how long etcdctl may run before its endpoints are checked. Most commands finish sooner,
+	// so the check does not cost them an extra connection.
 	checkDelay = time.Second
 )
 
-// failureExplainer prints the real reason why etcdctl cannot connect or log in. etcdctl itself reports
-// every failed connection as "context deadline exceeded", and watch and lock wait in silence.
+// failureExplainer prints the real reason why etcdctl cannot connect or log in. etcdctl itself reports every
+// failed connection as "context deadline exceeded", and its watch and lock commands wait silently.
 //
-// It runs in the process of etcdctl, whose exit codes and retries therefore stay the same. It is the
-// output of etcdctl's log, which is the first to learn of a failed request.
+// The explainer runs inside the etcdctl process, so etcdctl's exit codes and retries are unaffected. It is
+// installed as the writer for etcdctl's log, where a failed request shows up first.
 type failureExplainer struct {
 	stderr    io.Writer
-	check     func() connectionCheck // connects only the first time that it is called
+	check     func() connectionCheck // connects on the first call and caches the result
 	explained sync.Once
 }
 
-// connectionCheck is the result of connecting to the endpoints of etcdctl.
+// connectionCheck is the result of a test connection to each of etcdctl's endpoints.
 type connectionCheck struct {
 	failures  []string
 	allFailed bool
-	// proxied are the endpoints that etcdctl reaches through a proxy. They are not checked, because a direct
-	// connection shows nothing about that route.
+	// proxied lists the endpoints that etcdctl reaches through a proxy. They are not checked, because a
+	// direct connection would not test the route through the proxy.
 	proxied []string
 }
 
-// reasons returns the reasons for a request that timed out with this message of gRPC.
+// reasons returns the explanations for a request that timed out with the given gRPC error message.
 func (c connectionCheck) reasons(message string) []string {
 	neverConnected := strings.Contains(message, "connection")
 	if len(c.proxied) == 0 || !neverConnected {
@@ -65,7 +65,7 @@ func (c connectionCheck) reasons(message string) []string {
 	return append([]string{throughProxy}, c.failures...)
 }
 
-// explainFailures installs a failureExplainer for a command line of etcdctl.
+// explainFailures installs a failureExplainer if the etcdctl command in args needs a connection to etcd.
 func explainFailures(args []string, stderr io.Writer) {
 	if !needsEtcd(args) {
 		return
@@ -84,12 +84,13 @@ func explainFailures(args []string, stderr io.Writer) {
 	})
 }
 
-// Write passes on a line of the log, after the reason for the error in it.
+// Write copies a log line to stderr. If the line reports a failed login or a timeout, Write prints the
+// explanation first.
 func (e *failureExplainer) Write(line []byte) (int, error) {
 	var entry struct {
 		Error string `json:"error"`
 	}
-	_ = json.Unmarshal(line, &entry) // Any other line is passed on without a reason.
+	_ = json.Unmarshal(line, &entry) // A line that is not JSON is copied without an explanation.
 
 	code, message, _ := strings.Cut(strings.TrimPrefix(entry.Error, "rpc error: code = "), " desc = ")
 	switch {
@@ -101,21 +102,21 @@ func (e *failureExplainer) Write(line []byte) (int, error) {
 	return e.stderr.Write(line)
 }
 
-// lacksLogin reports whether an error of etcd means that the credentials are missing or wrong. An expired
-// token does not count, because etcdctl then logs in again.
+// lacksLogin reports whether an etcd error message means that the credentials are missing or wrong. An
+// expired token does not count, because etcdctl then logs in again.
 func lacksLogin(message string) bool {
 	return strings.Contains(message, "authentication failed") || strings.Contains(message, "user name is empty")
 }
 
-// explain prints the reasons, unless others have been printed before.
+// explain prints the reasons, unless an explanation has already been printed.
 func (e *failureExplainer) explain(reasons ...string) {
 	if len(reasons) > 0 {
 		e.explained.Do(func() { cli.Fail(e.stderr, errors.New(strings.Join(reasons, "\n"))) })
 	}
 }
 
-// checkEndpoints connects to the endpoints of a command line of etcdctl. It sends no password. If the
-// settings are invalid, it finds no failure, because etcdctl reports that itself.
+// checkEndpoints makes a test connection to each endpoint of an etcdctl command line, without sending a
+// password. It reports no failure for invalid settings, because etcdctl reports them itself.
 func checkEndpoints(args []string) connectionCheck {
 	t, err := connectionOf(args)
 	if err != nil {
@@ -170,14 +171,15 @@ func connectionFailure(ctx context.Context, dialer *etcd.Dialer, endpoint string
 		return ""
 	}
 
-	// A member that rejects this request, which has no login, may well accept those of etcdctl.
+	// This request is unauthenticated, so a member that rejects it may still accept etcdctl's requests.
 	if answered := conn.Connected() && failure.Reason != cluster.ReasonTimeout; answered {
 		return ""
 	}
 	return cluster.DescribeFailure(endpoint, *failure)
 }
 
-// connectionOf returns the flags and variables with which etcdctl connects, except for the login.
+// connectionOf returns a target with the connection settings from etcdctl's flags and environment variables,
+// but without the user and token.
 func connectionOf(args []string) (*target, error) {
 	values := map[string][]string{}
 	for len(args) > 0 && args[0] != "--" {

@@ -18,17 +18,18 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 )
 
-// VariablePrefix is how the variables of etcdctl begin. Each global flag has one.
+// VariablePrefix is the prefix of etcdctl's environment variables. There is one variable for each global flag.
 const VariablePrefix = "ETCDCTL_"
 
-// connectionFlags are the global flags that say which cluster to reach, and how. A configuration
-// replaces their variables.
+// connectionFlags lists the global flags that specify which cluster to connect to, and how. Their ETCDCTL_*
+// variables are not applied to the flags when an etcd-monitor configuration is in use.
 var connectionFlags = []string{
 	"auth-jwt-token", "cacert", "cert", "discovery-srv", "discovery-srv-name", "endpoints", "insecure-discovery",
 	"insecure-skip-tls-verify", "insecure-transport", "key", "password", "user",
 }
 
-// globalFlag is the value of a global flag. Like in etcdctl, the flag can be repeated.
+// globalFlag wraps the value of a global flag and records whether it was set. As in etcdctl, the flag can be
+// repeated.
 type globalFlag struct {
 	kingpin.Value
 
@@ -41,10 +42,10 @@ func (f *globalFlag) Set(s string) error {
 	return f.Value.Set(s)
 }
 
-// IsCumulative tells kingpin that the flag can be repeated.
+// IsCumulative returns true so that kingpin allows the flag to be repeated.
 func (*globalFlag) IsCumulative() bool { return true }
 
-// IsBoolFlag tells kingpin whether the flag needs no value.
+// IsBoolFlag reports whether the flag can be given without a value.
 func (f *globalFlag) IsBoolFlag() bool {
 	b, ok := f.Value.(interface{ IsBoolFlag() bool })
 	return ok && b.IsBoolFlag()
@@ -66,8 +67,8 @@ func (l *endpointList) Set(s string) error {
 // String implements kingpin.Value.
 func (l *endpointList) String() string { return strings.Join(*l, ",") }
 
-// addFlags declares the flags of etcd-monitor and the global flags of etcdctl, which it
-// returns by name.
+// addFlags declares etcd-monitor's flags and etcdctl's global flags on cmd. It returns etcdctl's flags, keyed
+// by name.
 func (t *target) addFlags(cmd *kingpin.CmdClause) map[string]*globalFlag {
 	t.discoverInsecure, t.insecure, t.output = true, true, "simple"
 	cmd.Flag("cluster", "Name of the cluster, if several are configured.").StringVar(&t.name)
@@ -99,7 +100,7 @@ func (t *target) addFlags(cmd *kingpin.CmdClause) map[string]*globalFlag {
 	cmd.Flag("discovery-srv-name", "").Hidden().StringVar(&t.service)
 	cmd.Flag("insecure-discovery", "").Hidden().BoolVar(&t.discoverInsecure)
 	cmd.Flag("hex", "").Hidden().BoolVar(&t.hex)
-	cmd.Flag("debug", "").Hidden().Bool() // This flag and the next ones make no difference to our commands.
+	cmd.Flag("debug", "").Hidden().Bool() // The built-in commands ignore this flag and the following ones.
 	for _, name := range []string{"keepalive-time", "keepalive-timeout", "max-recv-bytes", "max-request-bytes"} {
 		cmd.Flag(name, "").Hidden().String()
 	}
@@ -112,22 +113,22 @@ func (t *target) addFlags(cmd *kingpin.CmdClause) map[string]*globalFlag {
 	return global
 }
 
-// overrides has the flags whose variables a flag on the command line replaces, beside its own.
-// etcdctl itself rejects some of these combinations, and prefers the variable in others.
+// overrides maps a command-line flag to the other flags whose environment variables it overrides, in addition
+// to its own variable. etcdctl itself rejects some of these combinations and prefers the variable in others.
 var overrides = map[string][]string{
 	"endpoints": {"discovery-srv", "discovery-srv-name"}, "discovery-srv": {"endpoints"},
 	"user": {"auth-jwt-token"}, "auth-jwt-token": {"user", "password"},
 }
 
-// variableOf returns the variable of a global flag.
+// variableOf returns the name of the ETCDCTL_* environment variable for a global flag.
 func variableOf(flag string) string {
 	return VariablePrefix + strings.ToUpper(strings.ReplaceAll(flag, "-", "_"))
 }
 
-// applyVariables sets the flags that were not given to the values of etcdctl's variables. Like
-// etcdctl, it ignores a number or a duration that is not valid.
+// applyVariables fills in the global flags that are not on the command line from their ETCDCTL_* variables.
+// Like etcdctl, it ignores an invalid number or duration.
 func (t *target) applyVariables(global map[string]*globalFlag, stderr io.Writer) error {
-	replaced := []string{"password"} // auth reads it, as it belongs to any user without one
+	replaced := []string{"password"} // target.auth reads ETCDCTL_PASSWORD itself, for any user given without a password
 	if !t.unconfigured(os.Environ()) {
 		replaced = append(replaced, connectionFlags...)
 	}
@@ -154,11 +155,12 @@ func (t *target) applyVariables(global map[string]*globalFlag, stderr io.Writer)
 	return nil
 }
 
-// globalFlags are all flags that can come before a command.
+// globalFlags returns all flags that may precede a command.
 var globalFlags = sync.OnceValue(func() []*kingpin.FlagModel { return new(target).declare().Model().Flags })
 
-// flagAt returns the name and the value of the flag that a command line begins with, and how many
-// arguments it takes: 0 if there is none. Flags that are not declared have their value after =, if any.
+// flagAt parses the flag at the start of args. It returns the flag's name and value and the number of
+// arguments it occupies, which is 0 if args does not start with a flag. An undeclared flag has a value only
+// in the form --name=value.
 func flagAt(args []string) (name, value string, length int) {
 	if len(args) == 0 || !strings.HasPrefix(args[0], "-") || args[0] == "-" || args[0] == "--" {
 		return "", "", 0
@@ -175,7 +177,7 @@ func flagAt(args []string) (name, value string, length int) {
 	return name, value, 1
 }
 
-// splitFlags splits off the flags before the first word.
+// splitFlags splits args into the leading flags and the remaining arguments.
 func splitFlags(args []string) (flags, words []string) {
 	i := 0
 	for _, _, length := flagAt(args); length > 0; _, _, length = flagAt(args[i:]) {
@@ -184,8 +186,8 @@ func splitFlags(args []string) (flags, words []string) {
 	return args[:i:i], args[i:]
 }
 
-// flagsIn lists the flags in a command line for etcdctl whose variables must be ignored: those
-// that are given, and those that they replace.
+// flagsIn returns the names of the flags whose environment variables must be ignored for an etcdctl command
+// line: the flags in args, and the flags that they override.
 func flagsIn(args []string) []string {
 	var names []string
 	for len(args) > 0 && args[0] != "--" {

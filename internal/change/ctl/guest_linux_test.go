@@ -180,7 +180,7 @@ func (s foreignDirectory) ctl(args ...string) (errs string) {
 	return errs
 }
 
-// TestGuest: whatever we do with the backups of another tool, it sees the same afterwards.
+// TestGuest checks that another tool's view of its backups is unchanged after ctl has read or checked them.
 func TestGuest(t *testing.T) {
 	suite.Integration(t)
 	ours := filepath.Join(savedBackup(t), "a.db")
@@ -276,7 +276,7 @@ func testEarlierRecords(t *testing.T, s foreignDirectory, record []byte) {
 	}
 }
 
-// The runbooks advise to save a backup where the others are.
+// The runbooks advise saving a backup next to the other tool's backups.
 func TestSaveAsGuest(t *testing.T) {
 	suite.Integration(t)
 	c, server := etcdtest.New(t, etcdtest.Options{Members: 1}), s3test.Start(t, "etcd")
@@ -298,7 +298,7 @@ func TestSaveAsGuest(t *testing.T) {
 	}
 }
 
-// A file of somebody else is not moved, whatever its name.
+// A file that etcd-monitor did not write is never moved, whatever its name.
 func TestGuestLeavesOtherFiles(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()

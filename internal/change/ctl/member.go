@@ -54,7 +54,7 @@ func addPeerURLs(cmd *kingpin.CmdClause, to *[]string) {
 		PlaceHolder("URLS").Required()
 }
 
-// peerURLs parses a list of URLs.
+// peerURLs parses and validates a comma-separated list of peer URLs.
 func peerURLs(s string) ([]string, error) {
 	list := strings.Split(s, ",")
 	for i := range list {

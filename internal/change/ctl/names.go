@@ -11,7 +11,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// etcdctlCommands returns the commands of etcdctl and their subcommands, such as "member list".
+// etcdctlCommands returns the names of etcdctl's commands and subcommands, such as "member list".
 var etcdctlCommands = sync.OnceValue(func() []string {
 	names := strings.Fields("alarm auth check compaction completion defrag del downgrade elect endpoint get help " +
 		"lease lock make-mirror member move-leader options put role snapshot txn user version watch")
@@ -26,16 +26,16 @@ var etcdctlCommands = sync.OnceValue(func() []string {
 	return names
 })
 
-// renamed has what replaces the commands of etcdctl before API version 3, which many old
-// instructions use.
+// renamed maps etcdctl commands from before API version 3 to their replacements. Many old guides still use
+// these commands.
 var renamed = map[string]string{
 	"backup": "snapshot save", "cluster-health": "endpoint health --cluster", "ls": "get --prefix --keys-only",
 	"mk": "cas --absent", "rm": "del", "set": "put",
 }
 
-// checkName returns an error if the words are no command. Without it, etcdctl would print the help
-// of a group such as "member" for an unknown subcommand and exit with 0, which a script takes
-// for success. Other mistakes are left to etcdctl.
+// checkName returns an error if words starts with an obsolete command or names an unknown subcommand. For an
+// unknown subcommand of a group such as "member", etcdctl would print the help and exit with 0, which a
+// script would treat as success. Other mistakes are left for etcdctl to report.
 func checkName(words []string) error {
 	if name := renamed[words[0]]; name != "" {
 		return fmt.Errorf("unknown command %q: use %s", words[0], name)
@@ -58,8 +58,8 @@ func checkName(words []string) error {
 	return fmt.Errorf("unknown command %q: after %q, use one of %s", group+more[0], strings.TrimSpace(group), strings.Join(subcommands, ", "))
 }
 
-// findCommand returns the command of ours that the words start with and the remaining
-// words. It returns nil if the command is one of etcdctl.
+// findCommand returns the built-in command at the start of words, and the remaining arguments. It returns nil
+// if words does not start with a built-in command.
 func findCommand(words []string) (*command, []string) {
 	if len(words) == 0 {
 		return nil, nil
@@ -83,9 +83,8 @@ func findCommand(words []string) (*command, []string) {
 	return nil, nil
 }
 
-// fullName completes an abbreviated command. etcdctl accepts every unambiguous
-// abbreviation, so "defr" must run our "defrag" too. For a subcommand, the
-// prefix is the first word and a space.
+// fullName expands an abbreviated command name. etcdctl accepts any unambiguous abbreviation, so "defr" must
+// also run the built-in "defrag". For a subcommand, prefix is the parent command followed by a space.
 func fullName(prefix, word string) string {
 	found := slices.DeleteFunc(nextWords(prefix, etcdctlCommands()), func(name string) bool { return !strings.HasPrefix(name, word) })
 	if len(found) == 1 {
@@ -94,7 +93,7 @@ func fullName(prefix, word string) string {
 	return prefix + word
 }
 
-// nextWords returns the words that follow a prefix in the names of commands, each once.
+// nextWords returns the distinct words that directly follow prefix in the given command names.
 func nextWords(prefix string, names []string) []string {
 	var words []string
 	for _, name := range names {

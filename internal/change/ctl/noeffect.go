@@ -9,8 +9,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// noEffect returns the flags that have no effect on one of our commands, whatever the configuration is.
-// A flag that asks for what the command does in any case, such as --learner, needs no warning.
+// noEffect returns the rules for flags that have no effect on the built-in command c, regardless of the
+// configuration. A flag that requests what the command does anyway, such as --learner, needs no warning.
 func (t *target) noEffect(c *command) []cli.NoEffect {
 	formats := append([]string{"simple", "json"}, c.formats...)
 	withTimeout := namesOf(func(c command) bool { return c.hasTimeout })
@@ -36,7 +36,7 @@ func (t *target) noEffect(c *command) []cli.NoEffect {
 	}
 }
 
-// withoutCluster returns the flags that have no effect if the command only reads a backup.
+// withoutCluster returns the rule that the connection flags have no effect on a command that only reads a backup.
 func withoutCluster(when bool) cli.NoEffect {
 	return cli.NoEffect{
 		When:  when,
@@ -45,7 +45,8 @@ func withoutCluster(when bool) cli.NoEffect {
 	}
 }
 
-// withoutConfiguration returns the flags that have no effect if these backups are all on disk.
+// withoutConfiguration returns the rule that the configuration flags have no effect if all the given backups
+// are local files.
 func withoutConfiguration(files ...string) cli.NoEffect {
 	return cli.NoEffect{
 		When:  !slices.ContainsFunc(files, config.IsObjectAddress),
@@ -54,7 +55,8 @@ func withoutConfiguration(files ...string) cli.NoEffect {
 	}
 }
 
-// noEffectOn returns the flags that have no effect on the connection to c, which has them applied.
+// noEffectOn returns the rules for flags that have no effect on the connection to c. The flags must already
+// have been applied to c.
 func (t *target) noEffectOn(c config.Cluster) []cli.NoEffect {
 	plain := len(c.Endpoints) > 0 && !slices.ContainsFunc(c.Endpoints, etcd.Secure)
 	return []cli.NoEffect{

@@ -94,7 +94,7 @@ func connection(t *testing.T, flags ...string) any {
 	return c
 }
 
-// TestEveryFlagOfCtlHasAnEffectOrAWarning gives each of our commands each of its flags, and the global ones.
+// TestEveryFlagOfCtlHasAnEffectOrAWarning runs each built-in command with each of its own flags and each global flag.
 func TestEveryFlagOfCtlHasAnEffectOrAWarning(t *testing.T) {
 	suite.Integration(t)
 	ctlLab(t)
@@ -149,7 +149,8 @@ func TestEveryFlagOfCtlHasAnEffectOrAWarning(t *testing.T) {
 // varying matches what differs between two runs of a command: times, sizes and hashes.
 var varying = regexp.MustCompile(`[0-9a-f. ]+|[KM]i?B`)
 
-// TestFormatsOfCtl: a command warns of exactly those formats in which it prints the same as in simple.
+// TestFormatsOfCtl checks that a command warns about a format if and only if its output is the same as with
+// the simple format.
 func TestFormatsOfCtl(t *testing.T) {
 	suite.Integration(t)
 	ctlLab(t)
@@ -170,7 +171,7 @@ func TestFormatsOfCtl(t *testing.T) {
 	}
 }
 
-// TestFlagsOfCtlThatDependOnOthers: the warning leaves the exit code as it is.
+// TestFlagsOfCtlThatDependOnOthers also checks that the warning does not change the exit code.
 func TestFlagsOfCtlThatDependOnOthers(t *testing.T) {
 	suite.Integration(t)
 	ctlLab(t)

@@ -19,12 +19,12 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// changeFlags are the flags of all commands that change a cluster.
+// changeFlags holds the flags shared by all commands that change a cluster.
 type changeFlags struct {
 	target *target
 	dryRun bool
 	yes    bool
-	// countKeys is set by undelete, which ends with a count of what is still missing.
+	// countKeys counts the keys that are still missing after the run. Only undelete sets it.
 	countKeys func(finished bool) *ops.KeyResult
 }
 
@@ -35,8 +35,8 @@ func addChange(cmd *kingpin.CmdClause, t *target) *changeFlags {
 	return f
 }
 
-// planned returns a command that plans an operation and carries it out. declare adds the flags
-// and arguments of the operation.
+// planned returns the setup function for a command that plans and executes an operation of type O. declare
+// adds the operation's flags and arguments.
 func planned[O ops.Operation](declare func(*kingpin.CmdClause, *O)) func(*kingpin.CmdClause, *target) cli.Action {
 	return func(cmd *kingpin.CmdClause, t *target) cli.Action {
 		change, o := addChange(cmd, t), new(O)
@@ -47,7 +47,7 @@ func planned[O ops.Operation](declare func(*kingpin.CmdClause, *O)) func(*kingpi
 	}
 }
 
-// withTrust adds --trust to a command that compares the data of the members.
+// withTrust adds the --trust flag to a command that compares the members' data.
 func withTrust(add func(*kingpin.CmdClause, *target) cli.Action) func(*kingpin.CmdClause, *target) cli.Action {
 	return func(cmd *kingpin.CmdClause, t *target) cli.Action {
 		cmd.Flag("trust", "Treat this member's data as correct if no majority of members has identical data. "+
@@ -57,7 +57,7 @@ func withTrust(add func(*kingpin.CmdClause, *target) cli.Action) func(*kingpin.C
 	}
 }
 
-// confirmByDefault makes --yes the default: etcdctl does not ask, and scripts rely on that.
+// confirmByDefault makes --yes the default, because etcdctl does not ask for confirmation and scripts rely on that.
 func confirmByDefault(cmd *kingpin.CmdClause) { cmd.GetFlag("yes").Default("true") }
 
 // change plans an operation, prints the plan, and executes it if it is confirmed.
@@ -77,7 +77,7 @@ func (f *changeFlags) execute(ctx context.Context, c *ops.Cluster, o ops.Operati
 	asJSON := f.target.output == "json"
 	text := stdout
 	if f.target.output == "protobuf" && ops.HasResponse(o) {
-		text = stderr // the message must be the only output
+		text = stderr // stdout must contain only the protobuf message
 	}
 
 	if !asJSON && len(p.Refusals) > 0 {
@@ -89,7 +89,7 @@ func (f *changeFlags) execute(ctx context.Context, c *ops.Cluster, o ops.Operati
 		}
 	}
 	ask := p.Allowed() && !f.dryRun && !f.yes
-	if ask && asJSON && f.target.canAsk() { // the plan in JSON comes too late for the question
+	if ask && asJSON && f.target.canAsk() { // the JSON plan is not printed until after the prompt
 		if err := printPlan(stderr, &p); err != nil {
 			return fmt.Errorf("cannot write to standard error: %w", err)
 		}
@@ -129,7 +129,7 @@ func (f *changeFlags) execute(ctx context.Context, c *ops.Cluster, o ops.Operati
 	return errors.Join(err, printResponse(stdout, f.target.output, response))
 }
 
-// carryOut executes a plan, and prints its progress.
+// carryOut executes a plan and prints its progress.
 func (f *changeFlags) carryOut(
 	ctx context.Context, c *ops.Cluster, o ops.Operation, p ops.Plan, text, stderr io.Writer,
 ) (*ops.Result, error) {
@@ -151,17 +151,19 @@ func (f *changeFlags) carryOut(
 	return &r, err
 }
 
-// printJSON prints a value as JSON for people and programs.
+// printJSON prints v as indented JSON.
 func printJSON(w io.Writer, v any) error {
 	e := json.NewEncoder(w)
 	e.SetIndent("", "  ")
 	return e.Encode(v)
 }
 
-// canAsk reports whether the user can be asked. In a batch, the question would not be seen.
+// canAsk reports whether the user can be prompted on a terminal. It is false in a batch, where the user would
+// not see the prompt.
 func (t *target) canAsk() bool { return t.stdin != nil && cli.IsTerminal(os.Stdin) }
 
-// confirm asks the user at the terminal. Without a terminal, the answer is no.
+// confirm prompts the user on the terminal and reports whether the answer was yes. It returns false if the
+// user cannot be prompted.
 func (t *target) confirm(stderr io.Writer) bool {
 	if !t.canAsk() {
 		return false
@@ -183,9 +185,9 @@ func (t *target) notConfirmed() error {
 	return errors.New("nothing was changed: cannot ask for confirmation in a batch or without a terminal; use --yes to execute the plan")
 }
 
-// printRefusal prints a refused plan and returns an error that is not printed again. The reason goes
-// to stderr only. It comes before the advice, which refers to it. A failed connection or login also
-// comes before the plan, because it has nothing to do with the operation.
+// printRefusal prints a refused plan and returns an error that is marked as already printed. The reason for
+// the refusal goes only to stderr, ahead of the advice that refers to it. A connection or login failure is
+// printed even before the plan, because it is unrelated to the operation.
 func (t *target) printRefusal(w, stderr io.Writer, p *ops.Plan) error {
 	before, after := formatPlan(p)+"  Refused: nothing was changed.\n", formatAdvice(p)
 	if t.cannotConnect {
@@ -287,7 +289,7 @@ func printStep(w io.Writer, number int, s *ops.StepResult) {
 	case ops.Needless:
 		text = "no longer needed"
 	case ops.Failed:
-		text = "failed" // The reason follows on standard error.
+		text = "failed" // The reason is printed to stderr afterwards.
 	case ops.Cancelled:
 		text = "cancelled"
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 )
 
-// How much of a plan is printed as text. JSON has all of it.
+// Limits on the number of deletions and keys in the text form of a plan. The JSON form lists them all.
 const (
 	shownGroups = 10
 	shownKeys   = 20
@@ -61,14 +61,15 @@ func printChoices(w io.Writer, choices []ops.KeyChoice) {
 	}
 }
 
-// printOwnCommand prints the command that continues a run. That is done beforehand, since it may be killed.
+// printOwnCommand prints the command that runs or resumes this plan. It is printed before the plan is
+// executed, because the process may be killed.
 func printOwnCommand(w io.Writer, p *ops.KeyPlan) {
 	if p.Command != "" {
 		fmt.Fprintf(w, "To run or resume exactly this plan: %s\n", p.Command)
 	}
 }
 
-// printKeyResult prints which keys are missing at the end, and where they can be had.
+// printKeyResult prints the keys that are still missing after the run, and advice on how to recover them.
 func printKeyResult(w io.Writer, p *ops.KeyPlan, r *ops.KeyResult) {
 	if len(r.Missing) > 0 {
 		printKeys(w, "Still missing", r.Missing)
@@ -93,7 +94,7 @@ func printRest(w io.Writer, more int) {
 	}
 }
 
-// describeKeys returns what has become of the keys of a step, to be appended to its result.
+// describeKeys summarises what happened to the keys of a step, as a suffix for the step's result line.
 func describeKeys(c *ops.KeyCounts) string {
 	parts := []string{fmt.Sprintf("; %d of %s created, %d verified", c.Created, display.Count(c.Planned, "key"), c.Verified)}
 	for _, other := range []struct {
@@ -111,8 +112,8 @@ func describeKeys(c *ops.KeyCounts) string {
 	return strings.Join(parts, ", ")
 }
 
-// progressPrinter returns a function that prints how many keys a running step has handled: every second
-// on a terminal, otherwise every five.
+// progressPrinter returns a function that prints how many keys the running step has processed. It prints at
+// most once a second on a terminal, and otherwise at most once every five seconds.
 func progressPrinter(w io.Writer) func(ops.Result) {
 	interval := 5 * time.Second
 	if cli.IsTerminal(w) {

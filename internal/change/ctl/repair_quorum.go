@@ -122,9 +122,10 @@ func (q *repairQuorum) plan(ctx context.Context, site platform.Site, stderr io.W
 	return recovery.Plan(request), nil
 }
 
-// fetchBackups replaces the addresses of objects by the names of their downloaded copies.
+// fetchBackups downloads the backups that are in an object store, and replaces their addresses with the paths
+// of the local copies.
 func (q *repairQuorum) fetchBackups(ctx context.Context, stderr io.Writer) (err error) {
-	if slices.Contains(q.backups, "") { // A script passes a variable that is empty if there is no backup.
+	if slices.Contains(q.backups, "") { // A script may pass an empty variable when there is no backup.
 		fmt.Fprint(stderr, comment("etcd-monitor: warning: --snapshot is empty and was ignored"))
 		q.backups = slices.DeleteFunc(q.backups, func(name string) bool { return name == "" })
 	}
@@ -140,7 +141,7 @@ func (q *repairQuorum) fetchBackups(ctx context.Context, stderr io.Writer) (err 
 	return nil
 }
 
-// command returns this command line without --use.
+// command reconstructs the current command line, omitting --use.
 func (q *repairQuorum) command(ctl string) string {
 	words := []string{ctl, "repair quorum"}
 	add := func(flag string, values ...string) {
@@ -160,7 +161,8 @@ func (q *repairQuorum) command(ctl string) string {
 	return strings.Join(words, " ")
 }
 
-// forScripts returns the recovery with each command on one line. A [display.Step] sees to that itself.
+// forScripts returns a copy of r with each command on a single line, for JSON output. SiteSteps is left alone
+// because [display.Step] does this when it is marshalled.
 func forScripts(r recovery.Recovery) recovery.Recovery {
 	r.Choices = display.OneLineEach(r.Choices)
 	r.Steps = slices.Clone(r.Steps)
@@ -215,7 +217,8 @@ func formatSources(sources []*recovery.Source) string {
 	return display.Aligned(t.String())
 }
 
-// integrity says no more than what was checked, which depends on the kind of the source.
+// integrity returns the text for a source's INTEGRITY column. It claims only what was actually checked, which
+// depends on the kind of source.
 func integrity(s *recovery.Source) string {
 	switch {
 	case s.Damage != "":

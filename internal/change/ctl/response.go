@@ -9,16 +9,17 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 )
 
-// Outcome is our own part of the output of a change in JSON.
+// Outcome holds the fields that etcd-monitor adds to the JSON output of a command that changes the cluster.
 type Outcome struct {
 	Plan   ops.Plan    `json:"plan"`
 	Result *ops.Result `json:"result"` // null if nothing was done
-	// Keys is only set by undelete, unless its plan was refused or not confirmed.
+	// Keys is set only by undelete, and not if the plan was refused, unconfirmed or a dry run.
 	Keys *ops.KeyResult `json:"keys,omitempty"`
 }
 
-// withResponse returns the outcome with the fields that etcdctl prints for the same command. r
-// may be nil. With hex, IDs are hexadecimal texts, which etcdctl does only for changes of members.
+// withResponse returns a JSON value that combines the outcome with the fields that etcdctl prints for the
+// same command. r may be nil. If hex is true, IDs are hexadecimal strings, but only for membership changes,
+// as in etcdctl.
 func (o Outcome) withResponse(r *ops.Response, hex bool) any {
 	if r == nil || !hex || len(r.Members) == 0 {
 		return struct {
@@ -39,7 +40,7 @@ func (o Outcome) withResponse(r *ops.Response, hex bool) any {
 	}{(*ctlcommand.HexResponseHeader)(r.Header), (*ctlcommand.HexMember)(r.Member), members, o}
 }
 
-// printResponse prints what etcdctl prints, in a format other than JSON. r may be nil.
+// printResponse prints r as etcdctl would in a format other than JSON. It prints nothing if r is nil.
 func printResponse(w io.Writer, form string, r *ops.Response) error {
 	if r == nil {
 		return nil

@@ -12,7 +12,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// TestResponsesOfEtcdctl: the commands that replace those of etcdctl also print what those print.
+// TestResponsesOfEtcdctl checks that a built-in command's output includes the output of the etcdctl command
+// that it replaces.
 func TestResponsesOfEtcdctl(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()

@@ -9,17 +9,16 @@ import (
 
 // splitter splits a command into words.
 type splitter struct {
-	rest  string // of the text
+	rest  string // input that has not been consumed yet
 	words []string
 	word  strings.Builder
-	begun bool // inside a word, possibly an empty one: ''
+	begun bool // true inside a word, even an empty one such as ''
 }
 
-// SplitWords returns the words of the first command in a text, and the length of the command
-// with its line break. Like in a shell, words are quoted with '...', "...", $'...' or a
-// backslash, and quoted line breaks belong to the word. There are no expansions. Words keep
-// their bytes, which need not be UTF-8. With an error, the length is that of the text before
-// the mistake.
+// SplitWords returns the words of the first command in text, and the command's length in bytes including its
+// line break. As in a shell, words can be quoted with '...', "...", $'...' or a backslash, and a quoted line
+// break is part of the word. Nothing is expanded, and words need not be valid UTF-8. On error, length is the
+// offset of the invalid construct.
 func SplitWords(text string) (words []string, length int, err error) {
 	s := splitter{rest: text}
 	for s.rest != "" && !s.skip("\n", "\r\n") {
@@ -40,7 +39,7 @@ func SplitWords(text string) (words []string, length int, err error) {
 		case s.skip("$'"):
 			err = s.ansi()
 		default:
-			s.skip(`\`) // it quotes the next byte
+			s.skip(`\`) // a backslash escapes the next byte
 			s.take()
 		}
 		if err != nil {
@@ -52,7 +51,7 @@ func SplitWords(text string) (words []string, length int, err error) {
 	return s.words, len(text) - len(s.rest), nil
 }
 
-// skip reports whether the rest begins with one of the prefixes, and removes that.
+// skip consumes the first of the prefixes that matches the remaining input, and reports whether any matched.
 func (s *splitter) skip(prefixes ...string) bool {
 	for _, p := range prefixes {
 		if rest, found := strings.CutPrefix(s.rest, p); found {
@@ -63,13 +62,13 @@ func (s *splitter) skip(prefixes ...string) bool {
 	return false
 }
 
-// take adds the next byte to the word.
+// take moves the next input byte into the current word.
 func (s *splitter) take() {
 	s.word.WriteByte(s.rest[0])
 	s.rest, s.begun = s.rest[1:], true
 }
 
-// end ends the current word, if there is one.
+// end finishes the current word, if there is one.
 func (s *splitter) end() {
 	if s.begun {
 		s.words = append(s.words, s.word.String())
@@ -78,7 +77,8 @@ func (s *splitter) end() {
 	s.begun = false
 }
 
-// quoted handles '...' and "...", in which a backslash quotes only a few characters.
+// quoted reads the rest of a '...' or "..." string. A backslash is literal in single quotes, and escapes only
+// a few characters in double quotes.
 func (s *splitter) quoted(quote string) error {
 	s.begun = true
 	for s.rest != "" {
@@ -98,7 +98,8 @@ func (s *splitter) quoted(quote string) error {
 	return fmt.Errorf("unterminated %s quote", quote)
 }
 
-// ansi handles $'...', in which \n is a line break. `printf %q` writes values like this.
+// ansi reads the rest of a $'...' string, decoding escape sequences such as \n. `printf %q` produces this
+// form of quoting.
 func (s *splitter) ansi() error {
 	s.begun = true
 	for s.rest != "" {

@@ -26,7 +26,7 @@ type snapshotCheck struct {
 	noRecord bool
 
 	stdout, stderr io.Writer
-	warned         []string // each warning is printed once, although several backups have the same neighbours
+	warned         []string // warnings already printed; backups in one directory would repeat them
 	moved          int      // number of records that were moved
 }
 
@@ -51,7 +51,7 @@ func (s *snapshotCheck) run(ctx context.Context, stdout, stderr io.Writer) error
 			return errors.Join(append(errs, cli.Interrupted(ctx, errors.New("interrupted")))...)
 		}
 
-		// A pattern such as etcd-snapshot-* also gives us the records.
+		// A shell glob such as etcd-snapshot-* also matches the record files.
 		described, isRecord := backup.Described(file)
 		backend, name, err := s.target.backendOf(ctx, described)
 		if err != nil {
@@ -80,8 +80,9 @@ func (s *snapshotCheck) warn(text string) {
 	}
 }
 
-// moveHazards moves the records of earlier versions out of the way of the tool that a backup
-// belongs to. It is an error if one stays, because backups may be lost then.
+// moveHazards moves record files written by earlier etcd-monitor versions to a place where the tool that owns
+// the backup does not see them. Failing to move a record is an error, because it could cause backups to be
+// lost.
 func (s *snapshotCheck) moveHazards(ctx context.Context, backend backup.Backend, name string) error {
 	hazards, err := backup.HazardsNear(ctx, backend, name)
 	if err != nil {
@@ -134,7 +135,7 @@ func (s *snapshotCheck) check(ctx context.Context, backend backup.Backend, name,
 	return err
 }
 
-// test restores a backup, and returns its updated record.
+// test performs a test restore of a backup and returns the backup's updated record.
 func (s *snapshotCheck) test(ctx context.Context, file string) (backup.Record, error) {
 	local, done, err := s.localFile(ctx, file)
 	if err != nil {
@@ -143,7 +144,7 @@ func (s *snapshotCheck) test(ctx context.Context, file string) (backup.Record, e
 	defer done()
 
 	r, err := snapshot.Check(ctx, local, cmp.Or(s.work, backup.WorkDirectory(ctx, local)), s.minFree)
-	if err != nil && local != file { // it names a temporary file, or none
+	if err != nil && local != file { // the error names only the temporary copy, or no file at all
 		err = fmt.Errorf("%s: %w", file, err)
 	}
 	return r, err

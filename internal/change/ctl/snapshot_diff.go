@@ -27,8 +27,8 @@ type snapshotDiff struct {
 	prefix   string
 	listKeys bool
 
-	warnings []string // about the backups and their records
-	madeCopy bool     // a backup was downloaded or unpacked
+	warnings []string // warnings about the backups and their records
+	madeCopy bool     // whether any backup was downloaded or unpacked
 }
 
 func addSnapshotDiff(cmd *kingpin.CmdClause, t *target) cli.Action {
@@ -46,7 +46,7 @@ func addSnapshotDiff(cmd *kingpin.CmdClause, t *target) cli.Action {
 
 func (s *snapshotDiff) run(ctx context.Context, stdout, stderr io.Writer) error {
 	s.target.Warn(stderr, withoutConfiguration(s.files[:]...))
-	if file := s.files[1]; !config.IsObjectAddress(file) { // reading OLD can take minutes
+	if file := s.files[1]; !config.IsObjectAddress(file) { // check NEW first, because reading OLD can take minutes
 		if _, err := os.Stat(file); err != nil {
 			return fmt.Errorf("%s: %w", file, textfile.Reason(err))
 		}
@@ -85,8 +85,8 @@ func (s *snapshotDiff) readInto(ctx context.Context, differ *census.Differ, file
 	})
 }
 
-// describe returns what the record of a backup says about its origin. The record of a file that
-// was overwritten since does not count, because it may name another cluster.
+// describe returns a backup's cluster and creation time, as stored in its record. The record is ignored if
+// the backup file has since been overwritten, because it may then name the wrong cluster.
 func (s *snapshotDiff) describe(ctx context.Context, file, local string) census.DiffBackup {
 	var r backup.Record
 	info, err := os.Stat(local)

@@ -28,7 +28,7 @@ type snapshotRestore struct {
 	target                        *target
 	file, dataDir, initial, token string
 	kubernetes                    string
-	members                       []backup.Member // none for those of the backup
+	members                       []backup.Member // if empty, the backup's own members are used
 }
 
 func addSnapshotRestore(cmd *kingpin.CmdClause, t *target) cli.Action {
@@ -61,8 +61,8 @@ func (s *snapshotRestore) run(ctx context.Context, site platform.Site, stdout, s
 		return err
 	}
 
-	// Scripts for etcdutl discard the output, and our releases promised the exit code 0. The
-	// warning is a comment, for those who pass both streams to a shell.
+	// Warn on stderr, because scripts written for etcdutl discard stdout and released versions guarantee exit
+	// code 0. The warning is a shell comment in case both streams are piped to a shell.
 	defer fmt.Fprintf(stderr, "# etcd-monitor: warning: NOTHING WAS RESTORED to %q. Run the printed commands; in a script, use etcdutl snapshot restore.\n", s.dataDir)
 
 	if s.target.output == "json" {
@@ -92,8 +92,9 @@ func (s *snapshotRestore) run(ctx context.Context, site platform.Site, stdout, s
 	return err
 }
 
-// configuredCtl returns the start of a command line for the cluster in the configuration file, or "" if there is
-// none. This host may also run another etcd, whose keys must not be counted instead.
+// configuredCtl returns the ctl command prefix for the cluster in the configuration file, or "" if there is
+// no such cluster. The prefix ensures that the final key count queries that cluster rather than another etcd
+// on this host.
 func (s *snapshotRestore) configuredCtl(ctx context.Context) string {
 	t := s.target
 	if t.file == "" || t.local {
@@ -101,14 +102,14 @@ func (s *snapshotRestore) configuredCtl(ctx context.Context) string {
 	}
 
 	c, err := t.configured(ctx)
-	if err != nil || t.loaded == nil || !t.loaded.NamesEndpoints() { // A restore must not fail for a configuration that it hardly needs.
+	if err != nil || t.loaded == nil || !t.loaded.NamesEndpoints() { // A restore barely needs the configuration, so ignore errors in it.
 		return ""
 	}
 	return CommandLine(t.file, c)
 }
 
-// plan returns how to restore the backup. Its members are those of --initial-cluster, of
-// the record, or of the database.
+// plan returns the plan for restoring the backup. The member list comes from --initial-cluster, the backup
+// record or the database, in that order of preference.
 func (s *snapshotRestore) plan(ctx context.Context, stderr io.Writer) (snapshot.Restore, error) {
 	var none snapshot.Restore
 	dataDir, err := parseDataDir("--data-dir", s.dataDir)
@@ -159,7 +160,8 @@ func (s *snapshotRestore) plan(ctx context.Context, stderr io.Writer) (snapshot.
 		restore.CopyTo, err = datadir.Outside()
 	}
 
-	// Each attempt to start etcd changes its database. That must not block a member that has no peer to disagree with.
+	// Every attempt to start etcd modifies the database in its data directory. Skip the checksum for a single
+	// member, which has no peer to diverge from, so that such a change does not block the restore.
 	mayChange := contents.Copied && restore.CopyTo != ""
 	if mayChange && len(r.Members) == 1 {
 		restore.SHA256 = ""
@@ -167,8 +169,8 @@ func (s *snapshotRestore) plan(ctx context.Context, stderr io.Writer) (snapshot.
 	return restore, err
 }
 
-// localBackup returns the file of a backup. One in an object store is downloaded to the current
-// directory, from where it can be copied to the members.
+// localBackup returns the local path of a backup. A backup in an object store is first downloaded to the
+// current directory, from where the operator can copy it to the members.
 func (t *target) localBackup(ctx context.Context, name string, stderr io.Writer) (string, error) {
 	if !config.IsObjectAddress(name) {
 		return name, nil
@@ -181,8 +183,9 @@ func (t *target) localBackup(ctx context.Context, name string, stderr io.Writer)
 	return local, err
 }
 
-// bump reports whether the restore must raise the revisions, as Kubernetes needs it. If that is
-// unknown, it does: other programs lose only the history, but Kubernetes would use stale caches.
+// bump reports whether the restore must bump the revision, which Kubernetes requires. It returns true if
+// detection fails: an unnecessary bump costs other programs only their history, but without a bump Kubernetes
+// would use stale caches.
 func (s *snapshotRestore) bump(contents snapshot.Contents, stderr io.Writer) bool {
 	if s.kubernetes != "auto" {
 		return s.kubernetes == "yes"
@@ -190,7 +193,7 @@ func (s *snapshotRestore) bump(contents snapshot.Contents, stderr io.Writer) boo
 
 	found, err := contents.Kubernetes(s.file, os.TempDir())
 	if err != nil {
-		// The warning is a comment, because the output may be passed to a shell.
+		// The warning is a shell comment because the output may be piped to a shell.
 		_, _ = fmt.Fprintf(stderr, "# etcd-monitor: warning: the commands assume that the backup belongs to Kubernetes; "+
 			"if it does not, add --kubernetes=no. Detection failed with %q\n", err.Error())
 		return true

@@ -107,7 +107,7 @@ func (s *snapshotSave) run(ctx context.Context, stdout, stderr io.Writer) error 
 			counted.Cluster, counted.ClusterID, counted.TakenAt = r.Cluster, r.ClusterID, r.TakenAt
 			failure = s.target.report(ctx, counted, stdout, stderr)
 		}
-		if failure != nil { // the backup is good all the same
+		if failure != nil { // a failed census does not invalidate the backup
 			o.Notice("the census of the backup failed: " + failure.Error())
 		}
 	}
@@ -118,7 +118,7 @@ func (s *snapshotSave) run(ctx context.Context, stdout, stderr io.Writer) error 
 	return nil
 }
 
-// noEffect returns the flags that have no effect on where the backup of c goes.
+// noEffect returns the rules for flags that have no effect given the destination of c's backup.
 func (s *snapshotSave) noEffect(c config.Cluster) []cli.NoEffect {
 	return []cli.NoEffect{
 		{When: s.file == "-", Flags: "work-dir min-free no-proof", Why: "a backup on standard output is neither stored nor tested"},
@@ -126,7 +126,8 @@ func (s *snapshotSave) noEffect(c config.Cluster) []cli.NoEffect {
 	}
 }
 
-// save saves a backup on disk or in an object store, and removes old ones there with --keep.
+// save writes a backup to disk or to an object store. With --keep, it then deletes older backups in the same
+// location.
 func (s *snapshotSave) save(ctx context.Context, o snapshot.Options, stdout io.Writer) (backup.Record, error) {
 	backend, name, named, err := s.destination(o.Cluster)
 	if err != nil {
@@ -157,10 +158,10 @@ func (s *snapshotSave) save(ctx context.Context, o snapshot.Options, stdout io.W
 	return r, err
 }
 
-// destination returns the backend of the backup and its name there. In a directory, it is named after
-// the cluster and the time. An address in an object store is a directory unless it ends with
-// .db. On disk, a directory with a trailing slash is created, but not its parents: a disk that
-// is not mounted must not go unnoticed.
+// destination returns the backend and name under which the backup will be saved. If the FILE argument is a
+// directory, the name is generated from the cluster name and the time, and named is true. An object store
+// address counts as a directory unless it ends in .db. A local path with a trailing slash is created as a
+// directory, but its parents are not, so that an unmounted disk causes an error.
 func (s *snapshotSave) destination(c config.Cluster) (backend backup.Backend, name string, named bool, err error) {
 	name = snapshot.Name(c.Name, time.Now())
 	if config.IsObjectAddress(s.file) {
@@ -187,7 +188,7 @@ func (s *snapshotSave) destination(c config.Cluster) (backend backup.Backend, na
 	return backend, name, named, nil
 }
 
-// printRecord describes a backup. The first lines are the same as in etcdctl.
+// printRecord prints a summary of a saved backup. The first lines match etcdctl's output.
 func printRecord(w io.Writer, form, file string, r backup.Record) error {
 	if form == "json" {
 		return json.NewEncoder(w).Encode(struct {
@@ -206,7 +207,8 @@ func printRecord(w io.Writer, form, file string, r backup.Record) error {
 	return err
 }
 
-// snapshotError adds the action to the error of a snapshot. If no connection or login succeeded, the reason comes first.
+// snapshotError prefixes a snapshot error with the action that failed. If no connection or login succeeded,
+// it puts the cause first instead.
 func snapshotError(action string, err error) error {
 	if _, noSource := errors.AsType[snapshot.NoSourceError](err); noSource {
 		return fmt.Errorf("%w\nno member can provide a snapshot", err)

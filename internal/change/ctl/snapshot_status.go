@@ -36,7 +36,7 @@ func addSnapshotStatus(cmd *kingpin.CmdClause, t *target) cli.Action {
 	}
 }
 
-// printStatus prints the same as etcdutl, because scripts read it.
+// printStatus prints the status in the same format as etcdutl, because scripts parse that output.
 func printStatus(w io.Writer, form string, s snapshot.Status) error {
 	row := []string{fmt.Sprintf("%x", s.Hash), fmt.Sprint(s.Revision), fmt.Sprint(s.TotalKey), humanize.Bytes(uint64(max(s.TotalSize, 0))), s.Version}
 	switch form {

@@ -23,7 +23,7 @@ func savedBackup(t *testing.T, flags ...string) string {
 	return dir
 }
 
-// What scripts do to a backup afterwards. The test restore counts only for the same content.
+// Scripts often compress a backup after it is saved. The test restore remains valid only if the content is unchanged.
 func TestBackupPackedLater(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()

@@ -22,12 +22,13 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 )
 
-// This file has what the commands share that print steps for the machines of a cluster.
+// This file contains helpers for the commands that print manual steps to run on a cluster's machines.
 
 const usualDataDir = platform.UsualDataDir
 
-// parseDataDir returns the members' data directory in a form to which a suffix can be added, for a
-// directory beside it. It is a path on other machines, so it stays relative if it has a name.
+// parseDataDir validates and cleans the path of the members' data directory, so that appending a suffix gives
+// a sibling directory. The path refers to other machines, so a relative path stays relative unless its last
+// element is "." or "..".
 func parseDataDir(flag, typed string) (string, error) {
 	dir := path.Clean(typed)
 	switch name := path.Base(dir); {
@@ -39,7 +40,7 @@ func parseDataDir(flag, typed string) (string, error) {
 	return asOperand(dir), nil
 }
 
-// asOperand keeps programs from taking a path for a flag.
+// asOperand prefixes "./" to a path that starts with a dash, so that programs do not mistake it for a flag.
 func asOperand(file string) string {
 	if strings.HasPrefix(file, "-") {
 		return "./" + file
@@ -73,7 +74,7 @@ func parseInitialCluster(list string) (members []backup.Member, err error) {
 	return members, nil
 }
 
-// stepsAt returns the steps with the commands for a site.
+// stepsAt renders each step with the commands for the given site.
 func stepsAt(site platform.Site, steps []platform.ManualStep) (placed []display.Step) {
 	for _, s := range steps {
 		placed = append(placed, s.At(site))
@@ -81,9 +82,9 @@ func stepsAt(site platform.Site, steps []platform.ManualStep) (placed []display.
 	return placed
 }
 
-// restoreAt returns the steps of a restore, which are the platform's own if it has any.
+// restoreAt returns the restore steps for a site. It uses the platform's native restore procedure if there is one.
 func restoreAt(site platform.Site, r snapshot.Restore) ([]display.Step, error) {
-	file, err := filepath.Abs(r.File) // k3s changes its directory before it opens the file.
+	file, err := filepath.Abs(r.File) // k3s changes its working directory before opening the file.
 	if err != nil {
 		return nil, err
 	}
@@ -97,10 +98,12 @@ func restoreAt(site platform.Site, r snapshot.Restore) ([]display.Step, error) {
 	return stepsAt(site, steps), err
 }
 
-// allowComments comes before the first comment, which an interactive zsh would otherwise run.
+// allowComments enables comments in an interactive zsh, which would otherwise run them as commands. It must
+// be printed before the first comment.
 const allowComments = `[ -z "${ZSH_VERSION-}" ] || setopt interactive_comments`
 
-// formatSteps returns the steps below their outline and a summary, so that a shell ignores whatever is not a command.
+// formatSteps formats an outline, the summary and the steps as text that can be pasted into a shell.
+// Everything that is not a command is a shell comment.
 func formatSteps(lost, summary string, site platform.Site, steps []display.Step) string {
 	if len(steps) == 0 {
 		return summary
@@ -129,8 +132,8 @@ func formatSteps(lost, summary string, site platform.Site, steps []display.Step)
 	return b.String()
 }
 
-// formatOutline returns what is lost, and one line for each step. No line looks like the heading of a step,
-// at which scripts split a plan.
+// formatOutline returns shell comments that state what will be lost and summarise each step in one line. No
+// line may look like a step heading, because scripts split a plan at those headings.
 func formatOutline(lost string, steps []display.Step) string {
 	lines := []string{"Outline", "  Lost: " + lost}
 	for i, s := range steps {
@@ -144,7 +147,7 @@ func formatOutline(lost string, steps []display.Step) string {
 	return b.String()
 }
 
-// formatPreparation returns what an operator must know before the first step.
+// formatPreparation returns the notes that the operator must read before the first step, as shell comments.
 func formatPreparation(site platform.Site) string {
 	var lines []string
 	if site.Known() {
@@ -161,27 +164,28 @@ func formatPreparation(site platform.Site) string {
 	return comment(strings.Join(lines, "\n"))
 }
 
-// newPlanID returns what tells the steps that are printed now from earlier ones.
+// newPlanID returns a timestamp that distinguishes this plan from plans printed earlier.
 func newPlanID() string { return time.Now().UTC().Format("20060102T150405.000Z") }
 
-// site returns what starts the members, with their data directory. The paths that a command was given are clues to it.
+// site returns the platform that runs the members, along with their data directory. paths are the command's
+// file arguments, which help to guess the platform.
 func (t *target) site(ctx context.Context, dataDir func(platform.Site) string, paths ...string) (platform.Site, error) {
 	c, err := t.configured(ctx)
 	if err != nil && t.local {
 		return platform.Site{}, err
 	}
-	if err != nil && t.platform == "" { // A restore must not fail for a configuration that it hardly needs.
+	if err != nil && t.platform == "" { // A restore barely needs the configuration, so only warn.
 		fmt.Fprint(t.stderr, comment("etcd-monitor: warning: cannot read the platform from the configuration: "+err.Error()))
 	}
 
 	c.Site.Name = cmp.Or(platform.Name(t.platform), c.Site.Name)
 	site := c.Site
-	if t.output != "json" { // A guess would change the data directory in commands that scripts run unread.
+	if t.output != "json" { // Scripts run the JSON commands unreviewed, so a guess must not change their data directory.
 		site = c.SiteOf(append(paths, dataDir(platform.Site{}), t.cacert, t.cert)...)
 	}
 	site.DataDir, site.PlanID = dataDir(site), newPlanID()
 
-	// What this host shows takes precedence over a guess, but not over the user's choice.
+	// A platform detected on this host takes precedence over a guess, but not over the user's choice.
 	if here, ok := siteOfDirectory(ctx, site.DataDir); ok && (c.Site.Name == "" || c.Site.Name == here.Name) {
 		here.Name, here.DataDir, here.PlanID = cmp.Or(here.Name, site.Name), site.DataDir, site.PlanID
 		return here, nil
@@ -189,8 +193,8 @@ func (t *target) site(ctx context.Context, dataDir func(platform.Site) string, p
 	return site, nil
 }
 
-// siteOfDirectory returns what runs etcd on a data directory of this host. A member that should run
-// takes precedence over a definition that was left behind.
+// siteOfDirectory returns the site of the member on this host that uses dataDir. A member that is meant to be
+// running takes precedence over a leftover unit or manifest.
 func siteOfDirectory(ctx context.Context, dataDir string) (site platform.Site, found bool) {
 	for _, m := range local.Look(ctx).Members {
 		if m.Foreign || m.Site.DataDir == "" || resolved(m.Site.DataDir) != resolved(dataDir) {
@@ -203,7 +207,7 @@ func siteOfDirectory(ctx context.Context, dataDir string) (site platform.Site, f
 	return site, found
 }
 
-// resolved returns the absolute path of a directory, and follows its links if it exists.
+// resolved returns the absolute path of dir, with symbolic links resolved if dir exists.
 func resolved(dir string) string {
 	if absolute, err := filepath.Abs(dir); err == nil {
 		dir = absolute
@@ -214,8 +218,8 @@ func resolved(dir string) string {
 	return dir
 }
 
-// addDataDir adds the flag for the members' data directory. The result returns its value, which is that of
-// the site by default.
+// addDataDir adds the flag for the members' data directory. The returned function returns the flag's value,
+// or the site's data directory if the flag was not given.
 func addDataDir(cmd *kingpin.CmdClause, flag, help string) func(platform.Site) string {
 	given := false
 	typed := cmd.Flag(flag, help+" With --local or --platform, the default is the member's or the platform's data directory.").
@@ -229,7 +233,8 @@ func addDataDir(cmd *kingpin.CmdClause, flag, help string) func(platform.Site) s
 	}
 }
 
-// comment turns every line of a text into a comment, because names and keys in it come from others.
+// comment turns every line of text into a shell comment. This includes lines that result from line breaks in
+// member names and keys, which are untrusted.
 func comment(text string) string {
 	lines := strings.FieldsFunc(textfile.Visible(text), func(r rune) bool { return r == '\n' || r == '\r' })
 	return "# " + strings.Join(lines, "\n# ") + "\n"

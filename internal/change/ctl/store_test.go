@@ -184,7 +184,7 @@ func (l storeLab) restore(ctx context.Context, t *testing.T, url string, _ *s3te
 	return err
 }
 
-// What the commands say about a store is true.
+// The commands' messages must match how the object store actually behaves.
 func TestCtlStoreAsItBehaves(t *testing.T) {
 	suite.Integration(t)
 	l := newStoreLab(t)

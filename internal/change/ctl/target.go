@@ -23,54 +23,54 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
-// target is the cluster of a ctl command, and the flags that override how to
-// connect to it.
+// target identifies the cluster that a ctl command acts on, and holds the flags that override its connection
+// settings.
 type target struct {
 	cli.Input
 
 	file, name, login string // --config.file, --cluster and --login
 	platform          string
-	local             bool // the cluster is that of a member on this host
+	local             bool // --local: use the cluster of a member on this host
 
 	endpoints             []string
-	domain, service       string // of the SRV records that replace the endpoints
+	domain, service       string // --discovery-srv and --discovery-srv-name, which replace the endpoints
 	discoverInsecure      bool   // if false, the SRV records are not trusted
 	cacert, cert, key     string
 	user, password, token string
 	skipVerify            bool
 	insecure              bool // if false, endpoints without a scheme use TLS
 	dialTimeout           time.Duration
-	// commandTimeout limits the duration of a command; 0 if it was not set.
+	// commandTimeout limits how long a command may run. It is 0 if --command-timeout was not set.
 	commandTimeout time.Duration
-	// output is the output format. A command that lacks it prints simple.
+	// output is the --write-out format. A command that does not support the format falls back to simple.
 	output string
-	hex    bool // JSON has the IDs of members in hexadecimal
+	hex    bool // --hex: print member IDs in hexadecimal in JSON
 
-	trust string // --trust of the commands that compare the members' data
+	trust string // --trust, for commands that compare the members' data
 	quota int64  // --db-quota-bytes; 0 if it was not set
 
-	hasOwnEndpoints bool // a command of etcdctl was given --endpoints
-	hinted          bool // at --local
-	cannotConnect   bool // open has found that the connections or logins fail
+	hasOwnEndpoints bool // whether an etcdctl command was given --endpoints
+	hinted          bool // whether hintAtLocal has already run
+	cannotConnect   bool // set by open if connecting or logging in failed
 
-	stderr       io.Writer       // for warnings; nil for none
+	stderr       io.Writer       // receives warnings; nil suppresses them
 	stdin        io.Reader       // nil if the command must not read it
-	batchCluster *config.Cluster // the cluster of a batch, which replaces the settings above
-	loaded       *config.File    // nil until it is needed
+	batchCluster *config.Cluster // in a batch, the batch's cluster, which replaces the configured one
+	loaded       *config.File    // the configuration; nil until first use
 
-	localMembers map[string]*host.Member // by cluster, if --local has found them
+	localMembers map[string]*host.Member // members found by --local, keyed by cluster name
 }
 
-// targetFlags are the flags of etcd-monitor, which come before the command.
+// targetFlags lists etcd-monitor's own global flags, which precede the command.
 var targetFlags = []string{"config.file", "cluster", "login", "platform", "local"}
 
 // Values of --login.
 const (
-	loginOperations = "operations" // if the cluster has one
+	loginOperations = "operations" // use the operations credentials, if the cluster has any
 	loginMonitor    = "monitor"
 )
 
-// declare declares all flags that can come before the command.
+// declare returns a kingpin command with all the flags that may precede a ctl command, bound to t.
 func (t *target) declare() *kingpin.CmdClause {
 	cmd := kingpin.New("etcd-monitor", "").Command("ctl", "")
 	t.addFlags(cmd)
@@ -78,8 +78,8 @@ func (t *target) declare() *kingpin.CmdClause {
 	return cmd
 }
 
-// newTarget parses the flags of etcd-monitor before the command, and returns the
-// other arguments.
+// newTarget parses the etcd-monitor flags that precede the command. It returns the target and the remaining
+// arguments.
 func newTarget(args []string) (*target, []string, error) {
 	t := &target{file: os.Getenv("ETCD_MONITOR_CONFIG_FILE"), login: loginOperations, stdin: os.Stdin}
 	flags := t.declare()
@@ -126,7 +126,8 @@ func (t *target) config(ctx context.Context) (_ *config.File, err error) {
 	return t.loaded, cli.WrongHost(err, t.file, t.name)
 }
 
-// configured returns the cluster as configured, with the login for the command.
+// configured returns the selected cluster's configuration with the credentials chosen by --login. The
+// connection flags are not applied.
 func (t *target) configured(ctx context.Context) (config.Cluster, error) {
 	if t.batchCluster != nil {
 		if t.name != "" && t.name != t.batchCluster.Name {
@@ -152,7 +153,7 @@ func (t *target) configured(ctx context.Context) (config.Cluster, error) {
 	return c, nil
 }
 
-// selected returns the cluster that the flags choose from the configuration.
+// selected returns the cluster named by --cluster, or the only configured cluster if the flag was not given.
 func (t *target) selected(file *config.File) (config.Cluster, error) {
 	c, err := cli.SelectCluster(file.Clusters(), t.name)
 	if err != nil {
@@ -161,7 +162,7 @@ func (t *target) selected(file *config.File) (config.Cluster, error) {
 	return c, nil
 }
 
-// warnOfCluster warns about what has no effect in the configuration of the cluster c.
+// warnOfCluster warns if --login or any configuration key has no effect for cluster c.
 func (t *target) warnOfCluster(file *config.File, c config.Cluster) {
 	if t.stderr == nil {
 		return
@@ -171,15 +172,15 @@ func (t *target) warnOfCluster(file *config.File, c config.Cluster) {
 		Flags: "login",
 		Why:   "no operations credentials are configured for the cluster",
 	})
-	if len(t.endpoints) == 0 && t.domain == "" && !t.hasOwnEndpoints { // other endpoints may need other keys
+	if len(t.endpoints) == 0 && t.domain == "" && !t.hasOwnEndpoints { // the keys may have an effect with endpoints from flags
 		i := slices.IndexFunc(file.Clusters(), func(other config.Cluster) bool { return other.Name == c.Name })
 		t.WarnOfKeys(t.stderr, file, "etcd", fmt.Sprintf("clusters[%d]", i))
 	}
 }
 
-// lookupEnv returns an environment variable for the configuration. Without one, the flags
-// have taken those of etcdctl; see applyVariables. --user and --password replace them in any case,
-// because a user without a password is an error in the configuration.
+// lookupEnv looks up an environment variable for the configuration loader. If no configuration is in use, it
+// hides the ETCDCTL_* variables, because applyVariables has already copied them into the flags. --user and
+// --password always override their variables, because the loader rejects a user without a password.
 func (t *target) lookupEnv(name string) (string, bool) {
 	switch {
 	case strings.HasPrefix(name, VariablePrefix) && t.unconfigured(os.Environ()), name == "ETCDCTL_USER" && t.user != "":
@@ -190,7 +191,7 @@ func (t *target) lookupEnv(name string) (string, bool) {
 	return os.LookupEnv(name)
 }
 
-// cluster returns the cluster with its endpoints, after applying the flags.
+// cluster returns the cluster's settings with the flags applied and the endpoints resolved.
 func (t *target) cluster(ctx context.Context) (config.Cluster, error) {
 	c, err := t.settings(ctx)
 	if err != nil {
@@ -206,25 +207,26 @@ func (t *target) cluster(ctx context.Context) (config.Cluster, error) {
 	return c, err
 }
 
-// defaultEndpointHint does not say that the endpoint is down, because the command's own error does.
+// defaultEndpointHint suggests --local and --endpoints. It does not mention that the default endpoint is
+// down, because the command's own error reports that.
 const defaultEndpointHint = "Trying the default endpoint, " + config.DefaultEndpoint + ". " +
 	"To use the etcd on this host, add --local. For any other etcd, use --endpoints."
 
-// hintAtLocal names --local before a command waits for a default endpoint that does not answer.
+// hintAtLocal suggests --local if the command is about to wait for a default endpoint that is not responding.
 func (t *target) hintAtLocal(ctx context.Context, encrypted bool) {
 	if t.stderr == nil || t.batchCluster != nil || t.hinted {
 		return
 	}
 
 	t.hinted = true
-	if file, err := t.config(ctx); err == nil { // The command reports that itself, if it needs the configuration.
+	if file, err := t.config(ctx); err == nil { // A command that needs the configuration reports the error itself.
 		if cli.LocalHint(ctx, file, encrypted) != "" {
 			fmt.Fprint(t.stderr, comment("etcd-monitor: "+defaultEndpointHint))
 		}
 	}
 }
 
-// settings returns the cluster after applying the flags. They mean the same as in etcdctl.
+// settings returns the cluster's configuration with the flags applied. The flags have the same meaning as in etcdctl.
 func (t *target) settings(ctx context.Context) (config.Cluster, error) {
 	c, err := t.configured(ctx)
 	if err != nil {
@@ -256,8 +258,9 @@ func (t *target) withFlags(c config.Cluster) (_ config.Cluster, err error) {
 		c.DNSSRV, c.DNSSRVName, c.Endpoints, c.TargetsFile = t.domain, t.service, nil, ""
 		if !t.discoverInsecure {
 			c.TLS.Enabled = true
-			// As in etcdctl, certificates are for the hosts. But if any public CA is trusted,
-			// forged records could lead to a host with a valid certificate.
+			// As in etcdctl, a certificate is normally verified against the host name. Without a CA file,
+			// however, every public CA is trusted, so forged SRV records could point to a host with a valid
+			// certificate. In that case, verify it against the domain.
 			if c.TLS.CAFile == "" {
 				c.TLS.ServerName = t.domain
 			}
@@ -276,8 +279,8 @@ func (t *target) withFlags(c config.Cluster) (_ config.Cluster, err error) {
 	return c, nil
 }
 
-// schemelessUseTLS reports whether endpoints without a scheme use TLS. If the first endpoint has a
-// scheme, etcdctl uses it for all.
+// schemelessUseTLS reports whether endpoints without a scheme use TLS. As in etcdctl, the scheme of the first
+// endpoint decides, if it has one.
 func schemelessUseTLS(first string, secure bool) bool {
 	switch scheme, _, _ := strings.Cut(strings.TrimSpace(first), "://"); strings.ToLower(scheme) {
 	case "https", "unixs":
@@ -288,11 +291,11 @@ func schemelessUseTLS(first string, secure bool) bool {
 	return secure
 }
 
-// command returns the start of a command line for the same cluster c, quoted for a
-// shell: with the configuration file and the flags that override it, or with all
-// settings if there is no file. It never contains the password.
+// command returns the shell-quoted prefix of a ctl command line that connects to the same cluster c. The
+// prefix contains the configuration file and the flags that override it, or all connection settings if there
+// is no file or --local was given. It never contains the password.
 func (t *target) command(c config.Cluster) string {
-	bare := t.file == "" || t.local // The steps may take the member away that --local has found.
+	bare := t.file == "" || t.local // The printed steps may remove the member that --local found.
 	words := []string{"etcd-monitor", "ctl"}
 	for _, f := range []struct {
 		name, value string
@@ -316,11 +319,11 @@ func (t *target) command(c config.Cluster) string {
 	return strings.Join(words, " ")
 }
 
-// CommandLine returns the start of a command line of ctl for the cluster c in a configuration
-// file, quoted for a shell.
+// CommandLine returns the shell-quoted prefix of a ctl command line for cluster c in the given configuration file.
 func CommandLine(file string, c config.Cluster) string { return (&target{file: file}).command(c) }
 
-// commandAt returns a function like command, with other endpoints if it is given any.
+// commandAt returns a function that builds the ctl command prefix for c. If the function is given any
+// endpoints, they replace c's endpoints.
 func (t *target) commandAt(c config.Cluster) func(endpoints []string) string {
 	return func(endpoints []string) string {
 		if len(endpoints) == 0 {
@@ -332,7 +335,7 @@ func (t *target) commandAt(c config.Cluster) func(endpoints []string) string {
 	}
 }
 
-// auth returns the login given by --auth-jwt-token or --user, which may include the password.
+// auth returns the credentials from --auth-jwt-token or --user. The value of --user may include the password.
 func (t *target) auth() (config.Auth, error) {
 	if t.token != "" {
 		return config.Auth{Token: config.Secret(t.token)}, nil
@@ -340,7 +343,7 @@ func (t *target) auth() (config.Auth, error) {
 
 	name, password, _ := strings.Cut(t.user, ":")
 	password = cmp.Or(t.password, password, os.Getenv("ETCDCTL_PASSWORD"))
-	// The commands that we print name the user, whose password may be in the variable.
+	// Printed commands pass only the user name, so look for that user's password in ETCDCTL_USER.
 	if user, its, _ := strings.Cut(os.Getenv("ETCDCTL_USER"), ":"); user == name {
 		password = cmp.Or(password, its)
 	}
@@ -353,7 +356,7 @@ func (t *target) auth() (config.Auth, error) {
 			return config.Auth{}, fmt.Errorf("read the password: %w", err)
 		}
 		password = string(typed)
-		t.password = password // a command may need the cluster several times
+		t.password = password // avoid prompting again if the command connects more than once
 	}
 
 	if password == "" {
@@ -362,8 +365,8 @@ func (t *target) auth() (config.Auth, error) {
 	return config.Auth{Username: name, Password: config.Secret(password)}, nil
 }
 
-// open connects to the cluster of the command, and queries its members. It succeeds even if none
-// of them answers. The caller closes the cluster.
+// open connects to the target cluster and queries its members. It succeeds even if no member responds. The
+// caller must close the returned cluster.
 func (t *target) open(ctx context.Context) (*ops.Cluster, ops.Facts, error) {
 	settings, err := t.cluster(ctx)
 	if err != nil {

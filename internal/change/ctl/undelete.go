@@ -25,10 +25,10 @@ const undeleteHelp = "Restore deleted keys from the cluster's history or from a 
 	"If it is unclear which deletion you mean, undelete prints a command for each candidate and rejects --yes. " +
 	"The command fails if any keys are still missing at the end. It never changes an existing key and never prints values."
 
-// A selection returns the chooser that its flags and arguments ask for, or nil if none of them was given.
+// A selection builds a Chooser from one group of flags and arguments. It returns nil if none of them was given.
 type selection func() (undelete.Chooser, error)
 
-// undeleteSelections declare the ways to select keys. A command line uses exactly one.
+// undeleteSelections lists the ways to select the keys to restore. A command line must use exactly one of them.
 var undeleteSelections = []struct {
 	usage   string
 	declare func(*kingpin.CmdClause) selection
@@ -39,7 +39,7 @@ var undeleteSelections = []struct {
 
 func selectByKey(cmd *kingpin.CmdClause) selection {
 	var keys undelete.ByKey
-	given := false // An empty prefix selects all keys.
+	given := false // Tracked separately, because an empty KEY with --prefix selects all keys.
 	cmd.Arg("KEY", "Key to restore, or a key prefix if --prefix is given.").
 		Action(func(*kingpin.ParseContext) error { given = true; return nil }).StringVar(&keys.Key)
 	cmd.Flag("prefix", "Select all keys that begin with KEY.").BoolVar(&keys.Prefix)
@@ -66,7 +66,7 @@ type undeleteCommand struct {
 	from       string
 	request    undelete.Request
 
-	// These are set while it runs.
+	// The following fields are set by run.
 	chooser undelete.Chooser
 	cluster *ops.Cluster
 	facts   ops.Facts
@@ -96,11 +96,12 @@ func addUndelete(cmd *kingpin.CmdClause, t *target) cli.Action {
 	u.backupFlags = addBackupFlags(cmd, t, "Directory for a temporary snapshot of the cluster, "+
 		"and for a copy of a backup that is compressed, in an archive file or in an object store. "+
 		"Default: the system's temporary directory, or the backup's own directory for a compressed backup or an archive file.")
-	u.several = true // The snapshot always needs the flags for temporary files.
+	u.several = true // The cluster snapshot always uses --work-dir and --min-free.
 	return u.run
 }
 
-// parseBackupName rejects an empty name, such as that of an unset variable, which would select the history.
+// parseBackupName rejects an empty name, which may come from an unset shell variable and would make undelete
+// use the cluster's history instead of a backup.
 func parseBackupName(text string) (string, error) {
 	if text == "" {
 		return "", errors.New("the backup name is empty")
@@ -116,7 +117,8 @@ func parseRevision(text string) (int64, error) {
 	return revision, nil
 }
 
-// selected returns the one chooser that the command line asks for.
+// selected returns the Chooser for the command line. It returns an error unless exactly one way of selecting
+// keys was used.
 func (u *undeleteCommand) selected() (undelete.Chooser, error) {
 	var choosers []undelete.Chooser
 	var usages []string
@@ -150,7 +152,7 @@ func (u *undeleteCommand) run(ctx context.Context, stdout, stderr io.Writer) (er
 	defer u.cluster.Close()
 	u.request.Ctl = u.target.command(u.cluster.Settings())
 
-	// A cluster that must not be changed is not asked for a snapshot.
+	// If the cluster's state already rules out any change, refuse before taking a snapshot.
 	if p := (ops.Undelete{}).Plan(u.facts); len(p.Refusals) > 0 {
 		p.Keys = nil
 		return u.change.execute(ctx, u.cluster, ops.Undelete{}, p, stdout, stderr)
@@ -163,7 +165,7 @@ func (u *undeleteCommand) run(ctx context.Context, stdout, stderr io.Writer) (er
 	return cli.Interrupted(ctx, u.withBackup(ctx, u.from, stderr, func(b *openBackup) error { return u.undelete(ctx, b, stdout, stderr) }))
 }
 
-// undelete plans and executes the operation. from is nil for the history.
+// undelete plans and executes the operation. If from is nil, the values come from the cluster's history.
 func (u *undeleteCommand) undelete(ctx context.Context, from *openBackup, stdout, stderr io.Writer) error {
 	live, closeLive, err := u.snapshot(ctx, stderr)
 	if err != nil {
@@ -185,7 +187,7 @@ func (u *undeleteCommand) undelete(ctx context.Context, from *openBackup, stdout
 	}
 	u.change.countKeys = func(finished bool) *ops.KeyResult { return u.countMissing(ctx, &prepared, inBackups, finished) }
 
-	// The snapshot may have taken minutes.
+	// Query the cluster again, because the snapshot may have taken minutes.
 	facts, err := u.cluster.Observe(ctx)
 	if err != nil {
 		return err
@@ -201,14 +203,14 @@ func (u *undeleteCommand) prepare(ctx context.Context, r undelete.Request, from 
 	return undelete.Prepare(ctx, u.chooser, r)
 }
 
-// snapshot returns a new snapshot of the cluster. The caller must call done.
+// snapshot takes a temporary snapshot of the cluster and opens it. The caller must call done.
 func (u *undeleteCommand) snapshot(ctx context.Context, stderr io.Writer) (d *undelete.Database, done func(), err error) {
 	directory, remove, err := backup.TempDir(cmp.Or(u.work, os.TempDir()), "etcd-monitor-undelete")
 	if err != nil {
 		return nil, nil, fmt.Errorf("create a directory for a temporary snapshot (see --work-dir): %w", err)
 	}
-	// An open file stays readable without its name, so a kill leaves no copy of the data behind. Windows
-	// removes it only after it is closed.
+	// Unlink the snapshot right away. The open file stays readable, and no copy of the data is left behind if
+	// the process is killed. Windows can remove the file only after it is closed.
 	defer remove()
 
 	file := filepath.Join(directory, "db")
@@ -224,19 +226,19 @@ func (u *undeleteCommand) snapshot(ctx context.Context, stderr io.Writer) (d *un
 		return nil, nil, err
 	}
 	return d, func() {
-		_ = d.Close() // It was only read.
+		_ = d.Close() // The database is read-only, so the error is irrelevant.
 		remove()
 	}, nil
 }
 
-// openBackup is a backup that is being read.
+// openBackup is a backup whose database is open for reading.
 type openBackup struct {
 	database *undelete.Database
-	file     string // of the database, which may be a temporary copy
+	file     string // path of the database, which may be a temporary copy
 	record   backup.Record
 }
 
-// withBackup checks a backup, and keeps it open while it calls use.
+// withBackup verifies and opens a backup, calls use, and then closes the backup.
 func (u *undeleteCommand) withBackup(ctx context.Context, name string, stderr io.Writer, use func(*openBackup) error) error {
 	return u.read(ctx, name, stderr, func(local, file string) error {
 		record, err := backup.Describe(ctx, local)

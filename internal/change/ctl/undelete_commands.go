@@ -12,8 +12,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/change/undelete"
 )
 
-// command returns a command line for the same cluster and the same keys, quoted for a shell. The backup, the
-// revision and the deletion may be zero.
+// command returns a shell-quoted undelete command line for the same cluster and key selection. from, revision
+// and deletion are omitted if they have their zero values.
 func (u *undeleteCommand) command(from string, revision int64, deletion undelete.Span, flags ...string) string {
 	words := []string{u.request.Ctl, "undelete"}
 	for _, f := range []struct {
@@ -35,8 +35,8 @@ func (u *undeleteCommand) command(from string, revision int64, deletion undelete
 	return strings.Join(slices.Concat(words, flags, []string{u.chooser.Arguments()}), " ")
 }
 
-// sameSource returns this command for exactly these deletions. It asks for confirmation unless this one
-// would have changed the cluster without.
+// sameSource returns the current command line, restricted to the given deletions. It includes --yes only if
+// the current command has --yes and is not a dry run.
 func (u *undeleteCommand) sameSource(deletion undelete.Span) string {
 	if u.change.yes && !u.change.dryRun {
 		return u.command(u.from, u.request.Revision, deletion, "--yes")
@@ -44,17 +44,19 @@ func (u *undeleteCommand) sameSource(deletion undelete.Span) string {
 	return u.command(u.from, u.request.Revision, deletion)
 }
 
-// repeatableSwitch lets a script add --yes to a printed command, whether that has it or not.
+// repeatableSwitch is a boolean flag that may be repeated, so that a script can append --yes to a printed
+// command that may already contain it.
 type repeatableSwitch struct{ kingpin.Value }
 
-// IsBoolFlag tells kingpin that the flag needs no value.
+// IsBoolFlag returns true so that kingpin accepts the flag without a value.
 func (repeatableSwitch) IsBoolFlag() bool { return true }
 
-// IsCumulative tells kingpin that the flag can be repeated.
+// IsCumulative returns true so that kingpin allows the flag to be repeated.
 func (repeatableSwitch) IsCumulative() bool { return true }
 
-// addCommands adds the command of the plan, and those of the other choices. A doubt becomes a refusal unless the
-// operator is asked about the plan.
+// addCommands adds to p the command line that runs the plan and one command line for each alternative. If it
+// is unclear which deletion is meant, the plan is refused when --yes was given or there is nothing to
+// restore. Otherwise the ambiguity is noted in the plan's advice.
 func (u *undeleteCommand) addCommands(p *undelete.Prepared) {
 	for _, o := range p.Options {
 		p.Keys.Choices = append(p.Keys.Choices, ops.KeyChoice{Text: o.Text, Command: u.sameSource(o.Span)})

@@ -28,7 +28,7 @@ func selectByObject(cmd *kingpin.CmdClause) selection {
 	}
 }
 
-// parseSelector rejects an empty value, such as that of an unset variable, which would select more.
+// parseSelector rejects an empty value, which may come from an unset shell variable and would widen the selection.
 func parseSelector(text string) (string, error) {
 	if text == "" {
 		return "", errors.New("must not be empty")

@@ -11,7 +11,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// TestUndeleteObjects has what needs no API server. TestKubernetesUndelete in internal/deploytest has a real one.
+// TestUndeleteObjects covers the cases that need no API server. TestKubernetesUndelete in internal/deploytest
+// uses a real one.
 func TestUndeleteObjects(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()

@@ -10,8 +10,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/change/undelete"
 )
 
-// countMissing asks the cluster which keys of the chosen deletions are missing at the end. inBackups says where
-// to get those that the source lacks. finished is false if the run was interrupted or has failed.
+// countMissing queries the cluster after the run to find which keys of the selected deletions are still
+// missing. inBackups is the advice on where to find keys that the source did not contain. finished is false
+// if the run was interrupted or failed.
 func (u *undeleteCommand) countMissing(
 	ctx context.Context, p *undelete.Prepared, inBackups []string, finished bool,
 ) *ops.KeyResult {
@@ -24,7 +25,7 @@ func (u *undeleteCommand) countMissing(
 		keys, unavailable[key] = append(keys, ops.NewKey{Key: key}), true
 	}
 
-	// The count matters most after an interruption. Each of its requests has a timeout.
+	// Ignore cancellation, because the count matters most after an interruption. Each request has its own timeout.
 	missing, err := u.cluster.MissingKeys(context.WithoutCancel(ctx), keys)
 	if err != nil {
 		result.Uncounted = "the cluster could not be queried (" + err.Error() + ")"
@@ -54,7 +55,7 @@ func (u *undeleteCommand) countMissing(
 	return result
 }
 
-// incomplete returns an error unless it is known that no key is missing.
+// incomplete returns an error if any keys are still missing or if not all keys could be counted.
 func incomplete(r *ops.KeyResult) error {
 	switch {
 	case r.Uncounted != "" && len(r.Missing) > 0:

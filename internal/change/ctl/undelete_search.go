@@ -16,11 +16,12 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup/objectstore"
 )
 
-// maxSearchedBackups is how many backups are searched for the keys. Each is read as a whole.
+// maxSearchedBackups limits how many backups are searched for missing keys, because each backup must be read in full.
 const maxSearchedBackups = 10
 
-// findBackup returns advice that names the newest of the configured backups that has keys which a plan lacks.
-// Its commands ask for confirmation, because the operator has not seen their plans.
+// findBackup searches the configured backups for keys that the plan cannot restore, and returns advice naming
+// the newest backup that contains some. The suggested commands omit --yes, because the operator has not seen
+// their plans.
 func (u *undeleteCommand) findBackup(ctx context.Context, lacking undelete.Prepared, stderr io.Writer) (advice []string) {
 	r := u.request
 	r.Deletion = cmp.Or(lacking.Search, lacking.Span, r.Deletion)
@@ -42,7 +43,8 @@ func (u *undeleteCommand) findBackup(ctx context.Context, lacking undelete.Prepa
 			return err
 		})
 
-		// If the backup has several deletions that may be meant, its plan must offer them.
+		// If the backup contains several candidate deletions, do not pick one, so that the suggested command
+		// offers the choice.
 		deletion, found := p.Span, p.Beyond(lacking)
 		if len(p.Options) > 1 || (len(p.Options) == 1 && found == 0) {
 			deletion = r.Deletion
@@ -77,7 +79,7 @@ func (u *undeleteCommand) findBackup(ctx context.Context, lacking undelete.Prepa
 	return advice
 }
 
-// backups returns the paths or addresses of the configured backups of the cluster, the newest first.
+// backups returns the paths or addresses of the cluster's backups in the configured location, newest first.
 func (u *undeleteCommand) backups(ctx context.Context) ([]string, error) {
 	settings := u.cluster.Settings()
 	if settings.Backups.Place == "" {

@@ -174,7 +174,7 @@ func TestUndeleteFromHistory(t *testing.T) {
 	}
 }
 
-// A key that was overwritten is not brought back, but its owner learns where the old value is.
+// An overwritten key is not restored, but the output shows where to find its old value.
 func TestUndeleteOfOverwrittenKeys(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()

@@ -15,7 +15,7 @@ import (
 const unlockHelp = "Release the lock left behind by a crashed operation. The lock prevents concurrent operations on the same cluster. " +
 	"The lock's owner is printed first; make sure that its operation is no longer running."
 
-// Unlocked is the output of unlock in JSON.
+// Unlocked is the JSON output of the unlock command.
 type Unlocked struct {
 	Holders  []ops.Holder `json:"holders"`
 	Released bool         `json:"released"`
@@ -43,7 +43,7 @@ func addUnlock(cmd *kingpin.CmdClause, t *target) cli.Action {
 	}
 }
 
-// release prints the holders of the lock to text, and releases it if that is confirmed.
+// release prints the lock's holders to the writer text, and releases the lock if the user confirms.
 func (f *changeFlags) release(ctx context.Context, c *ops.Cluster, holders []ops.Holder, text, stderr io.Writer) (released bool, err error) {
 	for _, h := range holders {
 		_, _ = fmt.Fprintf(text, "The lock is held by %s.\n", h)
