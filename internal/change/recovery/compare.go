@@ -8,9 +8,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// rank sorts sources by what a recovery from them keeps, the most first. It goes by the raft index,
-// because that also counts leases, users and what a member has only in its log. Whether two indexes
-// can be compared at all is up to [conflict].
+// rank sorts the sources so that the one that preserves the most data comes first. It compares raft indexes
+// rather than revisions, because they also reflect leases, users and writes that are only in a member's log.
+// [conflict] decides whether two indexes are comparable at all.
 func rank(sources []*Source) {
 	kinds := []Kind{RunningMember, Backup, DataDirectory, DatabaseFile}
 	index := func(s *Source) uint64 {
@@ -29,8 +29,8 @@ func rank(sources []*Source) {
 	})
 }
 
-// conflict says why other is not known to be an earlier or later state of the same history as the
-// chosen source; "" if it is.
+// conflict returns the reason why other cannot be confirmed to share the chosen source's history. It returns
+// "" if other is an earlier or later state of that history.
 func conflict(chosen, other *Source, difference Difference) string {
 	if other.Revision == nil && !other.hasWholeLog() {
 		return fmt.Sprintf("%v cannot be read and may contain newer data (%s)", other, other.Damage)
@@ -39,7 +39,7 @@ func conflict(chosen, other *Source, difference Difference) string {
 		return why
 	}
 
-	// A restore begins the raft log anew, and keeps the revisions.
+	// A restore restarts the raft log but keeps the revisions.
 	if outruns(chosen, other) || outruns(other, chosen) {
 		return fmt.Sprintf("%v has revision %d at raft entry %d, but %v has revision %d at entry %d: "+
 			"the cluster was restored or recreated in between, or one of them has lost data",
@@ -48,7 +48,7 @@ func conflict(chosen, other *Source, difference Difference) string {
 
 	switch revision, err := difference(chosen, other); {
 	case err != nil && chosen.id != 0 && chosen.id == other.id && *chosen.Revision == *other.Revision:
-		// This is a member beside its own directory, and the operator may not read its keys.
+		// These are a running member and its own directory, and the operator may lack permission to read the keys.
 	case err != nil:
 		return fmt.Sprintf("the keys of %v cannot be compared with those of %v: %v", other, chosen, err)
 	case revision != 0:
@@ -57,8 +57,8 @@ func conflict(chosen, other *Source, difference Difference) string {
 	return ""
 }
 
-// foreign says what shows that two sources may be of different clusters; "" if nothing does. A
-// database does not have the ID of its cluster, but those of the members.
+// foreign returns the reason to suspect that a and b belong to different clusters, or "" if there is none. A
+// database stores member IDs but no cluster ID, so the member IDs are compared if a cluster ID is missing.
 func foreign(a, b *Source) string {
 	if a.ClusterID != "" && b.ClusterID != "" {
 		if a.ClusterID == b.ClusterID {
@@ -76,13 +76,14 @@ func foreign(a, b *Source) string {
 	return fmt.Sprintf("%v has no member in common with %v, so it may belong to another cluster", b, a)
 }
 
-// outruns reports whether a has more revisions than b without having applied more raft entries, which
-// cannot happen within one history.
+// outruns reports whether a has a higher revision than b without having applied more raft entries. That is
+// impossible if they share a history.
 func outruns(a, b *Source) bool {
 	return a.Revision != nil && b.Revision != nil && *a.Revision > *b.Revision && a.applied <= b.applied
 }
 
-// objection says what a source of the same history shows against the chosen one; "" for nothing.
+// objection returns the reason, if any, that the related source s gives for distrusting the chosen source. It
+// returns "" if there is none.
 func (p *planner) objection(s *Source) string {
 	switch chosen := p.chosen; {
 	case s == chosen && s.Doubt != "":
@@ -97,7 +98,7 @@ func (p *planner) objection(s *Source) string {
 	return ""
 }
 
-// unseenMembers reports whether a member is known to run and reject the login, while no source shows its data.
+// unseenMembers reports whether a member is running but rejects the login, and no source provides that member's data.
 func (p *planner) unseenMembers() bool {
 	if p.Facts.QuorumUnknown != cluster.UnknownAuth {
 		return false

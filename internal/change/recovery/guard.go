@@ -9,14 +9,15 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// A plan may have been printed on the wrong side of a partition, or before the quorum came back. So a step
-// asks again before it stops a member, and has three answers:
+// A plan may have been printed on the wrong side of a partition, or before the quorum returned. Each
+// step therefore checks again before it stops a member. There are three possible outcomes:
 //
-//   - Any sign of a quorum ends it.
-//   - The member's own, repeated answer that it has no leader lets it continue.
-//   - Anything else is unknown, and needs the operator's confirmation.
+//   - If there is any sign of a quorum, the step aborts.
+//   - If the member itself repeatedly reports that it has no leader, the step continues.
+//   - Otherwise the state is unknown, and the operator must confirm the step.
 
-// guard returns the commands that end a step of a restore, or a platform's own, if it may stop a working majority.
+// guard returns the commands that abort a restore step, or a platform's native recovery step, if it might
+// stop a working majority.
 func (p *planner) guard(site platform.Site) []string {
 	if platform.RecoversRemotely(site) {
 		return p.clusterGuard(site)
@@ -24,12 +25,14 @@ func (p *planner) guard(site platform.Site) []string {
 	return p.memberGuard(site)
 }
 
-// memberGuard returns the commands that end a step if the member of its machine may belong to a working majority.
+// memberGuard returns the commands that abort a step if the member on that machine might belong to a working
+// majority.
 func (p *planner) memberGuard(site platform.Site) []string {
 	return append(p.definitions(site), display.If("! is_stopped", "require_no_quorum", p.requireNoLeader())...)
 }
 
-// survivorGuard looks for a quorum even if the member is stopped, because it would start a second cluster.
+// survivorGuard returns the safety checks for the survivor's step. Unlike memberGuard, they check for a
+// quorum even if the member is stopped, because the step would start a second cluster.
 func (p *planner) survivorGuard(site platform.Site) []string {
 	return append(p.definitions(site), "require_no_quorum", "is_stopped || "+p.requireNoLeader())
 }
@@ -40,8 +43,9 @@ func (p *planner) definitions(site platform.Site) []string {
 	return []string{platform.DefineIsStopped(site, p.DataDir), p.defineStatusAt(), p.defineOwnState(), p.defineNoQuorum()}
 }
 
-// defineStatusAt returns the function that asks a URL with whichever client the machine has. It does not log in,
-// which needs a quorum, and drops variables, because etcdctl rejects those that repeat a flag.
+// defineStatusAt returns the shell function status_at, which queries a URL with whichever client is
+// installed. The function does not log in, because that requires a quorum. It clears the environment, because
+// etcdctl rejects variables that duplicate a flag.
 func (p *planner) defineStatusAt() string {
 	tls := p.Facts.Connection.TLS
 	var files []string
@@ -67,7 +71,8 @@ func (p *planner) defineStatusAt() string {
 		clean+"etcdctl "+status)
 }
 
-// defineOwnState returns the function that asks the member whose data is on the machine.
+// defineOwnState returns the shell function own_state, which prints the state of the member whose data is on
+// the machine.
 func (p *planner) defineOwnState() string {
 	var lines []string
 	for _, m := range p.knownMembers() {
@@ -76,18 +81,19 @@ func (p *planner) defineOwnState() string {
 	return display.Function("own_state", append(lines, "echo unknown")...)
 }
 
-// defineNoQuorum returns the function that ends a step at a sign of a quorum. Its success proves nothing.
+// defineNoQuorum returns the shell function require_no_quorum, which aborts a step at any sign of a quorum.
+// Passing this check does not prove that the quorum is lost.
 func (p *planner) defineNoQuorum() string {
 	lines := display.If(p.Facts.Ctl(nil)+" get any-key </dev/null >/dev/null 2>&1", "fail_with_quorum")
 	for _, m := range p.knownMembers() {
-		if !m.IsLearner { // A learner never campaigns, so it goes on naming a leader that is gone.
+		if !m.IsLearner { // A learner never campaigns, so it keeps reporting a leader that is gone.
 			lines = append(lines, `[ "$(`+p.stateOf(m)+`)" != has-leader ] || fail_with_quorum`)
 		}
 	}
 	return display.Function("require_no_quorum", lines...)
 }
 
-// knownMembers returns each member that the plan's cluster lists, or that has a source.
+// knownMembers returns every member that appears in a member list or has a source, without duplicates.
 func (p *planner) knownMembers() (members []cluster.ListedMember) {
 	all := slices.Concat(p.Facts.List, p.members())
 	for _, s := range p.Sources {
@@ -105,7 +111,8 @@ func (p *planner) knownMembers() (members []cluster.ListedMember) {
 	return members
 }
 
-// stateOf returns the command that asks a member at its own URLs, and at the endpoints that may lead to any member.
+// stateOf returns the shell command that queries m's state. It tries m's client URLs, and any endpoint that
+// no known member advertises and that might therefore lead to m.
 func (p *planner) stateOf(m cluster.ListedMember) string {
 	urls := slices.Clone(m.ClientURLs)
 	for _, endpoint := range p.Facts.Connection.Endpoints {
@@ -114,7 +121,7 @@ func (p *planner) stateOf(m cluster.ListedMember) string {
 		}
 	}
 
-	// URLs come from members, and curl must not take one for a flag or a file.
+	// The URLs are reported by members, so drop any that curl could mistake for a flag or a file.
 	urls = slices.DeleteFunc(urls, func(url string) bool { return !strings.HasPrefix(url, "http") && !strings.HasPrefix(url, "unix") })
 	return platform.Call("state_of "+m.ID.String(), urls...)
 }

@@ -10,8 +10,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// clusterGuard is for a step that replaces all members from one machine. One member's answer is not enough for that:
-// those that do not answer may be a majority behind a partition.
+// clusterGuard returns the safety checks for a step that replaces all members from one machine. A response
+// from one member is not enough, because the members that do not respond may form a majority behind a network
+// partition.
 func (p *planner) clusterGuard(site platform.Site) []string {
 	lines := []string{p.defineStatusAt(), p.defineNoQuorum(), "require_no_quorum"}
 	voters, needed := p.votersToAsk()
@@ -30,8 +31,9 @@ func (p *planner) clusterGuard(site platform.Site) []string {
 	return append(lines, display.Function("idle_voters", asks...), platform.Call("require_no_majority", p.Site.PlanID, fmt.Sprint(needed)))
 }
 
-// votersToAsk returns the voting members, and how many of them must be idle to rule out a majority. That is all of them
-// unless a running member has listed them, because the list in a file may be old.
+// votersToAsk returns the voting members, and how many of them must be stopped or leaderless to rule out a
+// working majority. Unless the list comes from a running member, all of them are needed, because a member
+// list read from a file may be outdated.
 func (p *planner) votersToAsk() (voters []cluster.ListedMember, needed int) {
 	isLearner := func(m cluster.ListedMember) bool { return m.IsLearner }
 	if len(p.Facts.List) == 0 {
@@ -43,8 +45,9 @@ func (p *planner) votersToAsk() (voters []cluster.ListedMember, needed int) {
 	return voters, len(voters) - cluster.QuorumSize(len(voters)) + 1
 }
 
-// isIdle returns the condition that a member has no leader, or is stopped. Only Talos reports the latter to another
-// machine. A refused connection is no proof of it, because a firewall refuses too.
+// isIdle returns a shell condition that is true if m has no leader or is stopped. Only Talos can report a
+// stopped member to another machine. A refused connection does not prove that the member is stopped, because
+// a firewall can also refuse connections.
 func (p *planner) isIdle(site platform.Site, m cluster.ListedMember) string {
 	leaderless := `[ "$(` + p.stateOf(m) + `)" = no-leader ]`
 	if site.Name != platform.Talos {

@@ -13,10 +13,11 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// shownKeys is how many of the lost keys the text names. The JSON has all.
+// shownKeys is the maximum number of lost keys listed in the text output. The JSON output lists them all.
 const shownKeys = 20
 
-// describeLoss says what the new cluster lacks: first the bound, then what each source shows about it.
+// describeLoss sets Lost, LostKeys and LostOutline. The description starts with the point after which writes
+// are lost, followed by what each source reveals about those writes.
 func (p *planner) describeLoss() {
 	lines := []string{p.lossBoundary()}
 	for _, s := range p.relatedSources {
@@ -65,7 +66,7 @@ func (p *planner) lossBoundary() string {
 	return fmt.Sprintf("Whatever the cluster accepted after %s, where %v ends.", p.chosen.end(), p.chosen)
 }
 
-// end says up to where a recovery from the source keeps the data.
+// end describes the last revision or raft entry that a recovery from this source keeps.
 func (s *Source) end() string {
 	if s.Revision == nil || s.Replays {
 		return fmt.Sprintf("raft entry %d", *s.Index)
@@ -73,8 +74,9 @@ func (s *Source) end() string {
 	return fmt.Sprintf("revision %d (raft entry %d)", *s.Revision, *s.Index)
 }
 
-// losesNothing reports whether the given logs prove that. etcd acknowledges a write only when a quorum
-// has logged it, so it is in one of them if the other voters are too few for a quorum.
+// losesNothing reports whether the given logs prove that no acknowledged write is lost. etcd acknowledges a
+// write only after a quorum has logged it. If the voters whose logs are missing are too few to form a quorum,
+// every acknowledged write is therefore in one of the given logs.
 func (p *planner) losesNothing() bool {
 	read, unread := p.voters(func(s *Source) bool { return s.hasWholeLog() && s.intactVoter() })
 	if len(read) == 0 || len(unread) >= cluster.QuorumSize(len(read)+len(unread)) {
@@ -87,8 +89,8 @@ func (p *planner) losesNothing() bool {
 	return len(p.doubts) == 0 && !slices.ContainsFunc(p.relatedSources, hasMore) && p.votersAreCurrent()
 }
 
-// committed returns the last raft entry of which the source has the result, in its database or in a
-// snapshot. What it has beyond that is in [Source.writesAfter].
+// committed returns the index of the last raft entry that is reflected in the source's database or snapshot.
+// [Source.writesAfter] returns the later writes.
 func (s *Source) committed() uint64 {
 	if s.dir != nil {
 		return max(s.applied, s.dir.Start)
@@ -96,8 +98,9 @@ func (s *Source) committed() uint64 {
 	return *s.Index
 }
 
-// votersAreCurrent reports whether an intact voter has all that any source shows to be committed. If
-// a majority is given and none has, their directories are old copies.
+// votersAreCurrent reports whether some intact voter has every entry that any related source shows as
+// committed. If the sources include a majority of the voters and none of them does, their directories must be
+// outdated copies.
 func (p *planner) votersAreCurrent() bool {
 	var latest, ofVoters uint64
 	for _, s := range p.relatedSources {
@@ -113,7 +116,8 @@ func (p *planner) votersAreCurrent() bool {
 	return ofVoters >= latest
 }
 
-// voters returns the names of the voting members of which a source meets a condition, and of the rest.
+// voters splits the voting members into those with a related source that satisfies condition, and the rest.
+// It returns both as sorted lists of names.
 func (p *planner) voters(condition func(*Source) bool) (with, without []string) {
 	for _, m := range p.members() {
 		name := cmp.Or(cluster.SafeLabel(m.Name), m.ID.String())
@@ -131,7 +135,8 @@ func (p *planner) voters(condition func(*Source) bool) (with, without []string) 
 	return with, without
 }
 
-// beside says how another source stands to the chosen one; "" if it would give the same.
+// beside returns a sentence that explains whether the unused source s is ahead of or behind the chosen
+// source. It returns "" if s is unusable or ends at the same raft index.
 func (p *planner) beside(s *Source) string {
 	switch chosen := p.chosen; {
 	case s.Index == nil || *s.Index == *chosen.Index:
@@ -148,7 +153,8 @@ func (p *planner) beside(s *Source) string {
 	}
 }
 
-// onlyInLog says which writes in the log of a source the new cluster lacks, and notes their keys.
+// onlyInLog describes the writes in the log of s that the new cluster will lack, and adds their keys to
+// LostKeys. It returns "" if there are none.
 func (p *planner) onlyInLog(s *Source) string {
 	writes := s.writesAfter(*p.chosen.Index)
 	if len(writes) == 0 {

@@ -13,7 +13,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 )
 
-// startAsUsual adds the steps for a member that is a cluster of its own already.
+// startAsUsual adds the steps that start the chosen member normally, which suffices if it is already the only voter.
 func (p *planner) startAsUsual(check platform.ManualStep) {
 	note, place := p.prepare()
 	text := "On " + p.chosen.Member + ", keep a copy of the data, and start etcd as usual: it is the only voting member. " +
@@ -21,7 +21,7 @@ func (p *planner) startAsUsual(check platform.ManualStep) {
 	p.Steps = append(p.Steps, p.onSurvivor("copies the data, starts etcd normally", text, place, platform.Site.StartAndWait), check)
 }
 
-// forceNewCluster adds the steps that start the chosen member from its log.
+// forceNewCluster adds the steps that start the chosen member with --force-new-cluster.
 func (p *planner) forceNewCluster(check platform.ManualStep) {
 	note, place := p.prepare()
 	text := "On " + p.chosen.Member + ", keep a copy of the data. Then start etcd once with --force-new-cluster, " +
@@ -30,13 +30,13 @@ func (p *planner) forceNewCluster(check platform.ManualStep) {
 		"true in that file for this one start, unless the commands add it. Remove the flag even if the start fails: " +
 		"at a later start, it would split the cluster."
 
-	// The second test is for a machine without etcd-monitor.
+	// The own_state check is a fallback for machines without etcd-monitor.
 	answers := "{ " + check.Commands[0] + ` || [ "$(own_state)" = has-leader ]; }`
 	start := func(site platform.Site) []string { return site.ForceNewCluster(answers) }
 	p.Steps = append(p.Steps, p.onSurvivor("copies the data, forces a new cluster of one member", text, place, start), check)
 }
 
-// restoreNewCluster adds the steps that start the chosen member from its database.
+// restoreNewCluster adds the steps that restore the chosen member's own database as a single-member cluster.
 func (p *planner) restoreNewCluster(self backup.Member, check platform.ManualStep) {
 	s := p.chosen
 	why := "the database is ahead of the log, so etcd before 3.5.22 and 3.6.1 would skip new writes, " +
@@ -58,7 +58,8 @@ func (p *planner) restoreNewCluster(self backup.Member, check platform.ManualSte
 	p.Steps = append(p.Steps, p.onSurvivor(does, text, append(place, restore.Replacing(self)...), platform.Site.StartAndWait), check)
 }
 
-// onOthers returns the step that keeps all members but the chosen one from running with their old data.
+// onOthers returns the step that stops every member except the chosen one and moves its data aside, so that
+// it cannot start with the old data.
 func (p *planner) onOthers() platform.ManualStep {
 	name := p.chosen.Member
 	outline := p.otherMachines() + ": stops etcd, moves the data aside"
@@ -73,7 +74,8 @@ func (p *planner) onOthers() platform.ManualStep {
 	})
 }
 
-// otherMachines names the machines of [planner.onOthers]. The member list may be old, so it serves only as an example.
+// otherMachines describes the machines on which the [planner.onOthers] step runs. The member list may be
+// outdated, so the names are given only as examples.
 func (p *planner) otherMachines() string {
 	var names []string
 	for _, m := range p.members() {
@@ -90,8 +92,9 @@ func (p *planner) otherMachines() string {
 	return text
 }
 
-// onSurvivor returns a step that stops the chosen member, changes its data, and starts it. It runs only once, and only
-// where that data is: anywhere else, it would start a second cluster, with older data or none. does is its part of the outline.
+// onSurvivor returns a step that stops the chosen member, runs the change commands on its data, and starts
+// it. The step can run only once, and only on the machine with that data. Anywhere else it would start a
+// second cluster with older data or none. The does argument summarises the change for the outline.
 func (p *planner) onSurvivor(does, text string, change []string, start func(platform.Site) []string) platform.ManualStep {
 	if p.chosen.replay != nil {
 		does += " (after a repair of the data)"
@@ -115,28 +118,31 @@ func (p *planner) onSurvivor(does, text string, change []string, start func(plat
 
 func (p *planner) mark() platform.Mark { return platform.MarkOf(p.DataDir, p.Site.PlanID) }
 
-// hasChosenData returns the condition that the data directory of a machine is that of the chosen member.
+// hasChosenData returns a shell condition that is true if the machine's data directory belongs to the chosen member.
 func (p *planner) hasChosenData() string { return platform.BelongsTo(p.DataDir, uint64(p.chosen.id)) }
 
-// comparedElsewhere reports whether the chosen source is another directory than the one from which etcd starts.
+// comparedElsewhere reports whether the chosen source is a directory other than the data directory that etcd
+// starts from.
 func (p *planner) comparedElsewhere() bool {
 	return p.chosen.dir != nil && p.chosen.dir.Path != p.DataDir+"/member"
 }
 
-// hasOtherDirectory returns the condition that a machine has the chosen directory, and that etcd does not start from it.
+// hasOtherDirectory returns a shell condition that is true if the chosen directory exists on the machine and
+// is not the directory that etcd starts from.
 func (p *planner) hasOtherDirectory() string {
 	from := display.ShellQuote(p.chosen.dir.Path)
 	return fmt.Sprintf(`[ -e %[1]s ] && [ "$(stat -Lc %%d:%%i %[1]s)" != "$(stat -Lc %%d:%%i %[2]s 2>/dev/null)" ]`, from, p.at("/member"))
 }
 
-// placeDirectory returns the commands that make the member start from the directory that was compared.
-// The machine's own may be gone, or etcd may have created an empty one in its place.
+// placeDirectory returns the commands that copy the chosen directory into etcd's data directory, and a note
+// for the operator. The machine's original directory may be gone, or etcd may have replaced it with an empty
+// one.
 func (p *planner) placeDirectory() (note string, commands []string) {
 	if !p.comparedElsewhere() {
 		return "", nil
 	}
 
-	// The copy is complete before the old data moves, because the source may lie within it.
+	// Finish the copy before moving the old data, because the source may be inside the old data.
 	from, dir, member, copied := display.ShellQuote(p.chosen.dir.Path), p.at(""), p.at("/member"), p.at("/member.copying")
 	chain := slices.Concat(
 		[]string{"rm -rf " + copied},
@@ -153,5 +159,5 @@ func (p *planner) placeDirectory() (note string, commands []string) {
 		"Otherwise, copy it to that path, unless it was copied from %[1]s on that machine.", member, from), commands
 }
 
-// at returns a path in or beside the data directory, quoted for a shell.
+// at returns the data directory's path with suffix appended, quoted for a shell.
 func (p *planner) at(suffix string) string { return display.ShellQuote(p.DataDir + suffix) }

@@ -16,23 +16,24 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 )
 
-// Files are the data directories and backups that the operator has given.
+// Files holds the data directories and backups that the operator specified.
 type Files struct {
 	Sources []*Source
 
-	work    string // for databases that are packed or locked
+	work    string // temporary directory for copies of packed or locked databases
 	cleanup []func()
 }
 
-// Open reads every directory and backup whole. What this machine cannot read is an error; what is
-// damaged becomes a source that says so. The caller must close the result.
+// Open reads every directory and backup in full. It returns an error if this machine cannot read one of them.
+// Damaged data is not an error, but yields a source with Damage set. The caller must close the result.
 func Open(ctx context.Context, site platform.Site, directories, backups []string) (*Files, error) {
 	f := &Files{}
 	if len(directories)+len(backups) == 0 {
 		return f, nil
 	}
 
-	// A full disk must not stop a recovery that needs no copy. One that does will report the error.
+	// Ignore a failure here, so that a full disk does not block a recovery that needs no temporary copy. If a
+	// copy is needed, making it reports the error.
 	f.work = os.TempDir()
 	if work, done, err := backup.TempDir(f.work, "etcd-monitor-recovery"); err == nil {
 		f.work, f.cleanup = work, []func(){done}
@@ -47,7 +48,8 @@ func Open(ctx context.Context, site platform.Site, directories, backups []string
 
 // Close removes the temporary copies.
 func (f *Files) Close() {
-	// The first directory contains the others, and Windows does not remove it while they are open.
+	// Clean up in reverse order. The first directory contains the others, and Windows cannot remove it while
+	// they are open.
 	for _, done := range slices.Backward(f.cleanup) {
 		done()
 	}
@@ -78,9 +80,9 @@ func (f *Files) read(ctx context.Context, site platform.Site, directories, backu
 	return ctx.Err()
 }
 
-// logOf returns the --wal-dir of the site, if dir is its data directory.
+// logOf returns the site's --wal-dir if dir is the site's data directory, and "" otherwise.
 func logOf(dir string, site platform.Site) string {
-	given, _ := os.Stat(dir) // What is missing is the same as no other file.
+	given, _ := os.Stat(dir) // os.SameFile returns false if either Stat fails.
 	own, _ := os.Stat(site.DataDir)
 	if os.SameFile(given, own) {
 		return site.WALDir
@@ -122,12 +124,12 @@ func (f *Files) readBackup(ctx context.Context, name string) (*Source, error) {
 	return s, nil
 }
 
-// Difference returns a revision that two sources have with different content, or 0 if it finds none.
-// Equal IDs do not rule that out: etcd derives them from the peer URLs and the token, and keeps them
-// when a new cluster is forced.
+// Difference returns a revision at which two sources have different content, or 0 if it finds none. Sources
+// can differ even if their IDs match, because etcd derives the IDs from the peer URLs and the token, and
+// keeps them after --force-new-cluster.
 type Difference func(a, b *Source) (revision int64, err error)
 
-// DifferenceIn returns a Difference that reads the files, and asks the running members of c.
+// DifferenceIn returns a Difference that reads database files directly and queries running members through c.
 func DifferenceIn(ctx context.Context, c *ops.Cluster) Difference {
 	return func(a, b *Source) (int64, error) {
 		if b.Kind == RunningMember {
@@ -146,8 +148,8 @@ func DifferenceIn(ctx context.Context, c *ops.Cluster) Difference {
 	}
 }
 
-// sampledPuts is how many writes a running member is asked for. Histories that have parted differ in
-// their last writes, so this saves the download of its database.
+// sampledPuts is the number of recent writes that are compared with a running member. Diverged histories
+// differ in their latest writes, so this sample avoids downloading the member's database.
 const sampledPuts = 100
 
 func differenceFromMember(ctx context.Context, c *ops.Cluster, member cluster.ID, at int64, d *datadir.Database) (int64, error) {

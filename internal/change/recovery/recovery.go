@@ -1,8 +1,8 @@
-// Package recovery plans how a cluster that has lost its quorum for good is created again. It opens
-// everything that still has data, takes the source that loses least, and says what is lost. If two
-// sources cannot be compared, the operator chooses.
+// Package recovery plans how to rebuild a cluster that has permanently lost its quorum. It inspects every
+// source that still holds data, picks the source that loses the least, and reports what will be lost. If two
+// sources cannot be compared, the operator must choose.
 //
-// A plan is only printed. People carry it out, as only they know which machines are really lost.
+// The plan is only printed, never executed, because only the operator knows which machines are really lost.
 package recovery
 
 import (
@@ -18,51 +18,52 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 )
 
-// Request is what a recovery is planned from.
+// Request holds the inputs for planning a recovery.
 type Request struct {
 	Facts      ops.Facts
 	Files      []*Source
 	Difference Difference
-	Use        string // the name of the source that the operator has chosen, if any
+	Use        string // name of the source chosen with --use, if any
 
 	DataDir string // etcd's data directory on the members
 	Site    platform.Site
-	// Endpoints are those that the operator has named; none if they are the default.
+	// Endpoints lists the endpoints that the operator specified. It is empty if the default endpoint is used.
 	Endpoints []string
-	// Members are those of the new cluster, if they are not the old ones at their old addresses.
+	// Members lists the members of the new cluster. If it is empty, the old members keep their old addresses.
 	Members []backup.Member
-	// Command repeats this request without Use.
+	// Command is the command line that repeats this request, without --use.
 	Command string
 }
 
-// Recovery is the plan.
+// Recovery is a recovery plan: the available sources, the expected data loss and the steps to run.
 type Recovery struct {
 	Cluster  string   `json:"cluster"`
-	Refusals []string `json:"refusals"` // why there are no steps
-	// Choices has a command for each source that can be used, if the operator must choose.
+	Refusals []string `json:"refusals"` // reasons why no steps could be planned
+	// Choices contains one command line per usable source if the operator must choose between them.
 	Choices   []string   `json:"choices"`
 	Sources   []*Source  `json:"sources"`   // most advanced first
 	Survivors []Survivor `json:"survivors"` // most advanced first
-	Lost      string     `json:"lost"`      // what is lost with the chosen source, in lines
-	// LostOutline is the gist of Lost, in one line.
+	Lost      string     `json:"lost"`      // multi-line description of the data loss
+	// LostOutline is a one-line summary of Lost.
 	LostOutline string `json:"-"`
-	// LostKeys are the keys of the writes that are lost although a log has them.
+	// LostKeys lists the keys affected by writes that are in a source's log but that the recovery discards.
 	LostKeys []string              `json:"lost_keys"`
 	Steps    []platform.ManualStep `json:"steps"`
-	// SiteSteps are the steps for the platform of the request.
+	// SiteSteps contains the steps as rendered for the platform in Request.Site.
 	SiteSteps []display.Step `json:"platform_steps,omitempty"`
 
 	// Restore is set if the caller must add the steps that restore a file on all members.
 	Restore *Restore `json:"-"`
 }
 
-// Restore names a backup or database, and the members to restore it to; none for its own.
+// Restore names the backup or database file to restore and the members to restore it to. If Members is empty,
+// the file's own member list is used.
 type Restore struct {
 	File    string
 	Members []backup.Member
 	// Guard returns the commands that must succeed before a step stops a member.
 	Guard func(platform.Site) []string
-	// Ctl is the start of a command line for the restored cluster; "" if its address is unknown.
+	// Ctl is the ctl command prefix for the restored cluster, or "" if the cluster's address is unknown.
 	Ctl string
 }
 
@@ -72,23 +73,23 @@ type Survivor struct {
 	ID     string `json:"member_id"`
 	Where  string `json:"where"` // "running", or its data directory
 	Term   uint64 `json:"raft_term"`
-	// Committed is the last raft entry that a new cluster from this member keeps.
+	// Committed is the index of the last raft entry that a new cluster created from this member would keep.
 	Committed uint64 `json:"committed_index"`
 }
 
-// planner is a recovery while it is being planned.
+// planner holds the state of a recovery while it is being planned.
 type planner struct {
 	Request
 	Recovery
 
 	chosen *Source
-	// relatedSources are the sources that share the history of the chosen one, which is among them.
+	// relatedSources lists the sources that share the chosen source's history, including the chosen source itself.
 	relatedSources []*Source
-	// doubts say why the chosen source is not known to be the best.
+	// doubts lists the reasons why the chosen source may not be the best one.
 	doubts []string
 }
 
-// Plan plans a recovery. It makes no calls, except to [Request.Difference].
+// Plan returns the recovery plan for r. It performs no I/O except through [Request.Difference].
 func Plan(r Request) Recovery {
 	p := planner{Request: r, Recovery: Recovery{
 		Cluster: r.Facts.Cluster, Sources: append([]*Source{}, slices.Concat(running(&r.Facts), r.Files)...),
@@ -119,7 +120,7 @@ func Plan(r Request) Recovery {
 
 func (p *planner) refuse(why ...string) { p.Refusals = append(p.Refusals, why...) }
 
-// nameMembers finds the name of each source's member in any of the member lists.
+// nameMembers sets each source's member name by looking up its ID in the member lists of all sources.
 func (p *planner) nameMembers() {
 	for _, s := range p.Sources {
 		if s.id == 0 {
@@ -137,7 +138,7 @@ func (p *planner) nameMembers() {
 	}
 }
 
-// survivors returns each member once, with the best of its sources.
+// survivors returns one entry for each member that still has intact data, based on that member's best source.
 func survivors(sources []*Source) []Survivor {
 	list := []Survivor{}
 	for _, s := range sources {
@@ -155,7 +156,8 @@ func survivors(sources []*Source) []Survivor {
 	return list
 }
 
-// checkCluster refuses if the cluster may still work.
+// checkCluster refuses the recovery if the cluster may still be working, or if the endpoints belong to
+// different clusters.
 func (p *planner) checkCluster() {
 	switch f := &p.Facts; {
 	case cluster.IsTrue(f.HasQuorum):
@@ -170,7 +172,7 @@ func (p *planner) checkCluster() {
 const rejectedLogin = "cannot inspect the members' data because they reject the login, which also happens without a quorum. " +
 	"If the credentials are correct, pass the data directories of the remaining members with --data-dir, even if they are running"
 
-// choose takes the source that the operator has named, or else the most advanced.
+// choose selects the source that the operator named, or otherwise the most advanced usable source.
 func (p *planner) choose() {
 	for _, s := range p.Sources {
 		if s.method != unusable && (p.Use == "" || filepath.Clean(p.Use) == filepath.Clean(p.choice(s))) {
@@ -196,7 +198,8 @@ func (p *planner) choose() {
 	}
 }
 
-// compare holds every other source against the chosen one, and leaves any doubt to the operator.
+// compare checks every other source against the chosen one. If that raises doubts and there are alternatives,
+// it requires the operator to choose a source with --use.
 func (p *planner) compare() {
 	for _, s := range p.Sources {
 		if s == p.chosen {
@@ -233,8 +236,8 @@ func (p *planner) offerChoices() {
 	}
 }
 
-// choice returns the value of --use for a source. People name a directory after its member, and the
-// running one then goes by its ID.
+// choice returns the --use value that selects s. Operators often name a directory after its member, so a
+// running member is identified by its ID if the names collide.
 func (p *planner) choice(s *Source) string {
 	namesake := func(file *Source) bool { return filepath.Clean(file.Name) == s.Name }
 	if s.Kind == RunningMember && slices.ContainsFunc(p.Files, namesake) {
@@ -243,7 +246,8 @@ func (p *planner) choice(s *Source) string {
 	return s.Name
 }
 
-// members returns the member list of the chosen source, or else the latest one of its history.
+// members returns the chosen source's member list. If that is empty, it returns the most recent list among
+// the sources with the same history.
 func (p *planner) members() []cluster.ListedMember {
 	for _, s := range append([]*Source{p.chosen}, p.relatedSources...) {
 		if len(s.members) > 0 {

@@ -227,7 +227,7 @@ func TestLoss(t *testing.T) {
 	}.check(t)
 }
 
-// A new cluster is forced only if that is known to be safe. A database names only the minor version.
+// --force-new-cluster is used only if it is known to be safe. A database records only the minor version of etcd.
 func TestForceOrRestore(t *testing.T) {
 	const forced, restored = "ETCD_FORCE_NEW_CLUSTER|!etcdutl snapshot", "etcdutl snapshot restore|!ETCD_FORCE_NEW_CLUSTER"
 	learns := func(s *cluster.Status) { s.IsLearner = true }

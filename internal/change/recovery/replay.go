@@ -12,8 +12,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
-// findRepair works out whether etcd can replay the log of a damaged directory: onto its own database, onto none, or
-// onto a backup.
+// findRepair determines whether etcd can replay the log of a damaged directory onto the directory's own
+// database, an empty database or a backup. It records the result in s.
 func (f *Files) findRepair(s *Source) error {
 	if s.dir == nil || s.Damage == "" {
 		return nil
@@ -41,8 +41,9 @@ func (f *Files) findRepair(s *Source) error {
 	return nil
 }
 
-// assumeRepairs lets the directories of voters count with all that a replay brings back. The log of a running member
-// still changes.
+// assumeRepairs replaces each repairable voter directory with its state after a log replay, so that it is
+// ranked by the data it can recover. Directories of running members are skipped, because their logs are still
+// changing.
 func (p *planner) assumeRepairs() {
 	for i, s := range p.Sources {
 		r := s.repaired
@@ -55,14 +56,15 @@ func (p *planner) assumeRepairs() {
 	}
 }
 
-// preferUsualStart spares the only member of a cluster a recovery, unless the operator asks for one.
+// preferUsualStart chooses a normal start instead of a recovery if the chosen member is the only voter,
+// unless the operator passed --use.
 func (p *planner) preferUsualStart() {
 	s := p.chosen
 	if s.dir == nil {
 		return
 	}
 
-	// Only the first members have their names in the log.
+	// The log contains the names of only the cluster's initial members.
 	unnamed := func(m cluster.ListedMember) bool { return m.Name == "" && !m.IsLearner }
 	if p.members() == nil && !slices.ContainsFunc(s.dir.Log.Members, unnamed) {
 		s.members = s.dir.Log.Members
@@ -72,20 +74,20 @@ func (p *planner) preferUsualStart() {
 	}
 }
 
-// replaysSuffice reports whether the old cluster has a quorum again once its damaged members are repaired.
+// replaysSuffice reports whether repairing the damaged members is enough to give the old cluster a quorum again.
 func (p *planner) replaysSuffice() bool {
 	intact, others := p.voters((*Source).intactVoter)
 	switch voters := len(intact) + len(others); {
 	case p.Use != "", len(p.Members) > 0, len(p.toReplay()) == 0:
 		return false
-	case voters == 1 && (p.comparedElsewhere() || p.chosen.replay == nil): // The usual steps put a copy in place.
+	case voters == 1 && (p.comparedElsewhere() || p.chosen.replay == nil): // The regular recovery steps move a copy into place.
 		return false
 	default:
 		return len(intact) >= cluster.QuorumSize(voters) && p.votersAreCurrent()
 	}
 }
 
-// toReplay returns the best source of each member, if that needs a repair which loses nothing.
+// toReplay returns each member's best source, but only if that source needs a repair and the repair loses no data.
 func (p *planner) toReplay() (sources []*Source) {
 	for i, s := range p.relatedSources {
 		seen := slices.ContainsFunc(p.relatedSources[:i], func(other *Source) bool { return other.id == s.id })
@@ -96,7 +98,8 @@ func (p *planner) toReplay() (sources []*Source) {
 	return sources
 }
 
-// replayInPlace is the plan that keeps the cluster with all its members.
+// replayInPlace builds a plan that repairs the damaged members in place, keeping the existing cluster and all
+// its members.
 func (p *planner) replayInPlace() {
 	p.LostOutline = "no acknowledged write, and no member"
 	p.Lost = "Nothing that was acknowledged, and no member: etcd can replay its write-ahead log."
@@ -128,7 +131,7 @@ func (p *planner) replayInPlace() {
 	}
 }
 
-// replayOn returns the step that repairs a member on its machine, and starts it as usual.
+// replayOn returns the step that repairs a member's data on its own machine and then starts the member normally.
 func (p *planner) replayOn(s *Source) platform.ManualStep {
 	outline := s.Member + ": stops etcd, copies and repairs the data, starts etcd"
 	text := fmt.Sprintf("On %s, repair the data and start etcd as usual. %v", s.Member, s.replay)
@@ -142,7 +145,8 @@ func (p *planner) replayOn(s *Source) platform.ManualStep {
 	})
 }
 
-// adviseReplay names the replays that the steps for a new cluster make, or that could take their place.
+// adviseReplay adds advice about log replays that could preserve more data than the planned recovery, or make
+// a new cluster unnecessary.
 func (p *planner) adviseReplay() {
 	for _, s := range p.relatedSources {
 		outline := "you: consider replaying the log of " + s.Member + " instead, which keeps more"
@@ -160,7 +164,8 @@ func (p *planner) adviseReplay() {
 	}
 }
 
-// prepare returns the commands that put the chosen directory in place, keep a copy, and repair it if it needs that.
+// prepare returns the commands that put the chosen directory in place, keep a copy of it and repair it if
+// necessary. It also returns a note for the operator.
 func (p *planner) prepare() (note string, commands []string) {
 	note, commands = p.placeDirectory()
 	if r := p.chosen.replay; r != nil {

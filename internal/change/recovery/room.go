@@ -7,9 +7,11 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 )
 
-// The steps add up the bytes that they will write inside and beside the data directory, before they stop the member.
+// Before stopping a member, the steps check for disk space by adding up the bytes that they will write inside
+// and next to the data directory.
 
-// survivorRoom returns the commands that end the survivor's step unless all its copies fit.
+// survivorRoom returns the commands that abort the survivor's step unless there is enough disk space for all
+// the copies that it makes.
 func (p *planner) survivorRoom() []string {
 	moved := add("beside", platform.Call("size_to_move", p.DataDir))
 	lines := []string{"data=" + p.at("/member"), "inside=-$(" + platform.Call("spare_bytes", p.DataDir) + ")", "beside=0"}
@@ -30,7 +32,7 @@ func (p *planner) survivorRoom() []string {
 	return append(lines, "require_room_around "+p.at("")+` "$inside" "$beside"`)
 }
 
-// leastSize returns a lower bound for the size of the chosen database, in bytes.
+// leastSize returns a lower bound for the size of the chosen database in bytes, or 0 if the size is unknown.
 func (p *planner) leastSize() int64 {
 	if m := p.Facts.Member(p.chosen.id); m != nil {
 		return m.DBSize().Or(0)
@@ -38,7 +40,8 @@ func (p *planner) leastSize() int64 {
 	return 0
 }
 
-// add returns the command that adds the output of another to a variable. It fails if there is no output.
+// add returns a shell statement that adds the output of command to variable. The statement fails if command
+// prints nothing.
 func add(variable, command string) string {
 	return fmt.Sprintf("%[1]s=$((%[1]s + $(%s)))", variable, command)
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
-// Kind says what a source is.
+// Kind is the type of a source, such as a running member or a backup.
 type Kind string
 
 // The kinds of sources.
@@ -17,20 +17,21 @@ const (
 	RunningMember Kind = "running member"
 	DataDirectory Kind = "data directory"
 	Backup        Kind = "backup"
-	DatabaseFile  Kind = "database" // copied from a data directory, and so without a hash
+	DatabaseFile  Kind = "database" // copied from a data directory, so it has no hash
 )
 
-// Role is what a member is in its cluster, as far as it knows.
+// Role is a member's role in its cluster, according to the member's own data.
 type Role string
 
 // The roles of members.
 const (
 	Voter    Role = "voter"
 	Learner  Role = "learner"
-	Unlisted Role = "not a member" // It was removed, or had not yet learned that it was added.
+	Unlisted Role = "not a member" // The member was removed, or had not yet learned that it was added.
 )
 
-// method is how a source becomes a cluster. Of sources with the same data, the lowest is preferred.
+// method is the way in which a new cluster is created from a source. Among sources with the same data, the
+// lowest value is preferred.
 type method int
 
 const (
@@ -41,41 +42,43 @@ const (
 	unusable
 )
 
-// Source is something that holds data of the cluster. What is unknown is nil or empty.
+// Source is a running member, data directory, backup or database file from which the cluster might be
+// recovered. Fields with unknown values are nil or empty.
 type Source struct {
 	Name      string `json:"name"` // the path as it was given, or the label of a running member
 	Kind      Kind   `json:"kind"`
 	Member    string `json:"member,omitempty"`
 	Role      Role   `json:"role,omitempty"`
 	ClusterID string `json:"cluster_id,omitempty"`
-	// Revision is that of its database. If Replays is set, its log adds to that when it starts.
+	// Revision is the revision of the source's database. If Replays is set, etcd applies further writes from
+	// the log when it starts.
 	Revision *int64 `json:"revision"`
 	Replays  bool   `json:"replays_log"`
-	// Index is the last raft entry that a recovery from it keeps; nil if it cannot be used.
+	// Index is the last raft entry that a recovery from this source keeps. It is nil if the source is unusable.
 	Index  *uint64 `json:"raft_index"`
 	Damage string  `json:"damage,omitempty"`
-	Doubt  string  `json:"doubt,omitempty"` // why its data may be wrong, although it can be read
+	Doubt  string  `json:"doubt,omitempty"` // why the data may be wrong even though it is readable
 	Chosen bool    `json:"chosen"`
 
 	method   method
-	id       cluster.ID // of the member
+	id       cluster.ID // member ID
 	term     uint64
-	applied  uint64 // the raft entry that belongs to Revision
+	applied  uint64 // raft index that corresponds to Revision
 	members  []cluster.ListedMember
 	alarms   []cluster.Alarm
 	database *datadir.Database
 	dir      *datadir.Directory
-	file     string // what restoreEveryone restores
+	file     string // the file to restore if method is restoreEveryone
 
-	repaired *Source      // what a replay of its log makes of a damaged directory
-	replay   *host.Replay // the repair that this source assumes
-	packed   *Source      // a backup onto which its log could be replayed if that were unpacked
+	repaired *Source      // for a damaged directory, its state after a log replay
+	replay   *host.Replay // the repair needed to reach the state that this source describes
+	packed   *Source      // a packed backup onto which the log could be replayed once unpacked
 }
 
-// String names the source in a sentence.
+// String returns a noun phrase for use in messages, such as "the backup b.db".
 func (s *Source) String() string { return "the " + string(s.Kind) + " " + ops.ShowKey(s.Name) }
 
-// running returns the members that answer.
+// running returns a source for each member that responded to the status request.
 func running(f *ops.Facts) (sources []*Source) {
 	for _, m := range f.Members {
 		st := m.Status
@@ -83,7 +86,7 @@ func running(f *ops.Facts) (sources []*Source) {
 			continue
 		}
 
-		// A member that answers syncs its log when it is stopped, so forcing it is safe.
+		// A responding member syncs its log when it is stopped, so --force-new-cluster is safe for it.
 		s := &Source{
 			Name: m.Label, Kind: RunningMember, Member: m.Label, Role: Voter, ClusterID: st.ClusterID.String(),
 			Revision: st.Revision.Ptr(), Index: st.RaftIndex.Ptr(),
@@ -105,7 +108,7 @@ func running(f *ops.Facts) (sources []*Source) {
 	return sources
 }
 
-// ofDirectory describes a data directory.
+// ofDirectory returns the source for a data directory, and determines how a cluster can be recovered from it.
 func ofDirectory(name string, d *datadir.Directory) *Source {
 	s := &Source{
 		Name: name, Kind: DataDirectory, Damage: d.Damage,
@@ -128,14 +131,16 @@ func ofDirectory(name string, d *datadir.Directory) *Source {
 		s.method = restoreOwn
 	}
 
-	// The only voter commits its whole log when it starts. Every other way drops the end of that.
+	// A sole voter commits its entire log when it starts normally. Every other recovery method discards the
+	// end of the log.
 	if s.intactVoter() && s.votesAlone() && len(s.writesAfter(*s.Index)) > 0 {
 		s.method, s.Index, s.Replays = startAlone, &d.Log.Last, true
 	}
 	return s
 }
 
-// votesAlone reports whether the member of a directory is the only voter, and its log does not change that.
+// votesAlone reports whether the directory's member is the only voter and its log contains no pending
+// membership change.
 func (s *Source) votesAlone() bool {
 	otherVoter := func(m cluster.ListedMember) bool { return !m.IsLearner && m.ID != s.id }
 	members, settled := s.members, s.applied
@@ -147,7 +152,7 @@ func (s *Source) votesAlone() bool {
 	return !slices.ContainsFunc(members, otherVoter) && !slices.ContainsFunc(s.dir.Log.Writes, ofMembers)
 }
 
-// roleIn returns the role that the member of a directory has once it has replayed its log.
+// roleIn returns the role that the directory's member will have after replaying its log.
 func roleIn(d *datadir.Directory, members []cluster.ListedMember) (role Role) {
 	switch listed := cluster.FindMember(members, d.Log.Member); {
 	case d.Log.Member == 0:
@@ -174,17 +179,18 @@ func roleIn(d *datadir.Directory, members []cluster.ListedMember) (role Role) {
 	return role
 }
 
-// forceable reports whether --force-new-cluster is known to be safe on the directory of a voter.
+// forceable reports whether --force-new-cluster is known to be safe on a voter's data directory.
 //
-// That flag cuts the log at the commit index that the log records. After a crash, the database is
-// usually ahead of that index. The member then skips new writes, and members that join it never get
-// the entries that were cut. From 3.5.22 and 3.6.1 on, etcd keeps all entries that the database has
-// (its pull requests 20339 and 20071), but a directory does not say which patch release runs on it.
+// The flag truncates the log at the commit index recorded in the log. After a crash, the database is usually
+// ahead of that index. The member then skips new writes, and members that join never receive the truncated
+// entries. Since 3.5.22 and 3.6.1, etcd keeps all entries that the database has applied (etcd pull requests
+// 20339 and 20071), but a data directory does not record the patch release.
 func forceable(d *datadir.Directory) bool {
 	return d.Database == nil || d.Database.Applied <= d.Log.Commit || cluster.VersionAtLeast(d.Database.Version, 3, 7, 0)
 }
 
-// setDatabase describes the source by its database, which can always be restored.
+// setDatabase fills in the source from its database. It sets the method to restoreEveryone, which is possible
+// with any database.
 func (s *Source) setDatabase(d *datadir.Database) {
 	s.method, s.database, s.applied = restoreEveryone, d, d.Applied
 	s.Revision, s.Index = &d.Revision, &d.Applied
@@ -194,8 +200,8 @@ func (s *Source) setDatabase(d *datadir.Database) {
 	s.setAlarms(d.Alarms)
 }
 
-// setAlarms doubts the data whichever member CORRUPT names, because etcd's periodic check blames a
-// follower if the leader is the one that differs.
+// setAlarms records the alarms. A CORRUPT alarm marks the data as doubtful no matter which member it names,
+// because etcd's periodic check blames a follower when it is the leader that differs.
 func (s *Source) setAlarms(alarms []cluster.Alarm) {
 	s.alarms = alarms
 	if s.Doubt == "" && s.hasAlarm(cluster.Corrupt) {
@@ -207,20 +213,21 @@ func (s *Source) hasAlarm(kind string) bool {
 	return slices.ContainsFunc(s.alarms, func(a cluster.Alarm) bool { return a.Type == kind })
 }
 
-// ofMember reports whether the source is the state of a member, and not a backup.
+// ofMember reports whether the source is a running member or a data directory, as opposed to a backup.
 func (s *Source) ofMember() bool { return s.dir != nil || s.Kind == RunningMember }
 
-// intactVoter reports whether the source is a voting member that etcd can start with its data. One
-// that was started on an empty disk has its old IDs, but only the raft entries that add the members.
+// intactVoter reports whether the source is a voting member whose data etcd can start from. This excludes a
+// member that was restarted on an empty disk, which has its old IDs but only the raft entries that add the
+// members.
 func (s *Source) intactVoter() bool {
 	whole := s.Damage == "" || s.replay != nil && !s.replay.Cuts
 	return s.Role == Voter && whole && *s.Index > uint64(len(s.members))
 }
 
-// hasWholeLog reports whether the source has a log that could be read to its end.
+// hasWholeLog reports whether the source has a log that could be read completely.
 func (s *Source) hasWholeLog() bool { return s.dir != nil && s.dir.Log.Damage == "" }
 
-// writesAfter returns the writes after a raft entry that the source has only in its log.
+// writesAfter returns the writes after the given raft index that are in the source's log but not in its database.
 func (s *Source) writesAfter(index uint64) []datadir.Write {
 	if s.dir == nil {
 		return nil

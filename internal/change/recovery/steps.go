@@ -62,7 +62,8 @@ func (p *planner) addSteps() {
 	}
 }
 
-// ctlAfterRestore returns the start of a command line for a cluster whose members all come back; "" if no endpoint was named.
+// ctlAfterRestore returns the ctl command prefix for a cluster in which all members are restored, or "" if
+// the operator specified no endpoints.
 func (p *planner) ctlAfterRestore() string {
 	if len(p.Endpoints) == 0 {
 		return ""
@@ -73,14 +74,15 @@ func (p *planner) ctlAfterRestore() string {
 const findSetting = " If etcd does not start, sudo etcd-monitor diagnose on its host looks for a setting, " +
 	"mount or permission that needs fixing."
 
-// adviseRestart names the way that needs no recovery, if there may be one.
+// adviseRestart adds a step that suggests a normal restart of the members, if that might make the recovery
+// unnecessary.
 func (p *planner) adviseRestart() {
 	const outline = "you: try restarting the missing members instead, which loses nothing"
 	intact, others := p.voters((*Source).intactVoter)
 	voters := len(intact) + len(others)
 
 	switch quorum := cluster.QuorumSize(voters); {
-	case p.chosen.method == startAlone: // The steps are that way.
+	case p.chosen.method == startAlone: // The plan itself is a normal restart.
 		p.step("you: note that a normal start is enough", "There is no need to create a new cluster."+findSetting)
 	case len(intact) >= quorum && p.votersAreCurrent():
 		p.step(outline, fmt.Sprintf("The data of %s is intact, which is enough for a quorum. First try to start etcd there as usual, "+
@@ -92,8 +94,8 @@ func (p *planner) adviseRestart() {
 	}
 }
 
-// newMembers returns the voting members of the new cluster. A backup may be old, or of another
-// cluster, so the list of a member takes precedence unless the backup is known to be later.
+// newMembers returns the voting members of the new cluster. A backup may be outdated or belong to another
+// cluster, so a member's own member list takes precedence unless the backup is known to be newer.
 func (p *planner) newMembers() []backup.Member {
 	if len(p.Members) > 0 {
 		return p.Members
@@ -113,13 +115,14 @@ func (p *planner) newMembers() []backup.Member {
 	return nil
 }
 
-// fromSurvivor adds the steps that start the chosen member as a cluster of its own, and then add the others.
+// fromSurvivor adds the steps that start the chosen member as a single-member cluster and then add the other
+// members back.
 func (p *planner) fromSurvivor() {
 	s, members := p.chosen, p.newMembers()
 	listed := cluster.FindMember(p.members(), s.id)
 
 	self := backup.Member{Name: listed.Name, PeerURLs: listed.PeerURLs}
-	if self.Name == "" && len(p.Members) > 0 { // No source knows its name, so the operator's first is taken.
+	if self.Name == "" && len(p.Members) > 0 { // No source has the member's name, so use the first in --initial-cluster.
 		self.Name = p.Members[0].Name
 	}
 	if i := slices.IndexFunc(members, func(m backup.Member) bool { return m.Name == self.Name }); i >= 0 {
@@ -157,8 +160,8 @@ func (p *planner) fromSurvivor() {
 	p.Steps = append(p.Steps, platform.ReadBack(ctl))
 }
 
-// endpointsOf returns where the commands reach the survivor, or none for the endpoints that were given,
-// and a sentence if that is a guess.
+// endpointsOf returns the endpoints at which the printed commands reach the survivor, or nil to keep the
+// endpoints that the operator gave. If the result is a guess, note explains it to the operator.
 func (p *planner) endpointsOf(survivor cluster.ListedMember) (endpoints []string, note string) {
 	if m := p.Facts.Member(p.chosen.id); m != nil && m.Status != nil && m.Configured {
 		return nil, ""
@@ -184,7 +187,7 @@ func (p *planner) endpointsOf(survivor cluster.ListedMember) (endpoints []string
 		name, strings.Join(survivor.ClientURLs, ","))
 }
 
-// check returns the step that shows the data of the new cluster.
+// check returns the step in which the operator verifies the new cluster's data.
 func (p *planner) check(ctl, note string) platform.ManualStep {
 	text := "Check that the data is there"
 	if revision := p.chosen.Revision; revision != nil {
@@ -201,8 +204,8 @@ func (p *planner) check(ctl, note string) platform.ManualStep {
 	}
 }
 
-// removeLearners makes room for the members that join, because etcd allows one learner by default. With
-// --force-new-cluster, only etcd 3.4 and early releases of 3.5 keep learners.
+// removeLearners adds steps that remove the old learners so that other members can join, because etcd allows
+// only one learner by default. Only etcd 3.4 and early 3.5 releases keep learners after --force-new-cluster.
 func (p *planner) removeLearners(ctl string) {
 	for _, m := range p.members() {
 		if m.IsLearner && m.ID != p.chosen.id {
@@ -222,12 +225,12 @@ func (p *planner) updatePeerURLs(ctl, member string, self backup.Member) {
 	case len(p.Members) == 0:
 		p.step(outline+", if it has changed", "If members have new peer addresses, replace the old ones in this command and the next, "+
 			"or print the steps again with --initial-cluster. Otherwise, skip this step.", update)
-	case p.chosen.method != restoreOwn: // A restore has set them.
+	case p.chosen.method != restoreOwn: // A restore already sets the peer URLs.
 		p.step(outline, "Give "+p.chosen.Member+" its peer address.", update)
 	}
 }
 
-// addOthers adds the other voting members one after the other, with empty data directories.
+// addOthers adds the steps that rejoin the other voting members one at a time, each with an empty data directory.
 func (p *planner) addOthers(ctl string, members []backup.Member) {
 	if len(p.members())+len(p.Members) == 0 {
 		p.step("this machine: adds the other members, which you start without data",
