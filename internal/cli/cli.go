@@ -1,6 +1,6 @@
-// Package cli has what the commands of etcd-monitor share: flags and help, warnings about flags
-// that have no effect, standard output and the terminal, errors with their exit codes, and the
-// choice of a cluster.
+// Package cli contains the code shared by etcd-monitor's commands: flag parsing and help, warnings about
+// flags that have no effect, standard output and terminal handling, errors and exit codes, and cluster
+// selection.
 package cli
 
 import (
@@ -14,8 +14,8 @@ import (
 // Action runs a command. It returns a UsageError if the command line is invalid.
 type Action func(ctx context.Context, stdout, stderr io.Writer) error
 
-// NewApp returns a parser with the help of etcd-monitor. examples has a command line for the
-// help of each command, by its full name. overview ends the help of the program itself.
+// NewApp returns a kingpin parser that uses etcd-monitor's help format. examples maps each command's full
+// name to an example command line for its help. overview is appended to the top-level help.
 func NewApp(help, overview string, examples map[string]string, stdout, stderr io.Writer) *kingpin.Application {
 	app := kingpin.New("etcd-monitor", help)
 	app.UsageWriter(helpWriter{stdout}).ErrorWriter(stderr)

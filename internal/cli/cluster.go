@@ -13,10 +13,10 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// Loader is config.Load or config.Reload.
+// Loader loads a configuration file. It is either config.Load or config.Reload.
 type Loader func(file string, o config.Overrides) (*config.File, []config.Warning, error)
 
-// LoadConfig calls load, but ends with ctx even if the file is a pipe to which nobody writes.
+// LoadConfig calls load, but returns as soon as ctx is done, even if the file is a pipe that is blocking the read.
 func LoadConfig(ctx context.Context, load Loader, file string, o config.Overrides) (*config.File, []config.Warning, error) {
 	var warnings []config.Warning
 	f, err := textfile.Await(ctx, func() (f *config.File, err error) {
@@ -29,7 +29,7 @@ func LoadConfig(ctx context.Context, load Loader, file string, o config.Override
 	return f, warnings, nil
 }
 
-// SelectCluster returns the cluster with that name or, without a name, the only cluster.
+// SelectCluster returns the cluster with the given name. If name is empty, there must be exactly one cluster.
 func SelectCluster(clusters []config.Cluster, name string) (config.Cluster, error) {
 	var names []string
 	for _, c := range clusters {
@@ -48,8 +48,9 @@ func SelectCluster(clusters []config.Cluster, name string) (config.Cluster, erro
 		name, strings.Join(names, ", "))
 }
 
-// WrongHost explains an error of LoadConfig if the file that should have the named cluster does not exist.
-// The command of an alert names both, and may be pasted anywhere.
+// WrongHost replaces a LoadConfig error with advice to use the exporter's host, if a cluster was named and
+// the configuration file does not exist. Commands in alerts specify both the file and the cluster, and may be
+// pasted on any host.
 func WrongHost(err error, file, name string) error {
 	if err == nil || file == "" || name == "" {
 		return err
@@ -61,7 +62,7 @@ func WrongHost(err error, file, name string) error {
 		"run this command on the exporter's host, using the same configuration file or flags as the exporter", file, name)
 }
 
-// WithEndpoints looks up the endpoints of a cluster that has them in a file or in DNS.
+// WithEndpoints returns c with its endpoints resolved from a targets file or DNS, if c uses either.
 func WithEndpoints(ctx context.Context, c config.Cluster) (_ config.Cluster, err error) {
 	if c.Endpoints, err = discover.Find(ctx, c); err != nil {
 		return c, fmt.Errorf("cluster %s: %w", c.Name, err)

@@ -11,16 +11,17 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// Exit codes of all commands. A command defines its own from 3 on.
+// Exit codes shared by all commands. Command-specific exit codes start at 3.
 const (
 	ExitOK          = 0
 	ExitFailed      = 1
 	ExitUsage       = 2
-	ExitInterrupted = 130 // by Ctrl-C
-	ExitTerminated  = 143 // by SIGTERM
+	ExitInterrupted = 130 // interrupted by Ctrl-C
+	ExitTerminated  = 143 // terminated by SIGTERM
 )
 
-// adviceError may contain a block of commands, which could not be pasted with a prefix on each line.
+// adviceError is an error whose message may contain shell commands. Fail prefixes only its first line, so
+// that the commands can be pasted.
 type adviceError interface {
 	error
 	Advises()
@@ -38,7 +39,7 @@ func Fail(stderr io.Writer, err error) int {
 	}
 	if problems, ok := errors.AsType[config.Problems](err); ok {
 		for _, p := range problems {
-			if p.Origin.Source != config.InFile { // those begin with file:line:column, which editors understand
+			if p.Origin.Source != config.InFile { // problems in a file begin with file:line:column, which editors parse
 				fmt.Fprint(stderr, "etcd-monitor: ")
 			}
 			fmt.Fprintln(stderr, p.Error())
@@ -68,15 +69,15 @@ type usageError struct{ error }
 
 func (e usageError) Unwrap() error { return e.error }
 
-// LoggedError marks err as one that is already in the log on standard error, whose format must
-// not be broken by printing it again.
+// LoggedError marks err as already logged to standard error. Fail does not print it again, which would break
+// the log format.
 func LoggedError(err error) error { return loggedError{err} }
 
 type loggedError struct{ error }
 
 func (e loggedError) Unwrap() error { return e.error }
 
-// ExitError gives err an exit code of its own.
+// ExitError wraps err so that Fail returns the given exit code.
 func ExitError(code int, err error) error { return exitError{error: err, code: code} }
 
 type exitError struct {
@@ -87,8 +88,8 @@ type exitError struct {
 
 func (e exitError) Unwrap() error { return e.error }
 
-// Interrupted adds the conventional exit code to the error of a run that was ended by a
-// signal.
+// Interrupted gives err the conventional exit code for SIGINT or SIGTERM if ctx is done. Otherwise it returns
+// err unchanged.
 func Interrupted(ctx context.Context, err error) error {
 	cause := context.Cause(ctx)
 	switch {

@@ -12,8 +12,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// flag is a flag whose value is stored in a variable. Unlike those of kingpin, its errors
-// name the flag.
+// flag is a kingpin.Value that parses its input into a variable. Unlike kingpin's built-in values, it
+// includes the flag's name in errors.
 type flag[T any] struct {
 	name  string
 	parse func(string) (T, error)
@@ -34,13 +34,13 @@ func (f *flag[T]) Set(s string) error {
 // String implements kingpin.Value.
 func (f *flag[T]) String() string { return f.text }
 
-// IsBoolFlag tells kingpin whether the flag needs no value: --name, --no-name.
+// IsBoolFlag reports whether the flag is given without a value, as --name or --no-name.
 func (f *flag[T]) IsBoolFlag() bool {
 	_, is := any(f.to).(*bool)
 	return is
 }
 
-// SetFlag adds a flag; def is its default, or "".
+// SetFlag adds a flag whose value is converted by parse and stored in *to. def is the default value, or "" for none.
 func SetFlag[T any](cmd *kingpin.CmdClause, to *T, name, def, help string, parse func(string) (T, error)) *kingpin.FlagClause {
 	clause := cmd.Flag(name, help)
 	if def != "" {
@@ -54,7 +54,7 @@ func SetFlag[T any](cmd *kingpin.CmdClause, to *T, name, def, help string, parse
 type TextFlag struct {
 	Text     string
 	IsSwitch bool
-	Given    bool // on the command line, not by a variable or a default
+	Given    bool // set on the command line, not by an environment variable or a default
 }
 
 // Set implements kingpin.Value.
@@ -66,10 +66,10 @@ func (f *TextFlag) Set(s string) error {
 // String implements kingpin.Value.
 func (f *TextFlag) String() string { return f.Text }
 
-// IsBoolFlag tells kingpin whether the flag needs no value.
+// IsBoolFlag reports whether the flag is given without a value.
 func (f *TextFlag) IsBoolFlag() bool { return f.IsSwitch }
 
-// Duration returns a parser for durations that are not shorter than least.
+// Duration returns a parser for durations that rejects values below the given minimum.
 func Duration(least time.Duration) func(string) (time.Duration, error) {
 	return func(s string) (time.Duration, error) {
 		d, err := config.ParseDuration(s)
@@ -83,7 +83,7 @@ func Duration(least time.Duration) func(string) (time.Duration, error) {
 	}
 }
 
-// OrZero returns a parser that also accepts 0, which turns the feature off.
+// OrZero wraps a duration parser so that it also accepts 0, which disables the feature.
 func OrZero(parse func(string) (time.Duration, error)) func(string) (time.Duration, error) {
 	return func(s string) (time.Duration, error) {
 		if d, err := config.ParseDuration(s); err == nil && d == 0 {
@@ -102,7 +102,7 @@ func Bool(s string) (bool, error) {
 	return v, nil
 }
 
-// Number parses a number that is not negative.
+// Number parses a number between 0 and 10^12.
 func Number(s string) (float64, error) {
 	v, err := strconv.ParseFloat(s, 64)
 	if err != nil {
@@ -124,7 +124,7 @@ func OneOf(words ...string) func(string) (string, error) {
 	}
 }
 
-// KeyFlag is the flag of one key.
+// KeyFlag is a flag that sets a configuration key.
 type KeyFlag struct {
 	config.Flag
 	TextFlag

@@ -14,29 +14,31 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// WarningPrefix is how a warning on standard error begins.
+// WarningPrefix is the prefix of warnings on standard error.
 const WarningPrefix = "etcd-monitor: warning: "
 
-// Input holds the flags of a command line, to warn about those that have no effect. They are no
-// errors, because scripts for released versions and for etcdctl pass them. Variables are shared
-// by all commands like a file, so one that another command uses needs no warning.
+// Input records the flags on a command line in order to warn about those that have no effect. Such flags are
+// not errors, because scripts written for earlier releases or for etcdctl pass them. Like the configuration
+// file, environment variables are shared by all commands, so a variable that another command uses causes no
+// warning.
 type Input struct {
-	given map[string]string // the flags on the command line, by name without dashes; a switch is true or false
-	// variables are the names of those that are set, by their flag, unless that is a key, which other commands have too.
+	given map[string]string // values by flag name, without dashes; "true" or "false" for a boolean flag
+	// variables maps flag names to the environment variables that set them. It omits flags for configuration
+	// keys, which other commands also use.
 	variables map[string]string
-	// AsComments makes the warnings comments, for commands whose output may be passed to a shell.
+	// AsComments formats warnings as shell comments, for commands whose output may be piped to a shell.
 	AsComments bool
 	warned     []string
 }
 
-// NoEffect says that flags have no effect under a condition.
+// NoEffect is a rule stating that Flags have no effect if When is true, for the reason Why.
 type NoEffect struct {
 	When  bool
-	Flags string // names or patterns, separated by spaces; one after ! is an exception
+	Flags string // space-separated names or glob patterns; a leading ! excludes a flag
 	Why   string
 }
 
-// Covers reports whether the row is about a flag.
+// Covers reports whether flag matches the rule's Flags.
 func (r NoEffect) Covers(flag string) bool {
 	covered := false
 	for pattern := range strings.FieldsSeq(r.Flags) {
@@ -48,7 +50,7 @@ func (r NoEffect) Covers(flag string) bool {
 	return covered
 }
 
-// Record makes the parser note the flags that a command is given, including those of its parents.
+// Record registers a parser hook that records the flags passed to cmd, including the flags of its parent commands.
 func (in *Input) Record(cmd *kingpin.CmdClause) {
 	cmd.PreAction(func(parsed *kingpin.ParseContext) error {
 		for _, e := range parsed.Elements {
@@ -70,7 +72,7 @@ func (in *Input) noteVariables(flags []*kingpin.FlagModel) {
 	}
 }
 
-// Note notes a flag that is on the command line, for callers that parse it themselves.
+// Note records a command-line flag. It is for callers that parse flags themselves.
 func (in *Input) Note(flag, value string) {
 	if in.given == nil {
 		in.given = map[string]string{}
@@ -78,10 +80,11 @@ func (in *Input) Note(flag, value string) {
 	in.given[flag] = value
 }
 
-// Value returns the value of a flag on the command line, or "". That of a switch is true or false.
+// Value returns the value of a command-line flag, or "" if the flag was not given. The value of a boolean
+// flag is "true" or "false".
 func (in *Input) Value(flag string) string { return in.given[flag] }
 
-// Has reports whether one of the flags is on the command line.
+// Has reports whether any of the flags is on the command line.
 func (in *Input) Has(flags ...string) bool {
 	return slices.ContainsFunc(flags, func(flag string) bool {
 		_, ok := in.given[flag]
@@ -89,7 +92,8 @@ func (in *Input) Has(flags ...string) bool {
 	})
 }
 
-// Ignored returns a warning for each given flag or variable that has no effect, with the first reason.
+// Ignored returns a warning for each given flag or environment variable that has no effect. The reason comes
+// from the first rule that applies.
 func (in *Input) Ignored(rows ...NoEffect) []config.Warning {
 	var list []config.Warning
 	for _, flag := range slices.Sorted(maps.Keys(in.given)) {
@@ -98,7 +102,7 @@ func (in *Input) Ignored(rows ...NoEffect) []config.Warning {
 		}
 	}
 
-	// A row about all flags says that they are meant for another command.
+	// Skip rules that match all flags ("*"), which mean that the variables are intended for another command.
 	for _, flag := range slices.Sorted(maps.Keys(in.variables)) {
 		if i := slices.IndexFunc(rows, func(r NoEffect) bool { return r.When && r.Covers(flag) && !strings.HasPrefix(r.Flags, "*") }); i >= 0 {
 			list = append(list, NoEffectWarning(config.Origin{Source: config.Environment, Name: in.variables[flag]}, rows[i].Why))
@@ -115,8 +119,8 @@ func NoEffectWarning(o config.Origin, why string) config.Warning {
 // Warn prints a warning for each given flag that has no effect.
 func (in *Input) Warn(stderr io.Writer, rows ...NoEffect) { in.Print(stderr, in.Ignored(rows...)) }
 
-// WarnOfKeys prints the warnings about keys without an effect that are in these sections. Other
-// keys are for other commands, whose flags may provide what they need.
+// WarnOfKeys warns about configuration keys in the given sections that have no effect. Keys in other sections
+// belong to other commands, whose flags may supply what those keys need.
 func (in *Input) WarnOfKeys(stderr io.Writer, file *config.File, sections ...string) {
 	in.Print(stderr, slices.DeleteFunc(file.Ignored(), func(w config.Warning) bool {
 		return !slices.ContainsFunc(sections, func(s string) bool {
@@ -125,7 +129,7 @@ func (in *Input) WarnOfKeys(stderr io.Writer, file *config.File, sections ...str
 	}))
 }
 
-// Print prints warnings, each once, and only the first reason why a flag has no effect.
+// Print prints the warnings that have not been printed yet. It prints at most one warning for each command-line flag.
 func (in *Input) Print(stderr io.Writer, warnings []config.Warning) {
 	for _, w := range warnings {
 		about := w.String()

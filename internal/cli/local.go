@@ -15,18 +15,18 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
-// LocalHelp is the help of the flag --local.
+// LocalHelp is the help text for the --local flag.
 const LocalHelp = "Use the etcd on this host. Its endpoint, certificates and platform are detected from its unit, manifest or process, " +
 	"which usually requires root."
 
-// Local returns the configuration with the clusters that have a member on this host, for --local, and a line that
-// says what was found.
+// Local implements --local. It returns the configuration with its clusters replaced by those that have a
+// member on this host, and a one-line summary of what was found.
 func Local(ctx context.Context, file *config.File) (_ *config.File, found string, _ error) {
 	file, _, found, err := LocalMembers(ctx, file)
 	return file, found, err
 }
 
-// LocalMembers is Local, and also returns a member of each cluster by the cluster's name.
+// LocalMembers is like Local, but also returns one local member of each cluster, keyed by cluster name.
 func LocalMembers(ctx context.Context, file *config.File) (_ *config.File, _ map[string]*host.Member, found string, _ error) {
 	if file.NamesEndpoints() {
 		return nil, nil, "", UsageError(errors.New("--local cannot be combined with endpoints from a flag, an environment variable or the configuration"))
@@ -43,7 +43,7 @@ func LocalMembers(ctx context.Context, file *config.File) (_ *config.File, _ map
 	for i, h := range hosts {
 		m := h.Members[0]
 		members[clusters[i].Name] = m
-		if strings.HasPrefix(m.Connection.Endpoint, "http:") && m.InContainer { // Its files are open only in this process, and it needs none.
+		if strings.HasPrefix(m.Connection.Endpoint, "http:") && m.InContainer { // Plain HTTP needs no TLS files, and only this process can access the container's.
 			clusters[i].TLS = file.Clusters()[0].TLS
 		}
 
@@ -60,11 +60,12 @@ func LocalMembers(ctx context.Context, file *config.File) (_ *config.File, _ map
 	return file.WithClusters(clusters), members, found, nil
 }
 
-// Clusters returns the clusters of this host, each of which knows whether an etcd is at the default endpoint.
+// Clusters returns the clusters that have a member on this host. It sets DefaultSilent on each of them if no
+// etcd is at the default endpoint.
 func Clusters(ctx context.Context, here *host.Host) []*host.Host {
 	hosts, silent := here.Clusters(), here.MemberAt(host.DefaultSocket) == nil
 
-	// A container with its own network may be published there, by a proxy or by a rule of the firewall.
+	// A container with its own network may be exposed at the default endpoint by a proxy or a firewall rule.
 	for _, h := range hosts {
 		if m := h.Members[0]; silent && m.OwnNetwork {
 			silent = !DefaultAnswers(ctx, strings.HasPrefix(m.Connection.Endpoint, "https:"))
@@ -77,7 +78,8 @@ func Clusters(ctx context.Context, here *host.Host) []*host.Host {
 	return hosts
 }
 
-// Doubts returns the sentences that warn of a cluster which may not be the one that is meant, each after a space.
+// Doubts returns warnings that the detected cluster may not be the intended one. Each sentence is preceded by
+// a space.
 func Doubts(h *host.Host) (text string) {
 	for _, d := range h.Doubts() {
 		text += " " + d.Text
@@ -85,7 +87,7 @@ func Doubts(h *host.Host) (text string) {
 	return text
 }
 
-// NoMember says why a look at the host has found no member to use.
+// NoMember returns an error that explains why no usable member was found on this host.
 func NoMember(here *host.Host) error {
 	switch {
 	case len(here.Denied) > 0:
@@ -96,8 +98,9 @@ func NoMember(here *host.Host) error {
 	return errors.New(strings.TrimSuffix(strings.Join(append([]string{"no member was found on this host."}, here.Notes...), " "), "."))
 }
 
-// LocalHint returns a sentence on --local if nothing has named an endpoint, and the default does not answer.
-// encrypted says that the caller uses TLS, whatever the configuration says.
+// LocalHint returns a hint about --local if no endpoint is configured and the default endpoint is not
+// responding. Otherwise it returns "". encrypted means that the caller uses TLS regardless of the
+// configuration.
 func LocalHint(ctx context.Context, file *config.File, encrypted bool) string {
 	if file.NamesEndpoints() || DefaultAnswers(ctx, encrypted || file.Clusters()[0].TLS.Enabled) {
 		return ""
@@ -106,11 +109,12 @@ func LocalHint(ctx context.Context, file *config.File, encrypted bool) string {
 		". Set --endpoints, or add --local to use the etcd on this host."
 }
 
-// answerLimit is enough for one round trip through a tunnel, and leaves half of the second in which diagnose
-// answers for a member that does not start.
+// answerLimit is the timeout for probing the default endpoint. It allows one round trip through a tunnel, and
+// uses only half of the one second in which diagnose reports on a member that fails to start.
 const answerLimit = 500 * time.Millisecond
 
-// DefaultAnswers reports whether a server of gRPC is at the default endpoint. With TLS, any server counts.
+// DefaultAnswers reports whether a gRPC server is listening at the default endpoint. If encrypted is true,
+// any server that accepts the TCP connection counts.
 func DefaultAnswers(ctx context.Context, encrypted bool) bool {
 	ctx, cancel := context.WithTimeout(ctx, answerLimit)
 	defer cancel()
@@ -123,7 +127,7 @@ func DefaultAnswers(ctx context.Context, encrypted bool) bool {
 		return true
 	}
 
-	// Each side of HTTP/2 begins with a frame of settings (RFC 9113, section 3.4).
+	// Each side of an HTTP/2 connection begins with a SETTINGS frame (RFC 9113, section 3.4).
 	settings := []byte{0, 0, 0, 4, 0, 0, 0, 0, 0}
 	deadline, _ := ctx.Deadline()
 	if conn.SetDeadline(deadline) != nil {

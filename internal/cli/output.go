@@ -6,12 +6,12 @@ import (
 	"os"
 )
 
-// Output is standard output. It remembers the first error, so that no command can succeed
-// although its output was lost, as on a full disk.
+// Output wraps standard output and records the first write error, so that a command cannot succeed after its
+// output was lost, for example on a full disk.
 type Output struct {
 	to io.Writer
 
-	failed context.Context // ends with the first error, which is its cause
+	failed context.Context // cancelled by the first write error, with that error as the cause
 	fail   context.CancelCauseFunc
 }
 
@@ -31,13 +31,13 @@ func (o *Output) Write(p []byte) (int, error) {
 	return n, err
 }
 
-// OnError calls f after the first error of Write, unless stop is called before.
+// OnError arranges for f to be called after the first write error. Calling stop beforehand prevents the call.
 func (o *Output) OnError(f func()) (stop func() bool) { return context.AfterFunc(o.failed, f) }
 
-// Err returns the first error of Write.
+// Err returns the first write error, or nil if there was none.
 func (o *Output) Err() error { return context.Cause(o.failed) }
 
-// Unchecked returns the writer behind an Output. Any other writer is returned as it is.
+// Unchecked returns the underlying writer if w is an Output, and w itself otherwise.
 func Unchecked(w io.Writer) io.Writer {
 	if o, ok := w.(*Output); ok {
 		return o.to
@@ -45,7 +45,7 @@ func Unchecked(w io.Writer) io.Writer {
 	return w
 }
 
-// helpWriter hides the errors of an Output from kingpin, which would panic.
+// helpWriter hides write errors from kingpin, which would panic on them.
 type helpWriter struct{ to io.Writer }
 
 // Write implements io.Writer.
@@ -54,7 +54,8 @@ func (h helpWriter) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// CanFill reports whether w is a file whose writes can fail without a signal, unlike a pipe.
+// CanFill reports whether w is a regular file or a device other than the null device. Writes to these can
+// fail silently, whereas a broken pipe raises a signal.
 func CanFill(w io.Writer) bool {
 	info := fileInfo(w)
 	if info == nil {
@@ -64,10 +65,10 @@ func CanFill(w io.Writer) bool {
 	return info.Mode().IsRegular() || info.Mode()&os.ModeDevice != 0 && err == nil && !os.SameFile(info, null)
 }
 
-// SameFile reports whether both writers are one file, as after 2>&1.
+// SameFile reports whether a and b write to the same file, as they do after 2>&1.
 func SameFile(a, b io.Writer) bool { return os.SameFile(fileInfo(a), fileInfo(b)) }
 
-// fileInfo describes the file behind w; nil if there is none.
+// fileInfo returns information about the file that w writes to, or nil if w is not a file.
 func fileInfo(w io.Writer) os.FileInfo {
 	file, ok := Unchecked(w).(*os.File)
 	if !ok {

@@ -8,16 +8,16 @@ import (
 	"github.com/alecthomas/kingpin/v2"
 )
 
-// loneDash stands for the argument "-" while kingpin parses. The lexer of kingpin turns "-" into an
-// empty text and has no option against that, so a command could not tell `cas KEY - NEW` from
-// `cas KEY "" NEW`. Parse therefore replaces it before, and dashed restores it afterwards. The
-// placeholder is a zero byte because that is the only one that no real argument can contain.
+// loneDash is a placeholder for the argument "-" during parsing. Kingpin's lexer always turns "-" into an
+// empty string, so a command could not distinguish `cas KEY - NEW` from `cas KEY "" NEW`. Parse therefore
+// substitutes the placeholder, and dashRestorer converts it back. It is a NUL byte because no real argument
+// can contain one.
 const loneDash = "\x00"
 
-// outputs are the flags for which "-" means no file, as an empty text does.
+// outputs lists the flags for which "-" means the same as an empty string: no output file.
 var outputs = []string{"--out", "--output", "--file"}
 
-// Parse is app.Parse, but arguments and flags get a lone "-" as it was typed.
+// Parse is like app.Parse, but preserves a lone "-" as the value of an argument or flag.
 func Parse(app *kingpin.Application, args []string) (command string, err error) {
 	line := slices.Clone(args)
 	for i := 1; i < len(args); i++ {
@@ -47,13 +47,13 @@ func Parse(app *kingpin.Application, args []string) (command string, err error) 
 	return app.Parse(line)
 }
 
-// dashed is a value that gets "-" for loneDash.
+// dashed wraps a kingpin.Value and converts loneDash back to "-".
 type dashed struct{ kingpin.Value }
 
 // Set implements kingpin.Value.
 func (d dashed) Set(s string) error { return d.Value.Set(strings.ReplaceAll(s, loneDash, "-")) }
 
-// IsCumulative tells kingpin whether the value can be repeated.
+// IsCumulative reports whether the wrapped flag or argument can be repeated.
 func (d dashed) IsCumulative() bool {
 	c, ok := d.Value.(interface{ IsCumulative() bool })
 	return ok && c.IsCumulative()

@@ -17,8 +17,8 @@ var (
 	unexpectedWord = regexp.MustCompile(`^unexpected ([\w-]+)$`)
 )
 
-// replaced has what to use instead of flags that etcd, etcdctl or etcdutl accepts: for a flag, or
-// for all unknown flags of a command.
+// replaced contains hints for flags that etcd, etcdctl or etcdutl accepts but etcd-monitor does not. A key is
+// a flag, a command followed by a flag, or just a command, which covers all its unknown flags.
 var replaced = map[string]string{
 	"--ca-file": "use --cacert", "--trusted-ca-file": "use --cacert", "--cert-file": "use --cert", "--key-file": "use --key",
 	"--user":     "use --username with --password-file, or set ETCDCTL_USER",
@@ -28,7 +28,7 @@ var replaced = map[string]string{
 	"ctl snapshot restore":  "this command only prints the etcdutl commands that restore the backup",
 }
 
-// Suggest adds to an error about an unknown flag or command which one was probably meant.
+// Suggest extends an error about an unknown flag or command with the name that the user probably meant.
 func Suggest(app *kingpin.Application, err error) error {
 	model := app.Model()
 	if m := unexpectedWord.FindStringSubmatch(err.Error()); m != nil {

@@ -7,19 +7,19 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 )
 
-// Screen is a terminal that shows text of users and servers as textfile.Visible returns it.
-// Pipes and files get every text as it is.
+// Screen writes to a terminal and filters the text through textfile.Visible, because it may come from users
+// or servers. Output to pipes and files is not filtered.
 type Screen struct {
 	textfile.VisibleWriter
 	file *os.File
 }
 
-// NewScreen returns file as a Screen, whatever it is.
+// NewScreen wraps file in a Screen, even if file is not a terminal.
 func NewScreen(file *os.File) *Screen {
 	return &Screen{VisibleWriter: textfile.VisibleWriter{To: file}, file: file}
 }
 
-// OnScreen returns file, as a Screen if it is a terminal.
+// OnScreen wraps file in a Screen if it is a terminal. Otherwise it returns file unchanged.
 func OnScreen(file *os.File) io.Writer {
 	if !IsTerminal(file) {
 		return file
@@ -27,8 +27,8 @@ func OnScreen(file *os.File) io.Writer {
 	return NewScreen(file)
 }
 
-// Direct returns the terminal behind a Screen, for output with control characters of our own.
-// Any other writer is returned as Unchecked does.
+// Direct returns the writer underneath any Output and Screen wrappers. Use it for output that contains
+// intentional control characters.
 func Direct(w io.Writer) io.Writer {
 	w = Unchecked(w)
 	if s, ok := w.(*Screen); ok {
@@ -47,6 +47,6 @@ func IsTerminal(w io.Writer) bool {
 	if err != nil || info.Mode()&os.ModeCharDevice == 0 {
 		return false
 	}
-	null, err := os.Stat(os.DevNull) // is such a device, too
+	null, err := os.Stat(os.DevNull) // the null device is also a character device
 	return err != nil || !os.SameFile(info, null)
 }

@@ -8,9 +8,8 @@ import (
 	"github.com/alecthomas/kingpin/v2"
 )
 
-// usageTemplate is the output of --help. For a command it shows an example, the
-// subcommands and the flags by group, with the command's own flags first. For the program
-// it shows the overview.
+// usageTemplate is the template for --help. For a command, it shows an example, the subcommands and the
+// grouped flags, with the command's own flags first. At the top level, it shows the overview.
 const usageTemplate = `{{define "arguments" -}}
 {{if .FlagSummary}} {{.FlagSummary}}{{end -}}
 {{range .Args}} {{if .Required}}<{{.Name}}>{{else}}[<{{.Name}}>]{{end}}{{if .Value|IsCumulative}}...{{end}}{{end -}}
@@ -47,22 +46,22 @@ Example:
 {{Overview}}{{end -}}
 `
 
-// flagGroup is a part of the flags in a help text.
+// flagGroup is a titled section of flags in the help text.
 type flagGroup struct {
 	Title string
 	Flags []*kingpin.FlagModel
 }
 
-// The groups for flags that match none of flagGroups: those of the command itself, and
-// those of the command above it.
+// Titles of the fallback groups for flags that match no entry in flagGroups: one for the command's own flags,
+// and one for flags inherited from its parent.
 const (
 	ownFlags       = "Flags"
 	inheritedFlags = "Flags for all subcommands"
 )
 
-// flagGroups are the groups of flags in the order of the help text. A flag belongs to the
-// group with the longest matching prefix of its configuration key. A flag without a key
-// belongs to the group with its name, or with a prefix of it that ends in "-" or ".".
+// flagGroups lists the flag groups in the order in which the help shows them. A flag with a configuration key
+// belongs to the group with the longest matching prefix in keys. Any other flag is matched against names,
+// either exactly or by a prefix that ends in "-" or ".".
 var flagGroups = []struct {
 	title       string
 	keys, names []string
@@ -86,8 +85,8 @@ var flagGroups = []struct {
 	{title: "Global flags", names: []string{"help", "version"}},
 }
 
-// groupFlags sorts all flags that a command accepts into groups and leaves out empty groups.
-// own are the flags that are not inherited from the command above.
+// groupFlags sorts all the flags that a command accepts into groups, omitting empty groups. own lists the
+// flags that are not inherited from the parent command.
 func groupFlags(own, all []*kingpin.FlagModel) []flagGroup {
 	byTitle := map[string][]*kingpin.FlagModel{}
 	for _, f := range all {
@@ -113,7 +112,7 @@ func groupFlags(own, all []*kingpin.FlagModel) []flagGroup {
 	return groups
 }
 
-// titleOf is the group of a flag, "" if it matches none.
+// titleOf returns the title of the group that f belongs to, or "" if no group matches.
 func titleOf(f *kingpin.FlagModel) string {
 	key, isKey := f.Value.(*KeyFlag)
 	title, longest := "", 0
@@ -132,8 +131,8 @@ func titleOf(f *kingpin.FlagModel) string {
 	return title
 }
 
-// withDefaults returns the flags with the default of each switch in its help. Kingpin shows none,
-// so a collector that is off would look like one that is on.
+// withDefaults returns copies of the flags with each boolean flag's default appended to its help. Kingpin
+// does not show these defaults, so a disabled collector would look the same as an enabled one.
 func withDefaults(flags []*kingpin.FlagModel) []*kingpin.FlagModel {
 	shown := make([]*kingpin.FlagModel, len(flags))
 	for i, f := range flags {
