@@ -8,10 +8,10 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// Access is about the permissions of our own user.
+// Access groups the checks on the credentials and permissions of etcd-monitor's own user.
 const Access Subject = "Access"
 
-// The entries on access.
+// IDs of the access checks.
 const (
 	LoginRejected   ID = "login_rejected"
 	LoginUnanswered ID = "login_unanswered"
@@ -19,7 +19,7 @@ const (
 	HashDenied      ID = "hash_denied"
 )
 
-// unseen is what follows if members do not tell us their state.
+// unseen lists the findings that follow when members reject or do not answer our requests for their state.
 var unseen = []ID{QuorumUnknown, MembersUnknown, ToleranceUnknown, MemberUnknown}
 
 var access = subject{name: Access, detectors: []func(*search){findMissingPermissions}, checks: []Check{
@@ -54,7 +54,7 @@ func findMissingPermissions(s *search) {
 		return f.Failure.Reason == cluster.ReasonAuth && f.Failure.Login == 0
 	}
 	unanswered := slices.DeleteFunc(slices.Clone(v.Failed), func(f cluster.EndpointFailure) bool { return f.Failure.Login != cluster.LoginUnanswered })
-	// etcd 3.4 returns its status to anybody, so only the read shows that.
+	// etcd 3.4 returns its status without a login, so only the linearizable read reveals bad credentials.
 	readRejected := func(m cluster.Member) bool {
 		return m.Read.Outcome == cluster.ReadFailed && rejected(cluster.EndpointFailure{Failure: m.Read.Failure})
 	}
@@ -79,7 +79,7 @@ func findMissingPermissions(s *search) {
 	}
 }
 
-// user returns our user for a command, or the one that the manual suggests.
+// user returns the configured etcd user, quoted for a shell. It defaults to the user that the manual suggests.
 func (s *Situation) user() string {
 	return display.ShellQuote(cmp.Or(s.Config.Auth.Username, "etcd-monitor"))
 }

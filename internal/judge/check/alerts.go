@@ -6,30 +6,31 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// The alert for the entries that have none of their own, and its kind.
+// CatchAll is the alert for checks that have no dedicated alert, and CatchAllKind is the value of its kind label.
 const (
 	CatchAll     = "EtcdFindingPersists"
 	CatchAllKind = "finding_persists"
 )
 
-// Reasons that several entries have for raising no alert.
+// Values of Check.NoAlert that several checks share.
 const (
 	namedByEffects = "This check covers only a few seconds. If the problem persists, the latency, " +
 		"disk and stall alerts fire and report it as their cause."
 	onlyUnknown = "This is a gap in visibility, not a fault. There is an alert for an unknown quorum state."
 )
 
-// alertKind says which findings bear on the exporter's alerts of one kind.
+// alertKind defines which findings are relevant to the exporter's alerts with a given kind label.
 type alertKind struct {
 	kind string
-	own  []ID // they report the same fault as the alert
-	// follows lists direct causes. Rules see more history than we do, so they may fire without a finding of their own.
+	own  []ID // findings that report the same fault as the alert
+	// follows lists the direct causes of the alert. The rules see more history than the checks do, so an
+	// alert may fire without a matching finding.
 	follows []ID
 
-	ofMember  bool // the alert has the label member
+	ofMember  bool // the alert has a member label
 	byDetail  bool // there is one alert for each Detail
-	viaLeader bool // what holds up the leader also causes it on other members
-	byProbes  bool // it is measured from here, so our own network counts
+	viaLeader bool // a problem on the leader also triggers the alert on other members
+	byProbes  bool // the alert is based on our probes, so our own network can trigger it
 }
 
 var (
@@ -39,7 +40,8 @@ var (
 	notServed = slices.Concat(delayed, []ID{QuorumLost})
 )
 
-// alertKinds begins with the pages, because the number of explanations is limited.
+// alertKinds lists the alerts that can be explained. Paging alerts come first, because the number of
+// explanations is limited.
 var alertKinds = []alertKind{
 	{kind: "quorum_lost", own: []ID{QuorumLost}},
 	{kind: "cluster_unreachable", own: []ID{Unreachable, NotEtcd}},
@@ -85,7 +87,8 @@ var alertKinds = []alertKind{
 	{kind: "cpu_high", follows: []ID{LargeReads, WriteFlood}, ofMember: true},
 }
 
-// ExplainedKinds returns the kinds of the alerts for which Explain may have a text, and whether that is for one member.
+// ExplainedKinds returns the alert kinds that Explain can explain. The value is true if alerts of that kind
+// are per member.
 func ExplainedKinds() map[string]bool {
 	kinds := map[string]bool{CatchAllKind: true}
 	for _, k := range alertKinds {
@@ -94,19 +97,20 @@ func ExplainedKinds() map[string]bool {
 	return kinds
 }
 
-// caught reports whether the finding raises the alert CatchAll if it lasts.
+// caught reports whether the finding raises the CatchAll alert if it persists.
 func (f Finding) caught() bool {
 	return f.Severity == cluster.Warning && f.ID.Check().Alert == CatchAll && !f.over()
 }
 
-// HasExplanations reports whether Explain may return any. It spares a healthy cluster the work.
+// HasExplanations reports whether Explain might return anything, so that callers can skip it for a healthy cluster.
 func (h Health) HasExplanations() bool {
 	return slices.ContainsFunc(h.Findings, func(f Finding) bool {
 		return !f.Remark || f.caught() || f.ID.Check().Subject == Backup || f.ID == MonitorThrottled
 	})
 }
 
-// causes reports whether a finding is a direct cause of the alert about that member, or about the cluster for "".
+// causes reports whether f is a direct cause of the alert for the given member. An empty member means the
+// whole cluster.
 func (k *alertKind) causes(s *Situation, f *Finding, member string) bool {
 	switch {
 	case !slices.Contains(k.follows, f.ID), f.over(), f.Detail == FromMonitor && !k.byProbes:
@@ -119,7 +123,7 @@ func (k *alertKind) causes(s *Situation, f *Finding, member string) bool {
 		return false
 	}
 
-	// One follower does not hold up the others.
+	// A single slow follower does not delay the other members.
 	m := s.member(f.Member)
 	leads := m != nil && m.ID == s.Verdict.Leader.Leader && f.Detail != FromMonitor
 	return leads || 2*len(s.membersWith(f.ID)) >= len(s.Verdict.Members)

@@ -8,10 +8,10 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// Backup is about the backups of a cluster.
+// Backup groups the checks on a cluster's backups.
 const Backup Subject = "Backups"
 
-// The entries on backups.
+// IDs of the backup checks.
 const (
 	BackupsUnreadable  ID = "backups_unreadable"
 	SnapshotNeverTaken ID = "snapshot_never_taken"
@@ -19,17 +19,17 @@ const (
 	BackupsEndangered  ID = "backups_endangered"
 )
 
-// Backups is what was found where the backups of a cluster are kept.
+// Backups describes the contents of a cluster's backup location.
 type Backups struct {
-	Failure string    // why that place cannot be read; the rest is empty then
-	Newest  time.Time // when the newest was taken; zero if there is none
+	Failure string    // why the location cannot be read; if set, the other fields are empty
+	Newest  time.Time // when the newest backup was taken, or zero if there is none
 	Hazards []Hazard
 }
 
-// Hazard is a tool that would delete backups because our records lie beside them.
+// Hazard is a warning that another tool would delete backups because etcd-monitor's records are stored next to them.
 type Hazard struct {
 	Text    string
-	Backups []string // checking these moves the records
+	Backups []string // the affected backups; `ctl snapshot check` moves their records
 }
 
 var backups = subject{name: Backup, detectors: []func(*search){findMissingBackups}, checks: []Check{
@@ -73,13 +73,13 @@ func findMissingBackups(s *search) {
 }
 
 func moveRecords(s *Situation, _ Finding) []display.Step {
-	b, _ := s.Backups.Get() // The finding came from them.
+	b, _ := s.Backups.Get() // The finding exists only if Backups is known.
 	step := display.Do("Move the records that endanger the backups:")
 	for _, h := range b.Hazards {
 		for _, file := range h.Backups {
 			check := "snapshot check " + display.ShellQuote(file)
 			command := "etcd-monitor ctl " + check
-			if config.IsObjectAddress(file) { // Only then does the check need the configuration.
+			if config.IsObjectAddress(file) { // The command needs the configuration only for an object store.
 				command = s.ctl(check)
 			}
 			step.Commands = append(step.Commands, command)

@@ -11,11 +11,11 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/cause"
 )
 
-// Causes is about why a cluster is slow, stalls or loses its leader. Package cause finds them in
-// metrics and probes, and package logs in what members log.
+// Causes groups the reasons why a cluster is slow, stalls or loses its leader. Package cause finds them in
+// metrics and probes, and package logs finds them in the members' logs.
 const Causes Subject = "Causes of slowness"
 
-// The entries on causes.
+// IDs of the causes of slowness.
 const (
 	SlowDisk     ID = "slow_disk"
 	ShortOfCPU   ID = "short_of_cpu"
@@ -26,13 +26,14 @@ const (
 	CauseUnknown ID = "cause_unknown"
 )
 
-// FromMonitor is the Detail of a network that is slow between us and the member, not between members.
+// FromMonitor is the Detail of a SlowNetwork finding about the link from etcd-monitor to a member, rather
+// than between members.
 const FromMonitor = "from_monitor"
 
 var (
-	// whenBusy is what follows if a member has too much to do.
+	// whenBusy lists the findings that an overloaded member can cause.
 	whenBusy = []ID{WALFsyncSlow, BackendCommitSlow, ReadsSlow, WritesSlow, MemberStalled, MemberStallsRepeatedly, MemberUnconfirmed, CauseUnknown}
-	// whenHeldUp is what follows if it cannot work at all.
+	// whenHeldUp lists the findings that a completely stalled member can cause.
 	whenHeldUp = slices.Concat(whenBusy, []ID{MemberDown, PartitionSuspected})
 
 	inMetricsOrLog = []Source{MemberMetrics, Log}
@@ -94,11 +95,11 @@ var causeIDs = map[cause.Kind]ID{
 	cause.Writes: WriteFlood, cause.Maintenance: Maintenance, cause.Unknown: CauseUnknown,
 }
 
-// OfCause returns the entry for a kind of cause.
+// OfCause returns the check ID for a kind of cause.
 func OfCause(kind cause.Kind) ID { return causeIDs[kind] }
 
-// causeLasts is the age up to which a cause counts as present. It is looked for with each reading
-// of the members' metrics.
+// causeLasts is how long a detected cause counts as ongoing. Causes are detected again each time the members'
+// metrics are read.
 const causeLasts = time.Minute
 
 // CauseFindings returns a finding for each cause in the verdict.
@@ -128,7 +129,8 @@ func CauseFindings(v *cause.Verdict, now time.Time) []Finding {
 	return found
 }
 
-// pingPeers suggests to measure the way to the member, or to the leader if all are concerned.
+// pingPeers suggests measuring the network path to the finding's member, or to the leader if all members are
+// affected.
 func pingPeers(s *Situation, f Finding) []display.Step {
 	if f.Detail == NotConnected || f.Detail == NameUnresolved {
 		return reachThePeer(f)
@@ -151,7 +153,7 @@ func pingPeers(s *Situation, f Finding) []display.Step {
 	}
 
 	for _, address := range urls {
-		// The name comes from the cluster, so it must not be taken for an option.
+		// The host name is untrusted input, so "--" stops ping from parsing it as an option.
 		if u, err := url.Parse(address); err == nil && u.Port() != "" {
 			step.Commands = append(step.Commands, "ping -c 10 -- "+display.ShellQuote(cluster.SafeEndpoint(u.Hostname())))
 		}
@@ -170,7 +172,8 @@ func findTheReader(s *Situation, f Finding) []display.Step {
 	return s.readLog(text + " " + onHost(f.Member) + ", this lists the keys and their callers:")
 }
 
-// getOtherEvidence leads from metrics to the log, and from the log to metrics.
+// getOtherEvidence suggests reading the log if the finding came from metrics, and collecting metrics if it
+// came from a log.
 func getOtherEvidence(s *Situation, f Finding) []display.Step {
 	if f.Source != Log {
 		return s.readLog(onHost(f.Member) + ", read the log:")

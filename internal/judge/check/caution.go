@@ -10,8 +10,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// CautionFor returns what a reader must know beside the state of the cluster; "" if there is nothing.
-// Few findings decide that state, so the word healthy stands alone only if the rest of the evidence agrees.
+// CautionFor returns a caveat to show next to the cluster's state, or "" if there is none. Only some findings
+// affect the state, so "healthy" is shown without a caveat only if the rest of the evidence agrees.
 func CautionFor(h Health, e *Evidence) string {
 	if h.State != cluster.Healthy {
 		return h.Caution()
@@ -19,7 +19,8 @@ func CautionFor(h Health, e *Evidence) string {
 	return cmp.Or(h.Caution(), firstWarning(h.Findings, e.Now), recentTrouble(h.Findings, e.Now), e.recentRestarts(), e.doubtAboutSpeed())
 }
 
-// firstWarning leaves out the lesser known defects, which nearly every release of etcd has.
+// firstWarning returns the text of the first ongoing warning or critical finding, or "". It skips
+// non-critical known defects, which nearly every etcd release has.
 func firstWarning(findings []Finding, now time.Time) string {
 	for _, f := range findings {
 		warns := f.Severity == cluster.Critical || (f.Severity == cluster.Warning && f.ID != KnownDefect)
@@ -30,7 +31,8 @@ func firstWarning(findings []Finding, now time.Time) string {
 	return ""
 }
 
-// recentTrouble returns a stall or crash that has ended, because an observation of seconds easily falls between two.
+// recentTrouble describes a recent stall or crash even if it has ended, or returns "". An observation of a
+// few seconds can easily fall between two incidents.
 func recentTrouble(findings []Finding, now time.Time) string {
 	for _, f := range findings {
 		disturbed := f.ID.Check().Subject == Causes || f.ID.Has(Stops)
@@ -45,8 +47,9 @@ func recentTrouble(findings []Finding, now time.Time) string {
 // cluster begins at term 2, and each outage ends with an election.
 const crashLoopTerm = 6
 
-// recentRestarts reports if so many members have just started that the quorum may have been lost.
-// Between two crashes, nothing else shows a crash loop to a new process.
+// recentRestarts returns a warning if so many members started recently that the quorum may have been lost,
+// and otherwise "". Between two crashes, this is the only sign of a crash loop that a newly started
+// etcd-monitor can see.
 func (e *Evidence) recentRestarts() string {
 	v := &e.Verdict
 	var restarted []string
@@ -64,7 +67,8 @@ func (e *Evidence) recentRestarts() string {
 		"If nobody restarted it on purpose, it may be in a crash loop: run diagnose on its host."
 }
 
-// doubtAboutSpeed returns why the members are not known to be fast, although no finding calls them slow.
+// doubtAboutSpeed explains why the members cannot be assumed to be fast even though no finding reports them
+// as slow. It returns "" if they were measured to be fast.
 func (e *Evidence) doubtAboutSpeed() string {
 	var unmeasured []string
 	for i := range e.Verdict.Members {
@@ -83,7 +87,8 @@ func (e *Evidence) doubtAboutSpeed() string {
 	return "The speed of " + display.List(unmeasured) + " was not measured: too few of our reads were answered."
 }
 
-// signOfSlowness returns a measurement that is bad, but not enough for a finding.
+// signOfSlowness describes a measurement that suggests a slow member but is not enough for a finding. It
+// returns "" if there is none.
 func (e *Evidence) signOfSlowness(m *cluster.Member) string {
 	if stalls := e.Stalls[m.ID]; len(stalls) > 0 {
 		if last := stalls[len(stalls)-1]; e.Now.Sub(last.Ended) < logLasts {
@@ -106,7 +111,7 @@ func (e *Evidence) longSyncsSinceStart(m *cluster.Member) string {
 	return ""
 }
 
-// DescribeLongSyncs returns the sentence for a result of cluster.LongSyncs.
+// DescribeLongSyncs formats a count from cluster.LongSyncs as a message about the member.
 func DescribeLongSyncs(member string, count int) string {
 	return fmt.Sprintf("Member %s has had %s since it started, of unknown age. Each such sync took longer than 1 s.",
 		member, display.Count(count, "long disk sync"))

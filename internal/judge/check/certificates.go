@@ -11,10 +11,10 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// Certificates is about TLS.
+// Certificates groups the checks on TLS certificates.
 const Certificates Subject = "Certificates"
 
-// The entries on certificates.
+// IDs of the certificate checks.
 const (
 	CertificateExpired    ID = "certificate_expired"
 	CertificateExpiring   ID = "certificate_expiring"
@@ -26,12 +26,12 @@ const (
 const rejectedCertificates = "tasks#members-reject-certificates"
 
 var (
-	// whenRejected is what follows if connections fail in their handshake.
+	// whenRejected lists the findings that failed TLS handshakes can cause.
 	whenRejected = []ID{
 		Unreachable, QuorumLost, QuorumUnknown, PartitionSuspected, MemberDown, MemberUnconfirmed, MemberUnstarted, MemberUnknown,
 		MemberWaitsForPeers, ConnectionsFailing,
 	}
-	// whenOursAreRejected is what follows if only those of clients fail.
+	// whenOursAreRejected lists the findings that can follow when only client handshakes fail.
 	whenOursAreRejected = []ID{Unreachable, QuorumUnknown, MemberUnknown, ConnectionsFailing}
 )
 
@@ -67,7 +67,7 @@ var certificates = subject{name: Certificates, detectors: []func(*search){findEx
 	},
 }}
 
-// These steps change a setting of ours, and leave etcd as it is.
+// These steps change etcd-monitor's settings rather than etcd's.
 const (
 	expectItsName = "In --endpoints, use a name or address that the certificate covers, " +
 		"or set --tls-server-name to a name that all members' certificates share."
@@ -76,12 +76,13 @@ const (
 
 const showNames = "openssl x509 -noout -subject -ext subjectAltName -in FILE"
 
-// mendNames offers NAT as a reason only if no handshake has shown that a certificate lacks the address of its own URL.
+// mendNames returns the steps for CertificateWrongName. It suggests NAT as a cause only if no handshake has
+// shown that the certificate lacks the address in the member's own URL.
 func mendNames(s *Situation, f Finding) []display.Step {
 	const reissue = "Issue a new certificate for that host's addresses from the cluster's CA; renewing would keep the wrong addresses. " +
 		"On that host, this lists the names in the certificate:"
 
-	// The name that we expect has worked before, so it is the certificate that has changed.
+	// The expected server name worked earlier, so the certificate must have changed.
 	if f.forClients && slices.Contains(s.membersWith(ConnectionsFailing), f.presenter) {
 		return do(reissue, showNames)
 	}
@@ -98,15 +99,16 @@ func mendNames(s *Situation, f Finding) []display.Step {
 	}
 }
 
-// peersPresent reports whether a handshake has shown the same fault in a certificate for peers, of the same member if that is known.
+// peersPresent reports whether a handshake showed the same fault as f in a peer certificate. If f's member is
+// known, the certificate must belong to that member.
 func (s *Situation) peersPresent(f Finding) bool {
 	return slices.ContainsFunc(s.findings, func(other Finding) bool {
 		return other.ID == f.ID && other.Source == Handshakes && !other.forClients && (f.presenter == "" || f.presenter == other.presenter)
 	})
 }
 
-// oursFirst returns the steps for a certificate that does not fit. If it is we who reject it, other clients may well
-// accept it, and the change to etcd comes second.
+// oursFirst returns the steps for a certificate that fails verification. If etcd-monitor is the side that
+// rejects it, other clients may well accept it, so changing our settings comes before changing etcd.
 func oursFirst(ours, ofEtcd string, commands ...string) func(*Situation, Finding) []display.Step {
 	second := "Only if other clients are failing too: " + strings.ToLower(ofEtcd[:1]) + ofEtcd[1:]
 	return func(s *Situation, f Finding) []display.Step {
@@ -120,7 +122,8 @@ func oursFirst(ours, ofEtcd string, commands ...string) func(*Situation, Finding
 	}
 }
 
-// Mismatch reports whether the finding is about a certificate that does not fit, apart from its dates.
+// Mismatch reports whether the finding is about a certificate with the wrong name, key usage or CA, as
+// opposed to its expiry.
 func (f Finding) Mismatch() bool {
 	return f.ID.Check().Subject == Certificates && !f.ID.Has(DecidesHealth)
 }
@@ -153,7 +156,8 @@ func findExpiry(s *search) {
 	}
 }
 
-// expiryBriefs names the certificate as precisely as there is room for.
+// expiryBriefs returns the alert texts for an expired or expiring certificate: one that names the
+// certificate, and a shorter fallback.
 func expiryBriefs(id ID, c cluster.Certificate) []string {
 	state := " expires soon."
 	if id == CertificateExpired {
@@ -166,8 +170,9 @@ func expiryBriefs(id ID, c cluster.Certificate) []string {
 	return []string{which + " " + cmp.Or(c.File, c.Subject) + state, which + state}
 }
 
-// sparesPeers reports whether a fault of the certificate is known not to concern the connections between members.
-// A server may use the same one for its peers, unless we have seen theirs, which is then judged by itself.
+// sparesPeers reports whether a fault in the certificate is known not to affect peer connections. A member
+// may use its server certificate for peers too, unless we have seen its peer certificate, which is then
+// checked separately.
 func (e *Evidence) sparesPeers(c cluster.Certificate) bool {
 	forItsPeers := func(other cluster.Certificate) bool {
 		return other.Kind == "peer" && e.presenterOf(other) == e.presenterOf(c)
@@ -175,19 +180,20 @@ func (e *Evidence) sparesPeers(c cluster.Certificate) bool {
 	return c.Kind == "client" || (c.Kind == "server" && slices.ContainsFunc(e.Certificates, forItsPeers))
 }
 
-// findMismatches always judges the certificates of peers, because open connections can hide their
-// faults. Those of servers count only if something fails: clients may use other names.
+// findMismatches reports certificates with the wrong name, key usage or CA. Peer certificates are always
+// checked, because established connections can hide their faults. Server certificates are checked only if a
+// connection is failing, because clients may use other names.
 func findMismatches(s *search) {
 	troubled := slices.ContainsFunc(s.found, func(f Finding) bool { return f.ID.Has(Connection) })
 
-	// If the members turn us away before they list their peer URLs, those are only guessed from our
-	// endpoints, and no certificate needs to name them.
+	// If the members reject us before they list their peer URLs, the URLs are only guessed from our
+	// endpoints, and the certificates need not cover them.
 	turnedAway := func(f cluster.EndpointFailure) bool { return !f.Failure.Reason.Down() }
 	guessed := len(s.Verdict.List) == 0 && slices.ContainsFunc(s.Verdict.Failed, turnedAway)
 
 	var ofPeers []cluster.Certificate
 	for _, c := range s.Certificates {
-		peer := c.Kind == "peer" && !c.SelfSigned // With --peer-auto-tls, members check nothing.
+		peer := c.Kind == "peer" && !c.SelfSigned // With --peer-auto-tls, members do not verify peer certificates.
 		server := c.Kind == "server" && troubled
 		if !peer && !server {
 			continue
@@ -216,16 +222,17 @@ func findMismatches(s *search) {
 	findOddIssuers(s, ofPeers)
 }
 
-// rejectsName reports whether a connection of ours has failed for the name in a server's certificate. With
-// --tls-server-name, it need not have the address at which we see it.
+// rejectsName reports whether one of our connections failed because of a name mismatch in the server
+// certificate. With --tls-server-name, the certificate need not cover the address that we connect to.
 func (e *Evidence) rejectsName(c cluster.Certificate) bool {
 	return slices.ContainsFunc(e.failedEndpoints(), func(f cluster.EndpointFailure) bool {
 		return f.Endpoint == c.Endpoint && f.Failure.Reason == cluster.ReasonTLSNameMismatch
 	})
 }
 
-// mayConnectWith reports whether there is evidence that a member connects to its peers with a certificate that is only for
-// servers. We cannot see its --peer-client-cert-file, but a member that works with such a certificate shows that flag in use.
+// mayConnectWith reports whether there is evidence that a member uses a server-only certificate as its client
+// certificate for peer connections. We cannot see --peer-client-cert-file, but if any member works with a
+// server-only certificate, that flag must be in use.
 func (e *Evidence) mayConnectWith(c cluster.Certificate) bool {
 	var own *cluster.Member
 	running, othersWork := 0, false
@@ -249,7 +256,8 @@ func (e *Evidence) mayConnectWith(c cluster.Certificate) bool {
 	return cutOff || othersWork || neverFormed
 }
 
-// addMismatch names no member, because a certificate that its peers reject can cut off either side.
+// addMismatch adds a finding about a certificate. The finding names no member, because a certificate that
+// peers reject can cut off either side.
 func addMismatch(s *search, id ID, c cluster.Certificate, what string) *Finding {
 	f := s.add(id, cluster.Warning, "", "The %s certificate %s at %s %s", c.Kind, c.Subject, cluster.SafeEndpoint(c.Endpoint), what)
 	f.presenter, f.forClients, f.sparesPeers = s.presenterOf(c), c.Kind == "server", s.sparesPeers(c)
@@ -266,7 +274,8 @@ var mismatchBriefs = map[ID]string{
 	CertificateOtherCA:    "is from a different CA.",
 }
 
-// presenterOf returns the member at whose address a certificate was seen; "" unless there is exactly one.
+// presenterOf returns the label of the member at whose address the certificate was seen, or "" unless exactly
+// one member matches.
 func (e *Evidence) presenterOf(c cluster.Certificate) string {
 	var labels []string
 	for i := range e.Verdict.Members {
@@ -299,8 +308,8 @@ func notOurCA(c cluster.Certificate, all []cluster.Certificate) string {
 	return "was issued by " + issuer + ", which is not among the CAs that we trust."
 }
 
-// findOddIssuers reports the peers whose CA is not the most common one. Peers may have another CA
-// than clients, so they are compared with each other, not with ours.
+// findOddIssuers reports peer certificates that were not issued by the most common CA. Peers may use a
+// different CA from clients, so the certificates are compared with each other rather than with our CA.
 func findOddIssuers(s *search, ofPeers []cluster.Certificate) {
 	if len(ofPeers) == 0 {
 		return
@@ -331,7 +340,7 @@ func findOddIssuers(s *search, ofPeers []cluster.Certificate) {
 }
 
 func sameIssuer(a, b cluster.Certificate) bool {
-	// A certificate that fails for another reason than its CA is neither trusted nor foreign.
+	// A certificate that fails verification for a reason other than its CA is neither Trusted nor Foreign.
 	if (a.Trusted && (b.Trusted || b.Foreign)) || (b.Trusted && a.Foreign) {
 		return a.Trusted == b.Trusted
 	}
@@ -345,7 +354,7 @@ func authority(name, keyID string) string {
 	return name + " (key ID " + strings.ToUpper(keyID) + ")"
 }
 
-// renew has one step for all certificates, which begins with the one that expires first.
+// renew returns a single step for all certificates, based on the certificate that expires first.
 func renew(s *Situation, f Finding) []display.Step {
 	if f.Source == Log || len(s.Certificates) == 0 {
 		return do("Check the dates of the certificates on both sides, and the clocks:", "openssl x509 -noout -dates -in FILE")
@@ -364,7 +373,7 @@ func renew(s *Situation, f Finding) []display.Step {
 		showCertificate(c.Endpoint))
 }
 
-// mendHandshakes suggests what to check if our TLS handshakes fail, once for each reason.
+// mendHandshakes returns one step for each distinct reason why our TLS handshakes are failing.
 func mendHandshakes(s *Situation, failed []cluster.EndpointFailure) (steps []display.Step) {
 	done := map[cluster.Reason]bool{}
 	for _, f := range failed {
@@ -378,7 +387,7 @@ func mendHandshakes(s *Situation, failed []cluster.EndpointFailure) (steps []dis
 		switch {
 		case r == cluster.ReasonTLSUnknownCA:
 			steps = append(steps, display.Do(trustItsCA))
-		case r == cluster.ReasonTLSNameMismatch && s.has(CertificateWrongName): // That finding says what it names.
+		case r == cluster.ReasonTLSNameMismatch && s.has(CertificateWrongName): // That finding already lists the certificate's names.
 			steps = append(steps, display.Do(expectItsName))
 		case r == cluster.ReasonTLSNameMismatch:
 			steps = append(steps, display.Do(expectItsName+" This lists the names in the certificate:", showCertificate(f.Endpoint)))
@@ -401,7 +410,7 @@ func mendHandshakes(s *Situation, failed []cluster.EndpointFailure) (steps []dis
 	return steps
 }
 
-// otherScheme returns the endpoint with TLS if it has none, and the other way round.
+// otherScheme returns the endpoint with http changed to https, or vice versa.
 func otherScheme(endpoint string) string {
 	scheme, rest, _ := strings.Cut(cluster.SafeEndpoint(endpoint), "://")
 	if plain, encrypted := strings.CutSuffix(scheme, "s"); encrypted {

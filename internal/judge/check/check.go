@@ -1,13 +1,13 @@
-// Package check is the catalogue of everything that etcd-monitor can find, and draws one verdict
-// from what was found. It is pure: no clock, no requests, no files.
+// Package check is the catalogue of everything that etcd-monitor can detect. It combines the
+// findings into one verdict on the cluster's health. It does not read the clock or perform I/O.
 //
-// Each subject has one file, with its entries, their detectors and their first steps. The way of
-// the data is
+// Each subject has one file, which contains its checks, their detectors and their first
+// remediation steps. The data flows as follows:
 //
-//	Evidence -> detectors -> []Finding -> Conclude -> Health -> Advise -> a face
+//	Evidence -> detectors -> []Finding -> Conclude -> Health -> Advise -> front end
 //
-// Detectors with other input, such as logs, live with that input and return findings with the
-// IDs of this catalogue. Faces only show findings, and have no advice of their own.
+// Detectors for other input, such as logs, live in the package that reads that input and return
+// findings with IDs from this catalogue. Front ends only display findings and add no advice.
 package check
 
 import (
@@ -19,34 +19,35 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 )
 
-// ID names an entry of the catalogue. IDs are in JSON and in labels, so they never change.
+// ID identifies a check in the catalogue. IDs appear in JSON and in metric labels, so they must never change.
 type ID string
 
-// Check is an entry of the catalogue.
+// Check is a catalogue entry: it describes one kind of finding and what to do about it.
 type Check struct {
 	ID      ID
-	Meaning string   // one sentence, for the reference
-	Needs   []Source // any one of them can show it
+	Meaning string   // one sentence for the reference documentation
+	Needs   []Source // sources of evidence, any one of which is sufficient
 	Traits  Trait
 
-	Limits     string   // a sentence on those that cannot be configured
-	Thresholds []string // the names of those that can
+	Limits     string   // describes the limits that are not configurable
+	Thresholds []string // names of the configurable thresholds
 
 	Alert string
-	// Kinds are the values of the label kind of its alerts, besides the ID itself.
+	// Kinds lists the values of the kind label on this check's alerts, in addition to the ID itself.
 	Kinds []string
-	// AlertDiffers says how the limit of the alert differs from ours, and why.
+	// AlertDiffers explains how and why the alert's condition differs from the check's.
 	AlertDiffers string
-	// NoAlert says why there is no alert, if the exporter can find it as a warning or worse.
+	// NoAlert explains why the check has no alert, if the exporter can report it as a warning or worse.
 	NoAlert string
-	// Runbook is a runbook or a page of the manual, with an optional section: "EtcdAlarmActive#nospace",
-	// "tasks#health-checks". By default, it is that of the alert.
+	// Runbook names a runbook or a page of the manual, with an optional section, such as
+	// "EtcdAlarmActive#nospace" or "tasks#health-checks". It defaults to the alert's runbook.
 	Runbook string
 
-	// Explains lists the findings that this one can cause. It must not lead in a circle.
+	// Explains lists the findings that this one can cause. The relation must not contain cycles.
 	Explains []ID
-	// Steps returns what to do first. It is nil only if that is to follow the runbook.
-	// Its texts name etcd's settings as flags, which the catalogue rewrites for the host.
+	// Steps returns the first remediation steps. It is nil only if the advice is simply to follow the
+	// runbook. The steps name etcd's settings as flags, and the catalogue rewrites them into the form that
+	// the host uses.
 	Steps func(*Situation, Finding) []display.Step
 
 	Subject Subject // set by the catalogue
@@ -67,60 +68,64 @@ const (
 	Rules         Source = "rules" // the alerting rules, on the history in Prometheus
 )
 
-// Trait is a property that entries share, so that no code needs a list of their IDs.
+// Trait is a bit flag for a property that several checks share, so that code does not need lists of IDs.
 type Trait uint
 
-// The traits of entries.
+// The traits that a check can have.
 const (
-	// DecidesHealth: if it is observed, its severity decides the health and the exit code.
+	// DecidesHealth marks findings whose severity determines the health state and the exit code when they are
+	// observed live.
 	DecidesHealth Trait = 1 << iota
-	// Cause: it leaves the health as it is, but is a fault in itself, and not only a remark.
+	// Cause marks findings that do not change the health state, but are faults rather than remarks.
 	Cause
-	// Outage: members are missing, which has to be dealt with before anything else.
+	// Outage marks findings about missing members, which must be dealt with before anything else.
 	Outage
-	// Connection: members that cannot talk to each other, or to us, look like this.
+	// Connection marks the symptoms of members that cannot reach each other, or that we cannot reach.
 	Connection
-	// Slowness: it is judged over minutes, so it outlasts its cause.
+	// Slowness marks findings that are measured over minutes, and so outlast their cause.
 	Slowness
-	// Consistency: the members do not have one history of data.
+	// Consistency marks findings in which the members do not share a single data history.
 	Consistency
-	// Stops: the member cannot run.
+	// Stops marks findings that prevent a member from running.
 	Stops
-	// LosesData: the member cannot run with the data that it has.
+	// LosesData marks findings that prevent a member from running with its existing data.
 	LosesData
-	// StrikesAtStart: it must be removed before any step starts the member.
+	// StrikesAtStart marks settings that must be removed before any step starts the member.
 	StrikesAtStart
-	// Steady: the text that the exporter finds has no measurement or age in it, so it can be a label.
+	// Steady marks findings whose text in the exporter contains no measurement or age, and so can be used as
+	// a label value.
 	Steady
 )
 
-// Subject is what a group of entries is about.
+// Subject is the title of a group of related checks.
 type Subject string
 
-// subject is the content of one file. A detector may serve several entries that exclude each other.
+// subject holds the checks and detectors that one file defines. One detector may serve several mutually
+// exclusive checks.
 type subject struct {
 	name      Subject
 	checks    []Check
 	detectors []func(*search)
 }
 
-// subjects are in the order in which findings of equal rank are reported.
+// subjects lists all subjects, in the order in which findings of equal rank are reported.
 var subjects = []subject{
 	quorum, data, members, newConnections, peers, access, spaces, causes, speed, requests, memory, certificates, versions, clients, backups,
 	thisHost, leftovers, start, settings, lostData, disturbances, clientErrors, notices, monitoring,
 }
 
-// The catalogue has the entries of all subjects, and position their places in it.
+// catalogue holds the checks of all subjects, and position maps each ID to its index in catalogue.
 var (
 	catalogue []Check
 	position  = map[ID]int{}
 )
 
-// Detectors look up entries, so Go would see a circle if these variables had initializers.
+// The catalogue is built in init because detectors look up checks, so variable initialisers would form an
+// initialisation cycle.
 func init() {
 	for _, s := range subjects {
 		for _, c := range s.checks {
-			if c.Alert != CatchAll || c.ID == CatchAllKind { // That runbook only leads back to the entry.
+			if c.Alert != CatchAll || c.ID == CatchAllKind { // The CatchAll runbook would only refer back to the check.
 				c.Runbook = cmp.Or(c.Runbook, c.Alert)
 			}
 			if c.Steps != nil {
@@ -132,10 +137,11 @@ func init() {
 	}
 }
 
-// All returns the catalogue, subject by subject.
+// All returns a copy of the catalogue, grouped by subject.
 func All() []Check { return slices.Clone(catalogue) }
 
-// Check returns the entry. It is empty for an ID that a later version has added.
+// Check returns the catalogue entry for the ID. For an unknown ID, such as one from a later version, only the
+// ID field is set.
 func (id ID) Check() *Check {
 	if i, ok := position[id]; ok {
 		return &catalogue[i]
@@ -143,10 +149,10 @@ func (id ID) Check() *Check {
 	return &Check{ID: id}
 }
 
-// Has reports whether the entry has one of these traits.
+// Has reports whether the check has any of the given traits.
 func (id ID) Has(traits Trait) bool { return id.Check().Traits&traits != 0 }
 
-// OfKind returns the entry for a value of the label kind of the bundled alerts; "" if there is none.
+// OfKind returns the check ID for a value of the bundled alerts' kind label, or "" if there is none.
 func OfKind(kind string) ID {
 	for i := range catalogue {
 		if c := &catalogue[i]; string(c.ID) == kind || slices.Contains(c.Kinds, kind) {
@@ -156,8 +162,8 @@ func OfKind(kind string) ID {
 	return ""
 }
 
-// RunbookName returns the name of a runbook for etcd-monitor render runbook. It is empty for a page
-// of the manual, whose name begins in lower case.
+// RunbookName returns the name to pass to `etcd-monitor render runbook`. It returns "" for a page of the
+// manual, whose name begins in lower case.
 func RunbookName(runbook string) string {
 	name, _, _ := strings.Cut(runbook, "#")
 	if !strings.HasPrefix(name, "Etcd") {
@@ -166,7 +172,7 @@ func RunbookName(runbook string) string {
 	return name
 }
 
-// RunbookURL returns the address of a value of Check.Runbook; "" for none.
+// RunbookURL returns the URL for a Check.Runbook value, or "" if the value is empty.
 func RunbookURL(runbook string) string {
 	if runbook == "" {
 		return ""
@@ -180,18 +186,18 @@ func RunbookURL(runbook string) string {
 	return docs.URL + page
 }
 
-// fixed returns steps that are the same in every situation.
+// fixed returns a Steps function that gives the same step in every situation.
 func fixed(text string, commands ...string) func(*Situation, Finding) []display.Step {
 	return func(*Situation, Finding) []display.Step { return do(text, commands...) }
 }
 
-// do returns a single step.
+// do returns a slice that contains a single step.
 func do(text string, commands ...string) []display.Step {
 	return []display.Step{display.Do(text, commands...)}
 }
 
-// byRule returns an entry that only the rules can find, because it takes history. Its ID is the
-// kind of its alert, and its steps are in the runbook.
+// byRule returns a check that only the alerting rules can detect, because it needs history. Its ID is the
+// kind label of its alert, and its steps are in the runbook.
 func byRule(id ID, alert, meaning string) Check {
 	return Check{ID: id, Meaning: meaning, Needs: []Source{Rules}, Alert: alert}
 }

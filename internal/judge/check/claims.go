@@ -2,11 +2,11 @@ package check
 
 // The values of Finding.Claim. They appear in JSON, so they never change.
 const (
-	// These are for MemberDown.
+	// These claims apply to MemberDown.
 	NothingListens = "nothing_listens"
 	StillLeads     = "still_leads"
 
-	// These say what a flaw on the host does to its member.
+	// These claims describe how a problem found on the host affects its member.
 	CannotStart        = "cannot_start"
 	MayNotStart        = "may_not_start"
 	WillNotRestart     = "will_not_restart"
@@ -17,7 +17,7 @@ const (
 	MayLosePeers       = "may_lose_peers"
 )
 
-// claimWords has the words with which a text makes each claim.
+// claimWords maps each claim to the phrase that expresses it in a finding's text.
 var claimWords = map[string]string{
 	NothingListens: " Nothing is listening at its address.",
 	StillLeads:     " It is running, since the others follow it as leader, but we cannot reach its client port.",

@@ -2,11 +2,11 @@ package check
 
 import "github.com/etcd-monitor/etcd-monitor/internal/base/display"
 
-// ClientErrors is about the errors that other programs log about etcd. A line shows no more than what
-// its error means, so the Meaning of these entries is also the text of their findings.
+// ClientErrors groups the errors that other programs log about etcd. Such a log line proves no more than what
+// the error means, so each check's Meaning is also the text of its findings.
 const ClientErrors Subject = "Errors of clients"
 
-// The entries on errors of clients.
+// IDs of the client errors.
 const (
 	RevisionCompacted        ID = "revision_compacted"
 	RevisionInFuture         ID = "revision_in_future"
@@ -347,7 +347,7 @@ var clientErrors = subject{name: ClientErrors, checks: logged(append([]Check{
 	},
 }, restoreErrors...))}
 
-// logged completes entries that only a log shows.
+// logged marks the checks as detectable only in a log, and returns them.
 func logged(checks []Check) []Check {
 	for i := range checks {
 		checks[i].Needs = inLog
@@ -355,7 +355,8 @@ func logged(checks []Check) []Check {
 	return checks
 }
 
-// askFromClient is for errors that show only that something is wrong between a client and etcd.
+// askFromClient suggests querying the members from the client's host. It is used for errors that show only
+// that something is wrong between a client and etcd.
 func askFromClient(s *Situation, _ Finding) []display.Step {
 	if len(s.Logs.Members) == 0 {
 		return do("Run explain on etcd's own log, or query the members from the client's host, using the client's certificates:", askMembers)

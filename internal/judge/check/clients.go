@@ -8,10 +8,10 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// Clients is about what the clients of etcd do and meet.
+// Clients groups the checks on the load from etcd's clients and the problems that they experience.
 const Clients Subject = "Clients"
 
-// The entries on clients.
+// IDs of the client checks.
 const (
 	WatchersSlow     ID = "watchers_slow"
 	MembersIdle      ID = "members_idle"
@@ -19,9 +19,10 @@ const (
 )
 
 const (
-	// busyMember is the least number of requests a second, or of watchers, whose spread matters.
+	// busyMember is the load, in requests per second or watchers, that the busiest member must have before an
+	// imbalance is reported.
 	busyMember = 50
-	// idleFraction is the part of the load of the busiest member below which another is idle.
+	// idleFraction is the fraction of the busiest member's load below which another member counts as idle.
 	idleFraction = 0.05
 )
 
@@ -84,7 +85,7 @@ func spreadClients(s *Situation, _ Finding) []display.Step {
 		"and restart them to spread the load.")
 }
 
-// clientLoad is the larger of the requests a second and the watchers of a voting member.
+// clientLoad returns a voting member's requests per second or its number of watchers, whichever is larger.
 func (e *Evidence) clientLoad(m *cluster.Member) cluster.Opt[float64] {
 	rates, measured := e.Clients[m.ID]
 	if !measured || m.Learner {
@@ -98,15 +99,15 @@ func (e *Evidence) clientLoad(m *cluster.Member) cluster.Opt[float64] {
 	return cluster.Map(e.Digests[m.ID].Value(cluster.DigestWatchers), func(watchers float64) float64 { return max(requests, watchers) })
 }
 
-// findExhaustedStreams is a suspicion, because a member does not say how its streams are spread
-// over connections.
+// findExhaustedStreams reports a member that may be near StreamLimit. This is only a suspicion, because etcd
+// does not report how its streams are spread over connections.
 func findExhaustedStreams(s *search, m *cluster.Member) {
 	streams, known := s.Digests[m.ID].Value(cluster.DigestWatchStreams).Get()
 	if !known || streams < 0.9*StreamLimit || m.Status == nil {
 		return
 	}
 
-	release, _ := cluster.ParseRelease(m.Status.Version) // One that cannot be parsed has no known bug.
+	release, _ := cluster.ParseRelease(m.Status.Version) // An unparsable version matches no known bug.
 	if fixed, affected := LimitedStreams.FixedIn(release).Get(); affected {
 		s.add(StreamsExhausted, cluster.Info, m.Label, "Member %s has %.0f watch streams, and etcd %s allows %d on one TLS connection. "+
 			"All clients of its gRPC gateway, such as APISIX, share one connection. "+

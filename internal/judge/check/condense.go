@@ -15,7 +15,7 @@ type restatement struct {
 	applies func(shown, merged *Finding) bool
 }
 
-// restatements are applied in this order, so a finding is merged into the first one that fits.
+// restatements are applied in order, so the first matching entry decides where a finding is merged.
 var restatements = []restatement{
 	{PartitionSuspected, []ID{SlowNetwork}, func(partition, network *Finding) bool {
 		return network.cutOff && network.canReach(partition.Member)
@@ -40,8 +40,8 @@ func sameMember(a, b *Finding) bool { return a.Member == b.Member }
 
 func sameDiskStall(a, b *Finding) bool { return a.diskStall && b.diskStall && sameMember(a, b) }
 
-// Condense returns concluded findings as people should read them, with each fact stated once.
-// JSON, metrics and the next steps use the full list instead.
+// Condense prepares the result of Conclude for display by merging findings that state the same fact. JSON,
+// metrics and the next steps use the full list instead.
 func Condense(concluded []Finding) []Finding {
 	findings := slices.Clone(concluded)
 	for _, r := range restatements {
@@ -72,8 +72,8 @@ func Condense(concluded []Finding) []Finding {
 	return findings
 }
 
-// apply merges all pairs that fit. A pair takes the earlier of its two places, which keeps causes
-// ahead of their effects.
+// apply merges every matching pair of findings. The merged finding takes the earlier of the two positions,
+// which keeps causes ahead of their effects.
 func (r restatement) apply(findings []Finding) []Finding {
 	var order []int
 	for i := range findings {
@@ -97,7 +97,7 @@ func (r restatement) apply(findings []Finding) []Finding {
 	return kept
 }
 
-// targetsOf returns the indexes of the current findings that f restates.
+// targetsOf returns the indexes of the ongoing findings that f restates.
 func (r restatement) targetsOf(f *Finding, findings []Finding) (targets []int) {
 	if !slices.Contains(r.merged, f.ID) {
 		return nil
@@ -111,7 +111,7 @@ func (r restatement) targetsOf(f *Finding, findings []Finding) (targets []int) {
 	return targets
 }
 
-// absorb takes over everything from a restatement except its sentence.
+// absorb merges a finding that restates f into f, keeping everything except the other finding's text.
 func (f *Finding) absorb(other Finding) {
 	if f.ExplainedBy == other.ID {
 		f.ExplainedBy = other.ExplainedBy
@@ -128,7 +128,7 @@ func (f *Finding) absorb(other Finding) {
 	f.include(other)
 }
 
-// include makes f stand for another finding too.
+// include adds the figures, steps and IDs of another finding to f.
 func (f *Finding) include(other Finding) {
 	f.Figures = slices.Concat(f.Figures, other.Figures)
 	f.Steps = withSteps(f.Steps, other.Steps)
@@ -152,7 +152,7 @@ func Tags(f Finding) string {
 	return strings.Join(tags, " ")
 }
 
-// StatesTolerance reports whether one of the findings already says what [Health.NextFailure] would.
+// StatesTolerance reports whether one of the findings already gives the same information as [Health.NextFailure].
 func StatesTolerance(findings []Finding) bool {
 	return slices.ContainsFunc(findings, func(f Finding) bool {
 		return slices.Contains([]ID{NoFaultTolerance, ToleranceUnknown, MembersUnknown, QuorumUnknown}, f.ID)
@@ -181,11 +181,10 @@ func WorstEffect(h Health, condensed []Finding) int {
 	})
 }
 
-// Folded joins the findings that differ only in their member, for a reader who should not have to
-// read one sentence three times.
+// Folded merges findings that differ only in their member, so that the same sentence is not repeated for each member.
 func Folded(findings []Finding) []Finding {
 	var folded []Finding
-	likewise := map[int][]string{} // by index in folded
+	likewise := map[int][]string{} // the other members, keyed by index in folded
 	for _, f := range findings {
 		i := slices.IndexFunc(folded, f.saysTheSameAs)
 		if i < 0 {
@@ -211,7 +210,7 @@ func (f Finding) saysTheSameAs(other Finding) bool {
 		return false
 	}
 
-	// A name as short as "a" is also a part of other words, so each place is tried.
+	// A short member name such as "a" also occurs inside other words, so try every position.
 	for i := range f.Text {
 		rest, named := strings.CutPrefix(f.Text[i:], f.Member)
 		if named && f.Text[:i]+other.Member+rest == other.Text {

@@ -7,10 +7,10 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// Data is about whether all members have the data that clients wrote.
+// Data groups the checks on whether every member has the data that clients wrote.
 const Data Subject = "Data"
 
-// The entries on data.
+// IDs of the data consistency checks.
 const (
 	DataInconsistent    ID = "data_inconsistent"
 	DataNotCompared     ID = "data_not_compared"
@@ -59,8 +59,8 @@ func findInconsistency(s *search) {
 	}
 }
 
-// NotCompared is the finding for a comparison that the user has asked for, and that failed. A script
-// would otherwise take a healthy cluster for one with equal data.
+// NotCompared returns the finding for a requested data comparison that failed. Without it, a script would
+// assume from a healthy result that the members' data is identical.
 func NotCompared(failure string) Finding {
 	return Finding{
 		ID: DataNotCompared, Severity: cluster.SeverityUnknown, Figures: []string{failure},
@@ -87,8 +87,8 @@ func findOtherData(s *search, m *cluster.Member) {
 	}
 }
 
-// findTheMinority leaves the choice to ctl repair corrupt, which compares the hashes itself, so that
-// no step has to guess which member is corrupt.
+// findTheMinority returns the steps for inconsistent data. They defer to `ctl repair corrupt`, which compares
+// the hashes itself, so that no step has to guess which member is corrupt.
 func findTheMinority(s *Situation, _ Finding) []display.Step {
 	if s.LogAlone {
 		return diagnoseFirst("Do not disarm an alarm with etcdctl, and do not assume that the member named in the log is the faulty one.")
@@ -103,7 +103,7 @@ func findTheMinority(s *Situation, _ Finding) []display.Step {
 		s.ctl("repair corrupt"))
 }
 
-// alarm reports whether an alarm of that type is active, whichever member it names.
+// alarm reports whether an alarm of the given type is active for any member.
 func (s *Situation) alarm(kind string) bool {
 	return slices.ContainsFunc(s.findings, func(f Finding) bool { return f.ID == AlarmActive && f.Detail == kind && !f.over() })
 }

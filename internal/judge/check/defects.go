@@ -7,25 +7,27 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// ReleasesAsOf is the date on which the tables of this file and of upgrades.go were last compared with
-// etcd's releases. Its changelogs, announcements and upgrade guides, and kubeadm's constants, are those of 2026-08-20.
+// ReleasesAsOf is the date on which the tables in this file and in upgrades.go were last compared with etcd's
+// releases. etcd's changelogs, announcements and upgrade guides, and kubeadm's constants, were used as of
+// 2026-08-20.
 const ReleasesAsOf = "2027-01-01"
 
 // ReleasesCovered holds the newest release of each supported minor version whose fixes the tables cover.
 var ReleasesCovered = []cluster.Release{{3, 5, 37}, {3, 6, 18}, {3, 7, 5}}
 
-// Defect is a bug that can lose or leak data, or stall clients unnoticed. Each minor version has it
-// in all releases before the one in Fixed, if there is one, from Since on.
+// Defect is an etcd bug that can lose or leak data, or silently stall clients. Within each minor version
+// listed in Fixed, it affects the releases before the fix, but none before Since.
 type Defect struct {
-	Fixed []cluster.Release // ascending
-	Since cluster.Release   // the first release that has it; zero if that is not known
+	Fixed []cluster.Release // the first fixed release of each minor version, in ascending order
+	Since cluster.Release   // the first affected release, or zero if unknown
 	Text  string
 	Link  string
-	// MayCause lists the findings by which the bug would show.
+	// MayCause lists the findings that the bug can produce.
 	MayCause []ID
-	// Defragmenting: the bug strikes while a member is being defragmented, so remedies do not defragment these releases.
+	// Defragmenting is true if the bug occurs during a defragmentation. Remedies do not defragment the
+	// affected releases.
 	Defragmenting bool
-	// Urgent: etcd's maintainers advise against running these releases at all.
+	// Urgent is true if etcd's maintainers advise against running the affected releases at all.
 	Urgent bool
 }
 
@@ -36,10 +38,11 @@ const (
 	codeAt   = "https://github.com/etcd-io/etcd/blob/"
 )
 
-// StreamLimit is the number of streams that a TLS connection carries in releases with LimitedStreams.
+// StreamLimit is the maximum number of streams per TLS connection in releases affected by LimitedStreams.
 const StreamLimit = 250
 
-// LimitedStreams hangs the gRPC gateway, which sends the requests of all its clients over one connection.
+// LimitedStreams is the bug that limits the streams per TLS connection. It makes the gRPC gateway hang,
+// because the gateway sends all its clients' requests over one connection.
 var LimitedStreams = Defect{
 	Fixed: []cluster.Release{{3, 4, 20}, {3, 5, 5}}, Link: pull + "14169",
 	Text: "A TLS connection carries at most 250 streams. All clients of the gRPC gateway share one connection, so their requests hang once they have that many watches.",
@@ -47,13 +50,13 @@ var LimitedStreams = Defect{
 
 var divergence = []ID{DataInconsistent, MemberDataDiffers}
 
-// divergenceOr is for a bug that can also stop a member.
+// divergenceOr returns the MayCause list for a bug that can either make the data diverge or crash a member.
 func divergenceOr(crash ID) []ID { return append([]ID{crash}, divergence...) }
 
-// Defects are the known bugs of that kind. They come from etcd's changelog of each
-// release with a fix (such as CHANGELOG/CHANGELOG-3.5.md), the first one from CHANGELOG/README.md.
-// Those that link to the fixed code come from comparing versions of the module go.etcd.io/etcd/server/v3.
-// Since comes from tests/robustness/README.md. Bugs that only crash or exhaust a member are left out.
+// Defects lists the known bugs. They come from etcd's changelog for each release with a fix (such as
+// CHANGELOG/CHANGELOG-3.5.md), and the first entry comes from CHANGELOG/README.md. Entries that link to the
+// fixed code were found by comparing versions of the go.etcd.io/etcd/server/v3 module. The Since values come
+// from tests/robustness/README.md. Bugs that only crash a member or exhaust its resources are omitted.
 var Defects = []Defect{
 	{Fixed: []cluster.Release{{3, 5, 3}}, Urgent: true, MayCause: divergence, Text: "A member that is killed under load can lose transactions that the others have.", Link: "https://github.com/etcd-io/etcd/issues/13766"},
 	{Fixed: []cluster.Release{{3, 4, 4}}, Defragmenting: true, MayCause: divergenceOr(CorruptDatabase), Text: "A defragmentation after an interrupted one can corrupt the database.", Link: pull + "11613"},
@@ -82,14 +85,14 @@ var Defects = []Defect{
 	{Fixed: []cluster.Release{{3, 5, 33}, {3, 6, 14}, {3, 7, 1}}, Text: "A user who can read one key can watch all keys after it." + withAuth, Link: advisory + "GHSA-xg4h-6gfc-h4m8"},
 	{Fixed: []cluster.Release{{3, 5, 35}, {3, 6, 15}, {3, 7, 2}}, MayCause: []ID{MissingSnapshot}, Text: "A machine crash can lose a snapshot that a member has just received.", Link: codeAt + "v3.7.2/server/etcdserver/api/snap/db.go"},
 	{Fixed: []cluster.Release{{3, 5, 36}}, Text: "After an alarm is raised, requests can be applied without checking permissions." + withAuth, Link: codeAt + "v3.5.36/server/etcdserver/apply.go"},
-	// This one is not marked Defragmenting. The machine must crash before the renamed file reaches the disk,
-	// which is a smaller risk than leaving a full database without its remedy.
+	// This bug is not marked Defragmenting. It requires the machine to crash before the renamed file reaches
+	// the disk, which is a smaller risk than being unable to defragment a full database.
 	{Fixed: []cluster.Release{{3, 5, 37}, {3, 6, 18}, {3, 7, 5}}, MayCause: []ID{MissingSnapshot}, Text: "A machine crash soon after a defragmentation can bring back the old database file, without later writes.", Link: codeAt + "v3.7.5/server/storage/backend/backend.go"},
 	{Fixed: []cluster.Release{{3, 5, 37}, {3, 6, 18}, {3, 7, 5}}, Text: "A crafted request with an empty range end can reach all keys after the one that it names.", Link: codeAt + "v3.7.5/server/etcdserver/txn/delete.go"},
 }
 
-// FixedIn returns the release to which r must be upgraded, within its minor version, to be rid
-// of the bug. It is unknown if r does not have it.
+// FixedIn returns the first release of r's minor version that fixes the bug. The result is unknown if r is
+// not affected.
 func (d Defect) FixedIn(r cluster.Release) cluster.Opt[cluster.Release] {
 	i := slices.IndexFunc(d.Fixed, func(f cluster.Release) bool { return f.Minor() == r.Minor() && r.Compare(f) < 0 })
 	if i < 0 || r.Compare(d.Since) < 0 {
@@ -98,8 +101,9 @@ func (d Defect) FixedIn(r cluster.Release) cluster.Opt[cluster.Release] {
 	return cluster.Known(d.Fixed[i])
 }
 
-// DefragmentationRisk returns what may happen to a member of that version if it is
-// defragmented, and "" if no known bug rules that out. Versions that are not in the table are a risk.
+// DefragmentationRisk describes what can go wrong if a member of the given version is defragmented, or
+// returns "" if no known bug makes that unsafe. A version that cannot be parsed or is older than 3.4 counts
+// as a risk.
 func DefragmentationRisk(version string) string {
 	r, ok := cluster.ParseRelease(version)
 	if !ok || r.Compare(cluster.Release{3, 4}) < 0 {

@@ -2,10 +2,10 @@ package check
 
 import "github.com/etcd-monitor/etcd-monitor/internal/base/display"
 
-// Disturbances is about what only the log of a running member shows.
+// Disturbances groups the problems that appear only in the log of a running member.
 const Disturbances Subject = "Trouble in the log of a running member"
 
-// The entries on disturbances.
+// IDs of the problems that a running member logs.
 const (
 	PeerDown                 ID = "peer_down"
 	PeerSchemeDiffers        ID = "peer_scheme_differs"

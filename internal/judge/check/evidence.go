@@ -9,16 +9,16 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// Evidence is what was observed of a running cluster. Everything but the verdict may be absent.
-// The checks that need it are then skipped, and BlindSpots says why.
+// Evidence holds the observations of a running cluster. Every field except Verdict may be absent, in which
+// case the checks that need the field are skipped and BlindSpots gives the reason.
 type Evidence struct {
 	Now        time.Time
-	Verdict    cluster.Verdict // its Start is zero before the first round
+	Verdict    cluster.Verdict // Verdict.Start is zero before the first round of requests
 	BlindSpots []cluster.BlindSpot
 	Thresholds []config.Threshold
 
-	Configured []string              // our endpoints
-	Endpoints  map[cluster.ID]string // at which the members last answered
+	Configured []string              // the configured endpoints
+	Endpoints  map[cluster.ID]string // the endpoint at which each member last responded
 	PeerPorts  []cluster.PeerPort
 
 	NewConnections cluster.NewConnections
@@ -29,28 +29,29 @@ type Evidence struct {
 
 	Disks    map[cluster.ID]cluster.Disk
 	FewSyncs map[cluster.ID]cluster.Syncs   // recent syncs that are too few for the percentiles in Disks
-	Reads    map[cluster.ID]cluster.Latency // of linearizable reads
+	Reads    map[cluster.ID]cluster.Latency // latency of linearizable reads
 	Stalls   map[cluster.ID][]cluster.Stall // oldest first
-	// LastReads has the times of the last linearizable reads that a member answered. Unlike Reads, it
-	// has no timeouts, and counts a stall once. It is empty for a member whose reads are failing.
+	// LastReads holds the latency of the most recent linearizable reads that each member answered. Unlike
+	// Reads, it excludes timeouts and counts a stall only once. It is empty for a member whose reads are
+	// failing.
 	LastReads map[cluster.ID]cluster.Latency
 
 	Diverged cluster.Opt[bool] // result of the last comparison of the members' data
 	Mark     cluster.RevisionMark
 
-	// Clients has the requests to a member by version of etcd's library, once they were measured.
+	// Clients holds each member's request rates by etcd client library version, once they have been measured.
 	Clients      map[cluster.ID][]cluster.Rate
-	SlowWatchers map[cluster.ID]float64 // that have been behind for minutes
+	SlowWatchers map[cluster.ID]float64 // number of watchers that have been lagging for minutes
 	Kubernetes   cluster.Opt[bool]
 	Compaction   cluster.Opt[cluster.Compaction] // known only if Kubernetes compacts the cluster
 
 	Certificates []cluster.Certificate
-	Backups      cluster.Opt[Backups] // known if they are configured, after their first check
+	Backups      cluster.Opt[Backups] // unknown until backups are configured and have been checked
 
 	requests map[cluster.ID][]cluster.RequestLatency // see SetRequestLatencies
 }
 
-// Limit returns a threshold in its base unit. It is 0 if there is none, and then it is not checked.
+// Limit returns the named threshold in its base unit. It returns 0 if the threshold is not set, which disables it.
 func Limit(thresholds []config.Threshold, name string) float64 {
 	for _, t := range thresholds {
 		if t.Name == name {
@@ -62,13 +63,13 @@ func Limit(thresholds []config.Threshold, name string) float64 {
 
 func (e *Evidence) limit(name string) float64 { return Limit(e.Thresholds, name) }
 
-// exceeds reports whether a value is above a threshold that is checked.
+// exceeds reports whether the named threshold is enabled and value is above it.
 func (e *Evidence) exceeds(value float64, threshold string) bool {
 	limit := e.limit(threshold)
 	return limit > 0 && value > limit
 }
 
-// search collects what the detectors find.
+// search accumulates the findings of one run of the detectors.
 type search struct {
 	*Evidence
 	found []Finding
@@ -85,13 +86,13 @@ func find(e *Evidence) []Finding {
 	return s.found
 }
 
-// add adds a finding. The result is for adding details, and is valid until the next call.
+// add appends a finding and returns a pointer for setting further fields. The pointer is valid until the next call.
 func (s *search) add(id ID, severity cluster.Severity, member, format string, args ...any) *Finding {
 	s.found = append(s.found, Finding{ID: id, Severity: severity, Member: member, Text: fmt.Sprintf(format, args...)})
 	return &s.found[len(s.found)-1]
 }
 
-// has reports whether an earlier detector has found one of these.
+// has reports whether an earlier detector added an ongoing finding with any of the given IDs.
 func (s *search) has(ids ...ID) bool { return has(s.found, ids...) }
 
 func has(findings []Finding, ids ...ID) bool {

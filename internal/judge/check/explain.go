@@ -7,17 +7,19 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// Explanation is what the findings add to one alert, whether or not that fires.
+// Explanation is the cause that the findings suggest for one alert, whether or not the alert is firing.
 type Explanation struct {
-	// These identify the alert. Subject is the type of an alarm, a certificate, or the code of the alert CatchAll.
+	// Kind, Member and Subject identify the alert. Subject is an alarm type, a certificate or, for the
+	// CatchAll alert, a check ID.
 	Kind, Member, Subject string
 
 	Cause  ID
-	Deeper bool   // otherwise, Cause only reports the fault of the alert itself, or our own throttling
-	Text   string // fits a label, and has no measurements; it contains untrusted remote input
+	Deeper bool   // false if Cause only restates the alert or is our own throttling
+	Text   string // a label value without measurements; contains untrusted remote input
 }
 
-// Explain returns the deepest cause for each alert on which the concluded findings bear.
+// Explain returns the root cause of each alert that the findings are relevant to. The findings must come from
+// Conclude.
 func Explain(findings []Finding, s Situation) []Explanation {
 	s.findings = findings
 	nodes := link(findings)
@@ -90,11 +92,11 @@ func explainAlert(e Explanation, own, direct []*node) Explanation {
 		roots = own
 	}
 
-	// What was found on the alert's own member comes first, and then the order is that of diagnose.
+	// Prefer a finding on the alert's own member. Otherwise, use the same order as diagnose.
 	slices.SortFunc(roots, func(a, b *node) int { return a.index - b.index })
 	first := roots[max(0, slices.IndexFunc(roots, func(n *node) bool { return e.Member != "" && n.Holder() == e.Member && !n.over() }))]
 
-	// The reader must learn of every member that is down, even of one that has a deeper cause.
+	// Mention every member that is down, even if its outage has a deeper cause.
 	for _, n := range own {
 		for _, c := range n.causes {
 			if c.ID == MemberDown && e.Member == "" {
@@ -111,12 +113,12 @@ func explainAlert(e Explanation, own, direct []*node) Explanation {
 	return e
 }
 
-// deepestCauses returns the causes of a finding that have none themselves. On the way through a
-// finding about the whole cluster, it does not stray to another member than the given one.
+// deepestCauses returns the root causes of a finding. When it passes through a cluster-wide finding, it skips
+// causes on members other than the given one.
 func (n *node) deepestCauses(member string) (roots []*node) {
 	for _, c := range n.causes {
 		switch {
-		case c.ID == Unreachable: // It only sums up the members, and its causes are linked with them too.
+		case c.ID == Unreachable: // Unreachable only summarises the members, which are linked to its causes directly.
 		case c.canReach(member):
 			roots = append(roots, c.orDeeper(cmp.Or(member, c.Member))...)
 		}
@@ -124,7 +126,7 @@ func (n *node) deepestCauses(member string) (roots []*node) {
 	return roots
 }
 
-// orDeeper returns the deepest causes of a finding, or the finding if it has none.
+// orDeeper returns the root causes of a finding, or the finding itself if it has none.
 func (n *node) orDeeper(member string) []*node {
 	if roots := n.deepestCauses(member); len(roots) > 0 {
 		return roots
@@ -132,7 +134,7 @@ func (n *node) orDeeper(member string) []*node {
 	return []*node{n}
 }
 
-// heading says how much is claimed.
+// heading returns the prefix of an explanation, which indicates how certain the cause is.
 func (f Finding) heading(deeper bool) string {
 	switch {
 	case !deeper:
@@ -143,11 +145,12 @@ func (f Finding) heading(deeper bool) string {
 		return "Probable cause, no longer seen"
 	case f.ID.Has(Cause | Slowness):
 		return "Probable cause"
-	case f.Mismatch() && !f.forClients: // We do not see the handshakes of peers, which may well accept it.
+	case f.Mismatch() && !f.forClients: // We cannot see peer handshakes, and the peers may well accept the certificate.
 		return "Probable cause"
 	}
 	return "Cause"
 }
 
-// Holder returns the member of the finding, or the one that presents its certificate; "" if there is none.
+// Holder returns the finding's member, or else the member that presents the certificate in question. It
+// returns "" if there is neither.
 func (f Finding) Holder() string { return cmp.Or(f.Member, f.presenter) }

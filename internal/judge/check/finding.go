@@ -11,52 +11,53 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
-// Finding is one thing that the evidence shows. Its texts contain untrusted remote input.
+// Finding is a problem or remark that a check derived from the evidence. Its texts contain untrusted remote input.
 type Finding struct {
 	ID       ID               `json:"id"`
 	Severity cluster.Severity `json:"severity"`
 	Source   Source           `json:"source"`
-	// Member is a label. It is empty for the whole cluster, and if the evidence does not identify the member.
+	// Member is the label of the affected member. It is empty if the finding is about the whole cluster or
+	// the evidence does not identify the member.
 	Member  string   `json:"member,omitempty"`
-	Members []string `json:"members,omitempty"` // in place of Member, if it is about several
+	Members []string `json:"members,omitempty"` // replaces Member if several members are affected
 	Text    string   `json:"text"`
-	Figures []string `json:"figures"`        // the measurements, errors or lines that show it
-	Link    string   `json:"link,omitempty"` // to what others have written about it
+	Figures []string `json:"figures"`        // supporting measurements, errors or log lines
+	Link    string   `json:"link,omitempty"` // URL of an external reference
 	// Claim is what the text asserts about the member beyond the ID, such as CannotStart. Most findings have none.
 	Claim string `json:"claim,omitempty"`
 
-	// Since is when it began or, if that is not known, when it was first seen.
+	// Since is when the problem began or, if that is unknown, when it was first seen.
 	Since time.Time `json:"since,omitzero"`
-	// Ended is when it was last seen. It is zero while it lasts.
+	// Ended is when the problem was last seen. It is zero while the problem is ongoing.
 	Ended time.Time `json:"ended,omitzero"`
 
-	// Conclude sets these two.
-	ExplainedBy ID   `json:"explained_by,omitempty"` // empty for a deepest cause
-	Remark      bool `json:"remark"`                 // it bears on no present fault
+	// Conclude sets ExplainedBy and Remark.
+	ExplainedBy ID   `json:"explained_by,omitempty"` // empty for a root cause
+	Remark      bool `json:"remark"`                 // true if the finding is unrelated to any ongoing fault
 
-	// Advise sets these two, except for a Runbook that the detector has set.
+	// Advise sets Steps and Runbook, but keeps a Runbook that the detector has set.
 	Steps   []display.Step `json:"steps"`
 	Runbook string         `json:"runbook,omitempty"` // a URL
 
-	// Detail is what the steps of the entry need to know, such as the type of an alarm.
+	// Detail is extra information that the check's steps need, such as the type of an alarm.
 	Detail string `json:"-"`
-	// Peers has the peers to which connections still fail at the end of a log, by their IDs. A value is the address
-	// or the host name in the error; "" if that has neither.
+	// Peers lists the peers to which connections are still failing at the end of a log. It maps each peer ID
+	// to the address or host name in the error, or to "" if the error contains neither.
 	Peers map[string]string `json:"-"`
 
-	// briefs are short statements for alerts, the most specific first. They have no measurements, and
-	// do not name the member, so that one of them can stand for several members.
+	// briefs are short statements for alerts, most specific first. They contain neither measurements nor the
+	// member's name, so that one statement can apply to several members.
 	briefs []string
 
-	// These rule out links that the catalogue allows.
-	notRunning bool // no process listens, and only its log can say why
-	runs       bool // its process exists, so it may vote although it does not answer us
-	silent     bool // no connection to its host comes about, and so no handshake
-	learner    bool // its member has no vote
-	byOutage   bool // the members that are down account for it
+	// These fields rule out cause-and-effect links that Check.Explains would allow.
+	notRunning bool // no process is listening, and only the member's log can show why
+	runs       bool // the process exists, so the member may be voting even though it does not respond to us
+	silent     bool // we cannot connect to the member's host, so no TLS handshake takes place
+	learner    bool // the member is a learner
+	byOutage   bool // the members that are down are enough to explain the finding
 
-	// These add links for failed connections in a log, if the live evidence agrees.
-	cutsOff     bool     // they keep running members apart
+	// These fields add cause-and-effect links for failed connections in a log, if the live evidence agrees.
+	cutsOff     bool     // the failed connections separate members that are running
 	silentPeers []string // the labels of the peers that we cannot reach either
 
 	// Condense uses these to recognise and merge findings that restate each other.
@@ -66,30 +67,31 @@ type Finding struct {
 	diskStall   bool   // the finding is about a stall that the member's disk caused
 	mergedIDs   []ID
 
-	harms bool // its member works, and may not after the next restart or connection
+	harms bool // the member works now, but may fail at its next restart or connection
 
 	slowAnyway []string // the members whose slow probes our own throttling does not explain
 
-	presenter   string // the member that presents the certificate, if that is known
-	forClients  bool   // it does so at a client URL, which other members do not use
-	sparesPeers bool   // the members use other certificates between them
-	onlyPeers   bool   // it was seen at a peer URL, which clients do not use
+	presenter   string // the member that presents the certificate, if known
+	forClients  bool   // the certificate was seen at a client URL, which peers do not use
+	sparesPeers bool   // peer connections use a different certificate
+	onlyPeers   bool   // the certificate was seen at a peer URL, which clients do not use
 
-	mayCause []ID           // for a known defect
-	mend     []display.Step // in place of the steps of the entry, with the paths of this host
-	site     platform.Site  // of a member on this host
-	missed   *host.Member   // of another cluster, which the user may mean
-	caveat   string         // on the platform, if its steps depend on that
+	mayCause []ID           // the findings that a known defect can cause
+	mend     []display.Step // host-specific steps that replace the check's steps
+	site     platform.Site  // how the member is installed, if it is on this host
+	missed   *host.Member   // a stopped member of another cluster, which the user may have meant
+	caveat   string         // a note about the platform, if the steps depend on it
 }
 
-// decidesHealth reports whether the finding is a reason for the state of the cluster. A log shows
-// what has been, so it never is.
+// decidesHealth reports whether the finding affects the cluster's health state. Findings from a log never do,
+// because a log describes the past.
 func (f Finding) decidesHealth() bool { return f.ID.Has(DecidesHealth) && f.Source != Log }
 
 // over reports whether the finding has ended.
 func (f Finding) over() bool { return !f.Ended.IsZero() }
 
-// showsWhyItStopped reports whether a log or the host has shown what keeps its member from running. Slowness does not.
+// showsWhyItStopped reports whether the finding comes from a log or the host and explains why its member is
+// not running. Slowness does not count as an explanation.
 func (f Finding) showsWhyItStopped() bool {
 	if f.Source == Host {
 		return f.ID == MemberStopped || f.Severity == cluster.Critical
@@ -97,7 +99,8 @@ func (f Finding) showsWhyItStopped() bool {
 	return f.Source == Log && !f.over() && (f.ID.Has(Stops) || f.Severity == cluster.Critical && !f.ID.Has(Cause))
 }
 
-// hurtsClients reports whether clients suffer from it, now or after the next restart, although it does not decide the health.
+// hurtsClients reports whether the finding affects clients, now or after the next restart, even though it
+// does not affect the health state.
 func (f Finding) hurtsClients() bool {
 	switch subject := f.ID.Check().Subject; {
 	case f.over(), f.decidesHealth(), f.Severity == cluster.Info, f.Severity == cluster.SeverityUnknown, subject == Versions:
@@ -110,7 +113,7 @@ func (f Finding) hurtsClients() bool {
 	return f.harms
 }
 
-// canReach reports whether the finding can have an effect on that member, or on the cluster for "".
+// canReach reports whether the finding can affect the given member. An empty member means the whole cluster.
 func (f Finding) canReach(member string) bool {
 	own := f.Member
 	if f.forClients {
@@ -124,8 +127,8 @@ func (f Finding) About(member string) bool {
 	return f.Member == member || slices.Contains(f.Members, member)
 }
 
-// Sentence returns the text as it stands in a list of findings: with its members if it is about
-// several, marked if it is a symptom, and with its age if it has ended.
+// Sentence formats the finding's text for a list of findings. It adds the members if there are several, "As a
+// result" if the finding is a symptom, and the age if the finding has ended.
 func (f Finding) Sentence(now time.Time) string {
 	text := f.Text
 	if len(f.Members) > 0 {

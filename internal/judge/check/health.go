@@ -7,16 +7,16 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// Health is the one verdict on a cluster, which all faces show.
+// Health is the overall verdict on a cluster. Every front end shows the same Health.
 type Health struct {
 	State    cluster.HealthState
-	Members  map[string]cluster.HealthState // of each member on its own, by label
-	Findings []Finding                      // in the order of Conclude
+	Members  map[string]cluster.HealthState // the state of each individual member, keyed by label
+	Findings []Finding                      // ordered by Conclude
 
-	unchecked string // what the blind spots could hide
+	unchecked string // a summary of what could not be checked
 }
 
-// Assess runs the catalogue on the evidence.
+// Assess runs all detectors on the evidence and returns the resulting health.
 func Assess(e *Evidence) Health {
 	h := Health{Members: map[string]cluster.HealthState{}, unchecked: cluster.BlindSpotSummary(e.BlindSpots)}.With(find(e)...)
 
@@ -27,7 +27,7 @@ func Assess(e *Evidence) Health {
 	return h
 }
 
-// With returns the verdict after more findings, from detectors that have other evidence.
+// With returns the health re-evaluated with additional findings, from detectors that use other evidence.
 func (h Health) With(more ...Finding) Health {
 	h.Findings = Conclude(slices.Concat(h.Findings, more))
 	h.State = stateOf(h.Findings, func(Finding) bool { return true })
@@ -49,7 +49,7 @@ func (h Health) Reasons() []Finding {
 	return reasons
 }
 
-// Summary describes the health in a sentence: the worst reason, after its deepest cause if it has one.
+// Summary briefly describes the health. It gives the worst reason, preceded by its root cause if it has one.
 func (h Health) Summary() string {
 	reasons := h.Reasons()
 	switch {
@@ -65,8 +65,8 @@ func (h Health) Summary() string {
 	return reasons[0].Text
 }
 
-// Caution returns what hurts clients now or at the next restart, although the state of the cluster does not show it;
-// "" if nothing does, or if the cluster is unhealthy anyway.
+// Caution describes a problem that affects clients, now or at the next restart, but is not reflected in the
+// cluster's state. It returns "" if there is none, or if the cluster is unhealthy anyway.
 func (h Health) Caution() string {
 	i := slices.IndexFunc(h.Findings, Finding.hurtsClients)
 	if i < 0 || h.State == cluster.Unhealthy {
@@ -86,12 +86,13 @@ func Tolerance(h Health, v *cluster.Verdict) cluster.Opt[int] {
 	return v.FailureTolerance
 }
 
-// mayHaveMoreVotes reports whether a cluster that seems to have no member to spare may have one that does not answer us.
+// mayHaveMoreVotes reports whether the cluster appears to have no fault tolerance, but a member that is not
+// responding to us may still be voting.
 func (h Health) mayHaveMoreVotes() bool {
 	return slices.ContainsFunc(h.Findings, func(f Finding) bool { return f.ID == NoFaultTolerance && f.runs })
 }
 
-// stateOf returns the state that follows from the worst of the chosen reasons.
+// stateOf returns the state implied by the worst finding that affects health and matches the filter.
 func stateOf(findings []Finding, chosen func(Finding) bool) cluster.HealthState {
 	worst := cluster.Info
 	for _, f := range findings {
@@ -102,15 +103,16 @@ func stateOf(findings []Finding, chosen func(Finding) bool) cluster.HealthState 
 	return worst.State()
 }
 
-// StateOf returns the state that one subject would give a member, or the whole cluster for "".
+// StateOf returns a member's state, considering only the findings of one subject. An empty member means the
+// whole cluster.
 func (h Health) StateOf(subject Subject, member string) cluster.HealthState {
 	return stateOf(h.Findings, func(f Finding) bool {
 		return f.ID.Check().Subject == subject && (member == "" || f.Member == member)
 	})
 }
 
-// memberState is the health of a member on its own. A member that is down or partitioned is
-// unhealthy even if the cluster works without it, and one without a quorum is degraded even if it is up.
+// memberState returns the health of an individual member. A member that is down or partitioned is unhealthy
+// even if the cluster works without it, and a member without a quorum is degraded even if it is up.
 func memberState(m *cluster.Member, findings []Finding, v *cluster.Verdict) cluster.HealthState {
 	state := stateOf(findings, func(f Finding) bool { return f.Member == m.Label })
 	switch {

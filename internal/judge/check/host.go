@@ -9,11 +9,11 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
-// ThisHost is about what only the machine of a member shows. The detectors in the files host_*.go also find
-// most entries on settings, starts and data, without a log.
+// ThisHost groups the problems that are visible only on a member's host. The detectors in host_*.go can also
+// find most settings, start-up and data problems without a log.
 const ThisHost Subject = "The host of a member"
 
-// The entries on the host.
+// IDs of the host checks.
 const (
 	MemberStopped         ID = "member_stopped"
 	ContainerEnds         ID = "container_ends"
@@ -141,14 +141,15 @@ var thisHost = subject{name: ThisHost, checks: slices.Concat([]Check{
 	},
 }))}
 
-// seenOnHost are the entries that a log shows, and the host without one.
+// seenOnHost lists the checks that can be detected either from a log or by inspecting the host.
 var seenOnHost = []ID{
 	FlagUnknown, SettingInvalid, SettingsConflict, VariableConflicts, ConfigFileUnreadable, InitialClusterWrong, URLInvalid, AddressNotOfHost,
 	TokenSettingsInvalid, TimingInvalid, LoggingInvalid, TLSSettingsInvalid, CertificateFiles, DiskFull, DiskError, FileAccessDenied, DataDirLocked, DataDirUnusable,
 	AddressInUse, EtcdOlderThanData, MissingSnapshot, CorruptWAL, CorruptDatabase, MemberRemoved, DefinitionInvalid,
 }
 
-// startAgain comes after the steps of the causes, because it belongs to their symptom.
+// startAgain returns the steps that start a stopped member. They belong to the symptom, so a plan lists them
+// after the steps that fix the causes.
 func startAgain(s *Situation, f Finding) []display.Step {
 	site := cmp.Or(f.site, s.where())
 	needsNewData := slices.ContainsFunc(s.findings, func(cause Finding) bool {
@@ -156,7 +157,7 @@ func startAgain(s *Situation, f Finding) []display.Step {
 	})
 	switch {
 	case s.hasLostData(f.Member), needsNewData:
-		return nil // Their steps end with a start.
+		return nil // The steps for those causes already end by starting the member.
 	case f.ExplainedBy != "":
 		return []display.Step{site.Do("Then start "+f.Member+":", func(site platform.Site) []string { return slices.Concat(site.Reload(), site.Resume()) })}
 	case f.Detail == bySignal:
@@ -169,12 +170,12 @@ func startAgain(s *Situation, f Finding) []display.Step {
 }
 
 func startThePeers(s *Situation, f Finding) []display.Step {
-	if s.has(ClusterIDMismatch) { // Its peers run, and this directory may be the wrong one to go on from.
+	if s.has(ClusterIDMismatch) { // The peers are running, and this data directory may be the wrong one to recover from.
 		return do("Its peers report the ID of another cluster, so it may have started without its data. " + checkPaths)
 	}
 
 	peersMayBeDown := f.ExplainedBy == "" || f.ExplainedBy == PeerDown || f.ExplainedBy.Check().Subject == Causes
-	if !peersMayBeDown { // Peers that fail in a handshake run.
+	if !peersMayBeDown { // A peer that fails a TLS handshake must be running.
 		return nil
 	}
 
@@ -200,7 +201,7 @@ func startThePeers(s *Situation, f Finding) []display.Step {
 	return []display.Step{busy, others, repair}
 }
 
-// onThisHost returns the member of this host with that label; nil if there is none.
+// onThisHost returns the member on this host with the given label, or nil if there is none.
 func (s *Situation) onThisHost(label string) *host.Member {
 	if s.Host == nil {
 		return nil
@@ -208,7 +209,7 @@ func (s *Situation) onThisHost(label string) *host.Member {
 
 	live := s.member(label)
 	for _, m := range s.Host.Members {
-		// The member list has the old name until the member has run with the new one.
+		// After a rename, the member list keeps the old name until the member has run with the new name.
 		stored, known := m.Data.Stored.Get()
 		hasItsData := known && live != nil && stored.ID == live.ID && !runs(live)
 		if (m.Name() == label || hasItsData) && !m.Foreign {

@@ -32,7 +32,7 @@ func (in *inspection) checkAddresses() {
 	}
 }
 
-// initialPeers returns the URLs of the other members in --initial-cluster, by their names.
+// initialPeers returns the names and first URLs of the other members in --initial-cluster, sorted by name.
 func (in *inspection) initialPeers() (names []string, urls []host.URL) {
 	initial, own := in.Settings.InitialCluster(), in.Settings.Get("name").Value
 	for _, name := range slices.Sorted(maps.Keys(initial)) {
@@ -59,8 +59,8 @@ func (in *inspection) checkProxy() {
 	}
 }
 
-// checkStoredCluster returns false if the member is alone, although it was told to begin with others. A package
-// that starts etcd before it is configured leaves such data.
+// checkStoredCluster records a flaw and returns false if the member list has only one member although
+// --initial-cluster lists others. This happens when a package starts etcd before it is configured.
 func (in *inspection) checkStoredCluster() bool {
 	_, members := in.memberList()
 	others, _ := in.initialPeers()
@@ -88,7 +88,7 @@ func (in *inspection) checkSockets() {
 				continue
 			}
 
-			// etcd serves http and https for clients on one socket if both name it alike.
+			// etcd serves http and https clients on one socket if both URLs have the same address and port.
 			twice := slices.IndexFunc(earlier, func(o opened) bool {
 				return host.Overlap(o.socket, socket) && (o.by.Name != flag || o.socket != socket || flag != "listen-client-urls")
 			})
@@ -111,7 +111,7 @@ func (in *inspection) lacksAddress(address netip.Addr) bool {
 	return !in.OwnNetwork && len(in.here.Addresses) > 0 && !in.here.AnyAddress && !in.here.Has(address)
 }
 
-// absentAddresses returns the addresses in these settings that the host does not have.
+// absentAddresses returns the IP addresses in the given flags that are not assigned to this host.
 func (in *inspection) absentAddresses(flags ...string) (absent []netip.Addr) {
 	for _, flag := range flags {
 		if !in.reads(in.Settings.Get(flag)) {
@@ -129,11 +129,11 @@ func (in *inspection) absentAddresses(flags ...string) (absent []netip.Addr) {
 
 func (in *inspection) checkAbsentAddresses() {
 	does := stopsStart
-	if in.Prepared && in.Site.Unit != "" && !in.Generated { // A command of its unit may add the address.
+	if in.Prepared && in.Site.Unit != "" && !in.Generated { // A command in the unit may add the address before etcd starts.
 		does = mayStop
 	}
 
-	const maxAddresses = 4 // A longer list was not meant for this host at all.
+	const maxAddresses = 4 // With more absent addresses, the settings were meant for another host.
 	all := in.absentAddresses(host.ListenFlags...)
 	for _, absent := range all[:min(len(all), maxAddresses)] {
 		mend := do("If "+absent.String()+" is assigned late during boot, start etcd after the network is up. "+
@@ -166,8 +166,8 @@ func (in *inspection) checkAdvertised() {
 	}
 }
 
-// checkAdvertisedElsewhere finds a working member that still advertises a former address of its host. NAT may lead
-// here from such an address, so our own connection to it must have failed too.
+// checkAdvertisedElsewhere detects a working member that still advertises a former address of its host. NAT
+// may forward such an address to this host, so it is reported only if our own connection to it failed too.
 func (in *inspection) checkAdvertisedElsewhere(failed []cluster.EndpointFailure) {
 	works := in.live != nil && cluster.IsTrue(in.live.Confirmed)
 	reported := in.hasMoved() || len(in.absentAddresses(host.ListenFlags...)) > 0
@@ -190,7 +190,8 @@ func (in *inspection) checkAdvertisedElsewhere(failed []cluster.EndpointFailure)
 	}
 }
 
-// mayServe is also true for addresses of other hosts, and for ports that a proxy holds, which may lead here.
+// mayServe reports whether connections to u may reach one of the URLs in listenFlag. That includes addresses
+// of other hosts and ports held by a proxy, because either may forward to the member.
 func (in *inspection) mayServe(listenFlag string, u host.URL) bool {
 	socket, numeric := u.Socket()
 	if !numeric {
@@ -208,7 +209,7 @@ func (in *inspection) mayServe(listenFlag string, u host.URL) bool {
 	})
 }
 
-// requiresTLS reports whether a URL has http, but the member serves that port only with https.
+// requiresTLS reports whether u uses http although the member serves that port only over https.
 func (in *inspection) requiresTLS(listenFlag string, u host.URL) bool {
 	schemes := map[string]bool{}
 	for _, l := range in.Settings.URLs(listenFlag) {
@@ -247,7 +248,7 @@ func (in *inspection) serveOrCorrect(s side, unserved []host.URL) []display.Step
 		return u
 	}
 
-	// The advice must not give up TLS, or advertise an address that is wrong too.
+	// The advice must neither drop TLS nor advertise another wrong address.
 	isSafe := (served.TLS() || !unserved[0].TLS()) && len(in.absentAddresses(listen.Name)) == 0
 	if steps := in.readdress(serve+". Otherwise, set", change, flags...); steps != nil && isSafe {
 		return steps
@@ -260,7 +261,8 @@ func (in *inspection) serveOrCorrect(s side, unserved []host.URL) []display.Step
 	return in.putIntoEffect(strings.TrimSpace(serve+". Otherwise, correct "+others+". "+in.style().Where()), nil)
 }
 
-// addressesLike returns a few addresses of the same family at which other hosts may reach this one.
+// addressesLike returns up to four of this host's addresses that other hosts may be able to reach, in the
+// same address family as other.
 func (in *inspection) addressesLike(other netip.Addr) (like []string) {
 	for _, a := range in.here.Addresses {
 		if a.Is4() == other.Is4() && !a.IsLoopback() && !a.IsLinkLocalUnicast() && len(like) < 4 {
@@ -285,12 +287,14 @@ func (in *inspection) portIsHeld(setting host.Setting, socket netip.AddrPort, ho
 	in.add(AddressInUse, stopsStart, mend, "%s is listening on %s, which the member needs for %v", who, holder.Address, setting)
 }
 
-// isOwnList reports whether --initial-cluster has a list. etcd takes its default for none, even if it is written out.
+// isOwnList reports whether --initial-cluster is set to something other than its default. etcd treats the
+// default value as unset, even if it is given explicitly.
 func isOwnList(initial host.Setting) bool {
 	return initial.Value.Present() && !initial.Value.Is("default=http://localhost:2380")
 }
 
-// checkInitialCluster follows VerifyBootstrap in etcd's server/config/config.go, which only a member without data passes through.
+// checkInitialCluster validates --initial-cluster in the same way as VerifyBootstrap in etcd's
+// server/config/config.go, which runs only for a member without data.
 func (in *inspection) checkInitialCluster() {
 	list, name, own := in.Settings.Get("initial-cluster"), in.Settings.Get("name"), in.Settings.Get("initial-advertise-peer-urls")
 	if !isOwnList(list) || name.Value.Unknown() || own.Value.Unknown() {
@@ -319,7 +323,8 @@ func (in *inspection) checkInitialCluster() {
 		}
 	}
 
-	// etcd resolves names before it compares, which we do not.
+	// etcd resolves host names before comparing URLs. We do not, so URLs with names are compared only by
+	// scheme and port.
 	advertised := in.Settings.URLs(own.Name)
 	named := slices.ContainsFunc(slices.Concat(its, advertised), func(u host.URL) bool { _, ok := u.Socket(); return !ok || u.Host == "localhost" })
 	ports := func(urls []host.URL) (all []string) {

@@ -9,7 +9,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
-// checkChanges compares the next start with the process. What platforms work out at each start is left out.
+// checkChanges compares the settings for the next start with those of the running process. It skips settings
+// that the platform computes at each start.
 func (in *inspection) checkChanges() {
 	if in.Process == nil || in.Process.Settings.Partial || in.Settings.Partial {
 		return
@@ -29,7 +30,7 @@ func (in *inspection) checkChanges() {
 		restart = nil
 	}
 
-	// A restart with this flag does harm, and none is needed to be rid of it.
+	// Ignore --force-new-cluster: restarting with it is harmful, and removing it needs no restart.
 	compared := func(name string) bool { return in.knows(name) && name != host.ForceNewCluster }
 
 	var changes []string

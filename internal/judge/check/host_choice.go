@@ -9,8 +9,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
-// doubts returns the findings that keep a cluster from passing for another one. If it is in trouble itself,
-// they would only distract.
+// doubts returns findings which warn that the detected cluster may not be the one that the user meant. They
+// are omitted if the detected cluster has problems of its own, because they would only distract.
 func doubts(here *host.Host, e *Evidence, state cluster.HealthState) (found []Finding) {
 	for _, d := range here.Doubts() {
 		if state == cluster.Unhealthy || d.Stopped != nil && (state != cluster.Healthy || mayBeWhatAnswers(here, d.Stopped, e)) {
@@ -21,7 +21,8 @@ func doubts(here *host.Host, e *Evidence, state cluster.HealthState) (found []Fi
 	return found
 }
 
-// mayBeWhatAnswers reports whether a member seems stopped only because its process is hidden from us.
+// mayBeWhatAnswers reports whether an apparently stopped member may in fact be the one responding to us, with
+// its process hidden.
 func mayBeWhatAnswers(here *host.Host, m *host.Member, e *Evidence) bool {
 	in := inspect(here, m, e)
 	if len(here.Members) == 0 {

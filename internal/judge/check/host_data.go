@@ -12,9 +12,10 @@ import (
 )
 
 const (
-	// walSegment is what etcd allocates for each file of its log (SegmentSizeBytes in server/storage/wal).
+	// walSegment is the size in bytes that etcd preallocates for each WAL file (SegmentSizeBytes in
+	// server/storage/wal).
 	walSegment = 64_000_000
-	// noRoom is too little for the database to grow.
+	// noRoom is the free space in bytes below which the database cannot grow.
 	noRoom = 256 << 10
 )
 
@@ -69,7 +70,7 @@ func (in *inspection) checkData(v *cluster.Verdict) {
 	case d.Refused != nil:
 		in.add(FileAccessDenied, unlessPrepared, in.grantData(setting),
 			"it is not permitted to use its data in %s, its %v: %s", d.OnHost, setting, refused(d.Refused))
-	case d.LockedBy != 0 && (in.Process != nil || !in.runs()): // etcd waits for the lock, without end.
+	case d.LockedBy != 0 && (in.Process != nil || !in.runs()): // etcd waits for the lock indefinitely.
 		mend := do("Identify that process. If it is a defragmentation, let it finish. "+
 			"If it is another etcd, stop it only if it is not the one serving the clients:",
 			"ps -o pid,user,unit,args -p "+strconv.Itoa(d.LockedBy))
@@ -82,7 +83,8 @@ func (in *inspection) checkData(v *cluster.Verdict) {
 	}
 }
 
-// grantData touches only what is etcd's, because a mistyped path may name any directory.
+// grantData returns the steps that give etcd's user ownership of the data directory. The commands change only
+// etcd's own files, because a mistyped path could point to any directory.
 func (in *inspection) grantData(setting host.Setting) []display.Step {
 	d := &in.Data
 	if !d.HasMember && !d.Empty {
@@ -115,7 +117,7 @@ func (in *inspection) checkDisk() {
 		in.add(DiskFull, stopsStart, free, "%s, which holds %s, has no inodes left", disk.MountPoint, dir)
 	case disk.Free < walSegment && !in.Data.HasLog && in.Data.Unchecked == "":
 		in.add(DiskFull, stopsStart, free, "%s, which holds %s, is full: %s left", disk.MountPoint, dir, left)
-	case disk.Free < noRoom: // etcd starts if the files that it has allocated have room.
+	case disk.Free < noRoom: // etcd still starts if its preallocated files have room.
 		in.add(DiskFull, mayStop, free, "%s, which holds %s, is full: %s left", disk.MountPoint, dir, left)
 	case disk.Free < walSegment:
 		in.add(DiskFull, mayStop, free, "%s, which holds %s, has %s left, and the next WAL file needs 64 MB", disk.MountPoint, dir, left)
@@ -136,7 +138,7 @@ func (in *inspection) checkStored(stored host.Stored, v *cluster.Verdict) {
 	binary, knownBinary := cluster.ParseRelease(in.Minor() + ".0")
 	data, knownData := cluster.ParseRelease(stored.Version)
 
-	// The list of a member without a quorum may be from before this one was added.
+	// A member without a quorum may return a stale member list from before this member was added.
 	current := cluster.IsFalse(v.MembershipStale) && slices.Contains(v.ClusterIDs, stored.ClusterID)
 	dropped := current && len(in.list) > 0 && stored.ID != 0 && cluster.FindMember(in.list, stored.ID).PeerURLs == nil
 	onlyDatabaseLost := stored.Replay != nil && stored.Replay.DropsDatabase && len(stored.Replay.Snapshots) == 0
@@ -152,13 +154,13 @@ func (in *inspection) checkStored(stored host.Stored, v *cluster.Verdict) {
 		in.add(EtcdOlderThanData, stopsStart, nil, "%s contains data from cluster version %d.%d, but %s starts etcd %s",
 			dir, data[0], data[1], cmp.Or(in.Definition, "it"), in.Version)
 	case onlyDatabaseLost && binary.Compare(cluster.Release{3, 7}) < 0:
-		// Without a .snap file, these versions build the database again by themselves.
+		// Without a .snap file, these versions rebuild the database automatically.
 	case stored.Gap != "":
 		in.add(MissingSnapshot, stopsStart, nil, "in %s, %s", dir, stored.Gap)
 	}
 }
 
-// mayDowngrade reports whether an etcd 3.4 may have been told to accept data of that version.
+// mayDowngrade reports whether etcd 3.4 may be configured to accept data of the given version.
 func (in *inspection) mayDowngrade(data cluster.Release) bool {
 	_, told := in.Settings.Lookup(acceptsNextVersion)
 	return (told || in.Settings.Partial) && data.Minor() == cluster.Release{3, 5}

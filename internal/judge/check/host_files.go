@@ -14,10 +14,11 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
-// side is one of the two sets of certificates that a member has.
+// side describes the flags for either the peer or the client side of a member, each of which has its own
+// certificates.
 type side struct {
-	prefix     string   // of its flags
-	listen     []string // the flags of the URLs that use it
+	prefix     string   // the prefix of its TLS flags
+	listen     []string // the flags for its listen URLs
 	advertised string
 	effect     effect
 }
@@ -61,7 +62,8 @@ func (in *inspection) checkFiles() {
 	}
 }
 
-// checkWALDir is for a log on a disk of its own. etcd creates it beside that path, and then renames it.
+// checkWALDir checks a separate --wal-dir, as used for a dedicated WAL disk. etcd creates the WAL in a
+// sibling directory and then renames it.
 func (in *inspection) checkWALDir() {
 	switch dir, setting := in.Files["wal-dir"], in.Settings.Get("wal-dir"); {
 	case dir.Name == "", dir.Unchecked != "":
@@ -76,16 +78,16 @@ func (in *inspection) checkWALDir() {
 	}
 }
 
-// checkNamedFiles reports the faults of files that hold whatever the other settings are.
+// checkNamedFiles reports the problems with TLS files that apply regardless of the other settings.
 func (in *inspection) checkNamedFiles() {
 	for _, s := range sides {
 		in.checkTLSFiles(s)
 	}
 }
 
-// checkTLSFiles returns false if etcd cannot use one of the files of a side.
+// checkTLSFiles checks the TLS files of the peer or client side, and returns false if etcd cannot use one of them.
 func (in *inspection) checkTLSFiles(s side) (usable bool) {
-	// etcd loads the files for peers in any case, because it also connects with them.
+	// etcd always loads the peer files, because it also uses them for outgoing connections.
 	if s.prefix == "" && !in.Settings.ServesTLS(s.listen...) {
 		return true
 	}
@@ -97,7 +99,7 @@ func (in *inspection) checkTLSFiles(s side) (usable bool) {
 	return usable
 }
 
-// checkTLSFlags returns false if a URL with TLS lacks its certificate or key.
+// checkTLSFlags records a flaw and returns false if a listen URL uses TLS but the certificate or key flag is not set.
 func (in *inspection) checkTLSFlags(s side) bool {
 	if !in.Settings.Get(s.prefix + "auto-tls").Off() {
 		return true
@@ -136,7 +138,8 @@ func (in *inspection) checkTLSFile(s side, name string) (usable bool) {
 		return true
 	}
 
-	// An authority is read once, and etcd starts even if the file has none, but not if it has anything else in PEM.
+	// etcd reads the CA file once, at start-up. It starts if the file contains no certificate, but not if the
+	// file contains other PEM blocks.
 	does, id := s.effect, CertificateFiles
 	if name == "trusted-ca-file" {
 		does = stopsStart
@@ -158,7 +161,8 @@ func (in *inspection) checkTLSFile(s side, name string) (usable bool) {
 	return file.Invalid == ""
 }
 
-// checkFile returns false unless etcd can read a file, and we could.
+// checkFile records any problem with accessing a file. It returns true only if etcd can read the file and we
+// were able to check it.
 func (in *inspection) checkFile(id ID, does effect, setting host.Setting, file host.File) bool {
 	switch {
 	case file.OnHost == "" && file.Refused != nil:
@@ -179,8 +183,8 @@ func (in *inspection) checkFile(id ID, does effect, setting host.Setting, file h
 	return false
 }
 
-// addWithheld is for a path that etcd may not use, and that a user other than root may have chosen. A command that
-// grants the permission could give that user any file.
+// addWithheld records that etcd cannot access a path which a non-root user may control. It suggests no
+// command, because granting access could expose an arbitrary file to that user.
 func (in *inspection) addWithheld(does effect, verb string, setting host.Setting, p host.Path) {
 	mend := do("Users other than root can control that path, so first check that it is meant for etcd. " +
 		"If it is, change its owner to " + p.Refused.User.Name + ". Otherwise, correct the path.")
@@ -193,8 +197,8 @@ func refused(r *host.Refusal) string {
 
 func octal(mode fs.FileMode) string { return fmt.Sprintf("%04o", mode.Perm()) }
 
-// grant returns the step that gives the user of etcd these permissions. What is not etcd's by its path may be
-// in use by other programs, and keeps its owner.
+// grant returns the step that gives etcd's user the given permissions on a path. A path that does not contain
+// "etcd" may be used by other programs, so its owner is not changed.
 func grant(p host.Path, permissions string) []display.Step {
 	user, at := display.ShellQuote(p.Refused.User.Name), display.ShellQuote(p.Refused.Path)
 	switch own := strings.Contains(p.Refused.Path, "etcd"); {

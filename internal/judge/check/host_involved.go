@@ -8,9 +8,10 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
-// On the host of a member, we find what we would from elsewhere, and can also say where it is configured.
+// On a member's host, the findings are the same as from elsewhere, but they can also show where the relevant
+// setting is configured.
 
-// involved has the flags behind findings that do not come from the host.
+// involved maps findings from sources other than the host to the etcd flags that are relevant to them.
 var involved = map[ID][]string{
 	ClientURLLocal:    {"advertise-client-urls"},
 	PeerURLLocal:      {"initial-advertise-peer-urls"},
@@ -21,7 +22,7 @@ var involved = map[ID][]string{
 	NeverCompacted:    {"auto-compaction-retention"},
 }
 
-// withSettings adds the settings that the member was given to the findings which involve them.
+// withSettings adds the member's relevant settings to the figures of each finding.
 func (in *inspection) withSettings(findings []Finding) []Finding {
 	findings = slices.Clone(findings)
 	for i, f := range findings {
@@ -43,7 +44,8 @@ func (in *inspection) withSettings(findings []Finding) []Finding {
 	return findings
 }
 
-// settingInUse prefers the copy in the member's files, which has the line to edit.
+// settingInUse returns the effective setting for a flag. If the member's files have the same value, it
+// returns that copy, which includes the line to edit.
 func settingInUse(m *host.Member, flag string) host.Setting {
 	used := m.InUse().Get(flag)
 	if written := m.Settings.Get(flag); written.Value == used.Value {
@@ -52,7 +54,8 @@ func settingInUse(m *host.Member, flag string) host.Setting {
 	return used
 }
 
-// localClientURLs finds what a client on another host would, if the member listens for such clients.
+// localClientURLs returns the ClientURLLocal findings that a run from another host would report, provided
+// that the member listens for remote clients.
 func (in *inspection) localClientURLs(e *Evidence) []Finding {
 	onNetwork := slices.ContainsFunc(in.InUse().URLs("listen-client-urls"), func(u host.URL) bool {
 		socket, ok := u.Socket()
@@ -67,7 +70,8 @@ func (in *inspection) localClientURLs(e *Evidence) []Finding {
 	return s.found
 }
 
-// joinInstead returns a step for a member of this host that does not answer, and was told to found a cluster.
+// joinInstead returns a step for an unresponsive member on this host that is configured to bootstrap a new
+// cluster instead of joining one. It returns nil for any other member.
 func (s *Situation) joinInstead(label string) []display.Step {
 	m := s.onThisHost(label)
 	if m == nil || !m.Quotable() || runs(s.member(label)) {

@@ -13,10 +13,11 @@ import (
 
 const advertisedToPeers, listenForPeers = "initial-advertise-peer-urls", "listen-peer-urls"
 
-// notListening is the Detail of PeerURLChanged if the running process is already out of its peers' reach.
+// notListening is the Detail of a PeerURLChanged finding if the peers already cannot reach the running process.
 const notListening = "not listening"
 
-// memberList returns the ID of the member and the list: that of the cluster, or else the copy in its data.
+// memberList returns the member's ID and the member list, from the live cluster if possible and otherwise
+// from the data directory.
 func (in *inspection) memberList() (own cluster.ID, members []cluster.ListedMember) {
 	if in.live != nil {
 		return in.live.ID, in.list
@@ -25,25 +26,25 @@ func (in *inspection) memberList() (own cluster.ID, members []cluster.ListedMemb
 	return stored.ID, stored.Members
 }
 
-// asListed returns the member as its peers know it; it has no URLs if that is unknown.
+// asListed returns the member's entry in the member list. The entry has no URLs if it is unknown.
 func (in *inspection) asListed() cluster.ListedMember {
 	own, members := in.memberList()
 	return cluster.FindMember(members, own)
 }
 
-// hasMoved reports whether the settings give a member with data other peer URLs than the member list has.
+// hasMoved reports whether the member has data and its configured peer URLs differ from those in the member list.
 func (in *inspection) hasMoved() bool {
 	own, set := in.Settings.Lookup(advertisedToPeers)
 	listed := slices.Sorted(slices.Values(in.asListed().PeerURLs))
 	return in.Data.HasLog && set && !own.Value.Unknown() && len(listed) > 0 && !slices.Equal(listed, host.Texts(in.Settings.URLs(own.Name)))
 }
 
-// checkStoredPeerURLs compares the settings with the member list, by which alone the peers connect.
+// checkStoredPeerURLs compares the configured peer URLs with the member list, which is all that peers use to connect.
 func (in *inspection) checkStoredPeerURLs() {
 	listed, moved := in.asListed(), in.hasMoved()
 	own, set := in.Settings.Lookup(advertisedToPeers)
 	_, listens := in.Settings.Lookup(listenForPeers)
-	if len(listed.PeerURLs) == 0 || (!moved && (set || !listens)) { // checkAdvertised judges a URL that is in both.
+	if len(listed.PeerURLs) == 0 || (!moved && (set || !listens)) { // checkAdvertised covers a URL that is both configured and listed.
 		return
 	}
 
@@ -80,10 +81,11 @@ func (in *inspection) checkStoredPeerURLs() {
 		"the member list has %s, which its peers connect to, but %v is %s", urls, listen, listen.Quoted())
 }
 
-// finishMove returns the steps for settings that still have a listed address which the host has lost.
+// finishMove returns the steps for settings that still contain a peer address from the member list that the
+// host no longer has.
 func (in *inspection) finishMove() (steps []display.Step) {
 	advertised := in.Settings.URLs(advertisedToPeers)
-	if len(advertised) == 0 || len(in.absentAddresses(host.ListenFlags...)) > 0 { // AddressNotOfHost names them.
+	if len(advertised) == 0 || len(in.absentAddresses(host.ListenFlags...)) > 0 { // AddressNotOfHost already reports these settings.
 		return nil
 	}
 
@@ -97,8 +99,9 @@ func (in *inspection) finishMove() (steps []display.Step) {
 	return steps
 }
 
-// mayListenAt reports whether connections to a URL can reach a member with these settings. The port of another
-// program may lead here, and so may a name or an address of another host, unless the member has moved.
+// mayListenAt reports whether connections to url may reach a member with the given settings. A port held by
+// another program may forward to the member. So may a host name or another host's address, unless the member
+// has moved.
 func (in *inspection) mayListenAt(s host.Settings, url string, moved bool) bool {
 	u, err := host.ParseURL(url)
 	if err != nil || u.Unix() || in.OwnNetwork || len(in.here.Addresses) == 0 || s.Get(listenForPeers).Value.Unknown() {
@@ -124,7 +127,7 @@ func (in *inspection) mayListenAt(s host.Settings, url string, moved bool) bool 
 
 var memberID = regexp.MustCompile(`\b[0-9a-f]{8,16}\b`)
 
-// peersIn returns the addresses of the other members that the line of a finding has only by their IDs.
+// peersIn returns a figure with the peer URL of each other member whose ID appears in the finding's log line.
 func (in *inspection) peersIn(logged Finding) (figures []string) {
 	if len(logged.Figures) == 0 {
 		return nil

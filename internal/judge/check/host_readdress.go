@@ -11,24 +11,25 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
-// A member's address is in up to seven settings, in its certificates and in the member list. etcd starts once the
-// listen URLs are right, but clients and peers follow the others, so the steps in this file correct all of them.
+// A member's address appears in up to seven settings, in its certificates and in the member list. etcd starts
+// as soon as the listen URLs are right, but clients and peers rely on the rest, so the steps in this file
+// correct all of them.
 
 const (
 	advertisedToClients = "advertise-client-urls"
 	listenForClients    = "listen-client-urls"
 	initialCluster      = "initial-cluster"
 
-	// anyAddress stands for an address that the operator has to choose.
+	// anyAddress is the placeholder for an address that the operator has to choose.
 	anyAddress = "ADDRESS"
 )
 
 var addressFlags = slices.Concat(host.ListenFlags, []string{advertisedToClients, advertisedToPeers, initialCluster})
 
-// urlChange returns the correct URL for one of the member's own, which may be the same.
+// urlChange maps one of the member's URLs to its corrected form, which may be unchanged.
 type urlChange func(host.URL) host.URL
 
-// replaceHost returns the change from one address to another.
+// replaceHost returns a urlChange that replaces the address old with another host.
 func replaceHost(old netip.Addr, with string) urlChange {
 	return func(u host.URL) host.URL {
 		if socket, ok := u.Socket(); ok && socket.Addr() == old {
@@ -38,7 +39,7 @@ func replaceHost(old netip.Addr, with string) urlChange {
 	}
 }
 
-// apply changes the entries of a comma-separated list that consist of the prefix and a URL.
+// apply rewrites each entry of a comma-separated list that consists of prefix followed by a URL.
 func (change urlChange) apply(list, prefix string) (_ string, changed bool) {
 	var entries []string
 	for entry := range strings.SplitSeq(list, ",") {
@@ -76,8 +77,8 @@ func (in *inspection) corrections(change urlChange, flags ...string) (wrong []ho
 	return wrong, phrases
 }
 
-// readdress returns the step that applies a change to these flags and puts it into effect; nil if it affects none.
-// Its text begins with lead, such as "If the host has moved, set".
+// readdress returns the step that applies a URL change to the given flags and puts it into effect, or nil if
+// no flag is affected. The step's text begins with lead, such as "If the host has moved, set".
 func (in *inspection) readdress(lead string, change urlChange, flags ...string) []display.Step {
 	wrong, phrases := in.corrections(change, flags...)
 	if len(wrong) == 0 {
@@ -99,8 +100,8 @@ func (in *inspection) readdress(lead string, change urlChange, flags ...string) 
 	return in.putIntoEffect(strings.Join(sentences, " "), update)
 }
 
-// putIntoEffect returns a step in which an edit is followed by a restart and by the update of the member list, if any.
-// A stopped member is started by the step of MemberStopped, unless the update needs its vote.
+// putIntoEffect returns a step that consists of an edit, a restart and an optional update of the member list.
+// Starting a stopped member is left to the MemberStopped step, unless the update needs the member's vote.
 func (in *inspection) putIntoEffect(edit string, update []string) []display.Step {
 	verb, start := "start", slices.Concat(in.Site.Reload(), in.Site.Resume())
 	if in.runs() {
@@ -121,12 +122,12 @@ func (in *inspection) putIntoEffect(edit string, update []string) []display.Step
 	return do(edit+" Then "+verb+" the member and, once it is responding, update the member list:", slices.Concat(start, []string{responds}, update)...)
 }
 
-// updateMemberList returns the command that applies a change to the member list; nil if that needs none.
+// updateMemberList returns the command that applies a URL change to the member list, or nil if no update is needed.
 func (in *inspection) updateMemberList(change urlChange) []string {
 	listed := in.asListed()
 	urls, changed := change.apply(strings.Join(listed.PeerURLs, ","), "")
 
-	// The clone of a disk must not take the place of the original. PeerURLChanged has its own command.
+	// A member on a cloned disk must not take the place of the original. PeerURLChanged suggests its own command.
 	runsElsewhere := in.Process == nil && runs(in.live)
 	if !changed || runsElsewhere || in.hasMoved() {
 		return nil
@@ -160,7 +161,8 @@ func (in *inspection) certificatesToReissue(change urlChange, flags []string) (s
 	return slices.Compact(sentences)
 }
 
-// leaveAddress returns the steps for an address that the member's settings have and its host does not.
+// leaveAddress returns the steps that replace an address which is in the member's settings but is not
+// assigned to its host.
 func (in *inspection) leaveAddress(absent netip.Addr) []display.Step {
 	if in.Generated {
 		return do("If the address has changed, correct it in the configuration of " + in.Site.Title() + ", which generates these settings.")
@@ -168,7 +170,7 @@ func (in *inspection) leaveAddress(absent netip.Addr) []display.Step {
 
 	current := onlyAddress(in.addressesLike(absent))
 	if served, found := in.servedURL(listenForPeers); found && slices.Contains(in.addressesLike(absent), served.Host) {
-		current = served.Host // The operator has already made the choice there.
+		current = served.Host // The operator has already chosen this address in --listen-peer-urls.
 	}
 	change := replaceHost(absent, current)
 
@@ -183,7 +185,7 @@ func (in *inspection) leaveAddress(absent netip.Addr) []display.Step {
 	return steps
 }
 
-// onlyAddress returns a placeholder if there is a choice.
+// onlyAddress returns the address if there is exactly one, and otherwise a placeholder.
 func onlyAddress(addresses []string) string {
 	if len(addresses) != 1 {
 		return anyAddress
@@ -219,7 +221,7 @@ func (in *inspection) servedURL(listenFlag string) (_ host.URL, found bool) {
 	return host.URL{}, false
 }
 
-// leaveLoopback returns the step that makes one side of the member reachable from other hosts.
+// leaveLoopback returns the steps that make the member's client or peer URLs reachable from other hosts.
 func (in *inspection) leaveLoopback(lead, listenFlag string, flags ...string) []display.Step {
 	served, listens := in.servedURL(listenFlag)
 	if !listens {
@@ -244,7 +246,8 @@ func (in *inspection) leaveLoopback(lead, listenFlag string, flags ...string) []
 	return steps
 }
 
-// correctURLs returns steps with the exact values for a finding about the URLs of a member on this host; otherwise nil.
+// correctURLs returns steps with exact values for a finding about the URLs of a member on this host. It
+// returns nil for any other finding.
 func (s *Situation) correctURLs(f Finding) []display.Step {
 	m := s.onThisHost(f.Member)
 	if !m.SettingsKnown() || m.OwnNetwork || m.Generated {

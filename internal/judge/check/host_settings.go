@@ -11,10 +11,10 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
-// This file follows parse and Validate in etcd's server/etcdmain/config.go and server/embed/config.go.
+// This file mirrors parse and Validate in etcd's server/etcdmain/config.go and server/embed/config.go.
 
 func (in *inspection) checkDefinition() {
-	const maxFlaws = 20 // A file that has more is not the one that was meant.
+	const maxFlaws = 20 // A file with more flaws is probably the wrong file.
 	for _, f := range in.Flaws[:min(len(in.Flaws), maxFlaws)] {
 		clause, mend := f.Text, do("Correct "+f.Origin.String()+".")
 		if f.Origin.File != "" {
@@ -37,7 +37,7 @@ func (in *inspection) checkDefinition() {
 	}
 }
 
-// edit returns the step that changes a setting where it is written.
+// edit returns the step that changes a setting, including where the setting is defined.
 func (in *inspection) edit(s host.Setting, what string) []display.Step {
 	text := what + " in " + s.Origin.String() + "."
 	if file, _ := in.Settings.ConfigFile(); s.Origin.Line == 0 || in.Generated && file.Value.Is(s.Origin.File) {
@@ -49,7 +49,8 @@ func (in *inspection) edit(s host.Setting, what string) []display.Step {
 	return do(strings.TrimSpace(text))
 }
 
-// reject adds a setting that etcd does not take, unless the process runs with it: that etcd is newer than our table.
+// reject records a setting that etcd rejects. It does nothing if the running process already has the setting,
+// which means that this etcd is newer than our flag table.
 func (in *inspection) reject(id ID, s host.Setting, mend, format string, args ...any) {
 	same := func(running host.Setting) bool { return running.Written == s.Written && running.Value == s.Value }
 	if in.Process != nil && (s.Form != host.Key || !in.Process.FileChanged) && slices.ContainsFunc(in.Process.Settings.All, same) {
@@ -58,8 +59,9 @@ func (in *inspection) reject(id ID, s host.Setting, mend, format string, args ..
 	in.add(id, stopsStart, in.edit(s, mend), format, args...)
 }
 
-// checkSettings returns false if the settings are unknown, so that the other checks would judge defaults.
-// etcd stops at the first wrong setting, but the operator should learn of all of them at once.
+// checkSettings validates the member's settings. It returns false if they are unknown or too broken for the
+// other checks, which would then be evaluating defaults. etcd stops at the first invalid setting, but all of
+// them are reported here.
 func (in *inspection) checkSettings() (known bool) {
 	if in.Settings.Presumed {
 		return false
@@ -108,7 +110,7 @@ func (in *inspection) checkValues(reported []host.Setting) (rejected []host.Sett
 	return rejected
 }
 
-// interdependent matches the flags that other checks compare with each other, or follow to files and data.
+// interdependent matches the flags that other checks compare with each other or use to locate files and data.
 var interdependent = regexp.MustCompile(`^name$|-(urls|dir|file|auth)$|tls|^initial-cluster$|^(discovery|heartbeat|election|auto-compaction-mode)`)
 
 // misleads reports whether the other checks would draw wrong conclusions from a rejected setting.
@@ -120,7 +122,7 @@ func (in *inspection) misleads(s host.Setting) bool {
 	return s.Form == host.Operand || meant == "" || interdependent.MatchString(meant)
 }
 
-// minor returns the version for the table of flags; "" if it is not known which flags the member has.
+// minor returns the minor version to look up in the flag table, or "" if the member's flags are unknown.
 func (in *inspection) minor() string {
 	if slices.Contains(host.Minors, in.Minor()) {
 		return in.Minor()
@@ -140,11 +142,12 @@ func (in *inspection) knows(flag string) bool {
 
 const acceptsNextVersion = "next-cluster-version-compatible"
 
-// onlyIn34 are the flags of etcd 3.4.45 that neither 3.5 nor the help of our 3.4 has. Their values are not checked.
+// onlyIn34 lists the flags of etcd 3.4.45 that appear neither in 3.5 nor in the 3.4 help text behind our flag
+// table. Their values are not checked.
 var onlyIn34 = []string{"log-output", acceptsNextVersion}
 
-// lacks reports whether the member certainly does not have a flag. Our 3.4 is an early one, and later releases
-// got flags of 3.5.
+// lacks reports whether the member's version certainly does not support a flag. Our flag table is based on an
+// early 3.4 release, and later 3.4 releases gained flags from 3.5.
 func (in *inspection) lacks(flag string) bool {
 	if slices.Contains(onlyIn34, flag) {
 		return in.newerThan("3.4")
@@ -154,8 +157,8 @@ func (in *inspection) lacks(flag string) bool {
 	return !in.knows(flag) && !newer && (in.minor() != "3.4" || !slices.Contains(host.MinorsWith(flag), "3.5"))
 }
 
-// reads reports whether the member certainly looks at the value of a setting. A version that lacks a flag rejects
-// it, but passes over its variable and its key.
+// reads reports whether the member's version certainly uses a setting. etcd rejects an unknown flag, but
+// ignores an unknown environment variable or configuration key.
 func (in *inspection) reads(s host.Setting) bool {
 	switch minors := host.MinorsReading(s); {
 	case in.minor() != "":
@@ -167,7 +170,8 @@ func (in *inspection) reads(s host.Setting) bool {
 	}
 }
 
-// hint says what an unknown name may have been meant to be, in the spelling of that setting.
+// hint suggests what an unknown setting was meant to be, written in the same form (flag, variable or key). It
+// returns "" if it has no suggestion.
 func (in *inspection) hint(s host.Setting) string {
 	spell := func(flag string) string { return s.Form.Write(flag, "") }
 
@@ -187,10 +191,11 @@ func (in *inspection) hint(s host.Setting) string {
 
 func (in *inspection) etcd() string { return strings.TrimSpace("etcd " + in.minor()) }
 
-// directive matches the beginning of a line of a unit.
+// directive matches the start of a directive or a section header in a systemd unit.
 var directive = regexp.MustCompile(`^[A-Z][a-z]\w+=|^\[[A-Z]\w+\]$`)
 
-// checkCommandLine returns the arguments at which etcd would stop. A stray word after one of them may be its result.
+// checkCommandLine returns the arguments that would make etcd exit. It skips stray arguments after a rejected
+// one, which may have caused them.
 func (in *inspection) checkCommandLine() (rejected []host.Setting) {
 	_, fromFile := in.Settings.ConfigFile()
 	var previous host.Setting
@@ -210,7 +215,7 @@ func (in *inspection) checkCommandLine() (rejected []host.Setting) {
 		case s.Form != host.Flag:
 		case in.lacks(s.Name):
 			written := s.Written
-			if i := strings.IndexAny(written, " \t"); i >= 0 { // A value is in the same argument, and may be a secret.
+			if i := strings.IndexAny(written, " \t"); i >= 0 { // The argument includes a value, which may be a secret.
 				in.reject(FlagUnknown, s, "Join the flag and its value with =", "%s (%v) has a space before its value", written[:i], s.Origin)
 				break
 			}
@@ -229,7 +234,7 @@ func (in *inspection) checkCommandLine() (rejected []host.Setting) {
 	return rejected
 }
 
-// shown returns a stray argument for a message, unless it may be the value of a secret.
+// shown formats a stray argument for a message, or returns "" if the argument may be a secret.
 func shown(s, previous host.Setting) string {
 	text := s.Value.String()
 	if previous.Quoted() == host.Hidden || strings.Contains(text, "password") || strings.Contains(text, "token") {
@@ -253,7 +258,7 @@ func (in *inspection) checkIgnored() {
 		used, inFile := in.Settings.Lookup(s.Name)
 		switch {
 		case s.Name == "config-file", s.Form == host.Operand, s.Form == host.Variable && (s.Name == "version" || !s.Value.Present()):
-		case s.Form == host.Variable && !in.knows(s.Name) && in.hint(s) == "": // Platforms and images have such variables for their scripts.
+		case s.Form == host.Variable && !in.knows(s.Name) && in.hint(s) == "": // Platforms and images define such variables for their own scripts.
 		case s.Shape == host.Misplaced:
 			in.add(SettingIgnored, stopsNothing, in.edit(s, "Move or rename it"), "etcd ignores %v in that position. "+
 				"TLS keys, and only TLS keys, belong under client-transport-security and peer-transport-security, without the peer- prefix", s)
@@ -275,7 +280,8 @@ func (in *inspection) checkIgnored() {
 	}
 }
 
-// mindingData adds a warning to a step that puts ignored settings into effect, if these may name another directory.
+// mindingData adds a warning to a step that activates ignored settings, if those settings could change the
+// data directory.
 func (in *inspection) mindingData(mend []display.Step, ignored ...host.Setting) []display.Step {
 	byName := in.Settings.Get("data-dir").Origin.File == host.Default
 	namesPath := func(s host.Setting) bool {

@@ -11,7 +11,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
-// choices are the values of the flags that take only a few.
+// choices lists the valid values of each flag that accepts only a fixed set.
 var choices = map[string]struct {
 	id     ID
 	values []string
@@ -28,7 +28,7 @@ func (in *inspection) checkValue(s host.Setting, value string) {
 	invalid := func(id ID, why string) { in.reject(id, s, "Correct "+s.Written, "%v is %s, %s", s, s.Quoted(), why) }
 
 	kind, choice := host.KindOf(s.Name), choices[s.Name]
-	if strings.HasSuffix(s.Name, "-urls") { // In the file, they are one string.
+	if strings.HasSuffix(s.Name, "-urls") { // In the configuration file, a list of URLs is a single string.
 		kind = host.URLs
 	}
 	if why := wrongType(s, value, kind); why != "" {
@@ -62,7 +62,8 @@ func (in *inspection) checkValue(s host.Setting, value string) {
 	}
 }
 
-// gates are those in etcd's server/features/etcd_gate.go of 3.7. Patch releases add more, so an unknown one is not certain to fail.
+// gates lists the feature gates in server/features/etcd_gate.go of etcd 3.7. Patch releases add more, so an
+// unknown gate is not necessarily an error.
 var gates = []string{
 	"AllAlpha", "AllBeta", "CompactHashCheck", "FastLeaseKeepAlive", "InitialCorruptCheck", "LeaseCheckpoint", "LeaseCheckpointPersist",
 	"PriorityRequest", "SetMemberLocalAddr", "StopGRPCServiceOnDefrag", "TxnModeWriteWithSharedBuffer",
@@ -89,8 +90,9 @@ func isOutdatedChoice(value string) bool {
 	return value == "capnslog" || value == "warning" || value == "dpanic"
 }
 
-// wrongType says why a value does not fit the kind of its flag; "" if it does. The configuration file goes
-// through JSON, where a duration is a number, and nothing is converted from a string.
+// wrongType explains why a value does not match its flag's type, or returns "" if it matches. etcd parses the
+// configuration file through JSON, so a duration must be a number and strings are not converted to other
+// types.
 func wrongType(s host.Setting, value string, kind host.Kind) string {
 	_, notSwitch := strconv.ParseBool(value)
 	_, notInteger := strconv.ParseInt(value, 0, 64)
@@ -177,7 +179,8 @@ func (in *inspection) checkCombinations() {
 		}
 	}
 
-	// Only the flag has a default mode in 3.5. Without a mode, etcd ignores a plain number, but rejects a duration.
+	// In 3.5, the compaction mode has a default only on the command line. Without a mode, etcd ignores a
+	// plain number but rejects a duration.
 	retention := settings.Get("auto-compaction-retention")
 	period, err := time.ParseDuration(settings.Value(retention.Name))
 	compacts := err == nil && period != 0

@@ -12,14 +12,14 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
-// effect says what a flaw does to its member.
+// effect describes how a flaw affects its member.
 type effect int
 
 const (
-	stopsStart  effect = iota // for certain
-	mayStop                   // so it is a cause only after those that are certain, and those in the log
-	stopsClient               // at once, because etcd reads certificates for each connection
-	stopsPeers                // likewise
+	stopsStart  effect = iota // the member certainly cannot start
+	mayStop                   // the member may fail to start; ranked after certain causes and causes from the log
+	stopsClient               // clients fail immediately, because etcd reads certificates for each connection
+	stopsPeers                // peer connections fail immediately, for the same reason
 	stopsPeersAtRestart
 	stopsNothing
 )
@@ -30,7 +30,7 @@ type inspection struct {
 
 	here  *host.Host
 	now   time.Time
-	live  *cluster.Member // nil if it is not in the member list
+	live  *cluster.Member // nil if the member is not in the member list
 	list  []cluster.ListedMember
 	flaws []flaw
 }
@@ -39,7 +39,7 @@ type flaw struct {
 	id     ID
 	effect effect
 	clause string
-	mend   []display.Step // nil for the steps of the entry
+	mend   []display.Step // nil to use the check's default steps
 }
 
 func (in *inspection) add(id ID, does effect, mend []display.Step, format string, args ...any) {
@@ -49,7 +49,7 @@ func (in *inspection) add(id ID, does effect, mend []display.Step, format string
 	in.flaws = append(in.flaws, flaw{id: id, effect: does, clause: fmt.Sprintf(format, args...), mend: mend})
 }
 
-// inspect runs the detectors in the order in which etcd would meet the flaws.
+// inspect checks a member for flaws, in the order in which etcd would encounter them.
 func inspect(here *host.Host, m *host.Member, e *Evidence) *inspection {
 	in := &inspection{Member: m, here: here, now: e.Now, list: e.Verdict.List}
 	stored, read := m.Data.Stored.Get()
@@ -71,18 +71,20 @@ func inspect(here *host.Host, m *host.Member, e *Evidence) *inspection {
 	return in
 }
 
-// runs also takes an answer as proof, because a process can be hidden from us.
+// runs reports whether the member is running. A response also counts as proof, because the process may be
+// hidden from us.
 func (in *inspection) runs() bool {
 	socket, _ := in.endpoint().Socket()
 	return in.Process != nil || runs(in.live) && in.here.MemberAt(socket) == nil
 }
 
 func (in *inspection) endpoint() host.URL {
-	u, _ := host.ParseURL(in.Connection.Endpoint) // The empty one leads nowhere.
+	u, _ := host.ParseURL(in.Connection.Endpoint) // On error, the empty URL matches no socket.
 	return u
 }
 
-// StopsOnHost returns what certainly keeps a member of this host from starting; "" if it runs, or if nothing does.
+// StopsOnHost returns the ID of the first problem that certainly prevents a member on this host from
+// starting. It returns "" if the member is running or there is no such problem.
 func StopsOnHost(here *host.Host, m *host.Member, now time.Time) ID {
 	for _, f := range inspect(here, m, &Evidence{Now: now}).flaws {
 		if m.Process == nil && (f.effect == stopsStart || f.effect != mayStop && f.id.Has(Stops)) {
@@ -92,7 +94,8 @@ func StopsOnHost(here *host.Host, m *host.Member, now time.Time) ID {
 	return ""
 }
 
-// OnHost returns the verdict with what this host shows, and with the findings of logs. voters is what these have.
+// OnHost returns the health re-evaluated with the findings from this host and from the logs. voters is the
+// number of voting members according to the logs.
 func (h Health) OnHost(here *host.Host, e *Evidence, logged []Finding, voters cluster.Opt[int]) Health {
 	var first, last []Finding
 	var blind *Finding
@@ -119,7 +122,7 @@ func (h Health) OnHost(here *host.Host, e *Evidence, logged []Finding, voters cl
 			last = append(last, in.leftovers()...)
 		}
 
-		// A container is behind the port that it publishes.
+		// Skip a container that is really the listed member, reached through a published port.
 		if m.Process == nil || !m.OwnNetwork || in.live == nil {
 			last = append(last, otherMember(here, m, e.Now))
 		}
@@ -133,7 +136,7 @@ func (h Health) OnHost(here *host.Host, e *Evidence, logged []Finding, voters cl
 		blind = &Finding{ID: NoEtcdHere, Severity: cluster.SeverityUnknown, Source: Host, Text: here.NoEtcd}
 	}
 
-	// That no endpoint answers then says nothing about a cluster.
+	// If we were unable to query any member, the lack of responses is not evidence about the cluster.
 	if blind != nil && e.noMemberResponded() {
 		h.Findings = []Finding{*blind}
 	}
@@ -149,16 +152,16 @@ func (h Health) OnHost(here *host.Host, e *Evidence, logged []Finding, voters cl
 	}
 
 	hintAtForcedStart(h.Findings, &e.Verdict)
-	for i, f := range h.Findings { // From the host of a member, we see the peer ports as it does.
+	for i, f := range h.Findings { // On a member's host, we see the peer ports as that member does.
 		h.Findings[i].harms = f.harms || (f.ID == PeerPortClosed && len(here.Members) > 0 && len(e.Verdict.List) > 1 && !here.Members[0].OwnNetwork)
 	}
 	return h.With(doubts(here, e, h.With().State)...)
 }
 
-// besideLog joins the findings about a member with those of its log.
+// besideLog merges the host findings about a member with the findings from its log.
 func (in *inspection) besideLog(certain, rest, logged []Finding) (_, _, _ []Finding) {
 	logged = slices.Clone(logged)
-	if !in.runs() { // What systemd says about its end, and what it remarked while it ran, would only hide the cause.
+	if !in.runs() { // systemd's exit messages and the member's earlier remarks would only obscure the cause.
 		logged = slices.DeleteFunc(logged, func(f Finding) bool { return f.ID.Check().Subject == ClientErrors || f.Severity == cluster.Info })
 	}
 
@@ -171,7 +174,7 @@ func (in *inspection) besideLog(certain, rest, logged []Finding) (_, _, _ []Find
 			logged[i].Figures = slices.Concat(logged[i].Figures, in.peersIn(l))
 		}
 
-		// The log leaves no doubt about what was only possible.
+		// A possible cause becomes certain if the log confirms it.
 		confirmed := func(f Finding) bool { return f.ID == l.ID && f.Member == l.Member && f.Severity == cluster.Critical }
 		if i := slices.IndexFunc(rest, confirmed); i >= 0 && l.showsWhyItStopped() {
 			certain, rest = append(certain, rest[i]), slices.Delete(slices.Clone(rest), i, i+1)
@@ -182,7 +185,8 @@ func (in *inspection) besideLog(certain, rest, logged []Finding) (_, _, _ []Find
 	return certain, rest, logged
 }
 
-// clusterSize returns the number of members with which this one must talk, and itself. logged is what the logs have.
+// clusterSize returns the number of members in the cluster, including this one. logged is the size according
+// to the logs.
 func (in *inspection) clusterSize(logged cluster.Opt[int]) int {
 	if in.live != nil {
 		return len(in.list)
@@ -191,8 +195,8 @@ func (in *inspection) clusterSize(logged cluster.Opt[int]) int {
 	return cmp.Or(in.Voters(), logged).Or(len(others) + 1)
 }
 
-// waits reports whether a member of several accepts connections and answers none. etcd opens its ports at its
-// start, but serves only when it has announced itself through raft.
+// waits reports whether a member of a multi-member cluster accepts connections but does not respond. etcd
+// opens its ports at start-up, but serves requests only after it has published itself through Raft.
 func (in *inspection) waits(e *Evidence, size int) bool {
 	return in.Process != nil && !in.Foreign && size > 1 && !e.Verdict.Up && allFailWith(e.Verdict.Failed, cluster.ReasonTimeout)
 }
@@ -213,7 +217,7 @@ func (in *inspection) waitsForPeers(e *Evidence, size int) []Finding {
 	return []Finding{f}
 }
 
-// endedContainers returns a finding for each container that stands for a member which is missing.
+// endedContainers returns a finding for each exited or restarting container that belongs to a missing member.
 func endedContainers(here *host.Host) (found []Finding) {
 	for _, c := range here.Containers {
 		if c.Member != "" {
@@ -226,7 +230,7 @@ func endedContainers(here *host.Host) (found []Finding) {
 	return found
 }
 
-// noMemberResponded also holds if the members have only rejected our certificate.
+// noMemberResponded reports whether no member responded, or the members only rejected our certificate.
 func (e *Evidence) noMemberResponded() bool {
 	return !e.Verdict.Up || e.Verdict.QuorumUnknown == cluster.UnknownTLS
 }
@@ -235,7 +239,8 @@ func denied(path string) *Finding {
 	return &Finding{ID: HostDenied, Severity: cluster.SeverityUnknown, Source: Host, Text: "This user cannot read " + path + ": use sudo."}
 }
 
-// whyNotAsked returns what keeps us from asking a member that may work; nil if nothing does.
+// whyNotAsked returns a finding that explains why we cannot query a member that may be healthy, or nil if
+// nothing prevents that.
 func (in *inspection) whyNotAsked(e *Evidence) *Finding {
 	denials := slices.DeleteFunc([]string{in.Connection.Denied}, func(path string) bool { return path == "" })
 	if file := in.Files["config-file"]; file.Denied {
@@ -270,12 +275,13 @@ func (in *inspection) label() string {
 	return in.Name()
 }
 
-// findings returns the flaws that certainly keep the member from working now, and all else.
+// findings converts the flaws to findings, and separates those that certainly prevent the member from working
+// now from the rest.
 func (in *inspection) findings(e *Evidence, size int) (certain, rest []Finding) {
 	stopped, answers := !in.runs(), runs(in.live)
 	cutOff := answers && len(in.list) > 1 && cluster.IsFalse(in.live.Confirmed)
 
-	// etcd waits for a lock in silence, but a fault of a certificate shows in the handshake.
+	// A locked database causes timeouts, whereas a bad certificate causes a handshake error.
 	silent := allFailWith(e.Verdict.Failed, cluster.ReasonTimeout)
 
 	for _, flaw := range in.flaws {
@@ -289,7 +295,7 @@ func (in *inspection) findings(e *Evidence, size int) (certain, rest []Finding) 
 		}
 
 		switch does := flaw.effect; {
-		case flaw.id == DataOnWrongDisk: // It is often meant, for tests.
+		case flaw.id == DataOnWrongDisk: // This is often intentional in test setups.
 			f.Severity = cluster.Info
 		case stopped && does == stopsNothing, does == mayStop && !stopped:
 		case stopped && does == mayStop:
@@ -310,7 +316,7 @@ func (in *inspection) findings(e *Evidence, size int) (certain, rest []Finding) 
 			f.Claim, f.harms = MayLosePeers, true
 		}
 
-		if flaw.id == DataDiskMissing { // etcd starts with whatever is below the mount point.
+		if flaw.id == DataDiskMissing { // etcd starts with whatever data is in the unmounted directory.
 			f.Claim = MayUseWrongData
 		}
 
@@ -328,7 +334,8 @@ func (in *inspection) findings(e *Evidence, size int) (certain, rest []Finding) 
 	return certain, rest
 }
 
-// stopped leaves the cluster degraded if the others go on without the member, as its being down does.
+// stopped returns the MemberStopped finding. Like MemberDown, it is only a warning if the other members still
+// have a quorum.
 func (in *inspection) stopped(e *Evidence) Finding {
 	f := Finding{ID: MemberStopped, Severity: cluster.Critical, Source: Host, Member: in.label(), site: in.Site}
 	f.Text = "Member " + in.label() + " is not running."
@@ -341,8 +348,9 @@ func (in *inspection) stopped(e *Evidence) Finding {
 	return f
 }
 
-// withoutRepeats keeps the host's words for what a log shows, too, because they have the file and the line. What
-// etcd has really stopped at comes first. Its other last words are results of these flaws, or older.
+// withoutRepeats merges log findings into the matching host findings, whose text is kept because it names the
+// file and line. The flaw that actually stopped etcd comes first. If a host flaw stops the member, other
+// fatal log findings are dropped as consequences or as outdated.
 func withoutRepeats(certain, logged []Finding) (_, rest []Finding) {
 	for _, l := range logged {
 		if len(certain) == 0 || l.Member != certain[0].Member || !l.showsWhyItStopped() {

@@ -8,9 +8,11 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
-// Many steps lead to diagnose. This file keeps diagnose itself from printing the command that was just run.
+// Many steps suggest running diagnose. This file stops diagnose from suggesting the command that the user has
+// just run.
 
-// withoutJustRun leaves out the step that asks the members, if we just have. A client may have another way to them.
+// withoutJustRun removes the step that queries the members if diagnose has just done so. Client errors keep
+// the step, because the client may reach the members by a different route.
 func (s *Situation) withoutJustRun(steps []display.Step, c *Check) []display.Step {
 	asks := func(step display.Step) bool { return slices.Contains(step.Commands, askMembers) }
 	if !s.InDiagnose || c.Subject == ClientErrors || !slices.ContainsFunc(steps, asks) {
@@ -24,7 +26,7 @@ func (s *Situation) withoutJustRun(steps []display.Step, c *Check) []display.Ste
 	return steps
 }
 
-// allOnThisHost reports whether we have looked at the only host that is known to have members.
+// allOnThisHost reports whether this host was inspected and all known endpoints and peer URLs point to it.
 func (s *Situation) allOnThisHost() bool {
 	if s.Host == nil {
 		return false
@@ -42,14 +44,15 @@ func (s *Situation) allOnThisHost() bool {
 	return !slices.ContainsFunc(addresses, func(address string) bool {
 		u, err := host.ParseURL(address)
 		if err != nil {
-			u, _ = host.ParseURL("http://" + address) // An endpoint needs no scheme.
+			u, _ = host.ParseURL("http://" + address) // An endpoint may omit the scheme.
 		}
 		socket, numeric := u.Socket()
 		return !u.Unix() && (!numeric || !s.Host.Has(socket.Addr()))
 	})
 }
 
-// diagnoseThere returns a step that runs diagnose on the host of a member. If that is this host, it says what to do instead.
+// diagnoseThere returns a step that runs diagnose on a member's host. If all members are on this host, it
+// returns a step with the text instead.
 func (s *Situation) diagnoseThere(text, instead string) display.Step {
 	if s.allOnThisHost() {
 		return display.Do(instead)
@@ -57,8 +60,9 @@ func (s *Situation) diagnoseThere(text, instead string) display.Step {
 	return display.Do(text, "sudo etcd-monitor diagnose")
 }
 
-// status returns the commands that show whether a member runs. For an unknown platform, that is diagnose,
-// or else a look where diagnose does not: at processes of other names, and at all containers.
+// status returns the commands that show whether a member is running. On an unknown platform, that is
+// diagnose. If diagnose has already inspected the only host, the commands list what it would miss: processes
+// with other names, and all containers.
 func (s *Situation) status(site platform.Site) []string {
 	if site.Known() || !s.allOnThisHost() {
 		return site.Status()

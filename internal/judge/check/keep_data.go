@@ -9,14 +9,14 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
-// hideData are the faults with which etcd misses data that still exists.
+// hideData lists the faults that prevent etcd from using data that still exists.
 var hideData = []ID{DataDiskMissing, PathNotMounted, DataDirUnusable, FileAccessDenied, EtcdOlderThanData}
 
 const checkPaths = "Check that --data-dir and --wal-dir have not changed and that their volumes are mounted. " +
 	"Without --data-dir, the path depends on --name. If any of these has changed, revert it; this loses no data."
 
-// leastLoss puts the ways that keep a member and its writes before the steps that give up its data. If such a way is
-// known to exist, those steps are left out, because people paste all commands.
+// leastLoss wraps steps that discard a member's data, so that repairs which keep the data come first. If such
+// a repair is known to exist, the destructive steps are omitted, because people tend to paste every command.
 func leastLoss(giveUp func(*Situation, Finding) []display.Step) func(*Situation, Finding) []display.Step {
 	return func(s *Situation, f Finding) []display.Step {
 		m := s.onThisHost(f.Member)
@@ -49,7 +49,7 @@ func leastLoss(giveUp func(*Situation, Finding) []display.Step) func(*Situation,
 	}
 }
 
-// keepData returns the steps with which a member of this host gets its data back; nil if none are known.
+// keepData returns the steps that recover the existing data of a member on this host, or nil if none are known.
 func (s *Situation) keepData(m *host.Member, f Finding) []display.Step {
 	if m == nil {
 		return nil
@@ -87,8 +87,8 @@ func (s *Situation) keepData(m *host.Member, f Finding) []display.Step {
 	}
 }
 
-// NeedsScan reports whether all the data of a stopped member must be read: to find why it has stopped, or whether
-// its log can be replayed. stops is the result of [StopsOnHost].
+// NeedsScan reports whether a stopped member's data must be read in full, either to find out why it stopped
+// or to check whether its WAL can be replayed. stops is the result of [StopsOnHost].
 func (l Logs) NeedsScan(member string, stops ID) bool {
 	if stops != "" {
 		return stops.Has(LosesData) && stops != MemberRemoved

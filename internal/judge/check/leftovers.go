@@ -10,10 +10,10 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
-// Leftovers is about what a recovery sets for a while, and what does harm if it stays.
+// Leftovers groups the temporary changes that a recovery makes and that are harmful if they are left in place.
 const Leftovers Subject = "Left over from a recovery"
 
-// The entries on leftovers.
+// IDs of the checks for recovery leftovers.
 const (
 	ForceNewClusterSet ID = "force_new_cluster_set"
 	NewClusterForced   ID = "new_cluster_forced"
@@ -66,7 +66,8 @@ func afterForcedStart(s *Situation, f Finding) (steps []display.Step) {
 		"sudo etcd-monitor diagnose"))
 }
 
-// leftovers returns what a recovery has left on the member. It needs none of the other settings to be valid.
+// leftovers returns the findings for temporary changes that a recovery has left on the member. It works even
+// if the other settings are invalid.
 func (in *inspection) leftovers() (found []Finding) {
 	add := func(id ID, severity cluster.Severity, text string, mend []display.Step) {
 		found = append(found, Finding{ID: id, Severity: severity, Source: Host, Member: in.label(), Text: text, mend: mend})
@@ -94,7 +95,7 @@ func (in *inspection) leftovers() (found []Finding) {
 	return found
 }
 
-// forced returns what follows the member in the finding.
+// forced returns the severity of the ForceNewClusterSet finding and the text that follows the member's name.
 func (in *inspection) forced() (cluster.Severity, string) {
 	setting := "--" + host.ForceNewCluster
 	if in.Quotable() {
@@ -143,7 +144,8 @@ func listOfSettings(settings []host.Setting) string {
 	return display.List(all)
 }
 
-// resets follows start in pkg/cluster/managed.go of k3s, which resets the cluster instead of starting it.
+// resets returns the severity and text of the ClusterResetSet finding. It mirrors start in k3s's
+// pkg/cluster/managed.go, which resets the cluster instead of starting it.
 func (in *inspection) resets() (cluster.Severity, string) {
 	does := "removes all other members and exits, or refuses to start if it has just done so"
 	switch {
@@ -160,20 +162,23 @@ func (in *inspection) resets() (cluster.Severity, string) {
 	return cluster.Critical, text
 }
 
-// hasRootCertificate recognises the certificate of "The root password is lost" in docs/tasks.md.
+// hasRootCertificate reports whether the member uses the temporary certificate from "The root password is
+// lost" in docs/tasks.md.
 func (in *inspection) hasRootCertificate() bool {
 	trusted, own := in.Files["trusted-ca-file"].Certificates, in.Files["cert-file"].Certificates
 	return len(trusted) == 1 && len(own) == 1 && own[0].Equal(trusted[0]) &&
 		own[0].Subject.CommonName == "root" && own[0].NotAfter.Sub(own[0].NotBefore) <= 24*time.Hour
 }
 
-// listed reports whether a member that was not taken for one of the cluster is in its list after all.
+// listed reports whether the member's name or ID, and its peer URL, are in the member list. This identifies a
+// member that was assumed to belong to another cluster.
 func (in *inspection) listed() bool {
 	own := host.Texts(in.InUse().URLs("initial-advertise-peer-urls"))
 	return in.live != nil && len(own) > 0 && slices.Contains(cluster.FindMember(in.list, in.live.ID).PeerURLs, own[0])
 }
 
-// hintAtForcedStart completes the finding of a removed member whose cluster has only one left. Its own host cannot show why.
+// hintAtForcedStart adds a hint about --force-new-cluster to each MemberRemoved finding if only one member is
+// left. The removed member's own host cannot reveal that cause.
 func hintAtForcedStart(findings []Finding, v *cluster.Verdict) {
 	for i, f := range findings {
 		if f.ID == MemberRemoved && !f.over() && len(v.List) == 1 && !has(findings, NewClusterForced) {
@@ -183,8 +188,9 @@ func hintAtForcedStart(findings []Finding, v *cluster.Verdict) {
 	}
 }
 
-// NextFailure is that of the verdict, unless the restart of one member would do more harm than its failure, or
-// members that we do not reach may still vote.
+// NextFailure describes the effect of one more member failure. It returns the verdict's description unless
+// there is a split brain, restarting a member would do more harm than losing it, or unreachable members may
+// still be voting.
 func (h Health) NextFailure(v *cluster.Verdict) string {
 	if has(h.Findings, SplitBrain) { // The verdict may cover only one of the parts.
 		return "The effect of one more failure is unknown."
@@ -200,8 +206,9 @@ func (h Health) NextFailure(v *cluster.Verdict) string {
 	return "Until you have confirmed that the setting is gone, it is not safe for " + h.Findings[i].Member + " to fail or restart."
 }
 
-// ForcedStarts returns the logs with nothing but the starts that have removed members. Unless the flag is still set,
-// these must have been running: otherwise, that was a recovery.
+// ForcedStarts returns a copy of the logs with only the forced starts that removed members. Unless the flag
+// is still set, a start counts only if the removed members were running. Otherwise, it was a deliberate
+// recovery.
 func (l Logs) ForcedStarts(stillSet bool) Logs {
 	only := Logs{Members: l.Members}
 	for i, f := range l.Findings {

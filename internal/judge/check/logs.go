@@ -10,33 +10,34 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// Logs is what the logs of a cluster's members show. Package logs reads them.
+// Logs holds the results of analysing the members' logs. Package logs produces it.
 type Logs struct {
-	Findings []Finding   // their members are labels of Members, or the IDs of their peers
-	LastSeen []time.Time // of each finding; zero if its lines have no time
+	Findings []Finding   // Finding.Member is a label from Members, or a peer's ID
+	LastSeen []time.Time // when each finding was last logged, or zero without timestamps
 	Members  []LoggedMember
-	Voters   cluster.Opt[int] // the size of the cluster
-	Notes    []string         // on what could not be read
-	Paths    []string         // of the logs, and of the data that they name, which may show the platform
-	Repeated []string         // the errors with which they end, and that belong to no finding
+	Voters   cluster.Opt[int] // the number of voting members
+	Notes    []string         // notes about input that could not be read
+	Paths    []string         // log and data paths, which may reveal the platform
+	Repeated []string         // errors repeated at the end of a log that match no finding
 	Fatal    []string         // the last fatal line of each program that runs etcd, such as k3s
 
-	// MissesPeers says that a running member of this host keeps logging that it lacks a peer or a quorum.
+	// MissesPeers is true if a running member on this host keeps logging that it cannot reach a peer or a quorum.
 	MissesPeers bool
 }
 
-// LoggedMember is the writer of a log.
+// LoggedMember describes the member that wrote a log.
 type LoggedMember struct {
 	Label                        string
 	ID, Name, ClusterID, Version string // empty unless the log has them
-	onThisHost                   bool   // so its label is its name
+	onThisHost                   bool   // the member is on this host, so Label is its name
 
-	LastLine    time.Time // zero if it has no time
+	LastLine    time.Time // the time of the last line, or zero without timestamps
 	Signal      string    // such as SIGTERM, if the log ends with a shutdown on a signal
-	SignalledAt time.Time // zero if it is unknown
+	SignalledAt time.Time // when the signal arrived, or zero if unknown
 }
 
-// mayBe reports whether two logs can be of one member. Names come first, because a member that is replaced gets another ID.
+// mayBe reports whether two logs could come from the same member. Names take precedence over IDs, because a
+// replaced member gets a new ID.
 func (w LoggedMember) mayBe(other LoggedMember) bool {
 	if w.Name != "" && other.Name != "" {
 		return w.Name == other.Name
@@ -44,11 +45,11 @@ func (w LoggedMember) mayBe(other LoggedMember) bool {
 	return w.ID == "" || other.ID == "" || w.ID == other.ID
 }
 
-// WithOwn adds the log of a member of this host, which is known to be its writer.
+// WithOwn returns l combined with the log of the named member on this host.
 func (l Logs) WithOwn(own Logs, name string) Logs {
 	writer := LoggedMember{}
 	if n := len(own.Members); n > 0 {
-		writer = own.Members[n-1] // A restore gives a member another ID.
+		writer = own.Members[n-1] // Use the latest identity, because a restore changes the member ID.
 	}
 	writer.Label, writer.Name, writer.onThisHost = name, name, true
 
@@ -71,14 +72,15 @@ func (l Logs) WithOwn(own Logs, name string) Logs {
 	}
 }
 
-// ShowWhyItStopped reports whether the logs have the reason for which a member has ended.
+// ShowWhyItStopped reports whether the logs contain a specific reason why the member stopped.
 func (l Logs) ShowWhyItStopped(member string) bool {
 	return slices.ContainsFunc(l.Findings, func(f Finding) bool {
 		return f.Member == member && f.showsWhyItStopped() && f.ID != Crashed && f.ID != Killed
 	})
 }
 
-// MemberThatIsDown returns the label of the member that has written the logs, unless it runs or is not in the list.
+// MemberThatIsDown returns the label of the first listed member that wrote one of the logs and is not known
+// to be running, or "" if there is none.
 func (l Logs) MemberThatIsDown(v *cluster.Verdict) string {
 	for _, w := range l.Members {
 		if m := l.live(v, w.Label); m != nil && !runs(m) {
@@ -88,14 +90,14 @@ func (l Logs) MemberThatIsDown(v *cluster.Verdict) string {
 	return ""
 }
 
-// The values of Detail in findings of logs.
+// Values of Finding.Detail for findings from logs.
 const (
 	OfClients      = "clients"         // the connections are known not to be between members
 	NotConnected   = "not connected"   // connections to a peer time out, or have no route
 	NameUnresolved = "name unresolved" // the host name of a peer does not resolve
 )
 
-// FollowsProbes reports whether our own requests can make etcd log what the entry is about.
+// FollowsProbes reports whether etcd-monitor's own requests can make etcd log the message that this check matches.
 func (id ID) FollowsProbes() bool {
 	return slices.Contains([]ID{
 		PortChecked, HandshakeEnded, NoClientCertificate, ClosedBeforeRequest, TLSOnOneSide, ConnectionClosed, StreamEnded,
@@ -104,7 +106,7 @@ func (id ID) FollowsProbes() bool {
 	}, id)
 }
 
-// WithRepeated adds the repeated errors of the logs to the first finding that has no known cause, and is none itself.
+// WithRepeated adds the logs' repeated errors, as figures, to the first ongoing symptom that has no known cause.
 func (l Logs) WithRepeated(concluded []Finding) []Finding {
 	i := slices.IndexFunc(concluded, func(f Finding) bool {
 		symptom := f.ID.Has(Connection|Slowness) || slices.Contains([]ID{CauseUnknown, MemberWaitsForPeers, MemberStopped, ContainerEnds}, f.ID)
@@ -123,16 +125,16 @@ func (l Logs) WithRepeated(concluded []Finding) []Finding {
 
 var inLog = []Source{Log}
 
-// logLasts is the age up to which a line counts as present, unless the live evidence decides that.
+// logLasts is how long a logged problem counts as ongoing, unless the live evidence shows otherwise.
 const logLasts = 10 * time.Minute
 
-// Beside returns the findings of the logs as they bear on a cluster that was observed just now, and
-// notes for the reader.
+// Beside reconciles the log findings with live evidence from the cluster. It returns the updated findings,
+// and notes for the user.
 func (l Logs) Beside(e *Evidence) (findings []Finding, notes []string) {
 	v := &e.Verdict
 	for i, f := range l.Findings {
 		if f.ID == AlarmActive && alarmIsActive(v, f.Detail) {
-			continue // The members report it themselves.
+			continue // The live findings already include this alarm.
 		}
 		if f.Severity == cluster.Info && f.ID.FollowsProbes() && !v.Start.IsZero() {
 			continue
@@ -165,13 +167,14 @@ func (l Logs) Beside(e *Evidence) (findings []Finding, notes []string) {
 	return slices.Concat(findings, l.signals(e), l.otherReleases(e)), slices.Concat(l.notesOnWriters(v), l.Notes)
 }
 
-// stillListed reports whether a quorum has the ID of the writer of a log in its member list.
+// stillListed reports whether the log's member ID is in a member list that a quorum has confirmed.
 func (l Logs) stillListed(v *cluster.Verdict, label string) bool {
 	m := l.live(v, label)
 	return m != nil && m.ID == parseID(l.writer(label).ID) && cluster.IsFalse(v.MembershipStale) && cluster.FindMember(v.List, m.ID).PeerURLs != nil
 }
 
-// showsOver reports whether what a log has shown is over now. m is nil if its member is not identified.
+// showsOver reports whether a problem from a log has ended, judging by its age and the live evidence. m is
+// nil if the finding's member was not identified.
 func (e *Evidence) showsOver(f Finding, m *cluster.Member, last time.Time) bool {
 	v := &e.Verdict
 	old := e.Now.Sub(last) > logLasts
@@ -183,7 +186,7 @@ func (e *Evidence) showsOver(f Finding, m *cluster.Member, last time.Time) bool 
 	case f.ID == NewClusterForced:
 		return len(v.List) > 1 && runs(m) && !cluster.IsTrue(v.SplitBrain.Leaders)
 	case f.ID == DataInconsistent:
-		return cluster.IsFalse(e.Diverged) // Time does not mend it.
+		return cluster.IsFalse(e.Diverged) // Inconsistent data does not heal over time.
 	case f.aboutPeerConnections() && (len(f.Peers) == 0 || e.allTakePart()):
 		return true
 	case f.ID == PeerDown && runs(m):
@@ -196,7 +199,7 @@ func (e *Evidence) showsOver(f Finding, m *cluster.Member, last time.Time) bool 
 		return old
 	}
 
-	// The last lines of a member that is still down remain the reason, however old they are.
+	// While a member is down, its last log lines still explain why, however old they are.
 	return old && (runs(m) || m == nil && allRun)
 }
 
@@ -211,7 +214,7 @@ func alarmIsActive(v *cluster.Verdict, kind string) bool {
 	return false
 }
 
-// writer returns the member with that label. Any other label is the ID of a peer, or empty.
+// writer returns the logged member with the given label. Any other label is treated as a peer's ID, and may be empty.
 func (l Logs) writer(label string) LoggedMember {
 	for _, w := range l.Members {
 		if w.Label == label {
@@ -221,7 +224,7 @@ func (l Logs) writer(label string) LoggedMember {
 	return LoggedMember{ID: label}
 }
 
-// versionOf returns the version in the log of a member; "" if it has none.
+// versionOf returns the etcd version found in a member's log, or "" if there is none.
 func (l Logs) versionOf(label string) string {
 	if label == "" && len(l.Members) == 1 {
 		return l.Members[0].Version
@@ -229,7 +232,7 @@ func (l Logs) versionOf(label string) string {
 	return l.writer(label).Version
 }
 
-// live returns the observed member that has this label in the logs; nil if there is none.
+// live returns the live member that corresponds to a label in the logs, or nil if there is none.
 func (l Logs) live(v *cluster.Verdict, label string) *cluster.Member {
 	w := l.writer(label)
 	if label == "" || w.foreignTo(v) {
@@ -239,7 +242,8 @@ func (l Logs) live(v *cluster.Verdict, label string) *cluster.Member {
 		return m
 	}
 
-	// etcd may end before it logs its name. Hosts, pods and files are often named after their member.
+	// etcd may exit before it logs its name. The label is the fallback, because hosts, pods and files are
+	// often named after their member.
 	name := cmp.Or(w.Name, w.Label)
 	for _, listed := range v.List {
 		if listed.Name == name && name != "" {
@@ -249,7 +253,8 @@ func (l Logs) live(v *cluster.Verdict, label string) *cluster.Member {
 	return nil
 }
 
-// mayBeVoterThatIsDown reports whether nothing that was observed rules that out for the writer of a log.
+// mayBeVoterThatIsDown reports whether, given the live evidence, the log could come from a voting member that
+// is down.
 func (l Logs) mayBeVoterThatIsDown(v *cluster.Verdict, label string) bool {
 	if m := l.live(v, label); m != nil {
 		return !runs(m) && !m.Learner
@@ -274,8 +279,8 @@ func parseID(hex string) cluster.ID {
 	return cluster.ID(id)
 }
 
-// otherReleases returns what is known about the logged releases that no member has reported now,
-// such as that of a member that has crashed.
+// otherReleases returns the version findings for releases that appear in the logs but that no live member
+// reports, such as the release of a crashed member.
 func (l Logs) otherReleases(e *Evidence) []Finding {
 	var logged []LoggedMember
 	for _, w := range l.Members {
@@ -293,8 +298,8 @@ func (l Logs) otherReleases(e *Evidence) []Finding {
 	return OfLoggedReleases(logged)
 }
 
-// OfLoggedReleases is [OfReleases] for the writers of logs. Versions conflict only if they ran at the same time,
-// because a member whose log ends earlier may have been upgraded since.
+// OfLoggedReleases is like [OfReleases], but for versions found in logs. It reports version skew only between
+// members that ran at the same time, because a member whose log ends earlier may have been upgraded since.
 func OfLoggedReleases(writers []LoggedMember) []Finding {
 	var all, latest []Running
 	for _, w := range writers {
@@ -312,7 +317,7 @@ func OfLoggedReleases(writers []LoggedMember) []Finding {
 	return append(skew, rest...)
 }
 
-// notesOnWriters says whose logs are not plainly those of a member.
+// notesOnWriters returns a note for each log whose label does not directly match a member of the cluster.
 func (l Logs) notesOnWriters(v *cluster.Verdict) (notes []string) {
 	for _, w := range l.Members {
 		note := ""

@@ -9,9 +9,10 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// A log may show that connections to peers are failing. This file holds that against what the members answer now.
+// A log may show that connections to peers are failing. This file compares such findings with the members'
+// live responses.
 
-// whenCutOff is what follows if members are running, but cannot connect to each other.
+// whenCutOff lists the findings that can follow when members are running but cannot connect to each other.
 var whenCutOff = []ID{MemberWaitsForPeers, PartitionSuspected, MemberUnconfirmed, QuorumLost}
 
 // aboutPeerConnections reports whether a log has shown failed connections to a peer.
@@ -19,15 +20,17 @@ func (f Finding) aboutPeerConnections() bool {
 	return f.ID == PeerDown || f.Detail == NotConnected || f.Detail == NameUnresolved
 }
 
-// withLivePeers marks failed connections as the cause of an outage, unless we have seen something else at those peers.
+// withLivePeers marks logged connection failures as the cause of an outage, unless the live state of those
+// peers points to another cause.
 func (e *Evidence) withLivePeers(f Finding) Finding {
-	// A member that is waiting for its peers lets our requests time out, so its log is all that we know of them.
+	// Our requests to a member that is waiting for its peers time out, so its log is the only evidence about
+	// those peers.
 	f.cutsOff = len(f.Peers) > 0 && len(e.Verdict.Members) == 0 && allFailWith(e.Verdict.Failed, cluster.ReasonTimeout)
 
 	for id := range f.Peers {
 		switch peer := e.Verdict.Member(parseID(id)); {
 		case peer == nil:
-		case f.ID == PeerDown: // A peer that is down is the cause of its refusals, not their result.
+		case f.ID == PeerDown: // A peer that is down causes refused connections, not the reverse.
 			f.cutsOff = f.cutsOff || runs(peer) && peer.Label == f.Member
 		case e.hostIsSilent(peer):
 			f.cutsOff = true
@@ -39,7 +42,7 @@ func (e *Evidence) withLivePeers(f Finding) Finding {
 	return f
 }
 
-// cutsOffFrom reports whether the failed connections of a log account for a finding.
+// cutsOffFrom reports whether the logged connection failures in f explain the given finding.
 func (f Finding) cutsOffFrom(effect *Finding) bool {
 	if slices.Contains([]ID{MemberDown, MemberUnknown, MemberUnstarted}, effect.ID) {
 		return slices.Contains(f.silentPeers, effect.Member)
@@ -47,7 +50,7 @@ func (f Finding) cutsOffFrom(effect *Finding) bool {
 	return f.cutsOff && slices.Contains(whenCutOff, effect.ID) && !effect.byOutage
 }
 
-// allTakePart reports whether every member is known to be in touch with the quorum.
+// allTakePart reports whether every member is confirmed to be in contact with the quorum.
 func (e *Evidence) allTakePart() bool {
 	apart := func(m cluster.Member) bool { return !cluster.IsTrue(m.Confirmed) }
 	return len(e.Verdict.Members) > 0 && !slices.ContainsFunc(e.Verdict.Members, apart)
@@ -59,7 +62,8 @@ func (e *Evidence) refusesPeers(m *cluster.Member) bool {
 	return closed && port.Failure.Reason == cluster.ReasonRefused
 }
 
-// reachThePeer is for a peer to which no connection comes about. A firewall that blocks its port often lets a ping pass.
+// reachThePeer returns the steps for a peer that cannot be connected to. They test the port, because a
+// firewall that blocks it often allows ping.
 func reachThePeer(f Finding) []display.Step {
 	switch {
 	case f.ExplainedBy != "":
@@ -85,7 +89,8 @@ func findOutWhoRefuses(s *Situation, f Finding) []display.Step {
 
 const testPort = "nc -vz -w 3 "
 
-// testPeers returns a command for each address that is failing, or the general one if the log has none.
+// testPeers returns a test command for each failing peer address, or the generic command if the log contains
+// no address.
 func testPeers(f Finding, general string) (commands []string) {
 	for _, address := range slices.Sorted(maps.Values(f.Peers)) {
 		if name, port, err := net.SplitHostPort(address); err == nil {

@@ -10,12 +10,13 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// Every planned stop ends a log with a signal, so that is a finding only while its member is missing.
+// Every planned shutdown ends the log with a signal, so a signal is reported only while the member is down.
 
-// bySignal is the Detail of a member that has shut down because it was told to. Since is the time of the signal.
+// bySignal is the Detail of a finding about a member that shut down on a signal. The finding's Since is the
+// time of the signal.
 const bySignal = "by signal"
 
-// signals returns a finding for each member that is missing, and whose log ends with a signal.
+// signals returns a finding for each member that is down and whose log ends with a shutdown signal.
 func (l Logs) signals(e *Evidence) (found []Finding) {
 	v := &e.Verdict
 	for _, w := range l.Members {
@@ -45,8 +46,8 @@ func (l Logs) signals(e *Evidence) (found []Finding) {
 	return found
 }
 
-// withSignal moves the signal from the findings of the log into the finding that the member is not running.
-// As a cause of its own, it would hide what keeps the member from starting again.
+// withSignal merges a logged shutdown signal into the MemberStopped finding. As a separate cause, the signal
+// would hide whatever is preventing the member from starting again.
 func (in *inspection) withSignal(ofHost, logged []Finding) (_, _ []Finding) {
 	isSignal := func(f Finding) bool { return f.Detail == bySignal && f.Member == in.label() }
 	signal := slices.IndexFunc(logged, isSignal)
@@ -60,7 +61,8 @@ func (in *inspection) withSignal(ofHost, logged []Finding) (_, _ []Finding) {
 	return ofHost, slices.DeleteFunc(slices.Clone(logged), isSignal)
 }
 
-// findTheSender is for a member that was told to stop. etcd does not learn by which program.
+// findTheSender returns the steps for finding out what sent a member its shutdown signal, which etcd itself
+// cannot log.
 func findTheSender(s *Situation, site platform.Site, at time.Time) []display.Step {
 	suspects := "a user, a package upgrade, a reboot, or its supervisor after a failed health check."
 	if site.Manifest != "" {

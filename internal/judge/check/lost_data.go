@@ -10,10 +10,10 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// LostData is about members that cannot run with the data that they have.
+// LostData groups the checks for members that cannot run with their existing data.
 const LostData Subject = "A member cannot use its data"
 
-// The entries on the data of a member.
+// IDs of the checks for unusable member data.
 const (
 	MissingSnapshot     ID = "missing_snapshot"
 	CorruptWAL          ID = "corrupt_wal"
@@ -53,7 +53,8 @@ var lostData = subject{name: LostData, checks: stopping(LosesData, replaceAMembe
 	},
 })}
 
-// proxyRejects follows checkPostResponse in etcd's rafthttp, which takes any response with that status for a removal.
+// proxyRejects describes a false removal: checkPostResponse in etcd's rafthttp treats any 403 response as a
+// sign that the member was removed.
 const proxyRejects = "a proxy returned 403 Forbidden in place of its peers. Add their addresses to the member's NO_PROXY."
 
 func addAgain(s *Situation, f Finding) []display.Step {
@@ -73,8 +74,8 @@ func addAgain(s *Situation, f Finding) []display.Step {
 	return []display.Step{step}
 }
 
-// recoverData chooses between replacing a member and recovering the cluster. The step for the cluster
-// names no member, so a plan has it only once.
+// recoverData returns the steps either to replace the member or to recover the whole cluster. The cluster
+// recovery step names no member, so it appears only once in a plan.
 func recoverData(s *Situation, f Finding) []display.Step {
 	if s.LogAlone {
 		return diagnoseFirst("Keep every member's data directory.")
@@ -91,7 +92,7 @@ func recoverData(s *Situation, f Finding) []display.Step {
 		return do("The other members have a quorum. "+own.Text, own.Commands...)
 	case cluster.IsTrue(s.Verdict.HasQuorum):
 		return do("The other members have a quorum. Stop this one, move its data aside, and replace it:", s.setAside(f.Member, replace)...)
-	case s.tooManyWithoutData() && lost == 1 && !s.Verdict.Voters.OK: // It may have stopped before it had read the whole member list.
+	case s.tooManyWithoutData() && lost == 1 && !s.Verdict.Voters.OK: // The member may have stopped before reading the whole member list.
 		return s.recoverCluster("The log shows only " + display.Count(voters, "voting member") + ". If the cluster has more, and they have a quorum, " +
 			"replace this one as the runbook describes. Otherwise no quorum is left.")
 	case s.tooManyWithoutData():
@@ -120,12 +121,12 @@ func (s *Situation) recoverCluster(why string) []display.Step {
 	return do(why+" Copy each member's data directory and pass every copy to this command. "+text, repair)
 }
 
-// repairQuorum returns the command that finds the latest data, and what it does. A directory from which
-// etcd does not start often has more than the last backup.
+// repairQuorum returns the `repair quorum` command, which finds the latest data, and a description of it. A
+// data directory that etcd cannot start from is often newer than the last backup.
 func (s *Situation) repairQuorum() (text, command string) {
 	const does = "It changes nothing and prints how to recreate the cluster from the latest data"
 	command = s.ctl("repair quorum --data-dir=COPY")
-	if voters := s.voters(); s.Config.Site.DataDir != "" && voters == cluster.Known(1) { // It only reads the directory.
+	if voters := s.voters(); s.Config.Site.DataDir != "" && voters == cluster.Known(1) { // The command only reads the directory.
 		command = s.ctl("repair quorum --data-dir=" + display.ShellQuote(s.Config.Site.DataDir))
 	} else if dir := s.Config.Site.DataDir; dir != "" && dir != platform.UsualDataDir {
 		command += " --member-data-dir=" + display.ShellQuote(dir)
@@ -141,8 +142,8 @@ func (s *Situation) repairQuorum() (text, command string) {
 	}
 }
 
-// withoutData returns how many members at least have unusable data. Two logs may be of one member, so
-// both count only if their writers are known to differ.
+// withoutData returns a lower bound on the number of members with unusable data. Two logs may come from the
+// same member, so they count separately only if their members are known to differ.
 func (s *Situation) withoutData() int {
 	var counted []LoggedMember
 	count := func(w LoggedMember, live *cluster.Member) {
@@ -168,7 +169,7 @@ func (s *Situation) withoutData() int {
 	return len(counted)
 }
 
-// tooManyWithoutData reports whether the other members are too few for a quorum.
+// tooManyWithoutData reports whether too few members have usable data to form a quorum.
 func (s *Situation) tooManyWithoutData() bool {
 	voters, known := s.voters().Get()
 	return known && 2*s.withoutData() >= voters
@@ -182,7 +183,8 @@ func (s *Situation) voters() cluster.Opt[int] {
 	return cmp.Or(s.Verdict.Voters, stored, s.Logs.Voters)
 }
 
-// setAside puts the commands that stop a member of this host and move its data away before one that adds it again.
+// setAside returns the commands that stop a member on this host, move its data aside and then run add. If the
+// member's installation is not known, it returns only add.
 func (s *Situation) setAside(label, add string) []string {
 	m := s.onThisHost(label)
 	if m == nil || !m.Site.Known() || m.Site.DataDir == "" {
@@ -191,7 +193,7 @@ func (s *Situation) setAside(label, add string) []string {
 
 	s.usedSite = true
 	checks := platform.RequireLogInPlace(m.Site)
-	if m.Process == nil { // Where etcd runs, this is another machine, or the member was replaced already.
+	if m.Process == nil { // If etcd is running there, it is the wrong machine or the member was already replaced.
 		checks = append(checks, display.Require(platform.Unlocked(m.Site.DataDir),
 			"etcd is running here. If this is the member to replace, stop it first."))
 	}
@@ -200,7 +202,7 @@ func (s *Situation) setAside(label, add string) []string {
 		checks,
 		[]string{platform.Call("require_room_to_move", m.Site.DataDir)},
 		m.Site.Stop(),
-		[]string{add + " --dry-run"}, // It fails unless the others have a quorum without this machine.
+		[]string{add + " --dry-run"}, // The dry run fails unless the other members have a quorum.
 		platform.MoveAside(m.Site.DataDir),
 		[]string{add},
 	)...)
@@ -209,12 +211,13 @@ func (s *Situation) setAside(label, add string) []string {
 	return append(commands, meanwhile, display.Following(platform.Script(m.Site.Start()...)[0]))
 }
 
-// hasLostData reports whether it is of no use to start that member again.
+// hasLostData reports whether the member's data is unusable, so that restarting it would not help.
 func (s *Situation) hasLostData(member string) bool {
 	return slices.ContainsFunc(s.findings, func(f Finding) bool { return f.Member == member && f.dataIsLost() && !f.over() })
 }
 
-// dataIsLost leaves out a member that was removed, which no longer counts towards the quorum.
+// dataIsLost reports whether the finding shows that a member's data is unusable. It excludes removed members,
+// which do not count towards the quorum.
 func (f Finding) dataIsLost() bool {
 	return f.ID.Has(LosesData) && f.ID != MemberRemoved && f.Severity == cluster.Critical
 }

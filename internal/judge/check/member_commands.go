@@ -34,7 +34,8 @@ func (s *Situation) replaceCommand(label string) string {
 	return s.ctlWithout(label) + " member replace " + old + " " + name + " --peer-urls=" + peerURLs
 }
 
-// joinsAs returns the name and the peer URLs of a member's next start, quoted for a shell, or placeholders.
+// joinsAs returns the shell-quoted name and peer URLs that a member will use at its next start, with
+// placeholders for unknown values.
 func (s *Situation) joinsAs(label string) (name, peerURLs string) {
 	if m := s.onThisHost(label); m != nil {
 		name, peerURLs = m.Settings.Value("name"), m.Settings.Value(advertisedToPeers)
@@ -46,8 +47,9 @@ func (s *Situation) joinsAs(label string) (name, peerURLs string) {
 	return display.ShellQuote(name), display.ShellQuote(peerURLs)
 }
 
-// listedAs returns a member as etcd knows it, or the zero value. The label of a log may be a host or a file, and
-// the name in the settings may have changed since the member last ran.
+// listedAs returns a member's entry in the member list, or the zero value. It does not match by name, because
+// a log's label may be a host or file name, and the configured name may have changed since the member last
+// ran.
 func (s *Situation) listedAs(label string) cluster.ListedMember {
 	if live := s.member(label); live != nil {
 		return cluster.FindMember(s.Verdict.List, live.ID)
@@ -61,7 +63,7 @@ func (s *Situation) listedAs(label string) cluster.ListedMember {
 		return cluster.FindMember(stored.Members, stored.ID)
 	}
 
-	// A member that responds is not this one, whose settings may have been copied from it.
+	// Skip listed members that are responding: this member's settings may have been copied from one of them.
 	for _, url := range host.Texts(m.Settings.URLs(advertisedToPeers)) {
 		for _, listed := range s.Verdict.List {
 			if slices.Contains(listed.PeerURLs, url) && !runs(s.Verdict.Member(listed.ID)) {
@@ -72,8 +74,9 @@ func (s *Situation) listedAs(label string) cluster.ListedMember {
 	return cluster.ListedMember{}
 }
 
-// ctlWithout returns the start of a command line that reaches the cluster once a member is stopped and has no data.
-// That rules out its own endpoint, and also --local, which finds the other members in that data.
+// ctlWithout returns a ctl command prefix that still reaches the cluster after the given member is stopped
+// and its data is gone. That rules out the member's own endpoint, and also --local, which reads the other
+// members from that data.
 func (s *Situation) ctlWithout(label string) string {
 	usual, own := strings.TrimSpace(s.ctl("")), s.member(label)
 	isLocal := slices.Contains(strings.Fields(usual), "--local")
@@ -84,14 +87,14 @@ func (s *Situation) ctlWithout(label string) string {
 
 	others := s.Config
 	others.Endpoints = s.otherVoters(label)
-	if strings.Contains(usual, " --config.file=") { // The file may have a login, which no flag can replace.
+	if strings.Contains(usual, " --config.file=") { // The file may contain credentials that flags cannot replace.
 		return usual + " --endpoints=" + display.ShellQuote(strings.Join(others.Endpoints, ","))
 	}
 	return others.Ctl()
 }
 
-// otherVoters returns the endpoints of the other voting members that are running. If none is known to be
-// running, it returns those that the members advertise, or a placeholder.
+// otherVoters returns the endpoints of the other running voting members. If none is known to be running, it
+// returns their advertised endpoints, or a placeholder.
 func (s *Situation) otherVoters(label string) []string {
 	list := s.Verdict.List
 	if m := s.onThisHost(label); len(list) == 0 && m != nil && m.GetsLogin() {

@@ -8,10 +8,10 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// Members is about whether each member does its part.
+// Members groups the checks on the state of individual members.
 const Members Subject = "Members"
 
-// The entries on members.
+// IDs of the member checks.
 const (
 	MemberUnstarted    ID = "member_unstarted"
 	MemberDown         ID = "member_down"
@@ -22,9 +22,9 @@ const (
 )
 
 var (
-	// withoutAVote is what follows if a voting member does not take part.
+	// withoutAVote lists the findings that can follow when a voting member is not participating.
 	withoutAVote = []ID{QuorumLost, NoFaultTolerance, TooFewMembers}
-	// aboutVotes is what no learner can cause.
+	// aboutVotes lists the findings that only a voting member can cause, never a learner.
 	aboutVotes = slices.Concat(withoutAVote, []ID{QuorumUnknown, ToleranceUnknown, ClientsLockedOut})
 )
 
@@ -81,7 +81,7 @@ func findMemberState(s *search, m *cluster.Member) {
 			"Member %s was added but has never started, or failed before it joined.", m.Label).Figures = s.peerPortFigures(m)
 	case cluster.IsFalse(m.Up):
 		addDown(s, m)
-	case cluster.IsTrue(m.Partition) && !hasQuorum: // No read shows which of the two it is.
+	case cluster.IsTrue(m.Partition) && !hasQuorum: // Without a quorum, reads cannot distinguish a partition from stalled disks.
 		f := s.add(PartitionSuspected, cluster.Warning, m.Label,
 			"Member %s is responding but appears to be cut off from its peers, unless their disks are stalled.", m.Label)
 		f.briefs = []string{"Peers seem unreachable, or their disks are stalled."}
@@ -92,10 +92,10 @@ func findMemberState(s *search, m *cluster.Member) {
 		f := s.add(MemberUnknown, cluster.SeverityUnknown, m.Label, "It is not known whether member %s is up: %s.", m.Label, s.whyUnknown(m))
 		f.Figures = slices.Concat(failures(s.failedAt(m)), s.peerPortFigures(m))
 		f.briefs = withReasons("Member health is unknown because "+s.whyUnknown(m), s.failedAt(m)...)
-	case m.Alarms == nil && m.Failure != nil && m.Failure.Reason == cluster.ReasonTimeout: // Any member's status has all alarms.
+	case m.Alarms == nil && m.Failure != nil && m.Failure.Reason == cluster.ReasonTimeout: // Any member's status would have listed all alarms.
 		s.add(MemberUnknown, cluster.SeverityUnknown, m.Label,
 			"Member %s is running, but its status did not arrive in time, so it is not known whether an alarm is active.", m.Label)
-	case m.Learner || !hasQuorum: // It cannot serve linearizable reads, or the quorum is the reason.
+	case m.Learner || !hasQuorum: // Reads are expected to fail on a learner or without a quorum.
 	case !m.Confirmed.OK:
 		f := s.add(MemberUnconfirmed, cluster.SeverityUnknown, m.Label,
 			"Member %s is responding, but it is not known whether it can serve linearizable reads.", m.Label)
@@ -109,7 +109,7 @@ func findMemberState(s *search, m *cluster.Member) {
 	}
 }
 
-// whyUnknown says what our requests to a member have met.
+// whyUnknown explains why a member's state is unknown, based on how our requests failed.
 func (e *Evidence) whyUnknown(m *cluster.Member) string {
 	switch failed := e.failedAt(m); {
 	case e.displaced(m):
@@ -127,7 +127,8 @@ func (e *Evidence) displaced(m *cluster.Member) bool {
 	return slices.ContainsFunc(cluster.Responders(&e.Verdict), func(r cluster.Responder) bool { return r.InPlaceOf == m.ID })
 }
 
-// hostIsSilent reports whether neither the peer port nor an endpoint of a member has given a sign of life.
+// hostIsSilent reports whether a member's host is completely unresponsive, on both its peer port and its
+// client endpoints.
 func (e *Evidence) hostIsSilent(m *cluster.Member) bool {
 	silence := []cluster.Reason{cluster.ReasonTimeout, cluster.ReasonUnreachable, cluster.ReasonDNS}
 	answered := func(f cluster.EndpointFailure) bool { return !slices.Contains(silence, f.Failure.Reason) }
@@ -136,7 +137,7 @@ func (e *Evidence) hostIsSilent(m *cluster.Member) bool {
 	return closed && slices.Contains(silence, port.Failure.Reason) && !cluster.IsTrue(m.Up) && !slices.ContainsFunc(e.failedAt(m), answered)
 }
 
-// addDown says what the failed connections show about the process of a member that is down.
+// addDown adds the MemberDown finding, including what the connection failures reveal about the member's process.
 func addDown(s *search, m *cluster.Member) {
 	failed := s.failedAt(m)
 	refused, peerPortOpen := allFailWith(failed, cluster.ReasonRefused), s.peerPortOpen(m)
@@ -187,7 +188,8 @@ func findLearner(s *search, m *cluster.Member) {
 	}
 }
 
-// findOutWhyItIsDown has one step for all members that are down, and none if the reason is known.
+// findOutWhyItIsDown returns the same steps for all members that are down, so that a plan lists them once. It
+// returns nil if the cause is known.
 func findOutWhyItIsDown(s *Situation, f Finding) []display.Step {
 	down := slices.DeleteFunc(s.membersWith(MemberDown), s.logShowsWhy)
 	switch {
@@ -206,7 +208,7 @@ func findOutWhyItIsDown(s *Situation, f Finding) []display.Step {
 	}
 	steps := []display.Step{s.lookAtMember(caution+" On "+hosts+", check whether the process has stopped, and why:", "df -h")}
 
-	// This comes second, because a proxy, such as Docker's, keeps the peer port of a stopped member open too.
+	// This step comes second because a proxy, such as Docker's, also keeps the peer port of a stopped member open.
 	if f.runs && allFailWith(s.failedAt(s.member(f.Member)), cluster.ReasonRefused) {
 		steps = append(steps, display.Do("If it is running, compare its listen addresses (--listen-client-urls) with the endpoint, "+
 			"and check the firewall:", "ss -ltnp"))
@@ -214,7 +216,8 @@ func findOutWhyItIsDown(s *Situation, f Finding) []display.Step {
 	return steps
 }
 
-// startOrRemove says what a member that has never started costs, which depends on its role.
+// startOrRemove returns the steps for a member that has never started. The impact depends on whether it is a
+// learner or a voting member.
 func startOrRemove(s *Situation, f Finding) []display.Step {
 	m := s.member(f.Member)
 	if m == nil {
@@ -248,8 +251,8 @@ func startOrRemove(s *Situation, f Finding) []display.Step {
 		"If you do not need it, remove it:", remove)
 }
 
-// reachAllMembers suggests to mend TLS, and to configure an endpoint for each member. A missing answer
-// proves nothing at an address that is not configured, as it may be in another network.
+// reachAllMembers suggests fixing TLS and configuring an endpoint for each member. A lack of response from an
+// address that is not configured proves nothing, because the address may be on another network.
 func reachAllMembers(s *Situation, f Finding) []display.Step {
 	steps := mendHandshakes(s, s.Verdict.Failed)
 	if m := s.member(f.Member); m != nil && cluster.IsTrue(m.Up) {
@@ -286,7 +289,7 @@ func promoteIfCaughtUp(s *Situation, f Finding) []display.Step {
 	return do("Member "+m.Label+" has caught up. Unless it is meant to stay a learner, promote it:", promote)
 }
 
-// logShowsWhy reports whether the log of a member shows why it does not run.
+// logShowsWhy reports whether a finding from a log or the host explains why the member is not running.
 func (s *Situation) logShowsWhy(member string) bool {
 	return slices.ContainsFunc(s.findings, func(f Finding) bool { return f.Member == member && f.showsWhyItStopped() })
 }

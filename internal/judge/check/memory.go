@@ -7,14 +7,15 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// Memory is about what members keep in memory besides their database.
+// Memory groups the checks on the members' memory use.
 const Memory Subject = "Memory"
 
-// MemoryBeyondDatabase is the entry for memory that the size of the database does not explain.
+// MemoryBeyondDatabase is the ID of the check for memory use that the database size does not explain.
 const MemoryBeyondDatabase ID = "memory_beyond_database"
 
-// The resident memory includes the mapped database, and the index of its keys is of the same order.
-// Go's collector doubles what is live, and an idle member needs some tens of MiB.
+// These constants bound a member's expected memory use. Resident memory includes the memory-mapped database
+// and a key index of a similar size. Go's garbage collector doubles the live heap, and an idle member needs a
+// few tens of MiB.
 const (
 	memoryForAnyMember = 128 << 20
 	memoryPerDatabase  = 5
@@ -50,8 +51,9 @@ func findUnexplainedMemory(s *search, m *cluster.Member) {
 	}
 }
 
-// keepLessInMemory follows server/etcdserver/server.go: up to 3.5, the raft log in memory is cut
-// only with a snapshot to disk, and since 3.6 after every 100 entries.
+// keepLessInMemory returns the steps that reduce a member's memory use. Up to 3.5, etcd truncates the
+// in-memory Raft log only when it writes a snapshot to disk. From 3.6, it does so every 100 entries
+// (server/etcdserver/server.go).
 func keepLessInMemory(s *Situation, f Finding) []display.Step {
 	raftLog := "The member keeps up to 100,000 writes in memory, and never fewer than the last 5,000. " +
 		"Start it with --snapshot-count=10000 or lower."

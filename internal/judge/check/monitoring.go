@@ -1,6 +1,7 @@
 package check
 
-// Monitoring is about etcd-monitor itself, its benchmarks and remedies, and the way to Prometheus.
+// Monitoring groups the checks on etcd-monitor itself, its benchmarks and remedies, and the delivery of
+// metrics to Prometheus.
 const Monitoring Subject = "Monitoring"
 
 var monitoring = subject{name: Monitoring, checks: []Check{

@@ -7,10 +7,10 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// Connections is about clients that are not connected yet.
+// Connections groups the checks on whether members accept new client connections.
 const Connections Subject = "New connections"
 
-// The entries on new connections.
+// IDs of the checks on new connections.
 const (
 	ClientsLockedOut   ID = "clients_locked_out"
 	ConnectionsFailing ID = "connections_failing"
@@ -70,7 +70,7 @@ func findOutWhyConnectionsFail(s *Situation, f Finding) []display.Step {
 	switch reason := failed.Failure.Reason; {
 	case reason == cluster.ReasonDNS:
 		return do("The host name no longer resolves here. Check its DNS record and this host's name servers.")
-	case reason == cluster.ReasonTLS: // The scheme is right, because it has worked.
+	case reason == cluster.ReasonTLS: // The scheme must be right, because an earlier connection worked.
 		return s.readLog("Check that the member can read its certificate and its key, and that they match. Its log shows the error:")
 	case reason.TLS():
 		return mendHandshakes(s, []cluster.EndpointFailure{failed})

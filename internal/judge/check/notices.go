@@ -1,10 +1,10 @@
 package check
 
-// Notices is about the warnings of etcd that rarely matter. As with ClientErrors, the Meaning of an
-// entry is also the text of its findings.
+// Notices groups the etcd warnings that are usually harmless. As with ClientErrors, each check's Meaning is
+// also the text of its findings.
 const Notices Subject = "Warnings of etcd"
 
-// The entries on warnings.
+// IDs of etcd's usually harmless warnings.
 const (
 	ClosedBeforeRequest   ID = "closed_before_request"
 	StreamEnded           ID = "stream_ended"

@@ -9,10 +9,10 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// Peers is about the addresses of the members, and the network between them.
+// Peers groups the checks on the members' addresses and the network between them.
 const Peers Subject = "Peers"
 
-// The entries on peers.
+// IDs of the peer checks.
 const (
 	PeerPortClosed ID = "peer_port_closed"
 	PeerURLLocal   ID = "peer_url_local"
@@ -54,7 +54,7 @@ func (e *Evidence) peerPortOpen(m *cluster.Member) bool {
 	return slices.ContainsFunc(e.PeerPorts, func(p cluster.PeerPort) bool { return p.Member == m.ID && p.Failure == nil })
 }
 
-// closedPeerPort returns a peer port of a member at which all of them fail.
+// closedPeerPort returns the member's first peer port and true if connections to all of its peer ports fail.
 func (e *Evidence) closedPeerPort(m *cluster.Member) (cluster.PeerPort, bool) {
 	i := slices.IndexFunc(e.PeerPorts, func(p cluster.PeerPort) bool { return p.Member == m.ID })
 	if i < 0 || e.peerPortOpen(m) {
@@ -63,7 +63,7 @@ func (e *Evidence) closedPeerPort(m *cluster.Member) (cluster.PeerPort, bool) {
 	return e.PeerPorts[i], true
 }
 
-// peerPortFigures says what our connections to the peer URLs of a member have met.
+// peerPortFigures describes the result of connecting to each of a member's peer URLs.
 func (e *Evidence) peerPortFigures(m *cluster.Member) (figures []string) {
 	for _, p := range e.PeerPorts {
 		if p.Member != m.ID {
@@ -85,14 +85,16 @@ var whyClosed = map[cluster.Reason]string{
 	cluster.ReasonDNS:         "the host name does not resolve in its peer URL",
 }
 
-// findClosedPeerPort leaves out members that are down, whose finding has the state of the port.
+// findClosedPeerPort reports a member whose peer port does not accept connections. It skips members that are
+// down, because their finding already includes the state of the port.
 func findClosedPeerPort(s *search, m *cluster.Member) {
 	port, closed := s.closedPeerPort(m)
 	if !closed || m.Started && !cluster.IsTrue(m.Up) {
 		return
 	}
 
-	// A firewall that keeps us from all peer ports gives the same failure for those that are down.
+	// Compare with the other members: a firewall that blocks us from all peer ports causes the same failure
+	// everywhere, even for members that are down.
 	othersOpen, othersClosed := false, false
 	for i := range s.Verdict.Members {
 		if other := &s.Verdict.Members[i]; other != m && other.Started {
@@ -132,7 +134,8 @@ func findLocalURLs(s *search, m *cluster.Member) {
 	}
 }
 
-// findLocalClientURL is for a cluster that is known to serve other hosts.
+// findLocalClientURL reports a member that advertises only local client URLs. Call it only for a cluster that
+// is known to serve other hosts.
 func findLocalClientURL(s *search, m *cluster.Member) {
 	if listed := cluster.FindMember(s.Verdict.List, m.ID); cluster.AllLocal(listed.ClientURLs) {
 		s.add(ClientURLLocal, cluster.Info, m.Label, "Member %s advertises only %s, which points each client to its own host. "+
@@ -141,15 +144,15 @@ func findLocalClientURL(s *search, m *cluster.Member) {
 	}
 }
 
-// findOddPeerURL finds a member that has moved. It publishes new client URLs by itself, but keeps its
-// peer URL. It goes on working over the connections that it opens, until it needs a snapshot, for
-// which the leader must connect to it.
+// findOddPeerURL detects a member that may have moved. Such a member publishes its new client URLs
+// automatically but keeps its old peer URL. It continues to work over its outgoing connections until it needs
+// a snapshot, for which the leader must connect to it.
 func findOddPeerURL(s *search) {
 	var odd []cluster.ListedMember
 	usual := false
 	for _, m := range s.Verdict.List {
 		switch {
-		case len(m.ClientURLs) == 0 || len(m.PeerURLs) == 0: // It has not started, which is no evidence either way.
+		case len(m.ClientURLs) == 0 || len(m.PeerURLs) == 0: // An unstarted member is no evidence either way.
 		case hasOneHost(m):
 			usual = true
 		case !slices.ContainsFunc(m.ClientURLs, cluster.IsLocal) && !cluster.AllLocal(m.PeerURLs):
@@ -197,7 +200,8 @@ func openPeerPort(s *Situation, f Finding) []display.Step {
 		"ss -ltnp")
 }
 
-// updatePeerURL begins with a condition, because the peer URL may work as it is, and a wrong one cuts the member off.
+// updatePeerURL returns the steps that change a member's peer URL. They begin with the condition when,
+// because the current URL may work and a wrong URL would cut the member off.
 func updatePeerURL(when string) func(*Situation, Finding) []display.Step {
 	return func(s *Situation, f Finding) []display.Step {
 		return do(when+", make this member listen on an address that the others can reach: "+

@@ -11,10 +11,10 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// Quorum is about whether the cluster as a whole works.
+// Quorum groups the checks on whether the cluster as a whole is working.
 const Quorum Subject = "Quorum"
 
-// The entries on the quorum.
+// IDs of the quorum checks.
 const (
 	NotObserved       ID = "not_observed"
 	SplitBrain        ID = "split_brain"
@@ -149,7 +149,8 @@ func presumesVoterDown(v *cluster.Verdict, grounds ...cluster.Presumption) bool 
 	})
 }
 
-// longSyncFigures covers the members' whole uptime, because a stalled disk may finish no sync while we observe it.
+// longSyncFigures describes the members' long disk syncs. It covers their whole uptime, because a stalled
+// disk may complete no sync while we observe it.
 func (e *Evidence) longSyncFigures() (figures []string) {
 	for i := range e.Verdict.Members {
 		if text := e.longSyncsSinceStart(&e.Verdict.Members[i]); text != "" {
@@ -159,7 +160,8 @@ func (e *Evidence) longSyncFigures() (figures []string) {
 	return figures
 }
 
-// whyUnreachable names the reason if it is the same certificate error everywhere.
+// whyUnreachable returns the text of the Unreachable finding. The text gives the reason if all endpoints fail
+// with the same TLS error.
 func whyUnreachable(failed []cluster.EndpointFailure) string {
 	if len(failed) == 0 {
 		return "No endpoint is responding."
@@ -206,8 +208,9 @@ var whyQuorumUnknown = map[cluster.Unknown]string{
 	cluster.UnknownInconclusiveReads: "reads are failing, but not in a way that proves a loss of quorum",
 }
 
-// findStrayEndpoints lets them decide the health only if the cluster cannot lose a member. A larger
-// one works as well with an outdated address in our configuration.
+// findStrayEndpoints reports configured endpoints that belong to no member. They affect the health only if
+// the cluster has fewer than three voting members. In a larger cluster, an outdated address in our
+// configuration is harmless.
 func findStrayEndpoints(s *search) {
 	stray := display.List(s.Verdict.StrayEndpoints())
 	if stray == "" {
@@ -256,8 +259,8 @@ func findTolerance(s *search) {
 	}
 }
 
-// hasUnseenVotes reports whether members that do not answer us may take part in the quorum. Some must, if
-// those that do answer are too few for it.
+// hasUnseenVotes reports whether members that are not responding to us may still be part of the quorum. That
+// is certain if the responding members are too few to form one.
 func (e *Evidence) hasUnseenVotes() bool {
 	v := &e.Verdict
 	return v.VotersConfirmed.Or(0) < v.QuorumSize.Or(0) || slices.ContainsFunc(v.Members, func(m cluster.Member) bool {
@@ -295,7 +298,8 @@ func findOutWhatIsDown(s *Situation, _ Finding) []display.Step {
 	return steps
 }
 
-// findOutAboutQuorum passes on the members' own view, which is no proof, but all that is known.
+// findOutAboutQuorum returns the steps for QuorumUnknown. They include each member's own view, which is not
+// proof but is the only information available.
 func findOutAboutQuorum(s *Situation, f Finding) (steps []display.Step) {
 	if s.Verdict.QuorumUnknown == cluster.UnknownStuck {
 		return []display.Step{display.Do("Restart etcd-monitor.")}
@@ -325,7 +329,7 @@ func regainQuorum(s *Situation, _ Finding) []display.Step {
 	})
 	switch {
 	case s.tooManyWithoutData():
-		return []display.Step{look} // The findings about their data say how to go on.
+		return []display.Step{look} // The findings about the lost data include the recovery steps.
 	case presumesVoterDown(&s.Verdict, cluster.ByPeerMetrics): // If the others have a quorum, a repair would split the cluster.
 		elsewhere := display.Do("Check on the missing members' hosts whether they still have a quorum. " +
 			"If they do, repair the network. Otherwise, bring them back with their existing data. " +
@@ -352,13 +356,14 @@ func regainQuorum(s *Situation, _ Finding) []display.Step {
 	return []display.Step{start, look, repair}
 }
 
-// stallMayPreventElection reports whether all voters may be running, and nothing shows why they have no leader.
+// stallMayPreventElection reports whether all voting members may be running and no finding explains why they
+// have no leader.
 func (s *Situation) stallMayPreventElection() bool {
 	stopped := slices.ContainsFunc(s.findings, func(f Finding) bool { return f.Claim == NothingListens || f.ID == MemberUnstarted })
 	return !stopped && !s.has(SlowDisk) && !s.has(SlowNetwork)
 }
 
-// votersDown returns the voting members that have run, and do not answer.
+// votersDown returns the labels of the voting members that have joined the cluster but are not responding.
 func votersDown(v *cluster.Verdict) (labels []string) {
 	for _, m := range v.Members {
 		if cluster.IsFalse(m.Up) && m.Started && !m.Learner {
@@ -383,7 +388,8 @@ func spareTheRest(s *Situation, _ Finding) []display.Step {
 	return do("Do not restart, upgrade or defragment a working member until all voting members are working again.")
 }
 
-// logsShowWhyAllStopped reports whether there is a log for each endpoint that shows why its member does not run.
+// logsShowWhyAllStopped reports whether the logs and the host account for at least as many stopped members as
+// there are configured endpoints.
 func (s *Situation) logsShowWhyAllStopped() bool {
 	stopped := map[string]bool{}
 	for _, label := range s.membersWith(MemberStopped) {

@@ -8,10 +8,11 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// Without a cause, a finding quotes its evidence.
+// When a finding has no known cause, the functions in this file quote the raw evidence instead.
 
-// WithLastWords adds the fatal lines and the errors of other programs to the first finding on a member that has
-// stopped serving for no known reason. They are no findings themselves, because they may be results or old.
+// WithLastWords adds fatal log lines and other programs' errors, as figures, to the first finding about a
+// member that stopped serving for no known reason. The lines are not reported as findings, because they may
+// be outdated or mere consequences.
 func WithLastWords(concluded []Finding, l Logs) []Finding {
 	i := slices.IndexFunc(concluded, func(f Finding) bool {
 		stopped := slices.Contains([]ID{Crashed, Killed, MemberStopped, ContainerEnds, MemberWaitsForPeers, Unreachable}, f.ID)
@@ -40,7 +41,7 @@ func WithLastWords(concluded []Finding, l Logs) []Finding {
 	return concluded
 }
 
-// whoAnswered returns one line for each cluster, with the endpoints at which it has answered.
+// whoAnswered returns one line for each cluster ID, listing the endpoints that responded with that ID.
 func whoAnswered(v *cluster.Verdict) (figures []string) {
 	for _, id := range v.ClusterIDs {
 		var endpoints []string

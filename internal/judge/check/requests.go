@@ -8,19 +8,19 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// Requests is about the latency of real clients' requests, as etcd measures it.
+// Requests groups the checks on the latency of real client requests, as measured by etcd.
 const Requests Subject = "Client requests"
 
-// The entries on client requests.
+// IDs of the client request checks.
 const (
 	WritesSlow      ID = "writes_slow"
 	ClientReadsSlow ID = "client_reads_slow"
 )
 
 const (
-	// slowWriteShare is the share of slow writes that makes a warning, as in the bundled rules.
+	// slowWriteShare is the fraction of slow writes above which the finding is a warning, as in the bundled rules.
 	slowWriteShare = 0.1
-	// slowRequestsLast is how long after the last slow request the finding counts as present.
+	// slowRequestsLast is how long the finding counts as ongoing after the last slow request.
 	slowRequestsLast = time.Minute
 )
 
@@ -68,8 +68,8 @@ func findSlowWrites(s *search, m *cluster.Member) {
 	}
 }
 
-// findSlowClientReads says nothing if our own small reads were slow too. The slow reads may then be ours, and
-// their size is not the reason.
+// findSlowClientReads reports slow client reads, unless our own small probe reads were slow too. In that case
+// the slow reads may be ours, and read size is not the cause.
 func findSlowClientReads(s *search, m *cluster.Member) {
 	probesWereSlow := s.Reads[m.ID].Max > cluster.SlowRequestSeconds || !cluster.IsTrue(m.Confirmed)
 	for _, l := range s.requests[m.ID] {

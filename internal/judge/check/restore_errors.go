@@ -6,7 +6,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 )
 
-// The entries on a recovery that etcdutl or etcd has refused.
+// IDs of the errors with which etcdutl or etcd rejects a restore or a forced start.
 const (
 	RestoreBackupUnusable ID = "restore_backup_unusable"
 	RestoreTargetExists   ID = "restore_target_exists"
@@ -54,8 +54,9 @@ var restoreErrors = []Check{
 	},
 }
 
-// restoreFromDatabase avoids the steps for a lost log, which give up the member's data. Whoever forces a
-// new cluster probably has no other copy, and a restore needs only the database.
+// restoreFromDatabase returns the steps for ForcedStartRefused. Unlike the steps for a lost WAL, they keep
+// the member's data: a user who forces a new cluster probably has no other copy, and a restore needs only the
+// database.
 func restoreFromDatabase(s *Situation, f Finding) []display.Step {
 	const keep = "Keep the member stopped, and keep all its data: the database may be the newest copy of your keys. " +
 		"Do not retry without that flag or with an older etcd, because the member would then skip new writes. " +
@@ -71,8 +72,9 @@ func restoreFromDatabase(s *Situation, f Finding) []display.Step {
 	return do(keep+" Remove --force-new-cluster first. This prints the steps and changes nothing:", s.ctl("repair quorum --data-dir="+dir))
 }
 
-// stopBeforeUnforcing is for a member whose forced start was refused. Only that flag keeps it from running
-// with its incomplete log, so an automatic restart must not follow the flag's removal.
+// stopBeforeUnforcing adds a step that stops the member before --force-new-cluster is removed, if etcd
+// refused the forced start. Only that flag prevents the member from running with its incomplete WAL, so it
+// must not restart automatically once the flag is gone.
 func (in *inspection) stopBeforeUnforcing(leftovers, logged []Finding) []Finding {
 	refused := slices.ContainsFunc(logged, func(f Finding) bool { return f.ID == ForcedStartRefused && f.Member == in.label() && !f.over() })
 	for i, f := range leftovers {

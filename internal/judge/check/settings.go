@@ -1,9 +1,10 @@
 package check
 
-// Settings is about the flags, variables and configuration file with which etcd does not start.
+// Settings groups the errors in flags, environment variables and the configuration file that prevent etcd
+// from starting.
 const Settings Subject = "Settings that etcd rejects"
 
-// The entries on the settings of a member.
+// IDs of the settings checks.
 const (
 	FlagUnknown          ID = "flag_unknown"
 	SettingInvalid       ID = "setting_invalid"

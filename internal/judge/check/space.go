@@ -10,10 +10,10 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// Space is about the size of the database, and about alarms.
+// Space groups the checks on database size and alarms.
 const Space Subject = "Space"
 
-// The entries on space.
+// IDs of the database size and alarm checks.
 const (
 	AlarmActive       ID = "alarm_active"
 	DatabaseTooLarge  ID = "database_too_large"
@@ -25,15 +25,15 @@ const (
 )
 
 const (
-	// fillingWithin: a database that will reach its quota this soon is reported.
+	// fillingWithin is the forecast horizon: a database is reported if it will reach its quota within this time.
 	fillingWithin = 4 * time.Hour
-	// fillingFrom is the fraction of the quota below which growth is no fault: that is a new cluster
-	// being loaded with data.
+	// fillingFrom is the fraction of the quota below which growth is not a fault, because it is typical of a
+	// new cluster being loaded with data.
 	fillingFrom = 0.3
-	// forecastReach is how many times longer than the observation a forecast may be. The five seconds of
-	// diagnose are good for about ten minutes.
+	// forecastReach limits a forecast to this multiple of the observation period. The five seconds that
+	// diagnose observes allow a forecast of about ten minutes.
 	forecastReach = 150
-	// longHistory is the number of revisions from which it is remarked on that none was ever compacted.
+	// longHistory is the revision at which a cluster that has never been compacted is reported.
 	longHistory = 10_000
 )
 
@@ -104,7 +104,8 @@ var alarmBriefs = map[string][]string{
 	cluster.Corrupt: {"etcd reports corrupt data."},
 }
 
-// describeAlarm also describes an alarm that names no member, or one that is no longer listed.
+// describeAlarm returns the text for an active alarm. The alarm may name no member, or a member that is not
+// in the member list.
 func describeAlarm(alarm cluster.Alarm, label string, listed bool) string {
 	kind := cluster.SafeLabel(alarm.Type)
 	listed = listed && alarm.Member != cluster.NoMember
@@ -165,7 +166,8 @@ func findLargeDatabase(s *search, m *cluster.Member) {
 	}
 }
 
-// contentBriefs says what takes the space in a database, because its alert already says how full it is.
+// contentBriefs returns the alert text that describes what is using the space in a database. The alert itself
+// already reports how full the database is.
 func contentBriefs(m *cluster.Member, allocated int64) []string {
 	switch inUse, known := m.Status.DBInUse.Get(); {
 	case !known:
@@ -214,7 +216,8 @@ func findStoppedCompaction(s *search) {
 	f.Since = since
 }
 
-// findLongHistory leaves out Kubernetes, which compacts by itself.
+// findLongHistory reports a cluster that has many revisions and has never been compacted. It skips Kubernetes
+// clusters, because the API server compacts them.
 func findLongHistory(s *search) {
 	compacted, known := s.compactedAt().Get()
 	if revision := s.revision(); known && compacted <= 0 && revision >= longHistory && !cluster.IsTrue(s.Kubernetes) {
@@ -224,7 +227,7 @@ func findLongHistory(s *search) {
 	}
 }
 
-// revision returns the highest revision of any member; 0 if none has answered.
+// revision returns the highest revision of any member, or 0 if no member has responded.
 func (e *Evidence) revision() (highest int64) {
 	for i := range e.Verdict.Members {
 		if st := e.Verdict.Members[i].Status; st != nil {

@@ -28,14 +28,14 @@ func endAlarm(s *Situation, f Finding) []display.Step {
 		"etcdctl alarm list")
 }
 
-// freeSpace suggests what frees space, which needs a quorum. Under NOSPACE, that is left to
-// ctl repair nospace, which checks the cluster before each step.
+// freeSpace returns the steps that free up database space, which requires a quorum. During a NOSPACE alarm,
+// they defer to `ctl repair nospace`, which checks the cluster before each step.
 func freeSpace(s *Situation, f Finding) []display.Step {
 	v := &s.Verdict
 	raised, voters := s.alarm(cluster.NoSpace), servingVoters(s)
 	switch {
 	case s.alarm(cluster.Corrupt):
-		return findTheMinority(s, f) // etcd rejects a compaction.
+		return findTheMinority(s, f) // etcd rejects compaction during a CORRUPT alarm.
 	case s.LogAlone:
 		return diagnoseFirst("Do not compact or delete anything yet.")
 	case v.QuorumUnknown == cluster.UnknownLearnerOnly:
@@ -54,8 +54,8 @@ func freeSpace(s *Situation, f Finding) []display.Step {
 	return append(asRoot(s), shrinkBeforeAlarm(s, space.Of(v, s.Quotas), voters)...)
 }
 
-// shrinkBeforeAlarm returns the steps for databases that still accept writes. It leaves out members
-// that have ample space, and keeps the history if that is not what takes the space.
+// shrinkBeforeAlarm returns the steps for databases that still accept writes. It skips members with ample
+// space, and omits compaction if old revisions are not what is using the space.
 func shrinkBeforeAlarm(s *Situation, survey space.Survey, voters []cluster.ID) []display.Step {
 	// These reasons do not depend on how much of the quota is used.
 	bySize := s.has(DatabaseTooLarge, DatabaseFillingUp)
@@ -95,14 +95,14 @@ func (s *Situation) compactors() space.Compactors {
 	return space.Compactors{Now: s.Now, Kubernetes: s.Kubernetes, Digests: s.Digests, Local: s.localMember("")}
 }
 
-// configure returns a step that changes settings, and says where they are.
+// configure returns a step that changes etcd's settings, including where they are defined.
 func (s *Situation) configure(text string) []display.Step {
 	return do(strings.TrimSpace(text + " " + s.style("").Where()))
 }
 
 func preventRefill(s *Situation) []display.Step { return s.configure(s.compactors().Prevention()) }
 
-// startCompacting does not advise a setting that the member already has.
+// startCompacting suggests enabling auto-compaction or, if the member already has it, checking the other members.
 func startCompacting(s *Situation, _ Finding) []display.Step {
 	compactors := s.compactors()
 	if retention, configured := compactors.Retention(); cluster.IsTrue(configured) {
@@ -128,12 +128,12 @@ func servingVoters(s *Situation) []cluster.ID {
 	return append(followers, leader...)
 }
 
-// etcdctlAt returns a command line of etcdctl for one member, at the address where it has answered.
-// The user's endpoints would not do: they may lead to a learner, or to a member that is down.
+// etcdctlAt returns an etcdctl command line for one member, using the endpoint at which it responded. The
+// user's own endpoints are unsuitable, because they may point to a learner or to a member that is down.
 func (s *Situation) etcdctlAt(member cluster.ID, words string) string {
 	variables := "ETCDCTL_ENDPOINTS=" + display.ShellQuote(cluster.SafeEndpoint(s.Endpoints[member]))
 
-	// The login for monitoring usually lacks the role root, which these commands need.
+	// The monitoring user usually lacks the root role, which these commands need.
 	o := s.Config.Operations
 	if o.Enabled && o.CertFile != "" {
 		variables += " ETCDCTL_CERT=" + display.ShellQuote(o.CertFile) + " ETCDCTL_KEY=" + display.ShellQuote(o.KeyFile)
@@ -142,12 +142,13 @@ func (s *Situation) etcdctlAt(member cluster.ID, words string) string {
 	case o.Enabled && o.Username != "":
 		variables += " ETCDCTL_USER=" + display.ShellQuote(o.Username) + ` ETCDCTL_PASSWORD="$(cat ` + display.ShellQuote(o.PasswordFile) + `)"`
 	case o.Enabled && s.Config.Auth.Username != "":
-		variables += " ETCDCTL_USER=" // It would override the name in the certificate.
+		variables += " ETCDCTL_USER=" // A user name would override the name in the certificate.
 	}
 	return variables + " etcdctl " + words
 }
 
-// asRoot says that the login for monitoring may not be enough, if there is none for operations.
+// asRoot returns a note that the monitoring user may lack the root role, unless separate credentials are
+// configured for operations.
 func asRoot(s *Situation) []display.Step {
 	user := s.Config.Auth.Username
 	if user == "" || user == "root" || s.Config.Operations.Enabled {
@@ -170,8 +171,8 @@ func compactedUnevenly(s *Situation) bool {
 	return len(compacted) > 1 || s.has(MemberDataDiffers)
 }
 
-// compaction suggests to compact up to the current revision, unless etcd would reject that
-// because it has been done, or Kubernetes is about to do it.
+// compaction returns the step that compacts up to the current revision. It returns nil if that revision is
+// already compacted, in which case etcd would reject the request, or if Kubernetes is about to compact it.
 func compaction(s *Situation, through cluster.ID) []display.Step {
 	if cluster.IsTrue(s.Kubernetes) && !s.has(CompactionStopped) {
 		return nil
@@ -180,12 +181,13 @@ func compaction(s *Situation, through cluster.ID) []display.Step {
 	revision := s.revision()
 	const text = "Delete the old revisions, after a backup if one can be saved. Lagging watchers will have to read their keys again:"
 
-	// A compaction makes earlier deletions final, but a full disk must not keep it from freeing space.
+	// Take a backup first, because compaction makes earlier deletions final. Continue if the backup fails,
+	// because a full disk must not prevent freeing space.
 	backup := s.ctl(space.SaveBackup) + " || echo 'Continuing without a backup.' >&2"
 
 	switch at, known := s.compactedAt().Get(); {
 	case !known || revision == 0 || compactedUnevenly(s):
-		// Unlike etcdctl, ctl accepts that a member has nothing to compact, and finds a revision that all have.
+		// Unlike etcdctl, ctl tolerates a member with nothing to compact, and picks a revision that all members have.
 		return do(text, backup, s.ctl("compaction --keep-revisions=0 --ignore-watchers --yes"))
 	case int64(at) >= revision:
 		return nil
@@ -193,7 +195,7 @@ func compaction(s *Situation, through cluster.ID) []display.Step {
 	return do(text, backup, s.etcdctlAt(through, fmt.Sprintf("--command-timeout=5m compact --physical %d", revision)))
 }
 
-// defragmentation suggests to defragment these voting members.
+// defragmentation returns the step that defragments the given voting members, or nil if there are none.
 func defragmentation(s *Situation, voters []cluster.ID) []display.Step {
 	if len(voters) == 0 {
 		return nil
@@ -214,11 +216,11 @@ func defragmentation(s *Situation, voters []cluster.ID) []display.Step {
 	return []display.Step{step}
 }
 
-// whatFills suggests to look at the keys, and to save them. A census refuses to take a snapshot of a database that
-// is nearly full and still accepts writes.
+// whatFills returns the step that lists the largest prefixes and saves a backup. It avoids census, which
+// refuses to take a snapshot of a nearly full database that still accepts writes.
 func whatFills(s *Situation) display.Step {
 	remedy := "it is full of current keys: delete the ones you do not need,"
-	if cluster.IsTrue(s.Kubernetes) { // It keeps the latest history, and a key deleted behind its back skips the finalizers.
+	if cluster.IsTrue(s.Kubernetes) { // Kubernetes keeps recent history, and deleting keys directly bypasses finalizers.
 		remedy = "it is full of objects or writes from the last few minutes: delete unneeded objects with kubectl, or stop the writer,"
 	}
 

@@ -10,10 +10,10 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// Speed is about members that are slow or stall. Why they do is the subject Causes.
+// Speed groups the checks for slow or stalling members. The reasons for slowness are grouped under Causes.
 const Speed Subject = "Speed"
 
-// The entries on speed.
+// IDs of the latency and stall checks.
 const (
 	WALFsyncSlow           ID = "wal_fsync_slow"
 	BackendCommitSlow      ID = "backend_commit_slow"
@@ -24,17 +24,19 @@ const (
 )
 
 const (
-	// A 99th percentile needs 100 samples. A slow member produces few, and diagnose watches for
-	// seconds, so fewer decide if they leave no doubt: fewSamples if they are at least half of all,
-	// and manySamples in any case.
+	// A 99th percentile needs 100 samples, but a slow member produces few and diagnose observes for only
+	// seconds. Fewer are therefore accepted if they are conclusive: either fewSamples slow samples that make
+	// up at least half of the total, or manySamples slow samples.
 	fewSamples, manySamples = 3, 10
-	// farAbove is the factor by which typical reads must exceed the limit for the 99th percentile.
+	// farAbove is the factor by which the median read latency must exceed the limit, which is meant for the
+	// 99th percentile.
 	farAbove = 2
 
-	// repeatedStalls in cluster.StallWindow raise the alert, too.
+	// repeatedStalls is the number of stalls within cluster.StallWindow that counts as repeated. The alert
+	// uses the same number.
 	repeatedStalls = 3
-	// degradedAfterStall is how long a cluster is degraded after one long stall: clients that lost their
-	// leases take minutes to restart, and the operator who looks for the reason must still find it.
+	// degradedAfterStall is how long a cluster stays degraded after one long stall. Clients that lost their
+	// leases take minutes to restart, and the stall must still be visible when an operator investigates.
 	degradedAfterStall = 5 * time.Minute
 )
 
@@ -93,7 +95,8 @@ const (
 	showCPU  = "vmstat 1 5"
 )
 
-// findSlowSyncs does not blame the disk, because a process that gets no CPU time measures slow syncs too.
+// findSlowSyncs reports slow WAL fsyncs and backend commits. It does not blame the disk, because a process
+// that is starved of CPU time also measures slow syncs.
 func findSlowSyncs(s *search, m *cluster.Member) {
 	disk, few := s.Disks[m.ID], s.FewSyncs[m.ID]
 	slow := func(id ID, severity cluster.Severity, threshold, what string, least float64, few cluster.DigestIncrease) bool {
@@ -132,8 +135,8 @@ func findSlowSyncs(s *search, m *cluster.Member) {
 	}
 }
 
-// p99AtLeast returns the figure that the rules compare with a limit, or 0 if there are too few syncs
-// for a percentile.
+// p99AtLeast returns the lower bound on the 99th percentile that the alerting rules also use, or 0 if there
+// are too few syncs for a percentile.
 func p99AtLeast(interpolated, floor cluster.Opt[float64], mean float64) float64 {
 	p99, known := interpolated.Get()
 	if !known {
@@ -142,7 +145,7 @@ func p99AtLeast(interpolated, floor cluster.Opt[float64], mean float64) float64 
 	return max(cluster.SyncLowerBound(p99), floor.Or(0), min(mean, p99))
 }
 
-// findStalls reports stalls of a member that repeat, or else a long and recent one.
+// findStalls reports a member that stalls repeatedly or, failing that, a single long and recent stall.
 func findStalls(s *search, m *cluster.Member) {
 	var all []cluster.Stall
 	var recent *cluster.Stall
@@ -171,8 +174,8 @@ func findStalls(s *search, m *cluster.Member) {
 	}
 }
 
-// noticed reports whether clients notice one such stall, with the timeouts of Kubernetes. Shorter
-// ones are only events.
+// noticed reports whether a single stall is long enough for clients with Kubernetes' timeouts to notice.
+// Shorter stalls are only recorded as events.
 func noticed(s cluster.Stall) bool {
 	if s.Cause == cluster.StallDisk {
 		return s.Length >= 2*time.Second || s.Fsyncs.Or(0) > 1 || s.Continues
@@ -180,8 +183,8 @@ func noticed(s cluster.Stall) bool {
 	return s.Length >= 4*time.Second
 }
 
-// findSlowReads does not blame followers while reads through the leader are slow too, because every
-// linearizable read waits for the leader.
+// findSlowReads reports a member whose linearizable reads are slow. It skips followers while reads through
+// the leader are slow too, because every linearizable read waits for the leader.
 func findSlowReads(s *search, m *cluster.Member) {
 	limit, leader := s.limit(config.ThresholdMaxLatency), s.Verdict.Leader.Leader
 	typical, slow := s.slowReads(m.ID, limit)
@@ -198,8 +201,8 @@ func findSlowReads(s *search, m *cluster.Member) {
 		through, display.Seconds(typical), display.Seconds(limit))
 }
 
-// slowReads is typicalIfSlow for a member's reads, if they are still slow. An outage or one long stall
-// also raises the median, and for minutes after its end.
+// slowReads applies typicalIfSlow to a member's reads, but only if its latest reads are still slow. An outage
+// or one long stall also raises the median for minutes afterwards.
 func (s *search) slowReads(member cluster.ID, limit float64) (typical float64, slow bool) {
 	if lastReads, known := s.LastReads[member]; known {
 		if _, stillSlow := typicalIfSlow(lastReads, limit); !stillSlow {
@@ -209,8 +212,8 @@ func (s *search) slowReads(member cluster.ID, limit float64) (typical float64, s
 	return typicalIfSlow(cluster.RecentLatency(s.Reads[member]), limit)
 }
 
-// typicalIfSlow returns a latency that at least half of the samples reach, if that is far above
-// limit. Without enough samples for a median, all of them must be.
+// typicalIfSlow returns the median latency and whether it is far above limit. If there are too few samples
+// for a median, it uses the minimum instead.
 func typicalIfSlow(l cluster.Latency, limit float64) (typical float64, slow bool) {
 	if median, ok := l.Quantiles[0.5]; ok {
 		return median, limit > 0 && median > farAbove*limit
@@ -224,7 +227,8 @@ func lookAtDisk(_ *Situation, f Finding) []display.Step {
 	return do(onHost(f.Member)+", check whether other programs are keeping the disk busy or the disk itself is slow:", showDisk)
 }
 
-// lookAtSyncs also leads to the processor while the cause is open, because a member that waits for it measures slow syncs.
+// lookAtSyncs suggests checking the disk and, while the cause is unknown, the CPU. A member that is waiting
+// for CPU time also measures slow syncs.
 func lookAtSyncs(s *Situation, f Finding) []display.Step {
 	if f.ExplainedBy != "" {
 		return lookAtDisk(s, f)
@@ -236,7 +240,7 @@ func lookAtDiskAndCPU(_ *Situation, f Finding) []display.Step {
 	return do(onHost(f.Member)+", find out what caused the stall:", showDisk, showCPU)
 }
 
-// CallsForCause returns the worst reason for which the cause of slowness should be looked for.
+// CallsForCause returns the worst finding that warrants a search for the cause of slowness, and whether there is one.
 func (h Health) CallsForCause() (Finding, bool) {
 	reasons := h.Reasons()
 	i := slices.IndexFunc(reasons, func(f Finding) bool {

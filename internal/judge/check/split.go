@@ -8,7 +8,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// splitPart is the members that serve reads under one leader.
+// splitPart is a group of members that serve reads under the same leader.
 type splitPart struct {
 	leader   string
 	members  []string
@@ -26,7 +26,8 @@ func findSplit(s *search) {
 	}
 }
 
-// splitInto includes the revisions, because the operator has to choose which part to keep.
+// splitInto returns the SplitBrain finding for the given parts. It includes their revisions, because the
+// operator has to choose which part to keep.
 func splitInto(parts []splitPart) Finding {
 	count, noun, outcome := "Two", "half", "in two, and the halves are diverging"
 	if n := len(parts); n > 2 {
@@ -48,7 +49,8 @@ func splitInto(parts []splitPart) Finding {
 	return f
 }
 
-// observedParts returns the parts that our endpoints lead to. Without a split brain, there is one.
+// observedParts returns the parts of the cluster that our endpoints reach. There is only one unless there is
+// a split brain.
 func (e *Evidence) observedParts() (parts []splitPart) {
 	v := &e.Verdict
 	if !cluster.IsTrue(v.SplitBrain.Leaders) {
@@ -66,7 +68,7 @@ func (e *Evidence) observedParts() (parts []splitPart) {
 		part := splitPart{leader: side.Leader, revision: side.Members[0].Status.Revision}
 		for _, m := range side.Members {
 			label := m.Label
-			if !m.Listed && e.Endpoints[m.ID] != "" { // If it returned no member list, the label may be just an ID.
+			if !m.Listed && e.Endpoints[m.ID] != "" { // Without a member list, the label may be just an ID.
 				label += " (" + cluster.SafeEndpoint(e.Endpoints[m.ID]) + ")"
 			}
 			part.members = append(part.members, label)
@@ -76,8 +78,8 @@ func (e *Evidence) observedParts() (parts []splitPart) {
 	return parts
 }
 
-// WithUnlistedPeers returns the verdict with what the peers outside the member list have answered. It is not
-// a method of Health, because that would add it to the public API.
+// WithUnlistedPeers returns the health re-evaluated with the responses of peers that are not in the member
+// list. It is not a method of Health, because that would add it to the public API.
 func WithUnlistedPeers(h Health, e *Evidence, peers []cluster.UnlistedPeer) Health {
 	v := &e.Verdict
 	if len(peers) == 0 || v.Leader.Leader == 0 {
@@ -120,7 +122,7 @@ func handshakeFailed(p cluster.UnlistedPeer) bool {
 	return p.StatusFailure != nil && p.StatusFailure.Reason.TLS()
 }
 
-// doubtAboutPeer returns why the peer is not known to be a separate part of our cluster, or "" if it is one.
+// doubtAboutPeer explains why the peer is not proven to be a split-off part of our cluster, or returns "" if it is.
 func doubtAboutPeer(v *cluster.Verdict, p cluster.UnlistedPeer) string {
 	name := cluster.FindMember(p.List.Members, p.Identity().Member).Name
 	claim, confirmed := p.Claim()
@@ -142,7 +144,7 @@ func doubtAboutPeer(v *cluster.Verdict, p cluster.UnlistedPeer) string {
 	return ""
 }
 
-// withPeer adds a peer to the part that has its leader, or to a new one.
+// withPeer adds a peer to the part with the same leader, or to a new part.
 func withPeer(parts []splitPart, p cluster.UnlistedPeer) []splitPart {
 	leader := p.Status.Leader.String()
 	if name := cluster.FindMember(p.List.Members, p.Status.Leader).Name; name != "" {
@@ -158,8 +160,8 @@ func withPeer(parts []splitPart, p cluster.UnlistedPeer) []splitPart {
 	return parts
 }
 
-// withSplit replaces the findings that have seen only some of the parts. The usual command is left out,
-// because it would ask only this host's part.
+// withSplit adds a SplitBrain finding for all parts, and removes the findings that saw only some of them. It
+// omits the usual status command, which would query only this host's part.
 func (h Health) withSplit(parts []splitPart, doubts []string) Health {
 	f := splitInto(parts)
 	f.Figures = append(f.Figures, doubts...)
@@ -170,7 +172,8 @@ func (h Health) withSplit(parts []splitPart, doubts []string) Health {
 	return h.With(f)
 }
 
-// withDoubtsAboutPeers leaves the health as it is, because an old address may belong to a stranger.
+// withDoubtsAboutPeers reports unlisted peers without changing the health state, because an old address may
+// have been reassigned to an unrelated server.
 func (h Health) withDoubtsAboutPeers(doubts []string) Health {
 	if i := slices.IndexFunc(h.Findings, func(f Finding) bool { return f.ID == InitialClusterIgnored }); i >= 0 {
 		h.Findings = slices.Clone(h.Findings)

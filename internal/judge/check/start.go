@@ -7,10 +7,10 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 )
 
-// Start is about why a member does not start, or stops, although its data and its settings are in order.
+// Start groups the reasons why a member fails to start, or stops, even though its data and settings are valid.
 const Start Subject = "A member does not start, or stops"
 
-// The entries on the host of a member, on joining, on its version, and on crashes.
+// IDs of the checks for host resources, joining a cluster, version mismatches and crashes.
 const (
 	DiskFull                ID = "disk_full"
 	DiskError               ID = "disk_error"
@@ -40,13 +40,14 @@ const (
 	Crashed               ID = "crashed"
 )
 
-// These follow if a member does not run.
+// These lists contain the findings that can follow when a member is not running.
 var (
 	whenNotRunning = []ID{MemberDown, MemberUnstarted, MemberUnknown, Unreachable, QuorumLost, CauseUnknown, PeerDown}
 	whenStopped    = append([]ID{MemberStopped, ContainerEnds}, whenNotRunning...)
 )
 
-// stopping completes entries that keep a member from running. By default, a log shows them.
+// stopping fills in the fields that are common to checks which prevent a member from running. Their source
+// defaults to the log.
 func stopping(traits Trait, runbook string, checks []Check) []Check {
 	for i := range checks {
 		c := &checks[i]
@@ -64,7 +65,7 @@ func stopping(traits Trait, runbook string, checks []Check) []Check {
 	return checks
 }
 
-// unlessStarted keeps users from repairing a member that runs again.
+// unlessStarted wraps steps so that users are not told to repair a member that is running again.
 func unlessStarted(steps func(*Situation, Finding) []display.Step) func(*Situation, Finding) []display.Step {
 	return func(s *Situation, f Finding) []display.Step {
 		if f.Remark && f.Source == Log {
@@ -207,7 +208,7 @@ var start = subject{name: Start, checks: stopping(0, "EtcdMemberDown", []Check{
 	},
 })}
 
-// afterCrash leads to the release, because what no entry knows is usually a bug of etcd.
+// afterCrash suggests upgrading, because a crash that no other check recognises is usually an etcd bug.
 func afterCrash(s *Situation, f Finding) []display.Step {
 	release := "its minor version"
 	if version := s.Logs.versionOf(f.Member); version != "" {

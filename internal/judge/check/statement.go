@@ -8,12 +8,12 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// Words describes the finding in whole sentences that fit a label. It has no measurements, which
-// would create a series with each scrape. It contains untrusted remote input.
+// Words describes the finding in whole sentences that fit in a label value. The text omits measurements,
+// which would create a new series on each scrape. It contains untrusted remote input.
 func (f Finding) Words() string {
 	var texts []string
 	if f.ID.Has(Steady) {
-		if f.ID.Has(Connection) && len(f.Figures) > 0 { // These are addresses and the reasons of their failures.
+		if f.ID.Has(Connection) && len(f.Figures) > 0 { // These figures are addresses with their failure reasons.
 			texts = append(texts, f.Text+" Seen at "+strings.Join(f.Figures, "; ")+".")
 		}
 		texts = append(texts, f.Text)
@@ -32,12 +32,12 @@ func (f Finding) statements() []string {
 	return append(all, f.ID.Check().Meaning)
 }
 
-// causeText describes first, which is one of roots, within the length of a label:
+// causeText describes first, which is one of roots, in a text that fits in a label value:
 //
-//	Cause (member_down on m2 and m3): Nothing listens at the client URL. Also found: member_unstarted on 4.
+//	Cause (member_down on m2 and m3): Nothing is listening on the client port. Also found: member_unstarted on 4.
 //
-// Nothing is cut off. If the text is too long, members are counted instead of named, and then the
-// statement becomes more general.
+// The text is never truncated. If it is too long, members are counted instead of named, and then a
+// more general statement is used.
 func causeText(heading string, first *node, roots []*node) string {
 	names, count := subjectOf(first.ID, roots)
 
@@ -76,7 +76,8 @@ func sharedStatements(first *node, roots []*node) []string {
 	return shared
 }
 
-// subjectOf returns an ID with the names of the members on which it was found, and with their number.
+// subjectOf formats an ID with the members on which it was found, in two forms: with their names, and with
+// their count.
 func subjectOf(id ID, nodes []*node) (names, count string) {
 	var labels []string
 	for _, n := range nodes {
@@ -94,7 +95,7 @@ func subjectOf(id ID, nodes []*node) (names, count string) {
 	return string(id) + " on " + display.List(labels), string(id) + " on " + display.Count(len(labels), "member")
 }
 
-// firstThatFits returns the first text that fits a label, as one line of valid UTF-8; "" if none does.
+// firstThatFits returns the first text that fits in a label value, as one line of valid UTF-8, or "" if none fits.
 func firstThatFits(texts []string) string {
 	for _, text := range texts {
 		line := strings.Join(strings.Fields(strings.ToValidUTF8(text, "\uFFFD")), " ")
@@ -106,7 +107,8 @@ func firstThatFits(texts []string) string {
 	return ""
 }
 
-// withReasons returns the briefs for something that fails at these endpoints: with the reasons, and without.
+// withReasons returns two alert texts for a failure at the given endpoints: one with the failure reasons, if
+// there are any, and one without.
 func withReasons(what string, failed ...cluster.EndpointFailure) []string {
 	var reasons []string
 	for _, f := range failed {

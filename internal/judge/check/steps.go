@@ -12,25 +12,25 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
-// Situation is all that steps may depend on. For a log alone, most of it is empty.
+// Situation holds everything that remediation steps can depend on. Most fields are empty if only a log was analysed.
 type Situation struct {
 	Evidence
-	Config config.Cluster // how we connect, for the commands
-	Ctl    string         // the start of a command line of ctl for the cluster
+	Config config.Cluster // the connection settings to use in suggested commands
+	Ctl    string         // the ctl command prefix for the cluster
 
 	Logs Logs
-	Host *host.Host // nil unless this machine was looked at
-	// InDiagnose says that diagnose has just asked the members, so that no step may lead back to it.
+	Host *host.Host // nil unless this host was inspected
+	// InDiagnose is true if diagnose has just queried the members, so steps must not suggest running it again.
 	InDiagnose bool
-	// LogAlone says that no member was asked. A log may be old or incomplete, so no step may give up data.
+	// LogAlone is true if no member was queried. A log may be old or incomplete, so steps must not discard data.
 	LogAlone bool
 
 	findings []Finding
 	site     platform.Site
-	usedSite bool // by the steps of the current finding
+	usedSite bool // whether the current finding's steps depend on site
 }
 
-// Advise returns the findings with their steps and runbooks.
+// Advise returns a copy of the findings with their steps and runbooks filled in.
 func Advise(findings []Finding, s Situation) []Finding {
 	s.findings, s.site = findings, s.platform()
 	advised := make([]Finding, len(findings))
@@ -64,12 +64,12 @@ func Advise(findings []Finding, s Situation) []Finding {
 
 const showRunbook = "etcd-monitor render runbook "
 
-// Plan returns the steps for the whole situation: those of the deepest cause first, each only
-// once, and then the runbooks. The findings must be advised.
+// Plan combines the steps of all findings without duplicates, with the root cause's steps first and the
+// runbooks last. The findings must come from Advise.
 func Plan(findings []Finding) []display.Step {
 	steps := []display.Step{}
 	for _, f := range findings {
-		if f.ID.Has(StrikesAtStart) { // Other steps may start the member.
+		if f.ID.Has(StrikesAtStart) { // These steps go first, because other steps may start the member.
 			steps = withSteps(steps, f.Steps)
 		}
 	}
@@ -94,7 +94,7 @@ func Plan(findings []Finding) []display.Step {
 	return steps
 }
 
-// withSteps returns the steps, followed by those of more that they lack.
+// withSteps returns steps followed by the elements of more that it does not already contain.
 func withSteps(steps, more []display.Step) []display.Step {
 	steps = slices.Clip(steps)
 	for _, s := range more {
@@ -112,10 +112,10 @@ func Uses(steps []display.Step, program string) bool {
 	})
 }
 
-// has reports whether one of these is among the findings, and has not ended.
+// has reports whether there is an ongoing finding with any of the given IDs.
 func (s *Situation) has(ids ...ID) bool { return has(s.findings, ids...) }
 
-// membersWith returns the members of the findings with that ID.
+// membersWith returns the labels of the members that have an ongoing finding with the given ID.
 func (s *Situation) membersWith(id ID) (labels []string) {
 	for _, f := range s.findings {
 		if f.ID == id && !f.over() && !slices.Contains(labels, f.Member) {
@@ -125,7 +125,7 @@ func (s *Situation) membersWith(id ID) (labels []string) {
 	return labels
 }
 
-// member returns the member with that label; nil if it was not observed.
+// member returns the member with the given label, or nil if it was not observed.
 func (e *Evidence) member(label string) *cluster.Member {
 	for i := range e.Verdict.Members {
 		if m := &e.Verdict.Members[i]; m.Label == label {
@@ -135,20 +135,20 @@ func (e *Evidence) member(label string) *cluster.Member {
 	return nil
 }
 
-// ctl returns a command line of ctl for the cluster. The words are already quoted.
+// ctl returns a ctl command line for the cluster. The arguments in words must already be quoted.
 func (s *Situation) ctl(words string) string { return cmp.Or(s.Ctl, "etcd-monitor ctl") + " " + words }
 
-// onHost begins a step that is taken where the member runs.
+// onHost returns the opening phrase for a step to be run on a member's host.
 func onHost(member string) string { return "On the host of " + cmp.Or(member, "each member") }
 
-// where returns the site of the members, for steps that depend on it.
+// where returns how the members are installed, and records that the current steps depend on it.
 func (s *Situation) where() platform.Site {
 	s.usedSite = true
 	return s.site
 }
 
-// platform returns the site of the members. Certificates at a platform's paths say nothing about a member of this
-// host that is known to have been started by something else.
+// platform determines how the members are installed. If this host has a member outside a container,
+// certificate paths are not used as hints, because it is already known what started that member.
 func (s *Situation) platform() platform.Site {
 	if s.Host != nil && len(s.Host.Members) > 0 && !s.Host.Members[0].InContainer {
 		return s.Config.Site
@@ -156,7 +156,7 @@ func (s *Situation) platform() platform.Site {
 	return s.Config.SiteOf(s.clues()...)
 }
 
-// clues returns what the evidence has of paths and addresses, from which the platform may follow.
+// clues returns the paths and addresses in the evidence from which the platform may be inferred.
 func (s *Situation) clues() []string {
 	clues := slices.Clone(s.Logs.Paths)
 	for _, m := range s.Verdict.List {
@@ -165,11 +165,11 @@ func (s *Situation) clues() []string {
 	return clues
 }
 
-// lookAtMember returns a step that shows whether a member runs, and what it has logged last.
+// lookAtMember returns a step that shows whether a member is running, and its latest log lines.
 func (s *Situation) lookAtMember(text string, more ...string) display.Step {
 	return s.where().Do(text, func(site platform.Site) []string {
 		if !site.Known() {
-			return s.status(site) // That reads the log and looks at the disk, too.
+			return s.status(site) // diagnose also reads the log and checks the disk.
 		}
 		return slices.Concat(site.Status(), site.Log(), more)
 	})
@@ -180,10 +180,11 @@ func (s *Situation) readLog(text string) []display.Step {
 	return []display.Step{s.where().Do(text, platform.Site.Log)}
 }
 
-// askMembers leads from a log to the state of the cluster now.
+// askMembers is the command that queries the cluster's current state, as a follow-up to findings from a log.
 const askMembers = "etcd-monitor diagnose --endpoints=ENDPOINT"
 
-// diagnoseFirst stands in for the steps that give up data, if only a log calls for them.
+// diagnoseFirst returns a step that runs diagnose. It replaces steps that would discard data when a log is
+// the only evidence.
 func diagnoseFirst(caution string) []display.Step {
 	return do(caution+" A log does not show the cluster's current state. This command queries the members and prints the appropriate repair:",
 		askMembers+" --log=FILE")

@@ -7,8 +7,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
-// forThisHost adapts the steps of an entry, which name etcd's settings as flags, to the form that this host uses.
-// The other members were most likely installed in the same way.
+// forThisHost wraps a check's steps, which name etcd's settings as flags, and rewrites the settings into the
+// form that this host uses. The other members were most likely installed in the same way.
 func forThisHost(general func(*Situation, Finding) []display.Step) func(*Situation, Finding) []display.Step {
 	return func(s *Situation, f Finding) []display.Step {
 		if exact := s.correctURLs(f); exact != nil {
@@ -24,7 +24,8 @@ func forThisHost(general func(*Situation, Finding) []display.Step) func(*Situati
 	}
 }
 
-// localMember returns that member if it is on this host, otherwise any that is; nil if there is none.
+// localMember returns the given member if it is on this host, or else the first member on this host, or nil
+// if there is none.
 func (s *Situation) localMember(label string) *host.Member {
 	if m := s.onThisHost(label); m != nil {
 		return m

@@ -10,7 +10,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// MonitorThrottled is the entry for probes that the exporter's own CPU limit may have delayed.
+// MonitorThrottled is the ID of the check for probes that the exporter's own CPU limit may have delayed.
 const MonitorThrottled ID = "monitor_throttled"
 
 // Throttling must explain slow probes in this many intervals, spread over this long. A single burst of work,
@@ -20,8 +20,8 @@ const (
 	minThrottledSpan      = 30 * time.Second
 )
 
-// The entry explains no other finding, because etcd may be slow at the same time. It has no traits, so it
-// is a remark, which alerts name only after the causes in etcd.
+// monitorThrottled explains no other finding, because etcd may be slow at the same time. It has no traits, so
+// it is a remark, and alerts list it after any causes in etcd.
 var monitorThrottled = Check{
 	ID: MonitorThrottled, Meaning: "The exporter's own CPU limit is throttling it enough to explain slow probes.", Needs: []Source{ClientAPI},
 	Thresholds: []string{config.ThresholdMaxLatency}, Runbook: "tuning#cpu-limit",
@@ -37,8 +37,8 @@ type SlowProbes struct {
 	At     time.Time // the end of the interval
 	Member string
 	Count  int
-	Took   time.Duration // their total, in which probes that shared a request count once
-	// Throttled is how long the exporter was throttled in the intervals in which they ran.
+	Took   time.Duration // total duration; probes that shared a request count once
+	// Throttled is how long the exporter was throttled during the intervals in which the probes ran.
 	Throttled time.Duration
 }
 
@@ -92,7 +92,8 @@ func slowBeyondThrottling(slow []SlowProbes) (members []string) {
 	return members
 }
 
-// throttlingExplains reports whether the finding bears on the latency of that member, or of the median member for "".
+// throttlingExplains reports whether throttling can explain the given member's latency. For an empty member,
+// it must do so for most members.
 func (f Finding) throttlingExplains(s *Situation, member string) bool {
 	if member == "" {
 		return 2*len(f.slowAnyway) < len(s.Verdict.Members)

@@ -4,26 +4,25 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// Upgrade is a step on the way to the newest version of etcd. All members must take it before
-// the next one, because none may skip a minor version.
+// Upgrade is one step on the upgrade path to the newest etcd version. All members must complete it before the
+// next step, because no member may skip a minor version.
 type Upgrade struct {
-	To   cluster.Release // or a later release of the same minor version
-	Text string          // what to consider; "" for nothing
+	To   cluster.Release // the target; a later release of the same minor version also works
+	Text string          // caveats for this step, if any
 	Link string
 }
 
 const guide = "https://etcd.io/docs/latest/upgrades/"
 
-// DowngradeGuide lists etcd's guides for downgrades.
+// DowngradeGuide is the URL of etcd's downgrade documentation.
 const DowngradeGuide = "https://etcd.io/docs/latest/downgrades/downgrading-etcd/"
 
-// minors are the minor versions of etcd, from the oldest that can be monitored, with what
-// etcd's upgrade guides say about the step to each. The fix for the panic of 3.7 is in
-// etcdserver/apply/apply.go of 3.7.4.
+// minors lists etcd's minor versions, starting with the oldest that can be monitored, with the caveats from
+// etcd's upgrade guide for each. The fix for the 3.7 panic is in etcdserver/apply/apply.go in 3.7.4.
 var minors = []struct {
 	version    cluster.Release
-	last       cluster.Release // the first release from which the next minor version can be reached
-	ended      string          // date of the end of support; "" if it is supported
+	last       cluster.Release // the oldest release that can be upgraded to the next minor version
+	ended      string          // the date on which support ended, or "" if still supported
 	text, link string
 }{
 	{cluster.Release{3, 4}, cluster.Release{3, 4, 0}, "2026-06-01", "", guide + "upgrade_3_4/"},
@@ -32,8 +31,7 @@ var minors = []struct {
 	{cluster.Release{3, 7}, cluster.Release{3, 7, 0}, "", "Releases of 3.7 before 3.7.4 can panic on entries that 3.5 left in the log. Replace flags that begin with --experimental-.", guide + "upgrade_3_7/"},
 }
 
-// SupportEnded returns the date since which the minor version of this release gets no fixes, "" if
-// it does.
+// SupportEnded returns the date on which the release's minor version stopped receiving fixes, or "" if it has not.
 func SupportEnded(r cluster.Release) string {
 	for _, m := range minors {
 		if r.Minor() == m.version {
@@ -43,8 +41,9 @@ func SupportEnded(r cluster.Release) string {
 	return ""
 }
 
-// UpgradesFrom returns the steps from a release to the newest minor version, without its later
-// patch releases. There are none if the release is the newest, or newer than our tables.
+// UpgradesFrom returns the upgrade path from r to the newest minor version. Each step targets the oldest
+// release that has all fixes in Defects and allows the next step. The path is empty if r is already at or
+// beyond the last target.
 func UpgradesFrom(r cluster.Release) []Upgrade {
 	var steps []Upgrade
 	for _, m := range minors {
@@ -74,12 +73,12 @@ type Kubernetes struct {
 	Versions string // "1.34 to 1.36"
 }
 
-// LeastForKubernetes is the oldest release of etcd that kubeadm accepts since Kubernetes 1.34
+// LeastForKubernetes is the oldest etcd release that kubeadm accepts in Kubernetes 1.34 and later
 // (MinExternalEtcdVersion).
 var LeastForKubernetes = cluster.Release{3, 5, 24}
 
-// kubernetes comes from SupportedEtcdVersion in kubeadm's constants.go, of each release of
-// Kubernetes.
+// kubernetes maps etcd minor versions to Kubernetes versions. It comes from SupportedEtcdVersion in kubeadm's
+// constants.go in each Kubernetes release.
 var kubernetes = []Kubernetes{
 	{cluster.Release{3, 4}, "1.17 to 1.21"},
 	{cluster.Release{3, 5}, "1.22 to 1.33"},

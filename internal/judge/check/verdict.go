@@ -8,10 +8,10 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// Conclude puts all findings about one cluster in the order in which they should be read.
+// Conclude links the findings about one cluster by cause and effect, and sorts them for display.
 //
-// Findings that explain each other are one fault. The worst fault comes first, and within it the
-// deepest cause, with its symptoms below it. Remarks come last. What ranks equally keeps its order.
+// Linked findings form one fault. The worst fault comes first. Within a fault, the root cause comes
+// first, followed by its symptoms. Remarks come last. The sort is stable.
 func Conclude(findings []Finding) []Finding {
 	if len(findings) == 0 {
 		return nil
@@ -30,7 +30,7 @@ func Conclude(findings []Finding) []Finding {
 	return concluded
 }
 
-// Split returns the findings that bear on a fault, and the remarks.
+// Split separates the result of Conclude into the findings that belong to a fault and the remarks.
 func Split(concluded []Finding) (faults, remarks []Finding) {
 	i := slices.IndexFunc(concluded, func(f Finding) bool { return f.Remark })
 	if i < 0 {
@@ -51,17 +51,17 @@ func explains(cause, effect *Finding) bool {
 	case cause.Source == Host && cause.ID == PeerURLChanged && (effect.ID == PeerSchemeDiffers || effect.ID == PeerPortClosed):
 		return cause.Detail == notListening && cause.Member == effect.Member
 	case cause.Source == Host && !cause.showsWhyItStopped() && effect.ID != NewClusterForced:
-		return false // It is about the next start.
+		return false // The cause affects only the next start.
 	case cause.Source == Log && cause.Detail == OfClients:
 		return false
 	case effect.ID == MemberStopped && !cause.showsWhyItStopped():
 		return false
 	case cause.over() && (cause.Source == Log || !effect.ID.Has(Slowness)):
 		return false
-	case cause.ID == NewClusterForced: // It strikes the other members, whose clocks may differ a little.
+	case cause.ID == NewClusterForced: // It affects other members, so allow for clock skew.
 		return cause.Severity != cluster.Info && (effect.Since.IsZero() || effect.Since.After(cause.Since.Add(-time.Minute)))
 	case effect.ID == CauseUnknown && effect.Source == Log && cause.Source == Log:
-		return false // A log covers many episodes, and its detector has compared their times.
+		return false // A log covers many incidents, and its detector has already matched them by time.
 	case effect.notRunning && !cause.showsWhyItStopped() && !cause.notRunning:
 		return false // Neither a slow disk nor a wrong certificate closes a port.
 	case cause.Source == Handshakes && (effect.silent || cause.Severity == cluster.Info):
@@ -75,22 +75,22 @@ func explains(cause, effect *Finding) bool {
 	case effect.byOutage && !cause.ID.Has(Outage|Stops):
 		return false
 	case cause.Member == "" && cause.ID.Has(Stops):
-		return effect.Member == "" // The log does not say which member it is about.
+		return effect.Member == "" // The log does not identify the member.
 	}
 	return cause.canReach(effect.Member)
 }
 
-// holdsUp reports whether the log of that member shows something that is keeping it from responding.
+// holdsUp reports whether f is an ongoing finding from the member's log that can keep the member from responding.
 func (f Finding) holdsUp(member string) bool {
 	return f.Source == Log && !f.over() && f.Member == member && slices.Contains([]ID{SlowDisk, ShortOfCPU, Maintenance}, f.ID)
 }
 
-// observed reports whether the finding is a fault in itself, and not only something that may lead to one.
+// observed reports whether the finding is an actual fault, rather than a condition that may lead to one.
 func (f Finding) observed() bool {
 	return f.ID.Has(DecidesHealth|Cause|Stops) || f.cutsOff || f.showsWhyItStopped()
 }
 
-// withoutNeedlessUnknown drops the finding that a cause is unknown if another one bears on it.
+// withoutNeedlessUnknown removes each CauseUnknown finding for which another finding offers an explanation.
 func withoutNeedlessUnknown(findings []Finding) []Finding {
 	return slices.DeleteFunc(slices.Clone(findings), func(unknown Finding) bool {
 		return unknown.ID == CauseUnknown && slices.ContainsFunc(findings, func(fact Finding) bool {
@@ -100,21 +100,21 @@ func withoutNeedlessUnknown(findings []Finding) []Finding {
 	})
 }
 
-// node is a finding in the graph of what explains what.
+// node is a finding in the cause-and-effect graph.
 type node struct {
 	Finding
 	index           int
 	causes, effects []*node
-	fault           *fault // nil until it is ranked
-	depth, height   int    // the longest ways from a deepest cause and to a last symptom
+	fault           *fault // nil until the node is ranked
+	depth, height   int    // longest path from a root cause, and longest path to a final symptom
 }
 
-// fault is what the findings that are linked with each other have in common.
+// fault holds the sort keys that a group of linked findings shares.
 type fault struct {
 	remark  bool
-	reasons cluster.Severity // the worst that decides the health
-	worst   cluster.Severity // the worst of all that last
-	first   int              // the lowest index
+	reasons cluster.Severity // the worst severity among the findings that affect health
+	worst   cluster.Severity // the worst severity among the ongoing findings
+	first   int              // the lowest index among the findings
 }
 
 func link(findings []Finding) []*node {
@@ -129,7 +129,7 @@ func link(findings []Finding) []*node {
 
 	for _, cause := range nodes {
 		if len(cause.ID.Check().Explains) == 0 && !cause.cutsOff {
-			continue // That is nearly every remark, of which a healthy cluster may have dozens.
+			continue // This skips nearly all remarks, of which a healthy cluster may have dozens.
 		}
 		for _, effect := range nodes {
 			if explains(&cause.Finding, &effect.Finding) {
@@ -140,7 +140,7 @@ func link(findings []Finding) []*node {
 	return nodes
 }
 
-// rank finds the place of a node in the graph.
+// rank assigns the node to a fault, and sets its depth, height, Remark and ExplainedBy.
 func (n *node) rank() {
 	if n.fault == nil {
 		n.join(&fault{remark: true, reasons: cluster.Info, worst: cluster.Info, first: n.index})
@@ -156,7 +156,7 @@ func (n *node) rank() {
 	}
 }
 
-// join makes the node, and all that are linked with it, a part of the fault.
+// join adds the node and all nodes connected to it to the fault.
 func (n *node) join(f *fault) {
 	if n.fault != nil {
 		return
@@ -179,8 +179,8 @@ func (n *node) join(f *fault) {
 	}
 }
 
-// longestWay counts the links on the longest way from the node. Ways are short, because no entry
-// explains itself.
+// longestWay returns the number of edges on the longest path from the node. Paths are short, because
+// Check.Explains has no cycles.
 func (n *node) longestWay(next func(*node) []*node) (links int) {
 	for _, other := range next(n) {
 		links = max(links, 1+other.longestWay(next))
@@ -202,7 +202,7 @@ func readingOrder(a, b *node) int {
 		a.fault.worst.Compare(b.fault.worst),
 		a.fault.first-b.fault.first,
 
-		// Within a fault: a cause that was observed is surer than one that is only possible.
+		// Within a fault, causes come before symptoms, and an observed cause comes before one that is only possible.
 		a.depth-b.depth,
 		last(a.over())-last(b.over()),
 		b.height-a.height,

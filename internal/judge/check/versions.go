@@ -9,10 +9,10 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// Versions is about the releases of etcd and of Kubernetes that run.
+// Versions groups the checks on the etcd and Kubernetes versions in use.
 const Versions Subject = "Versions"
 
-// The entries on versions.
+// IDs of the version checks.
 const (
 	ReleaseLosesData    ID = "release_loses_data"
 	VersionSkew         ID = "version_skew"
@@ -64,16 +64,16 @@ var versions = subject{name: Versions, detectors: []func(*search){findVersions},
 
 var upgrade = fixed("Upgrade the members one at a time, first to the newest release of their minor version.")
 
-// Running is a member with its version, as it has reported or logged it.
+// Running is a member and the etcd version that it reported or logged.
 type Running struct{ Member, Version string }
 
-// group is the members that run the same release.
+// group is a set of members that run the same release.
 type group struct {
 	release cluster.Release
 	members []string
 }
 
-// running returns the members that have answered.
+// running returns the version of each member that returned its status.
 func (e *Evidence) running() (all []Running) {
 	for i := range e.Verdict.Members {
 		if m := &e.Verdict.Members[i]; m.Status != nil {
@@ -83,7 +83,7 @@ func (e *Evidence) running() (all []Running) {
 	return all
 }
 
-// releases returns the releases that the members run, the oldest first.
+// releases groups the members by release, oldest release first.
 func releases(running []Running) (all []group) {
 	for _, m := range running {
 		r, ok := cluster.ParseRelease(m.Version)
@@ -103,7 +103,8 @@ func releases(running []Running) (all []group) {
 	return all
 }
 
-// OfReleases returns what is known about the releases that these members run, whichever source says so.
+// OfReleases returns the findings about version skew, unsupported versions and known bugs for the given
+// members, attributed to source.
 func OfReleases(running []Running, source Source) []Finding {
 	all := releases(running)
 	found := slices.Concat(mixed(all), unsupported(all), defects(all))
@@ -144,7 +145,7 @@ func (e *Evidence) downgrading() (members []string) {
 	return members
 }
 
-// mixed returns what an unfinished upgrade means.
+// mixed returns a VersionSkew finding if the members run more than one release.
 func mixed(all []group) []Finding {
 	if len(all) < 2 {
 		return nil
@@ -167,7 +168,7 @@ func mixed(all []group) []Finding {
 	return []Finding{f}
 }
 
-// unsupported returns the minor versions that get no fixes.
+// unsupported returns a finding for each minor version in use that no longer receives fixes.
 func unsupported(all []group) (found []Finding) {
 	for i, g := range all {
 		switch ended := SupportEnded(g.release); {
@@ -184,7 +185,7 @@ func unsupported(all []group) (found []Finding) {
 	return found
 }
 
-// defects returns the known bugs of the releases, once for each release that fixes them.
+// defects returns a finding for each combination of a known bug in the given releases and the release that fixes it.
 func defects(all []group) (found []Finding) {
 	for _, d := range Defects {
 		var last cluster.Release
@@ -211,8 +212,8 @@ func (d Defect) finding(fixed cluster.Release) Finding {
 	return f
 }
 
-// knownDefects returns a figure for each bug of the releases that can lead to the finding. That a
-// release has the bug is no proof that it has struck, so it does not become the cause.
+// knownDefects returns a figure for each known bug in the running releases that could cause the finding.
+// Running an affected release does not prove that the bug occurred, so the bug is not reported as the cause.
 func knownDefects(f Finding, all []Finding) (figures []string) {
 	symptom := f.ID
 	if f.ID == AlarmActive && f.Detail == cluster.Corrupt {
@@ -228,21 +229,21 @@ func knownDefects(f Finding, all []Finding) (figures []string) {
 	return figures
 }
 
-// busy is how many requests per second the clients of one version must make to be taken for API
-// servers, rather than for an occasional backup or etcdctl.
+// busy is the minimum number of requests per second at which the clients of one library version are assumed
+// to be API servers, rather than an occasional backup or etcdctl.
 const busy = 0.5
 
-// APIServers are API servers of Kubernetes with the same version of etcd's library.
+// APIServers is a group of Kubernetes API servers that use the same version of etcd's client library.
 type APIServers struct {
-	Client     string   `json:"client_version"` // of the library, such as 3.5
-	Kubernetes string   `json:"kubernetes"`     // the versions that have it, such as 1.22 to 1.33
-	Members    []string `json:"members"`        // of etcd, that they use
+	Client     string   `json:"client_version"` // the client library version, such as 3.5
+	Kubernetes string   `json:"kubernetes"`     // the Kubernetes versions with that library, such as 1.22 to 1.33
+	Members    []string `json:"members"`        // the etcd members that the API servers use
 
 	etcd cluster.Release
 }
 
-// APIServers returns those that use the cluster, the oldest first, as far as the version of their
-// library reveals them. It is empty, not nil, if Kubernetes does not use the cluster.
+// APIServers returns the API servers that use the cluster, as inferred from their client library versions,
+// oldest first. The result is empty, not nil, if Kubernetes does not use the cluster.
 func (e *Evidence) APIServers() []APIServers {
 	all := []APIServers{}
 	if !cluster.IsTrue(e.Kubernetes) {
@@ -270,7 +271,7 @@ func (e *Evidence) APIServers() []APIServers {
 	return all
 }
 
-// findKubernetesSkew reports what is wrong between the API servers, and between them and etcd.
+// findKubernetesSkew reports version skew among the API servers, and etcd releases that are too old for them.
 func findKubernetesSkew(s *search, running []Running) {
 	servers := s.APIServers()
 	if len(servers) > 1 {
@@ -286,7 +287,7 @@ func findKubernetesSkew(s *search, running []Running) {
 		f.Members, f.Link = slices.Compact(members), "https://kubernetes.io/releases/version-skew-policy/"
 	}
 
-	// Only the oldest library is sure not to be newer than that of the API servers.
+	// Use the oldest library version, because a newer one may belong to a program other than an API server.
 	if len(servers) == 0 || servers[0].etcd.Compare(cluster.Release{3, 6}) < 0 {
 		return
 	}
@@ -304,7 +305,7 @@ func findKubernetesSkew(s *search, running []Running) {
 	}
 }
 
-// Upgrades returns the way from the oldest release that runs to the newest version. There is none
+// Upgrades returns the upgrade path from the oldest running release to the newest version. It returns nil
 // during a downgrade.
 func (e *Evidence) Upgrades() []Upgrade {
 	all, servers := releases(e.running()), e.APIServers()
