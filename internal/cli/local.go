@@ -43,7 +43,7 @@ func LocalMembers(ctx context.Context, file *config.File) (_ *config.File, _ map
 	for i, h := range hosts {
 		m := h.Members[0]
 		members[clusters[i].Name] = m
-		if strings.HasPrefix(m.Connection.Endpoint, "http:") && m.InContainer { // Plain HTTP needs no TLS files, and only this process can access the container's.
+		if strings.HasPrefix(m.Connection.Endpoint, "http:") && m.InContainer { // Plain HTTP needs no TLS files, and the container's files are open only in this process.
 			clusters[i].TLS = file.Clusters()[0].TLS
 		}
 

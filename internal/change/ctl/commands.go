@@ -22,7 +22,7 @@ type command struct {
 	// such as --endpoints and --write-out, are stored in the target.
 	add func(cmd *kingpin.CmdClause, t *target) cli.Action
 
-	// The remaining fields determine which global flags the command uses. Passing any other global flag
+	// The remaining fields determine which global flags affect the command. A global flag that has no effect
 	// causes a warning.
 	formats       []string // supported --write-out formats besides simple and json
 	hasTimeout    bool     // honours --command-timeout

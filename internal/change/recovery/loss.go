@@ -99,8 +99,8 @@ func (s *Source) committed() uint64 {
 }
 
 // votersAreCurrent reports whether some intact voter has every entry that any related source shows as
-// committed. If the sources include a majority of the voters and none of them does, their directories must be
-// outdated copies.
+// committed. If the sources include a majority of the voters and none has all these entries, their
+// directories must be outdated copies.
 func (p *planner) votersAreCurrent() bool {
 	var latest, ofVoters uint64
 	for _, s := range p.relatedSources {
