@@ -18,16 +18,16 @@ import (
 // backupFlags holds the flags shared by all commands that need disk space for a copy of a backup.
 type backupFlags struct {
 	target  *target
-	work    string
+	workDir string
 	minFree int64
-	// several is set by commands that read more than one backup. It suppresses the warning that --work-dir
+	// readsSeveral is set by commands that read more than one backup. It suppresses the warning that --work-dir
 	// and --min-free have no effect, because only the command can tell whether any backup needed a copy.
-	several bool
+	readsSeveral bool
 }
 
 func addBackupFlags(cmd *kingpin.CmdClause, t *target, workHelp string) *backupFlags {
 	b := &backupFlags{target: t}
-	cmd.Flag("work-dir", workHelp).PlaceHolder("DIR").StringVar(&b.work)
+	cmd.Flag("work-dir", workHelp).PlaceHolder("DIR").StringVar(&b.workDir)
 	cli.SetFlag(cmd, &b.minFree, "min-free", "", "Space to leave free on the disk, such as 2GiB, because etcd may be using the same disk. "+
 		"Default: 5%, but at least 192 MiB and at most 1 GiB.", func(text string) (int64, error) {
 		n, err := config.ParseSize(text)
@@ -38,7 +38,7 @@ func addBackupFlags(cmd *kingpin.CmdClause, t *target, workHelp string) *backupF
 
 // options returns the options for taking a new snapshot of c.
 func (b *backupFlags) options(c config.Cluster, skipTest bool, stderr io.Writer) snapshot.Options {
-	return snapshot.Options{Cluster: c, Work: b.work, MinFree: b.minFree, Unproven: skipTest, Notice: func(text string) { fmt.Fprintln(stderr, "etcd-monitor: "+text) }}
+	return snapshot.Options{Cluster: c, Work: b.workDir, MinFree: b.minFree, Unproven: skipTest, Notice: func(text string) { fmt.Fprintln(stderr, "etcd-monitor: "+text) }}
 }
 
 // localFile returns the path of a backup on local disk. A backup in an object store is downloaded to a
@@ -47,7 +47,7 @@ func (b *backupFlags) localFile(ctx context.Context, file string) (local string,
 	if !config.IsObjectAddress(file) {
 		return file, func() {}, nil
 	}
-	directory, done, err := snapshot.TempDir(b.work)
+	directory, done, err := snapshot.TempDir(b.workDir)
 	if err != nil {
 		return "", nil, fmt.Errorf("%s: %w", file, err)
 	}
@@ -70,14 +70,14 @@ func (b *backupFlags) read(ctx context.Context, file string, stderr io.Writer, u
 	if backup.InUse(local) {
 		return fmt.Errorf("%s belongs to a running member and may change while it is being read: use a backup instead (see ctl snapshot save)", file)
 	}
-	contents, database, removeUnpacked, err := snapshot.Open(local, cmp.Or(b.work, backup.WorkDirectory(ctx, local)), b.minFree)
+	contents, database, removeUnpacked, err := snapshot.Open(local, cmp.Or(b.workDir, backup.WorkDirectory(ctx, local)), b.minFree)
 	if err != nil {
 		return err
 	}
 	defer removeUnpacked()
 
 	b.target.Warn(stderr, cli.NoEffect{
-		When:  database == file && !b.several,
+		When:  database == file && !b.readsSeveral,
 		Flags: "work-dir min-free",
 		Why:   "a local, uncompressed backup needs no temporary copy",
 	})
@@ -93,7 +93,7 @@ func (t *target) backendOf(ctx context.Context, file string) (backup.Backend, st
 		backend, name := backup.Of(file)
 		return backend, name, nil
 	}
-	c, err := t.configured(ctx)
+	c, err := t.configuredCluster(ctx)
 	if err != nil {
 		return nil, "", err
 	}
@@ -113,9 +113,9 @@ func (t *target) download(ctx context.Context, address, directory string, minFre
 	return local, nil
 }
 
-// doubtWarning returns the warning for a backup whose record notes that the data may be wrong. The warning is
+// suspectDataWarning returns the warning for a backup whose record notes that the data may be wrong. The warning is
 // always a single line, whatever the record contains.
-func doubtWarning(file string, r backup.Record) string {
+func suspectDataWarning(file string, r backup.Record) string {
 	return fmt.Sprintf("the data in %q may be wrong; the backup record notes this about the source member: %q", file, r.Doubt)
 }
 

@@ -62,7 +62,7 @@ func (b *batch) run(ctx context.Context, stdout, stderr io.Writer) error {
 			return cli.Interrupted(ctx, fmt.Errorf("interrupted before line %d", l.Line))
 		}
 
-		t := &target{file: b.target.file, output: "simple", batchCluster: &c, loaded: b.target.loaded}
+		t := &target{file: b.target.file, output: "simple", batchCluster: &c, loadedConfig: b.target.loadedConfig}
 		var out, errs bytes.Buffer
 		began := time.Now()
 		l.ExitCode = t.run(ctx, l.Command, &out, &errs)
@@ -72,7 +72,7 @@ func (b *batch) run(ctx context.Context, stdout, stderr io.Writer) error {
 		}
 
 		if l.ExitCode == cli.ExitOK {
-			l.passWarnings(stderr)
+			l.forwardWarnings(stderr)
 			continue
 		}
 		failed++
@@ -90,9 +90,9 @@ func (b *batch) run(ctx context.Context, stdout, stderr io.Writer) error {
 	return nil
 }
 
-// maxBatch is the maximum size of a batch, in bytes. The whole batch is held in memory so that a syntax error
+// maxBatchBytes is the maximum size of a batch, in bytes. The whole batch is held in memory so that a syntax error
 // in the last command is found before the first command runs.
-const maxBatch = 64 << 20
+const maxBatchBytes = 64 << 20
 
 // read reads and parses the whole batch without running any command.
 func (b *batch) read() ([]BatchLine, error) {
@@ -111,9 +111,9 @@ func (b *batch) read() ([]BatchLine, error) {
 		name = "standard input"
 	}
 
-	text, err := io.ReadAll(io.LimitReader(from, maxBatch+1))
-	if err == nil && len(text) > maxBatch {
-		err = fmt.Errorf("the batch is larger than %d MiB: split it into several batches", maxBatch>>20)
+	text, err := io.ReadAll(io.LimitReader(from, maxBatchBytes+1))
+	if err == nil && len(text) > maxBatchBytes {
+		err = fmt.Errorf("the batch is larger than %d MiB: split it into several batches", maxBatchBytes>>20)
 	}
 	if err == nil {
 		text, err = textfile.Text(text)
@@ -144,9 +144,9 @@ func (b *batch) read() ([]BatchLine, error) {
 	return lines, nil
 }
 
-// passWarnings copies the warnings of a successful command to stderr. They would otherwise be lost, because
+// forwardWarnings copies the warnings of a successful command to stderr. They would otherwise be lost, because
 // the text result of a successful command shows only its standard output.
-func (l BatchLine) passWarnings(stderr io.Writer) {
+func (l BatchLine) forwardWarnings(stderr io.Writer) {
 	for line := range strings.Lines(l.Errors) {
 		if text, is := strings.CutPrefix(strings.TrimPrefix(line, "# "), cli.WarningPrefix); is {
 			_, _ = fmt.Fprintf(stderr, "%sline %d: %s", cli.WarningPrefix, l.Line, text)

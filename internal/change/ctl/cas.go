@@ -21,12 +21,12 @@ const casHelp = "Compare and swap: set a key to a new value if it still has the 
 	"Prints true or false. The key keeps its lease. Exit codes: 0 swapped, 1 failed, 3 the key has a different value."
 
 type cas struct {
-	target   *target
-	key      string
-	values   []string
-	absent   bool
-	revision int64
-	given    bool // whether --prev-revision was given
+	target      *target
+	key         string
+	values      []string
+	absent      bool
+	revision    int64
+	hasRevision bool // whether --prev-revision was given
 }
 
 func addCAS(cmd *kingpin.CmdClause, t *target) cli.Action {
@@ -36,21 +36,21 @@ func addCAS(cmd *kingpin.CmdClause, t *target) cli.Action {
 		"If NEW is omitted, it is read from standard input.").StringsVar(&c.values)
 	cmd.Flag("absent", "Write only if the key does not exist.").BoolVar(&c.absent)
 	cmd.Flag("prev-revision", "Write only if the key was last modified at this revision (mod_revision in the output of get -w json).").
-		PlaceHolder("N").IsSetByUser(&c.given).Int64Var(&c.revision)
+		PlaceHolder("N").IsSetByUser(&c.hasRevision).Int64Var(&c.revision)
 	return c.run
 }
 
-// swap builds the compare-and-swap request from the flags and arguments. It reads the new value from standard
+// request builds the compare-and-swap request from the flags and arguments. It reads the new value from standard
 // input if that argument is omitted.
-func (c *cas) swap() (ops.Swap, error) {
+func (c *cas) request() (ops.Swap, error) {
 	s := ops.Swap{Key: c.key, Absent: c.absent, Revision: c.revision}
 	values := c.values
 	switch {
-	case c.absent && c.given:
+	case c.absent && c.hasRevision:
 		return s, cli.UsageError(errors.New("--absent and --prev-revision cannot be combined"))
-	case c.given && c.revision < 1:
+	case c.hasRevision && c.revision < 1:
 		return s, cli.UsageError(errors.New("--prev-revision must be at least 1; use --absent if the key does not exist"))
-	case !c.absent && !c.given:
+	case !c.absent && !c.hasRevision:
 		if len(values) == 0 {
 			return s, cli.UsageError(errors.New("OLD is missing"))
 		}
@@ -76,7 +76,7 @@ func (c *cas) swap() (ops.Swap, error) {
 }
 
 func (c *cas) run(ctx context.Context, stdout, _ io.Writer) error {
-	s, err := textfile.Await(ctx, c.swap)
+	s, err := textfile.Await(ctx, c.request)
 	if err != nil {
 		return err
 	}

@@ -24,8 +24,8 @@ const censusHelp = "Summarise a database's contents from a backup. " +
 	"Shows space usage by prefix or by Kubernetes resource and namespace, the largest and most frequently rewritten keys, " +
 	"and what can be cleaned up. With --live, shows who is currently writing. The output contains names and sizes but never values."
 
-// maxCensus is the maximum size of the JSON file given with --since, in bytes.
-const maxCensus = 64 << 20
+// maxCensusBytes is the maximum size of the JSON file given with --since, in bytes.
+const maxCensusBytes = 64 << 20
 
 type censusCommand struct {
 	*backupFlags
@@ -56,14 +56,14 @@ func (c *censusCommand) run(ctx context.Context, stdout, stderr io.Writer) error
 		return c.runLive(ctx, stdout, stderr)
 	}
 
-	c.target.Warn(stderr, withoutCluster(c.file != ""))
+	c.target.Warn(stderr, unusedConnectionFlags(c.file != ""))
 	if c.file != "" && !c.push {
-		c.target.Warn(stderr, withoutConfiguration(c.file))
+		c.target.Warn(stderr, unusedConfigFlags(c.file))
 	}
 
 	var earlier *census.Census
 	if c.since != "" {
-		text, err := textfile.Await(ctx, func() ([]byte, error) { return textfile.Read(c.since, maxCensus) })
+		text, err := textfile.Await(ctx, func() ([]byte, error) { return textfile.Read(c.since, maxCensusBytes) })
 		if err != nil {
 			return err
 		}
@@ -127,10 +127,10 @@ func (c *censusCommand) countCluster(ctx context.Context, stderr io.Writer) (*ce
 	if err := facts.CheckSnapshotSpace(); err != nil {
 		return nil, fmt.Errorf("no snapshot was taken, because the database could reach its quota while one is being taken: %w. Use an existing backup instead: "+
 			"etcd-monitor ctl census FILE. If you have no backup, estimate the prefix sizes with this read-only command: "+
-			"`%s repair nospace --dry-run`", err, c.target.command(cluster.Settings()))
+			"`%s repair nospace --dry-run`", err, c.target.commandPrefix(cluster.Settings()))
 	}
 
-	directory, done, err := backup.TempDir(cmp.Or(c.work, os.TempDir()), "etcd-monitor-census")
+	directory, done, err := backup.TempDir(cmp.Or(c.workDir, os.TempDir()), "etcd-monitor-census")
 	if err != nil {
 		return nil, fmt.Errorf("create a directory for a temporary snapshot (see --work-dir): %w", err)
 	}
@@ -168,7 +168,7 @@ func (t *target) censusGateway(ctx context.Context) (pushgateway.Gateway, error)
 // cluster can be selected, as when several are configured, it uses the cluster name in the backup's record.
 // Backups made by other tools do not record their cluster.
 func (t *target) pushCensus(ctx context.Context, g pushgateway.Gateway, c *census.Census) error {
-	configured, err := t.configured(ctx)
+	configured, err := t.configuredCluster(ctx)
 	name := configured.Name
 	if err != nil {
 		if t.name != "" || c.Cluster == "" {
@@ -179,9 +179,9 @@ func (t *target) pushCensus(ctx context.Context, g pushgateway.Gateway, c *censu
 	return g.Replace(ctx, pushgateway.Group{Cluster: name}, c.Metrics())
 }
 
-// report prints the census of a backup that was just saved, and pushes it if a Pushgateway is configured.
+// reportCensus prints the census of a backup that was just saved, and pushes it if a Pushgateway is configured.
 // With -w json it prints nothing, because the backup record must be the only output.
-func (t *target) report(ctx context.Context, c *census.Census, stdout, stderr io.Writer) error {
+func (t *target) reportCensus(ctx context.Context, c *census.Census, stdout, stderr io.Writer) error {
 	if t.output != "json" {
 		if _, err := fmt.Fprintln(stdout); err != nil {
 			return err

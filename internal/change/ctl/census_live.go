@@ -49,7 +49,7 @@ func (c *censusCommand) runLive(ctx context.Context, stdout, stderr io.Writer) e
 	if err != nil {
 		window.Incomplete = err.Error()
 	}
-	result := counter.Result(window, spaceOf(&facts))
+	result := counter.Result(window, memberSpaceUsage(&facts))
 
 	if c.target.output == "json" {
 		return errors.Join(err, printJSON(stdout, result))
@@ -57,8 +57,8 @@ func (c *censusCommand) runLive(ctx context.Context, stdout, stderr io.Writer) e
 	return errors.Join(err, result.WriteText(stdout))
 }
 
-// spaceOf returns the used database space and the quota of each started member.
-func spaceOf(f *ops.Facts) []census.Space {
+// memberSpaceUsage returns the used database space and the quota of each started member.
+func memberSpaceUsage(f *ops.Facts) []census.Space {
 	var list []census.Space
 	for _, m := range f.Members {
 		if !m.Started {

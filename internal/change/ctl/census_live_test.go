@@ -84,8 +84,8 @@ func TestLiveCensus(t *testing.T) {
 	}
 }
 
-// TestLiveCensusLosesItsLeader covers a watch whose duration ends before the follower reports the loss of its leader.
-func TestLiveCensusLosesItsLeader(t *testing.T) {
+// TestLiveCensusFailsOnLeaderLoss covers a watch whose duration ends before the follower reports the loss of its leader.
+func TestLiveCensusFailsOnLeaderLoss(t *testing.T) {
 	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{Members: 2, Election: 500 * time.Millisecond, Heartbeat: 50 * time.Millisecond})
 	leader, err := c.WaitLeader(t.Context())
@@ -97,7 +97,7 @@ func TestLiveCensusLosesItsLeader(t *testing.T) {
 	}
 }
 
-func TestLiveCensusNeedsAllKeys(t *testing.T) {
+func TestLiveCensusRequiresReadAccessToAllKeys(t *testing.T) {
 	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{Members: 1, Auth: etcdtest.Auth{
 		RootPassword: "secret",

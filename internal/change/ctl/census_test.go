@@ -19,8 +19,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// TestCensus counts backups of a real cluster: plain, packed, and with an earlier census.
-func TestCensus(t *testing.T) {
+// TestCensusOfBackupFiles counts backups of a real cluster: plain, packed, and with an earlier census.
+func TestCensusOfBackupFiles(t *testing.T) {
 	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{Members: 1})
 	client, endpoints := c.Client(t), "--endpoints="+strings.Join(c.Endpoints(), ",")
@@ -111,8 +111,8 @@ func TestCensus(t *testing.T) {
 	}
 }
 
-// TestCensusOfCluster checks that census counts a new snapshot and then removes it, even if the database is full.
-func TestCensusOfCluster(t *testing.T) {
+// TestCensusRemovesItsTemporarySnapshot checks that census counts a new snapshot and then removes it, even if the database is full.
+func TestCensusRemovesItsTemporarySnapshot(t *testing.T) {
 	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{Members: 1, QuotaBytes: 16 << 20})
 	work := t.TempDir()

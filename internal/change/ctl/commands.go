@@ -43,16 +43,16 @@ func commands() []command {
 			name: "compaction", help: compactionHelp, add: addCompaction,
 			example: "etcd-monitor ctl compaction --keep=5m",
 		},
-		{name: "downgrade enable", help: downgradeHelp, add: planned(enableDowngrade), formats: []string{"protobuf"}},
+		{name: "downgrade enable", help: downgradeHelp, add: plannedCommand(enableDowngrade), formats: []string{"protobuf"}},
 		{
-			name: "member add", help: memberAddHelp, add: withTrust(planned(addMember)), formats: []string{"protobuf"}, printsMembers: true,
+			name: "member add", help: memberAddHelp, add: withTrust(plannedCommand(addMember)), formats: []string{"protobuf"}, printsMembers: true,
 			example: "etcd-monitor ctl member add m4 --peer-urls=https://10.0.0.4:2380 --promote",
 		},
-		{name: "member promote", help: memberPromoteHelp, add: planned(promoteMember), formats: []string{"protobuf"}, printsMembers: true},
-		{name: "member remove", help: memberRemoveHelp, add: withTrust(planned(removeMember)), formats: []string{"protobuf"}, printsMembers: true},
-		{name: "member replace", help: memberReplaceHelp, add: withTrust(planned(replaceMember))},
-		{name: "member update", help: memberUpdateHelp, add: planned(updateMember), formats: []string{"protobuf"}, printsMembers: true},
-		{name: "repair corrupt", help: repairCorruptHelp, add: withTrust(planned(repairCorrupt))},
+		{name: "member promote", help: memberPromoteHelp, add: plannedCommand(promoteMember), formats: []string{"protobuf"}, printsMembers: true},
+		{name: "member remove", help: memberRemoveHelp, add: withTrust(plannedCommand(removeMember)), formats: []string{"protobuf"}, printsMembers: true},
+		{name: "member replace", help: memberReplaceHelp, add: withTrust(plannedCommand(replaceMember))},
+		{name: "member update", help: memberUpdateHelp, add: plannedCommand(updateMember), formats: []string{"protobuf"}, printsMembers: true},
+		{name: "repair corrupt", help: repairCorruptHelp, add: withTrust(plannedCommand(repairCorrupt))},
 		{name: "repair nospace", help: repairNoSpaceHelp, add: withQuota(addRepairNoSpace)},
 		{name: "repair quorum", help: repairQuorumHelp, add: addRepairQuorum, printsScript: true},
 		{name: "unlock", help: unlockHelp, add: addUnlock},
@@ -95,8 +95,8 @@ func commands() []command {
 	}
 }
 
-// namesOf returns the sorted names of the built-in commands for which has returns true.
-func namesOf(has func(command) bool) []string {
+// commandNamesWhere returns the sorted names of the built-in commands for which has returns true.
+func commandNamesWhere(has func(command) bool) []string {
 	var names []string
 	for _, c := range commands() {
 		if has(c) {
@@ -118,7 +118,7 @@ func (c *command) run(ctx context.Context, t *target, args []string, stdout, std
 	}
 
 	t.AsComments = c.printsScript
-	t.Warn(stderr, t.noEffect(c)...)
+	t.Warn(stderr, t.noEffectRules(c)...)
 	return cli.Fail(stderr, run(ctx, stdout, stderr))
 }
 

@@ -7,8 +7,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 )
 
-// TestExamples: the example of a command belongs to it, is valid, and appears in its help.
-func TestExamples(t *testing.T) {
+// TestHelpExamplesAreValid: the example of a command belongs to it, is valid, and appears in its help.
+func TestHelpExamplesAreValid(t *testing.T) {
 	for _, c := range commands() {
 		if c.example == "" {
 			continue

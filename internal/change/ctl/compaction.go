@@ -20,7 +20,7 @@ const compactionHelp = "Compact the history: delete old revisions of the keys an
 	"The database files keep their size until they are defragmented."
 
 func addCompaction(cmd *kingpin.CmdClause, t *target) cli.Action {
-	change := addChange(cmd, t)
+	change := addChangeFlags(cmd, t)
 	var c ops.CompactHistory
 	var keep time.Duration
 	cmd.Arg("revision", "Delete revisions older than this one.").Int64Var(&c.UpTo)
@@ -29,7 +29,7 @@ func addCompaction(cmd *kingpin.CmdClause, t *target) cli.Action {
 		"The default is %d, unless --keep or a revision is given.", ops.KeepRevisions)).IsSetByUser(&chosen).Int64Var(&c.Keep)
 	cli.SetFlag(cmd, &keep, "keep", "", "Keep all revisions newer than this duration, such as 5m. "+
 		"The command waits that long because etcd does not record the age of revisions.", cli.Duration(0)).PlaceHolder("5m")
-	addIgnoreWatchers(cmd, &c.Behind)
+	addIgnoreWatchersFlag(cmd, &c.Behind)
 	cmd.Flag("physical", "Accepted for compatibility with etcdctl. The command always waits until the revisions are removed.").Hidden().Bool()
 
 	return func(ctx context.Context, stdout, stderr io.Writer) error {
@@ -41,7 +41,7 @@ func addCompaction(cmd *kingpin.CmdClause, t *target) cli.Action {
 		}
 
 		if keep > 0 {
-			if !change.dryRun && !change.yes && !t.canAsk() { // fail before the wait, not after it
+			if !change.dryRun && !change.yes && !t.canPrompt() { // fail before the wait, not after it
 				return cli.UsageError(errors.New("--keep requires --yes if there is no terminal on which to ask for confirmation"))
 			}
 			if change.dryRun {
@@ -55,11 +55,11 @@ func addCompaction(cmd *kingpin.CmdClause, t *target) cli.Action {
 				c.UpTo = revision
 			}
 		}
-		return change.change(ctx, c, stdout, stderr)
+		return change.planAndExecute(ctx, c, stdout, stderr)
 	}
 }
 
-func addIgnoreWatchers(cmd *kingpin.CmdClause, to *bool) {
+func addIgnoreWatchersFlag(cmd *kingpin.CmdClause, to *bool) {
 	cmd.Flag("ignore-watchers", "Proceed even if lagging watchers would miss events.").BoolVar(to)
 }
 

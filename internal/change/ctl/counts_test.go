@@ -17,7 +17,7 @@ import (
 )
 
 // All commands that count a backup find the keys and the revision that etcd reports.
-func TestCountsAgreeWithEtcd(t *testing.T) {
+func TestBackupKeyCountAndRevisionMatchEtcd(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	t.Run("3.7", func(t *testing.T) { countThroughHistory(t, "") })
@@ -73,7 +73,7 @@ func compareCounts(t *testing.T, c *etcdtest.Cluster, when string) string {
 }
 
 // A backup's time and cluster are reported as facts only if they come from the backup's own record.
-func TestOriginWithoutRecord(t *testing.T) {
+func TestBackupOriginRequiresMatchingRecord(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	file, other := filepath.Join(savedBackup(t), "a.db"), filepath.Join(savedBackup(t), "a.db")

@@ -64,17 +64,17 @@ func (t *target) run(ctx context.Context, args []string, stdout, stderr io.Write
 	if c, rest := findCommand(words); c != nil {
 		return c.run(ctx, t, slices.Concat(flags, rest), stdout, stderr)
 	}
-	if err := checkName(words); err != nil {
+	if err := checkCommandName(words); err != nil {
 		return cli.Fail(stderr, cli.UsageError(err))
 	}
 
 	_, more := splitFlags(words[1:])
 	if len(more) == 0 {
-		_, _ = io.WriteString(stdout, ourCommands(fullName("", words[0])+" "))
+		_, _ = io.WriteString(stdout, builtinCommandsHelp(fullName("", words[0])+" "))
 	}
-	if isAddedGroup(words[0]) {
+	if isBuiltinOnlyGroup(words[0]) {
 		switch {
-		case len(more) > 0: // checkName rejects any remaining subcommand except "help".
+		case len(more) > 0: // checkCommandName rejects any remaining subcommand except "help".
 			return t.help(ctx, slices.Concat(words[:1], more[1:]), stdout, stderr)
 		case asksForHelp(words):
 			return cli.ExitOK
@@ -83,7 +83,7 @@ func (t *target) run(ctx context.Context, args []string, stdout, stderr io.Write
 	}
 
 	if fullName("", words[0]) == "make-mirror" {
-		args = keepPrefix(args)
+		args = withMirrorDestPrefix(args)
 	}
 	return t.runInEtcdctl(ctx, args, stdout, stderr)
 }
@@ -98,10 +98,10 @@ func (t *target) help(ctx context.Context, topic []string, stdout, stderr io.Wri
 		return c.run(ctx, t, []string{"--help"}, stdout, stderr)
 	}
 
-	if len(topic) == 1 || isAddedGroup(topic[0]) {
-		_, _ = io.WriteString(stdout, ourCommands(fullName("", topic[0])+" "))
+	if len(topic) == 1 || isBuiltinOnlyGroup(topic[0]) {
+		_, _ = io.WriteString(stdout, builtinCommandsHelp(fullName("", topic[0])+" "))
 	}
-	if isAddedGroup(topic[0]) {
+	if isBuiltinOnlyGroup(topic[0]) {
 		return cli.ExitOK
 	}
 
@@ -114,12 +114,12 @@ func (t *target) help(ctx context.Context, topic []string, stdout, stderr io.Wri
 
 // isGroup reports whether word is a command that has subcommands.
 func isGroup(word string) bool {
-	return isAddedGroup(word) || len(nextWords(fullName("", word)+" ", etcdctlCommands())) > 0
+	return isBuiltinOnlyGroup(word) || len(nextWords(fullName("", word)+" ", etcdctlCommands())) > 0
 }
 
-// isAddedGroup reports whether word is a group of commands that etcdctl does not have, such as "repair".
-func isAddedGroup(word string) bool {
-	return ourCommands(word+" ") != "" && !slices.Contains(etcdctlCommands(), word)
+// isBuiltinOnlyGroup reports whether word is a group of commands that etcdctl does not have, such as "repair".
+func isBuiltinOnlyGroup(word string) bool {
+	return builtinCommandsHelp(word+" ") != "" && !slices.Contains(etcdctlCommands(), word)
 }
 
 func asksForHelp(args []string) bool {
@@ -128,15 +128,15 @@ func asksForHelp(args []string) bool {
 
 // usage prints ctl's help, followed by etcdctl's help.
 func (t *target) usage(ctx context.Context, stdout, stderr io.Writer) int {
-	if _, err := io.WriteString(stdout, ctlHelp+ourCommands("")+"etcdctl commands:\n\n"); err != nil {
+	if _, err := io.WriteString(stdout, ctlHelp+builtinCommandsHelp("")+"etcdctl commands:\n\n"); err != nil {
 		return cli.Fail(stderr, fmt.Errorf("cannot write to standard output: %w", err))
 	}
 	return etcdctl(ctx, os.Environ(), []string{"help"}, nil, stdout, stderr)
 }
 
-// ourCommands returns the help section that lists the built-in commands whose names start with prefix, or ""
+// builtinCommandsHelp returns the help section that lists the built-in commands whose names start with prefix, or ""
 // if there are none.
-func ourCommands(prefix string) string {
+func builtinCommandsHelp(prefix string) string {
 	var b strings.Builder
 	for _, c := range commands() {
 		if strings.HasPrefix(c.name, prefix) {

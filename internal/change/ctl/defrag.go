@@ -18,18 +18,18 @@ const defragHelp = "Defragment the members' databases to free disk space, one me
 	"each member must catch up before the next one starts, and any problem stops the operation."
 
 func addDefrag(cmd *kingpin.CmdClause, t *target) cli.Action {
-	change := addChange(cmd, t)
+	change := addChangeFlags(cmd, t)
 	var d ops.Defragment
 	var given struct{ gain, fraction, hours, pause bool }
 	var own config.Defragment
 	cmd.Arg("member", "Member names or IDs. Default: all members.").StringsVar(&d.Members)
 	cli.SetFlag(cmd, &own.MinGain, "min-gain", "", "Skip a member if less than this much space would be freed, such as 100MiB. "+
 		"(maintenance.defragment.min_gain)", config.ParseSize).PlaceHolder("SIZE").IsSetByUser(&given.gain)
-	cli.SetFlag(cmd, &own.MinQuotaShare, "min-quota-share", "", "Skip members whose database uses less than this fraction of the quota, from 0 to 1. (maintenance.defragment.min_quota_share)", fraction).PlaceHolder("FRACTION").IsSetByUser(&given.fraction)
+	cli.SetFlag(cmd, &own.MinQuotaShare, "min-quota-share", "", "Skip members whose database uses less than this fraction of the quota, from 0 to 1. (maintenance.defragment.min_quota_share)", parseFraction).PlaceHolder("FRACTION").IsSetByUser(&given.fraction)
 	cli.SetFlag(cmd, &own.Hours, "hours", "", "Run only during these hours, such as 22:00-05:30. (maintenance.defragment.hours)",
 		config.ParseHours).PlaceHolder("HOURS").IsSetByUser(&given.hours)
 	cli.SetFlag(cmd, &own.Pause, "pause", "", "Pause between members. (maintenance.defragment.pause)", cli.Duration(0)).PlaceHolder("10s").IsSetByUser(&given.pause)
-	addOutage(cmd, &d.Outage)
+	addAllowOutageFlag(cmd, &d.Outage)
 
 	return func(ctx context.Context, stdout, stderr io.Writer) error {
 		file, err := t.config(ctx)
@@ -50,18 +50,18 @@ func addDefrag(cmd *kingpin.CmdClause, t *target) cli.Action {
 		if given.pause {
 			d.Pause = own.Pause
 		}
-		return change.change(ctx, d, stdout, stderr)
+		return change.planAndExecute(ctx, d, stdout, stderr)
 	}
 }
 
-func addOutage(cmd *kingpin.CmdClause, to *bool) {
+func addAllowOutageFlag(cmd *kingpin.CmdClause, to *bool) {
 	cmd.Flag("allow-outage", "Accept an outage for all clients. "+
 		"An outage is unavoidable in clusters with one or two voting members, "+
 		"or if members have failed while the NOSPACE alarm is active.").BoolVar(to)
 }
 
-// fraction parses a fraction between 0 and 1.
-func fraction(s string) (float64, error) {
+// parseFraction parses a fraction between 0 and 1.
+func parseFraction(s string) (float64, error) {
 	v, err := cli.Number(s)
 	if err == nil && v > 1 {
 		err = fmt.Errorf("%s must be between 0 and 1", s)

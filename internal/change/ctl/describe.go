@@ -27,7 +27,7 @@ func EtcdctlCommands() []string { return slices.Clone(etcdctlCommands()) }
 
 // GlobalFlags returns the flags that may precede a command, split into etcd-monitor's own flags and etcdctl's.
 func GlobalFlags() (own, etcdctl []*kingpin.FlagModel) {
-	for _, f := range new(target).declare().Model().Flags {
+	for _, f := range new(target).declareFlags().Model().Flags {
 		if slices.Contains(targetFlags, f.Name) {
 			own = append(own, f)
 		} else {

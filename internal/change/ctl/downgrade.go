@@ -10,6 +10,6 @@ const downgradeHelp = "Prepare the members for a restart with the previous minor
 	"Waits until the members can be restarted, then prints the next steps. Like etcdctl, it does not ask for confirmation."
 
 func enableDowngrade(cmd *kingpin.CmdClause, a *ops.AllowDowngrade) {
-	confirmByDefault(cmd)
+	defaultToYes(cmd)
 	cmd.Arg("version", "The previous minor version, such as 3.5.").Required().StringVar(&a.To)
 }

@@ -55,18 +55,18 @@ func RunAsEtcdctl() {
 // runInEtcdctl passes a command to etcdctl, together with the connection settings of the configured cluster,
 // if any. It returns the exit code.
 func (t *target) runInEtcdctl(ctx context.Context, args []string, stdout, stderr io.Writer) int {
-	flags, environ := flagsIn(args), os.Environ()
-	if t.unconfigured(environ) {
-		t.hintBeforeEtcdctl(ctx, args)
+	flags, environ := flagsOverridingEnv(args), os.Environ()
+	if t.hasNoConfig(environ) {
+		t.suggestLocalForEtcdctl(ctx, args)
 		return etcdctl(ctx, etcdctlEnv(environ, nil, flags), args, t.stdin, stdout, stderr)
 	}
 
 	t.hasOwnEndpoints = slices.Contains(flags, "endpoints")
-	c, err := t.configured(ctx)
+	c, err := t.configuredCluster(ctx)
 	if err != nil {
 		return cli.Fail(stderr, err)
 	}
-	t.hintBeforeEtcdctl(ctx, args)
+	t.suggestLocalForEtcdctl(ctx, args)
 	if !t.hasOwnEndpoints {
 		if c, err = cli.WithEndpoints(ctx, c); err != nil {
 			return cli.Fail(stderr, err)
@@ -83,22 +83,22 @@ func (t *target) runInEtcdctl(ctx context.Context, args []string, stdout, stderr
 	return etcdctl(ctx, etcdctlEnv(environ, settings, flags), args, t.stdin, stdout, stderr)
 }
 
-// hintBeforeEtcdctl calls hintAtLocal before an etcdctl command that connects to etcd, unless etcdctl's flags
+// suggestLocalForEtcdctl calls suggestLocalFlag before an etcdctl command that connects to etcd, unless etcdctl's flags
 // or environment variables specify the endpoints or ask for help.
-func (t *target) hintBeforeEtcdctl(ctx context.Context, args []string) {
-	flags := flagsIn(args)
+func (t *target) suggestLocalForEtcdctl(ctx context.Context, args []string) {
+	flags := flagsOverridingEnv(args)
 	given := func(names ...string) bool {
-		return slices.ContainsFunc(names, func(name string) bool { return slices.Contains(flags, name) || os.Getenv(variableOf(name)) != "" })
+		return slices.ContainsFunc(names, func(name string) bool { return slices.Contains(flags, name) || os.Getenv(variableForFlag(name)) != "" })
 	}
 
-	if connects(args) && !given("endpoints", "discovery-srv", "help", "-h") {
-		t.hintAtLocal(ctx, given("cacert", "cert", "insecure-transport", "insecure-skip-tls-verify"))
+	if likelyConnects(args) && !given("endpoints", "discovery-srv", "help", "-h") {
+		t.suggestLocalFlag(ctx, given("cacert", "cert", "insecure-transport", "insecure-skip-tls-verify"))
 	}
 }
 
-// connects reports whether an etcdctl command line is likely to connect to etcd. Unlike needsEtcd, it returns
+// likelyConnects reports whether an etcdctl command line is likely to connect to etcd. Unlike needsEtcd, it returns
 // false for a single word, which is usually a command group or a command without its arguments.
-func connects(args []string) bool {
+func likelyConnects(args []string) bool {
 	_, words := splitFlags(args)
 	return len(words) > 1 && needsEtcd(args)
 }
@@ -109,10 +109,10 @@ func needsEtcd(args []string) bool {
 	return len(words) > 0 && !slices.Contains([]string{"help", "completion", "version", "options"}, words[0])
 }
 
-// keepPrefix adds --dest-prefix to a make-mirror command line so that the keys keep their source prefix,
+// withMirrorDestPrefix adds --dest-prefix to a make-mirror command line so that the keys keep their source prefix,
 // unless the user has chosen another destination prefix or none. etcdctl documents this as the default, but
 // with --rev it strips the prefix and so may overwrite unrelated keys.
-func keepPrefix(args []string) []string {
+func withMirrorDestPrefix(args []string) []string {
 	flags := ctlcommand.NewMakeMirrorCommand().Flags()
 	flags.ParseErrorsAllowlist.UnknownFlags = true // ignore etcdctl's global flags
 	flags.SetOutput(io.Discard)
@@ -133,10 +133,10 @@ func keepPrefix(args []string) []string {
 	return slices.Insert(slices.Clone(args), end, "--dest-prefix="+prefix)
 }
 
-// unconfigured reports whether no etcd-monitor configuration is in use, so that only etcdctl's flags and
+// hasNoConfig reports whether no etcd-monitor configuration is in use, so that only etcdctl's flags and
 // environment variables define the connection. etcdctl accepts values for them that etcd-monitor does not,
 // such as unix:// endpoints.
-func (t *target) unconfigured(environ []string) bool {
+func (t *target) hasNoConfig(environ []string) bool {
 	ours := func(v string) bool {
 		return strings.HasPrefix(v, "ETCD_MONITOR_") && !strings.HasPrefix(v, "ETCD_MONITOR_PLATFORM=") // The platform does not affect the connection.
 	}
@@ -250,7 +250,7 @@ func etcdctlEnv(environ []string, settings map[string]string, given []string) []
 	var env, flags []string
 	for _, v := range environ {
 		name, _, _ := strings.Cut(v, "=")
-		if _, replaced := settings[flagOf(name)]; !replaced && !slices.Contains(given, flagOf(name)) {
+		if _, replaced := settings[flagForVariable(name)]; !replaced && !slices.Contains(given, flagForVariable(name)) {
 			env = append(env, v)
 		}
 	}
@@ -266,8 +266,8 @@ func etcdctlEnv(environ []string, settings map[string]string, given []string) []
 	return env
 }
 
-// flagOf returns the name of the flag that corresponds to an ETCDCTL_* variable, or "" for any other variable.
-func flagOf(variable string) string {
+// flagForVariable returns the name of the flag that corresponds to an ETCDCTL_* variable, or "" for any other variable.
+func flagForVariable(variable string) string {
 	name, ok := strings.CutPrefix(variable, VariablePrefix)
 	if !ok {
 		return ""

@@ -28,9 +28,9 @@ const (
 	etcdctlEndpoint    = "127.0.0.1:2379"
 	etcdctlDialTimeout = 2 * time.Second
 
-	// checkDelay is how long etcdctl may run before its endpoints are checked. Most commands finish sooner,
+	// endpointCheckDelay is how long etcdctl may run before its endpoints are checked. Most commands finish sooner,
 	// so the check does not cost them an extra connection.
-	checkDelay = time.Second
+	endpointCheckDelay = time.Second
 )
 
 // failureExplainer prints the real reason why etcdctl cannot connect or log in. etcdctl itself reports every
@@ -77,7 +77,7 @@ func explainFailures(args []string, stderr io.Writer) {
 		return
 	}
 
-	time.AfterFunc(checkDelay, func() {
+	time.AfterFunc(endpointCheckDelay, func() {
 		if check := e.check(); check.allFailed {
 			e.explain(check.failures...)
 		}
@@ -94,7 +94,7 @@ func (e *failureExplainer) Write(line []byte) (int, error) {
 
 	code, message, _ := strings.Cut(strings.TrimPrefix(entry.Error, "rpc error: code = "), " desc = ")
 	switch {
-	case lacksLogin(message):
+	case isAuthError(message):
 		e.explain(cluster.ReasonAuth.Short() + ": " + etcd.Plain("", message))
 	case code == "DeadlineExceeded":
 		e.explain(e.check().reasons(message)...)
@@ -102,9 +102,9 @@ func (e *failureExplainer) Write(line []byte) (int, error) {
 	return e.stderr.Write(line)
 }
 
-// lacksLogin reports whether an etcd error message means that the credentials are missing or wrong. An
+// isAuthError reports whether an etcd error message means that the credentials are missing or wrong. An
 // expired token does not count, because etcdctl then logs in again.
-func lacksLogin(message string) bool {
+func isAuthError(message string) bool {
 	return strings.Contains(message, "authentication failed") || strings.Contains(message, "user name is empty")
 }
 
@@ -118,7 +118,7 @@ func (e *failureExplainer) explain(reasons ...string) {
 // checkEndpoints makes a test connection to each endpoint of an etcdctl command line, without sending a
 // password. It reports no failure for invalid settings, because etcdctl reports them itself.
 func checkEndpoints(args []string) connectionCheck {
-	t, err := connectionOf(args)
+	t, err := parseConnectionFlags(args)
 	if err != nil {
 		return connectionCheck{}
 	}
@@ -178,19 +178,19 @@ func connectionFailure(ctx context.Context, dialer *etcd.Dialer, endpoint string
 	return cluster.DescribeFailure(endpoint, *failure)
 }
 
-// connectionOf returns a target with the connection settings from etcdctl's flags and environment variables,
+// parseConnectionFlags returns a target with the connection settings from etcdctl's flags and environment variables,
 // but without the user and token.
-func connectionOf(args []string) (*target, error) {
+func parseConnectionFlags(args []string) (*target, error) {
 	values := map[string][]string{}
 	for len(args) > 0 && args[0] != "--" {
-		name, value, length := flagAt(args)
+		name, value, length := parseLeadingFlag(args)
 		values[name] = append(values[name], value)
 		args = args[max(length, 1):]
 	}
 
 	t := new(target)
 	for name, flag := range t.addFlags(kingpin.New(etcdctlName, "").Command("connect", "")) {
-		if variable := os.Getenv(variableOf(name)); variable != "" && values[name] == nil {
+		if variable := os.Getenv(variableForFlag(name)); variable != "" && values[name] == nil {
 			values[name] = []string{variable}
 		}
 

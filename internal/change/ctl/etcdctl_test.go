@@ -20,7 +20,7 @@ func TestMirrorKeepsPrefix(t *testing.T) {
 		"make-mirror b:1":                      "",
 		"make-mirror --prefix=/a/ --rev=x b:1": "",
 	} {
-		if got := strings.Join(keepPrefix(strings.Fields(args)), " "); got != args+want {
+		if got := strings.Join(withMirrorDestPrefix(strings.Fields(args)), " "); got != args+want {
 			t.Errorf("%s: %s", args, got)
 		}
 	}

@@ -96,8 +96,8 @@ func (t *target) addFlags(cmd *kingpin.CmdClause) map[string]*globalFlag {
 
 	cmd.Flag("insecure-transport", "").Hidden().BoolVar(&t.insecure)
 	cmd.Flag("auth-jwt-token", "").Hidden().StringVar(&t.token)
-	cmd.Flag("discovery-srv", "").Hidden().Short('d').StringVar(&t.domain)
-	cmd.Flag("discovery-srv-name", "").Hidden().StringVar(&t.service)
+	cmd.Flag("discovery-srv", "").Hidden().Short('d').StringVar(&t.srvDomain)
+	cmd.Flag("discovery-srv-name", "").Hidden().StringVar(&t.srvService)
 	cmd.Flag("insecure-discovery", "").Hidden().BoolVar(&t.discoverInsecure)
 	cmd.Flag("hex", "").Hidden().BoolVar(&t.hex)
 	cmd.Flag("debug", "").Hidden().Bool() // The built-in commands ignore this flag and the following ones.
@@ -113,15 +113,15 @@ func (t *target) addFlags(cmd *kingpin.CmdClause) map[string]*globalFlag {
 	return global
 }
 
-// overrides maps a command-line flag to the other flags whose environment variables it overrides, in addition
+// overriddenFlags maps a command-line flag to the other flags whose environment variables it overrides, in addition
 // to its own variable. etcdctl itself rejects some of these combinations and prefers the variable in others.
-var overrides = map[string][]string{
+var overriddenFlags = map[string][]string{
 	"endpoints": {"discovery-srv", "discovery-srv-name"}, "discovery-srv": {"endpoints"},
 	"user": {"auth-jwt-token"}, "auth-jwt-token": {"user", "password"},
 }
 
-// variableOf returns the name of the ETCDCTL_* environment variable for a global flag.
-func variableOf(flag string) string {
+// variableForFlag returns the name of the ETCDCTL_* environment variable for a global flag.
+func variableForFlag(flag string) string {
 	return VariablePrefix + strings.ToUpper(strings.ReplaceAll(flag, "-", "_"))
 }
 
@@ -129,45 +129,45 @@ func variableOf(flag string) string {
 // Like etcdctl, it ignores an invalid number or duration.
 func (t *target) applyVariables(global map[string]*globalFlag, stderr io.Writer) error {
 	replaced := []string{"password"} // target.auth reads ETCDCTL_PASSWORD itself, for any user given without a password
-	if !t.unconfigured(os.Environ()) {
+	if !t.hasNoConfig(os.Environ()) {
 		replaced = append(replaced, connectionFlags...)
 	}
 	for name, f := range global {
 		if f.given {
-			replaced = append(append(replaced, name), overrides[name]...)
+			replaced = append(append(replaced, name), overriddenFlags[name]...)
 		}
 	}
 
 	for _, name := range slices.Sorted(maps.Keys(global)) {
-		text := os.Getenv(variableOf(name))
+		text := os.Getenv(variableForFlag(name))
 		if text == "" || slices.Contains(replaced, name) {
 			continue
 		}
 
 		err := global[name].Set(text)
 		if err != nil && name == "write-out" {
-			return fmt.Errorf("%s: %w", variableOf(name), err)
+			return fmt.Errorf("%s: %w", variableForFlag(name), err)
 		}
 		if err != nil {
-			_, _ = fmt.Fprintf(stderr, "etcd-monitor: %s is ignored: %s\n", variableOf(name), err)
+			_, _ = fmt.Fprintf(stderr, "etcd-monitor: %s is ignored: %s\n", variableForFlag(name), err)
 		}
 	}
 	return nil
 }
 
 // globalFlags returns all flags that may precede a command.
-var globalFlags = sync.OnceValue(func() []*kingpin.FlagModel { return new(target).declare().Model().Flags })
+var globalFlags = sync.OnceValue(func() []*kingpin.FlagModel { return new(target).declareFlags().Model().Flags })
 
-// flagAt parses the flag at the start of args. It returns the flag's name and value and the number of
+// parseLeadingFlag parses the flag at the start of args. It returns the flag's name and value and the number of
 // arguments it occupies, which is 0 if args does not start with a flag. An undeclared flag has a value only
 // in the form --name=value.
-func flagAt(args []string) (name, value string, length int) {
+func parseLeadingFlag(args []string) (name, value string, length int) {
 	if len(args) == 0 || !strings.HasPrefix(args[0], "-") || args[0] == "-" || args[0] == "--" {
 		return "", "", 0
 	}
 	name, value, given := strings.Cut(strings.TrimPrefix(args[0], "--"), "=")
 	for _, f := range globalFlags() {
-		if text, formatSeconds := strings.CutPrefix(name, "-"+string(f.Short)); formatSeconds {
+		if text, isShort := strings.CutPrefix(name, "-"+string(f.Short)); isShort {
 			name, value, given = f.Name, cmp.Or(value, text), given || text != ""
 		}
 		if name == f.Name && !given && !f.IsBoolFlag() && len(args) > 1 {
@@ -180,20 +180,20 @@ func flagAt(args []string) (name, value string, length int) {
 // splitFlags splits args into the leading flags and the remaining arguments.
 func splitFlags(args []string) (flags, words []string) {
 	i := 0
-	for _, _, length := flagAt(args); length > 0; _, _, length = flagAt(args[i:]) {
+	for _, _, length := parseLeadingFlag(args); length > 0; _, _, length = parseLeadingFlag(args[i:]) {
 		i += length
 	}
 	return args[:i:i], args[i:]
 }
 
-// flagsIn returns the names of the flags whose environment variables must be ignored for an etcdctl command
+// flagsOverridingEnv returns the names of the flags whose environment variables must be ignored for an etcdctl command
 // line: the flags in args, and the flags that they override.
-func flagsIn(args []string) []string {
+func flagsOverridingEnv(args []string) []string {
 	var names []string
 	for len(args) > 0 && args[0] != "--" {
-		name, value, length := flagAt(args)
+		name, value, length := parseLeadingFlag(args)
 		if length > 0 {
-			names = append(append(names, name), overrides[name]...)
+			names = append(append(names, name), overriddenFlags[name]...)
 		}
 		if name == "user" && strings.Contains(value, ":") {
 			names = append(names, "password")

@@ -11,9 +11,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// TestGlobalFlags: our commands find the cluster that etcdctl would find with the same
+// TestGlobalFlagsBehaveAsInEtcdctl: our commands find the cluster that etcdctl would find with the same
 // flags and variables. Flags take precedence over variables.
-func TestGlobalFlags(t *testing.T) {
+func TestGlobalFlagsBehaveAsInEtcdctl(t *testing.T) {
 	for _, v := range os.Environ() {
 		if name, _, _ := strings.Cut(v, "="); strings.HasPrefix(name, VariablePrefix) || strings.HasPrefix(name, "ETCD_MONITOR_") {
 			t.Setenv(name, "")

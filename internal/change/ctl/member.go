@@ -9,7 +9,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 )
 
-func addName(cmd *kingpin.CmdClause, to *string) {
+func addMemberArg(cmd *kingpin.CmdClause, to *string) {
 	cmd.Arg("member", "Name, ID or peer URL of the member.").Required().StringVar(to)
 }
 
@@ -24,18 +24,18 @@ func addMember(cmd *kingpin.CmdClause, a *ops.AddToCluster) {
 
 const memberPromoteHelp = "Promote a learner to a voting member if it has caught up and the cluster would keep its quorum."
 
-func promoteMember(cmd *kingpin.CmdClause, p *ops.Promote) { addName(cmd, &p.Member) }
+func promoteMember(cmd *kingpin.CmdClause, p *ops.Promote) { addMemberArg(cmd, &p.Member) }
 
 const memberRemoveHelp = "Remove a member, unless that would leave the cluster without a quorum. " +
 	"In that case, the command lists the members that can be removed."
 
-func removeMember(cmd *kingpin.CmdClause, r *ops.RemoveFromCluster) { addName(cmd, &r.Member) }
+func removeMember(cmd *kingpin.CmdClause, r *ops.RemoveFromCluster) { addMemberArg(cmd, &r.Member) }
 
 const memberReplaceHelp = "Replace a member with a new one. A working member is removed after its replacement has joined; " +
 	"a failed or corrupt member is removed first. Waits until you have started the new member."
 
 func replaceMember(cmd *kingpin.CmdClause, r *ops.Replace) {
-	addName(cmd, &r.Member)
+	addMemberArg(cmd, &r.Member)
 	cmd.Arg("name", "The --name that the new member will be started with.").Required().StringVar(&r.By.Member)
 	addPeerURLs(cmd, &r.By.PeerURLs)
 }
@@ -44,18 +44,18 @@ const memberUpdateHelp = "Change a member's peer URLs, unless that would put the
 	"Like etcdctl, it does not ask for confirmation."
 
 func updateMember(cmd *kingpin.CmdClause, u *ops.UpdatePeerURLs) {
-	confirmByDefault(cmd)
-	addName(cmd, &u.Member)
+	defaultToYes(cmd)
+	addMemberArg(cmd, &u.Member)
 	addPeerURLs(cmd, &u.PeerURLs)
 }
 
 func addPeerURLs(cmd *kingpin.CmdClause, to *[]string) {
-	cli.SetFlag(cmd, to, "peer-urls", "", "Comma-separated list of the member's peer URLs, such as https://10.0.0.4:2380.", peerURLs).
+	cli.SetFlag(cmd, to, "peer-urls", "", "Comma-separated list of the member's peer URLs, such as https://10.0.0.4:2380.", parsePeerURLs).
 		PlaceHolder("URLS").Required()
 }
 
-// peerURLs parses and validates a comma-separated list of peer URLs.
-func peerURLs(s string) ([]string, error) {
+// parsePeerURLs parses and validates a comma-separated list of peer URLs.
+func parsePeerURLs(s string) ([]string, error) {
 	list := strings.Split(s, ",")
 	for i := range list {
 		list[i] = strings.TrimSpace(list[i])

@@ -26,18 +26,18 @@ var etcdctlCommands = sync.OnceValue(func() []string {
 	return names
 })
 
-// renamed maps etcdctl commands from before API version 3 to their replacements. Many old guides still use
+// legacyCommands maps etcdctl commands from before API version 3 to their replacements. Many old guides still use
 // these commands.
-var renamed = map[string]string{
+var legacyCommands = map[string]string{
 	"backup": "snapshot save", "cluster-health": "endpoint health --cluster", "ls": "get --prefix --keys-only",
 	"mk": "cas --absent", "rm": "del", "set": "put",
 }
 
-// checkName returns an error if words starts with an obsolete command or names an unknown subcommand. For an
+// checkCommandName returns an error if words starts with an obsolete command or names an unknown subcommand. For an
 // unknown subcommand of a group such as "member", etcdctl would print the help and exit with 0, which a
 // script would treat as success. Other mistakes are left for etcdctl to report.
-func checkName(words []string) error {
-	if name := renamed[words[0]]; name != "" {
+func checkCommandName(words []string) error {
+	if name := legacyCommands[words[0]]; name != "" {
 		return fmt.Errorf("unknown command %q: use %s", words[0], name)
 	}
 

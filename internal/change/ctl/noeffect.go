@@ -9,16 +9,16 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// noEffect returns the rules for flags that have no effect on the built-in command c, regardless of the
+// noEffectRules returns the rules for flags that have no effect on the built-in command c, regardless of the
 // configuration. A flag that requests what the command does anyway, such as --learner, needs no warning.
-func (t *target) noEffect(c *command) []cli.NoEffect {
+func (t *target) noEffectRules(c *command) []cli.NoEffect {
 	formats := append([]string{"simple", "json"}, c.formats...)
-	withTimeout := namesOf(func(c command) bool { return c.hasTimeout })
-	withMembers := namesOf(func(c command) bool { return c.printsMembers })
+	withTimeout := commandNamesWhere(func(c command) bool { return c.hasTimeout })
+	withMembers := commandNamesWhere(func(c command) bool { return c.printsMembers })
 
 	return []cli.NoEffect{
 		{When: true, Flags: "debug keepalive-time keepalive-timeout max-recv-bytes max-request-bytes", Why: "only etcdctl commands use it"},
-		withoutCluster(c.offline),
+		unusedConnectionFlags(c.offline),
 		{When: !c.hasTimeout, Flags: "command-timeout", Why: "among etcd-monitor's own commands, only " + strings.Join(withTimeout, " and ") + " use it"},
 		{When: !slices.Contains(formats, t.output), Flags: "write-out", Why: "this command supports only " + strings.Join(formats, ", ")},
 		{When: !c.printsMembers || t.output != "json", Flags: "hex", Why: "it applies only to " + strings.Join(withMembers, ", ") + " with -w json"},
@@ -30,14 +30,14 @@ func (t *target) noEffect(c *command) []cli.NoEffect {
 		{When: t.dialTimeout <= 0, Flags: "dial-timeout", Why: "it is not positive"},
 		{When: t.commandTimeout < 0, Flags: "command-timeout", Why: "it is negative"},
 
-		{When: t.domain != "", Flags: "endpoints", Why: "--discovery-srv replaces it"},
-		{When: t.domain == "", Flags: "discovery-srv-name insecure-discovery", Why: "it needs --discovery-srv"},
+		{When: t.srvDomain != "", Flags: "endpoints", Why: "--discovery-srv replaces it"},
+		{When: t.srvDomain == "", Flags: "discovery-srv-name insecure-discovery", Why: "it needs --discovery-srv"},
 		{When: t.token != "", Flags: "user password", Why: "--auth-jwt-token replaces it"},
 	}
 }
 
-// withoutCluster returns the rule that the connection flags have no effect on a command that only reads a backup.
-func withoutCluster(when bool) cli.NoEffect {
+// unusedConnectionFlags returns the rule that the connection flags have no effect on a command that only reads a backup.
+func unusedConnectionFlags(when bool) cli.NoEffect {
 	return cli.NoEffect{
 		When:  when,
 		Flags: "login dial-timeout " + strings.Join(connectionFlags, " "),
@@ -45,9 +45,9 @@ func withoutCluster(when bool) cli.NoEffect {
 	}
 }
 
-// withoutConfiguration returns the rule that the configuration flags have no effect if all the given backups
+// unusedConfigFlags returns the rule that the configuration flags have no effect if all the given backups
 // are local files.
-func withoutConfiguration(files ...string) cli.NoEffect {
+func unusedConfigFlags(files ...string) cli.NoEffect {
 	return cli.NoEffect{
 		When:  !slices.ContainsFunc(files, config.IsObjectAddress),
 		Flags: "config.file cluster local platform",
@@ -55,9 +55,9 @@ func withoutConfiguration(files ...string) cli.NoEffect {
 	}
 }
 
-// noEffectOn returns the rules for flags that have no effect on the connection to c. The flags must already
+// connectionNoEffectRules returns the rules for flags that have no effect on the connection to c. The flags must already
 // have been applied to c.
-func (t *target) noEffectOn(c config.Cluster) []cli.NoEffect {
+func (t *target) connectionNoEffectRules(c config.Cluster) []cli.NoEffect {
 	plain := len(c.Endpoints) > 0 && !slices.ContainsFunc(c.Endpoints, etcd.Secure)
 	return []cli.NoEffect{
 		{When: plain, Flags: "cacert cert key", Why: "all endpoints are http"},

@@ -94,8 +94,8 @@ func connection(t *testing.T, flags ...string) any {
 	return c
 }
 
-// TestEveryFlagOfCtlHasAnEffectOrAWarning runs each built-in command with each of its own flags and each global flag.
-func TestEveryFlagOfCtlHasAnEffectOrAWarning(t *testing.T) {
+// TestEveryCtlFlagHasEffectOrWarns runs each built-in command with each of its own flags and each global flag.
+func TestEveryCtlFlagHasEffectOrWarns(t *testing.T) {
 	suite.Integration(t)
 	ctlLab(t)
 	cancelled, cancel := context.WithCancel(t.Context())
@@ -115,7 +115,7 @@ func TestEveryFlagOfCtlHasAnEffectOrAWarning(t *testing.T) {
 		own := len(cmd.Model().Flags)
 		new(target).addFlags(cmd)
 		for i, f := range cmd.Model().Flags {
-			if f.Name == "write-out" || (cli.NoEffect{Flags: row.reads}).Covers(f.Name) { // see TestFormatsOfCtl
+			if f.Name == "write-out" || (cli.NoEffect{Flags: row.reads}).Covers(f.Name) { // see TestUnsupportedOutputFormatWarns
 				continue
 			}
 			if f.Name == "local" && connects { // It would look at this machine, so package hosttest tries it on one of its own.
@@ -149,9 +149,9 @@ func TestEveryFlagOfCtlHasAnEffectOrAWarning(t *testing.T) {
 // varying matches what differs between two runs of a command: times, sizes and hashes.
 var varying = regexp.MustCompile(`[0-9a-f. ]+|[KM]i?B`)
 
-// TestFormatsOfCtl checks that a command warns about a format if and only if its output is the same as with
+// TestUnsupportedOutputFormatWarns checks that a command warns about a format if and only if its output is the same as with
 // the simple format.
-func TestFormatsOfCtl(t *testing.T) {
+func TestUnsupportedOutputFormatWarns(t *testing.T) {
 	suite.Integration(t)
 	ctlLab(t)
 	for _, g := range commands() {
@@ -171,8 +171,8 @@ func TestFormatsOfCtl(t *testing.T) {
 	}
 }
 
-// TestFlagsOfCtlThatDependOnOthers also checks that the warning does not change the exit code.
-func TestFlagsOfCtlThatDependOnOthers(t *testing.T) {
+// TestIneffectiveFlagCombinationsWarn also checks that the warning does not change the exit code.
+func TestIneffectiveFlagCombinationsWarn(t *testing.T) {
 	suite.Integration(t)
 	ctlLab(t)
 	for line, want := range map[string]string{

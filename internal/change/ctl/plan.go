@@ -28,21 +28,21 @@ type changeFlags struct {
 	countKeys func(finished bool) *ops.KeyResult
 }
 
-func addChange(cmd *kingpin.CmdClause, t *target) *changeFlags {
+func addChangeFlags(cmd *kingpin.CmdClause, t *target) *changeFlags {
 	f := &changeFlags{target: t}
 	cmd.Flag("dry-run", "Print the plan without changing anything.").BoolVar(&f.dryRun)
 	cmd.Flag("yes", "Execute the plan without asking for confirmation.").Short('y').BoolVar(&f.yes)
 	return f
 }
 
-// planned returns the setup function for a command that plans and executes an operation of type O. declare
+// plannedCommand returns the setup function for a command that plans and executes an operation of type O. declare
 // adds the operation's flags and arguments.
-func planned[O ops.Operation](declare func(*kingpin.CmdClause, *O)) func(*kingpin.CmdClause, *target) cli.Action {
+func plannedCommand[O ops.Operation](declare func(*kingpin.CmdClause, *O)) func(*kingpin.CmdClause, *target) cli.Action {
 	return func(cmd *kingpin.CmdClause, t *target) cli.Action {
-		change, o := addChange(cmd, t), new(O)
+		change, o := addChangeFlags(cmd, t), new(O)
 		declare(cmd, o)
 		return func(ctx context.Context, stdout, stderr io.Writer) error {
-			return change.change(ctx, *o, stdout, stderr)
+			return change.planAndExecute(ctx, *o, stdout, stderr)
 		}
 	}
 }
@@ -57,11 +57,11 @@ func withTrust(add func(*kingpin.CmdClause, *target) cli.Action) func(*kingpin.C
 	}
 }
 
-// confirmByDefault makes --yes the default, because etcdctl does not ask for confirmation and scripts rely on that.
-func confirmByDefault(cmd *kingpin.CmdClause) { cmd.GetFlag("yes").Default("true") }
+// defaultToYes makes --yes the default, because etcdctl does not ask for confirmation and scripts rely on that.
+func defaultToYes(cmd *kingpin.CmdClause) { cmd.GetFlag("yes").Default("true") }
 
-// change plans an operation, prints the plan, and executes it if it is confirmed.
-func (f *changeFlags) change(ctx context.Context, o ops.Operation, stdout, stderr io.Writer) error {
+// planAndExecute plans an operation, prints the plan, and executes it if it is confirmed.
+func (f *changeFlags) planAndExecute(ctx context.Context, o ops.Operation, stdout, stderr io.Writer) error {
 	c, facts, err := f.target.open(ctx)
 	if err != nil {
 		return err
@@ -89,7 +89,7 @@ func (f *changeFlags) execute(ctx context.Context, c *ops.Cluster, o ops.Operati
 		}
 	}
 	ask := p.Allowed() && !f.dryRun && !f.yes
-	if ask && asJSON && f.target.canAsk() { // the JSON plan is not printed until after the prompt
+	if ask && asJSON && f.target.canPrompt() { // the JSON plan is not printed until after the prompt
 		if err := printPlan(stderr, &p); err != nil {
 			return fmt.Errorf("cannot write to standard error: %w", err)
 		}
@@ -102,15 +102,15 @@ func (f *changeFlags) execute(ctx context.Context, c *ops.Cluster, o ops.Operati
 		err = ops.Refused{Plan: p}
 	case len(p.Steps) == 0 || f.dryRun:
 	case ask && !f.target.confirm(stderr):
-		err = f.target.notConfirmed()
+		err = f.target.notConfirmedError()
 	default:
-		result, err = f.carryOut(ctx, c, o, p, text, stderr)
+		result, err = f.runPlan(ctx, c, o, p, text, stderr)
 	}
 
 	outcome := Outcome{Plan: p, Result: result}
 	if f.countKeys != nil && !f.dryRun && (err == nil || result != nil) {
 		outcome.Keys = f.countKeys(err == nil)
-		err = cmp.Or(err, incomplete(outcome.Keys))
+		err = cmp.Or(err, missingKeysError(outcome.Keys))
 	}
 
 	var response *ops.Response
@@ -129,13 +129,13 @@ func (f *changeFlags) execute(ctx context.Context, c *ops.Cluster, o ops.Operati
 	return errors.Join(err, printResponse(stdout, f.target.output, response))
 }
 
-// carryOut executes a plan and prints its progress.
-func (f *changeFlags) carryOut(
+// runPlan executes a plan and prints its progress.
+func (f *changeFlags) runPlan(
 	ctx context.Context, c *ops.Cluster, o ops.Operation, p ops.Plan, text, stderr io.Writer,
 ) (*ops.Result, error) {
 	asJSON := f.target.output == "json"
 	if asJSON && p.Keys != nil {
-		printOwnCommand(stderr, p.Keys) // A process that is killed prints no JSON.
+		printResumeCommand(stderr, p.Keys) // A process that is killed prints no JSON.
 	}
 
 	printSteps, printProgress := stepPrinter(text), progressPrinter(stderr)
@@ -158,14 +158,14 @@ func printJSON(w io.Writer, v any) error {
 	return e.Encode(v)
 }
 
-// canAsk reports whether the user can be prompted on a terminal. It is false in a batch, where the user would
+// canPrompt reports whether the user can be prompted on a terminal. It is false in a batch, where the user would
 // not see the prompt.
-func (t *target) canAsk() bool { return t.stdin != nil && cli.IsTerminal(os.Stdin) }
+func (t *target) canPrompt() bool { return t.stdin != nil && cli.IsTerminal(os.Stdin) }
 
 // confirm prompts the user on the terminal and reports whether the answer was yes. It returns false if the
 // user cannot be prompted.
 func (t *target) confirm(stderr io.Writer) bool {
-	if !t.canAsk() {
+	if !t.canPrompt() {
 		return false
 	}
 	_, _ = fmt.Fprint(stderr, "Continue? [y/N] ")
@@ -177,9 +177,9 @@ func (t *target) confirm(stderr io.Writer) bool {
 	return answer == "y" || answer == "yes"
 }
 
-// notConfirmed returns the error for a change that the user has not confirmed.
-func (t *target) notConfirmed() error {
-	if t.canAsk() {
+// notConfirmedError returns the error for a change that the user has not confirmed.
+func (t *target) notConfirmedError() error {
+	if t.canPrompt() {
 		return errors.New("nothing was changed; use --yes to skip the confirmation")
 	}
 	return errors.New("nothing was changed: cannot ask for confirmation in a batch or without a terminal; use --yes to execute the plan")
@@ -248,18 +248,18 @@ func formatAdvice(p *ops.Plan) string {
 	}
 	if p.Keys != nil {
 		printChoices(&b, p.Keys.Choices)
-		printOwnCommand(&b, p.Keys)
+		printResumeCommand(&b, p.Keys)
 	}
 	return b.String()
 }
 
-const shownPrefixes = 10
+const maxShownPrefixes = 10
 
 func printPrefixes(w io.Writer, list []ops.Prefix) {
 	_, _ = fmt.Fprintln(w, "Keys by prefix, largest first (sizes are estimates from a sample; ctl census measures them):")
 	t := &strings.Builder{}
 	_, _ = fmt.Fprintln(t, "  PREFIX\tKEYS\tSIZE\tWRITES PER KEY")
-	for _, p := range list[:min(len(list), shownPrefixes)] {
+	for _, p := range list[:min(len(list), maxShownPrefixes)] {
 		note := ""
 		if p.Mixed {
 			note = "  (may hold several kinds of keys)"
@@ -294,7 +294,7 @@ func printStep(w io.Writer, number int, s *ops.StepResult) {
 		text = "cancelled"
 	}
 	if s.Keys != nil {
-		text += describeKeys(s.Keys)
+		text += describeKeyCounts(s.Keys)
 	}
 	if s.Gained != nil {
 		text += ", freed " + display.Bytes(float64(*s.Gained))

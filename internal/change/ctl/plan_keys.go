@@ -15,8 +15,8 @@ import (
 
 // Limits on the number of deletions and keys in the text form of a plan. The JSON form lists them all.
 const (
-	shownGroups = 10
-	shownKeys   = 20
+	maxShownDeletions = 10
+	maxShownKeys      = 20
 )
 
 // printKeyPlan prints the deletions and the lists of keys in a plan.
@@ -26,7 +26,7 @@ func printKeyPlan(w *strings.Builder, p *ops.KeyPlan) {
 		w.WriteString("Deletions, latest first:\n")
 		t := &strings.Builder{}
 		_, _ = fmt.Fprintln(t, "  REVISION\tKEYS\tMISSING NOW\tCHOSEN\tFIRST KEY")
-		for _, g := range p.Groups[:min(len(p.Groups), shownGroups)] {
+		for _, g := range p.Groups[:min(len(p.Groups), maxShownDeletions)] {
 			chosen := "no"
 			if g.Chosen {
 				chosen = "yes"
@@ -35,7 +35,7 @@ func printKeyPlan(w *strings.Builder, p *ops.KeyPlan) {
 			_, _ = fmt.Fprintf(t, "  %s\t%d\t%d\t%s\t%s\n", revisions, g.Keys, g.Missing, chosen, g.First)
 		}
 		fmt.Fprint(w, display.Aligned(t.String()))
-		printRest(w, len(p.Groups)-shownGroups)
+		printOmittedCount(w, len(p.Groups)-maxShownDeletions)
 	}
 
 	for _, l := range p.Lists {
@@ -46,10 +46,10 @@ func printKeyPlan(w *strings.Builder, p *ops.KeyPlan) {
 
 func printKeys(w io.Writer, title string, keys []string) {
 	fmt.Fprintf(w, "%s (%d):\n", title, len(keys))
-	for _, key := range keys[:min(len(keys), shownKeys)] {
+	for _, key := range keys[:min(len(keys), maxShownKeys)] {
 		fmt.Fprintf(w, "  %s\n", key)
 	}
-	printRest(w, len(keys)-shownKeys)
+	printOmittedCount(w, len(keys)-maxShownKeys)
 }
 
 func printChoices(w io.Writer, choices []ops.KeyChoice) {
@@ -61,9 +61,9 @@ func printChoices(w io.Writer, choices []ops.KeyChoice) {
 	}
 }
 
-// printOwnCommand prints the command that runs or resumes this plan. It is printed before the plan is
+// printResumeCommand prints the command that runs or resumes this plan. It is printed before the plan is
 // executed, because the process may be killed.
-func printOwnCommand(w io.Writer, p *ops.KeyPlan) {
+func printResumeCommand(w io.Writer, p *ops.KeyPlan) {
 	if p.Command != "" {
 		fmt.Fprintf(w, "To run or resume exactly this plan: %s\n", p.Command)
 	}
@@ -88,14 +88,14 @@ func printKeyResult(w io.Writer, p *ops.KeyPlan, r *ops.KeyResult) {
 	}
 }
 
-func printRest(w io.Writer, more int) {
+func printOmittedCount(w io.Writer, more int) {
 	if more > 0 {
 		fmt.Fprintf(w, "  and %d more, which -w json lists\n", more)
 	}
 }
 
-// describeKeys summarises what happened to the keys of a step, as a suffix for the step's result line.
-func describeKeys(c *ops.KeyCounts) string {
+// describeKeyCounts summarises what happened to the keys of a step, as a suffix for the step's result line.
+func describeKeyCounts(c *ops.KeyCounts) string {
 	parts := []string{fmt.Sprintf("; %d of %s created, %d verified", c.Created, display.Count(c.Planned, "key"), c.Verified)}
 	for _, other := range []struct {
 		count int

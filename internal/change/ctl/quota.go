@@ -30,8 +30,8 @@ func parseQuota(text string) (int64, error) {
 	return bytes, err
 }
 
-// warnOfUnusedQuota warns if --db-quota-bytes applies to no member.
-func (t *target) warnOfUnusedQuota(f *ops.Facts) {
+// warnIfQuotaUnused warns if --db-quota-bytes applies to no member.
+func (t *target) warnIfQuotaUnused(f *ops.Facts) {
 	if t.quota == 0 || t.stderr == nil {
 		return
 	}

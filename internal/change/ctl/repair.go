@@ -20,16 +20,16 @@ const repairNoSpaceHelp = "Repair a cluster that is rejecting writes because its
 	"Shows which keys are using the space, then compacts, defragments and disarms the alarm."
 
 func addRepairNoSpace(cmd *kingpin.CmdClause, t *target) cli.Action {
-	change := addChange(cmd, t)
+	change := addChangeFlags(cmd, t)
 	var r ops.RepairNoSpace
 	cmd.Flag("keep-revisions", "Number of revisions to keep when compacting. "+
 		"Even a few large revisions may fill the quota.").Default("0").Int64Var(&r.Keep)
-	addOutage(cmd, &r.Outage)
-	addIgnoreWatchers(cmd, &r.Behind)
+	addAllowOutageFlag(cmd, &r.Outage)
+	addIgnoreWatchersFlag(cmd, &r.Behind)
 	return func(ctx context.Context, stdout, stderr io.Writer) error {
 		if r.Keep < 0 {
 			return cli.UsageError(errors.New("--keep-revisions must not be negative"))
 		}
-		return change.change(ctx, r, stdout, stderr)
+		return change.planAndExecute(ctx, r, stdout, stderr)
 	}
 }

@@ -24,9 +24,9 @@ const repairQuorumHelp = "Print how to recover a cluster that has lost its quoru
 	"Compares running members, data directories and backups, then shows what would be lost and the commands for each step. Changes nothing."
 
 type repairQuorum struct {
-	target                *target
-	directories, backups  []string
-	use, dataDir, initial string
+	target                       *target
+	directories, backups         []string
+	use, dataDir, initialCluster string
 }
 
 func addRepairQuorum(cmd *kingpin.CmdClause, t *target) cli.Action {
@@ -38,7 +38,7 @@ func addRepairQuorum(cmd *kingpin.CmdClause, t *target) cli.Action {
 	cmd.Flag("use", "Running member, data directory or backup to recover from. Default: the source that loses the least data.").
 		PlaceHolder("SOURCE").StringVar(&q.use)
 	dataDir := addDataDir(cmd, "member-data-dir", "Path to etcd's data directory on the members, used in the printed commands.")
-	addInitialCluster(cmd, &q.initial)
+	addInitialCluster(cmd, &q.initialCluster)
 	return func(ctx context.Context, stdout, stderr io.Writer) error {
 		if _, err := t.config(ctx); err != nil {
 			return err
@@ -72,7 +72,7 @@ func (q *repairQuorum) run(ctx context.Context, site platform.Site, stdout, stde
 		if err != nil {
 			return err
 		}
-		placed, err := restoreAt(site, restore)
+		placed, err := restoreSteps(site, restore)
 		if err != nil {
 			return err
 		}
@@ -80,7 +80,7 @@ func (q *repairQuorum) run(ctx context.Context, site platform.Site, stdout, stde
 	}
 
 	if q.target.output == "json" {
-		err = printJSON(stdout, forScripts(r))
+		err = printJSON(stdout, withOneLineCommands(r))
 	} else {
 		_, err = io.WriteString(stdout, formatSteps(r.LostOutline, formatRecovery(&r), site, r.SiteSteps))
 	}
@@ -95,7 +95,7 @@ func (q *repairQuorum) plan(ctx context.Context, site platform.Site, stderr io.W
 	if request.DataDir, err = parseDataDir("--member-data-dir", q.dataDir); err != nil {
 		return none, err
 	}
-	if request.Members, err = parseInitialCluster(q.initial); err != nil {
+	if request.Members, err = parseInitialCluster(q.initialCluster); err != nil {
 		return none, err
 	}
 	if err := q.fetchBackups(ctx, stderr); err != nil {
@@ -126,7 +126,7 @@ func (q *repairQuorum) plan(ctx context.Context, site platform.Site, stderr io.W
 // of the local copies.
 func (q *repairQuorum) fetchBackups(ctx context.Context, stderr io.Writer) (err error) {
 	if slices.Contains(q.backups, "") { // A script may pass an empty variable when there is no backup.
-		fmt.Fprint(stderr, comment("etcd-monitor: warning: --snapshot is empty and was ignored"))
+		fmt.Fprint(stderr, shellComment("etcd-monitor: warning: --snapshot is empty and was ignored"))
 		q.backups = slices.DeleteFunc(q.backups, func(name string) bool { return name == "" })
 	}
 
@@ -152,18 +152,18 @@ func (q *repairQuorum) command(ctl string) string {
 
 	add("--data-dir", q.directories...)
 	add("--snapshot", q.backups...)
-	if q.dataDir != usualDataDir {
+	if q.dataDir != defaultDataDir {
 		add("--member-data-dir", q.dataDir)
 	}
-	if q.initial != "" {
-		add("--initial-cluster", q.initial)
+	if q.initialCluster != "" {
+		add("--initial-cluster", q.initialCluster)
 	}
 	return strings.Join(words, " ")
 }
 
-// forScripts returns a copy of r with each command on a single line, for JSON output. SiteSteps is left alone
+// withOneLineCommands returns a copy of r with each command on a single line, for JSON output. SiteSteps is left alone
 // because [display.Step] does this when it is marshalled.
-func forScripts(r recovery.Recovery) recovery.Recovery {
+func withOneLineCommands(r recovery.Recovery) recovery.Recovery {
 	r.Choices = display.OneLineEach(r.Choices)
 	r.Steps = slices.Clone(r.Steps)
 	for i, step := range r.Steps {
@@ -176,17 +176,17 @@ func forScripts(r recovery.Recovery) recovery.Recovery {
 func formatRecovery(r *recovery.Recovery) string {
 	var b strings.Builder
 	if len(r.Sources) > 0 {
-		b.WriteString(comment("What is left of cluster " + r.Cluster + ", by raft index:\n" + formatSources(r.Sources)))
+		b.WriteString(shellComment("What is left of cluster " + r.Cluster + ", by raft index:\n" + formatSources(r.Sources)))
 	}
 	if r.Lost != "" {
-		b.WriteString("\n" + comment("What would be lost: "+r.Lost))
+		b.WriteString("\n" + shellComment("What would be lost: "+r.Lost))
 	}
 	if len(r.SiteSteps) > 0 {
-		b.WriteString("\n" + comment("To prevent a repeat, run three or five voting members that share no host, disk or power supply, "+
+		b.WriteString("\n" + shellComment("To prevent a repeat, run three or five voting members that share no host, disk or power supply, "+
 			"replace a failed member promptly, and schedule backups."))
 	}
 	if len(r.Choices) > 0 {
-		b.WriteString("\n" + comment("You must choose. Each of these commands prints the steps for one source, and what it loses:"))
+		b.WriteString("\n" + shellComment("You must choose. Each of these commands prints the steps for one source, and what it loses:"))
 		b.WriteString(strings.Join(r.Choices, "\n") + "\n")
 	}
 	return b.String()
@@ -212,14 +212,14 @@ func formatSources(sources []*recovery.Source) string {
 		}
 
 		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n", mark, ops.ShowKey(s.Name), s.Kind,
-			cmp.Or(s.Member, "-"), cmp.Or(s.Role, "-"), cmp.Or(s.ClusterID, "unknown"), revision, index, integrity(s))
+			cmp.Or(s.Member, "-"), cmp.Or(s.Role, "-"), cmp.Or(s.ClusterID, "unknown"), revision, index, integrityLabel(s))
 	}
 	return display.Aligned(t.String())
 }
 
-// integrity returns the text for a source's INTEGRITY column. It claims only what was actually checked, which
+// integrityLabel returns the text for a source's INTEGRITY column. It claims only what was actually checked, which
 // depends on the kind of source.
-func integrity(s *recovery.Source) string {
+func integrityLabel(s *recovery.Source) string {
 	switch {
 	case s.Damage != "":
 		return "damaged"

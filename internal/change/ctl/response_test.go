@@ -12,9 +12,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// TestResponsesOfEtcdctl checks that a built-in command's output includes the output of the etcdctl command
+// TestBuiltinCommandsIncludeEtcdctlOutput checks that a built-in command's output includes the output of the etcdctl command
 // that it replaces.
-func TestResponsesOfEtcdctl(t *testing.T) {
+func TestBuiltinCommandsIncludeEtcdctlOutput(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	c := etcdtest.New(t, etcdtest.Options{Members: 1})

@@ -9,10 +9,10 @@ import (
 
 // splitter splits a command into words.
 type splitter struct {
-	rest  string // input that has not been consumed yet
-	words []string
-	word  strings.Builder
-	begun bool // true inside a word, even an empty one such as ''
+	rest   string // input that has not been consumed yet
+	words  []string
+	word   strings.Builder
+	inWord bool // true inside a word, even an empty one such as ''
 }
 
 // SplitWords returns the words of the first command in text, and the command's length in bytes including its
@@ -25,29 +25,29 @@ func SplitWords(text string) (words []string, length int, err error) {
 		start := len(text) - len(s.rest)
 		switch {
 		case s.skip(" ", "\t"):
-			s.end()
-		case !s.begun && s.skip("#"):
+			s.endWord()
+		case !s.inWord && s.skip("#"):
 			comment, _, _ := strings.Cut(s.rest, "\n")
 			s.skip(comment)
 		case s.rest == `\`:
 			err = errors.New("unexpected backslash at the end of the input")
 		case s.skip("\\\n", "\\\r\n"): // the line continues
 		case s.skip("'"):
-			err = s.quoted("'")
+			err = s.readQuoted("'")
 		case s.skip(`"`):
-			err = s.quoted(`"`)
+			err = s.readQuoted(`"`)
 		case s.skip("$'"):
-			err = s.ansi()
+			err = s.readANSIQuoted()
 		default:
 			s.skip(`\`) // a backslash escapes the next byte
-			s.take()
+			s.takeByte()
 		}
 		if err != nil {
 			return nil, start, err
 		}
 	}
 
-	s.end()
+	s.endWord()
 	return s.words, len(text) - len(s.rest), nil
 }
 
@@ -62,52 +62,52 @@ func (s *splitter) skip(prefixes ...string) bool {
 	return false
 }
 
-// take moves the next input byte into the current word.
-func (s *splitter) take() {
+// takeByte moves the next input byte into the current word.
+func (s *splitter) takeByte() {
 	s.word.WriteByte(s.rest[0])
-	s.rest, s.begun = s.rest[1:], true
+	s.rest, s.inWord = s.rest[1:], true
 }
 
-// end finishes the current word, if there is one.
-func (s *splitter) end() {
-	if s.begun {
+// endWord finishes the current word, if there is one.
+func (s *splitter) endWord() {
+	if s.inWord {
 		s.words = append(s.words, s.word.String())
 	}
 	s.word.Reset()
-	s.begun = false
+	s.inWord = false
 }
 
-// quoted reads the rest of a '...' or "..." string. A backslash is literal in single quotes, and escapes only
+// readQuoted reads the rest of a '...' or "..." string. A backslash is literal in single quotes, and escapes only
 // a few characters in double quotes.
-func (s *splitter) quoted(quote string) error {
-	s.begun = true
+func (s *splitter) readQuoted(quote string) error {
+	s.inWord = true
 	for s.rest != "" {
 		switch {
 		case s.skip(quote):
 			return nil
 		case quote == "'":
-			s.take()
+			s.takeByte()
 		case s.skip("\\\n"): // the line continues
 		default:
 			if len(s.rest) > 1 && strings.Contains("\"\\$`", s.rest[1:2]) {
 				s.skip(`\`)
 			}
-			s.take()
+			s.takeByte()
 		}
 	}
 	return fmt.Errorf("unterminated %s quote", quote)
 }
 
-// ansi reads the rest of a $'...' string, decoding escape sequences such as \n. `printf %q` produces this
+// readANSIQuoted reads the rest of a $'...' string, decoding escape sequences such as \n. `printf %q` produces this
 // form of quoting.
-func (s *splitter) ansi() error {
-	s.begun = true
+func (s *splitter) readANSIQuoted() error {
+	s.inWord = true
 	for s.rest != "" {
 		switch {
 		case s.skip("'"):
 			return nil
 		case s.rest[0] != '\\':
-			s.take()
+			s.takeByte()
 		case s.skip(`\"`):
 			s.word.WriteByte('"')
 		case s.skip(`\?`):

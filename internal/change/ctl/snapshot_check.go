@@ -42,7 +42,7 @@ func addSnapshotCheck(cmd *kingpin.CmdClause, t *target) cli.Action {
 
 func (s *snapshotCheck) run(ctx context.Context, stdout, stderr io.Writer) error {
 	s.stdout, s.stderr = stdout, stderr
-	s.target.Warn(stderr, withoutConfiguration(s.files...))
+	s.target.Warn(stderr, unusedConfigFlags(s.files...))
 
 	var errs []error
 	checked := 0
@@ -58,7 +58,7 @@ func (s *snapshotCheck) run(ctx context.Context, stdout, stderr io.Writer) error
 			errs = append(errs, err)
 			continue
 		}
-		errs = append(errs, s.moveHazards(ctx, backend, name))
+		errs = append(errs, s.moveUnsafeRecords(ctx, backend, name))
 		if isRecord {
 			s.warn(file + " was not checked: its name indicates a backup record, not a backup")
 			continue
@@ -80,10 +80,10 @@ func (s *snapshotCheck) warn(text string) {
 	}
 }
 
-// moveHazards moves record files written by earlier etcd-monitor versions to a place where the tool that owns
+// moveUnsafeRecords moves record files written by earlier etcd-monitor versions to a place where the tool that owns
 // the backup does not see them. Failing to move a record is an error, because it could cause backups to be
 // lost.
-func (s *snapshotCheck) moveHazards(ctx context.Context, backend backup.Backend, name string) error {
+func (s *snapshotCheck) moveUnsafeRecords(ctx context.Context, backend backup.Backend, name string) error {
 	hazards, err := backup.HazardsNear(ctx, backend, name)
 	if err != nil {
 		s.warn("cannot search for record files left by earlier versions (such files can put backups at risk): " + err.Error())
@@ -104,7 +104,7 @@ func (s *snapshotCheck) moveHazards(ctx context.Context, backend backup.Backend,
 }
 
 func (s *snapshotCheck) check(ctx context.Context, backend backup.Backend, name, file string) error {
-	r, failure := s.test(ctx, file)
+	r, failure := s.testRestore(ctx, file)
 	if !s.noRecord && r.Size > 0 {
 		if err := backup.UpdateRecord(ctx, backend, name, r); err != nil {
 			s.warn("cannot record the result, so the serve command will not show it: " + err.Error())
@@ -120,7 +120,7 @@ func (s *snapshotCheck) check(ctx context.Context, backend backup.Backend, name,
 		s.warn(copiedDatabaseWarning(file))
 	}
 	if r.Doubt != "" {
-		s.warn(doubtWarning(file, r))
+		s.warn(suspectDataWarning(file, r))
 	}
 	if s.target.output == "json" {
 		return printRecord(s.stdout, "json", file, r)
@@ -135,15 +135,15 @@ func (s *snapshotCheck) check(ctx context.Context, backend backup.Backend, name,
 	return err
 }
 
-// test performs a test restore of a backup and returns the backup's updated record.
-func (s *snapshotCheck) test(ctx context.Context, file string) (backup.Record, error) {
+// testRestore performs a test restore of a backup and returns the backup's updated record.
+func (s *snapshotCheck) testRestore(ctx context.Context, file string) (backup.Record, error) {
 	local, done, err := s.localFile(ctx, file)
 	if err != nil {
 		return backup.Record{}, err
 	}
 	defer done()
 
-	r, err := snapshot.Check(ctx, local, cmp.Or(s.work, backup.WorkDirectory(ctx, local)), s.minFree)
+	r, err := snapshot.Check(ctx, local, cmp.Or(s.workDir, backup.WorkDirectory(ctx, local)), s.minFree)
 	if err != nil && local != file { // the error names only the temporary copy, or no file at all
 		err = fmt.Errorf("%s: %w", file, err)
 	}

@@ -40,12 +40,12 @@ func addSnapshotDiff(cmd *kingpin.CmdClause, t *target) cli.Action {
 	cmd.Flag("prefix", "Compare only the keys with this prefix.").PlaceHolder("PREFIX").StringVar(&s.prefix)
 	s.backupFlags = addBackupFlags(cmd, t, "Directory for a temporary copy of one backup at a time, if it is compressed, "+
 		"in an archive file or in an object store. Default: the backup's directory, or the system's temporary directory.")
-	s.several = true
+	s.readsSeveral = true
 	return s.run
 }
 
 func (s *snapshotDiff) run(ctx context.Context, stdout, stderr io.Writer) error {
-	s.target.Warn(stderr, withoutConfiguration(s.files[:]...))
+	s.target.Warn(stderr, unusedConfigFlags(s.files[:]...))
 	if file := s.files[1]; !config.IsObjectAddress(file) { // check NEW first, because reading OLD can take minutes
 		if _, err := os.Stat(file); err != nil {
 			return fmt.Errorf("%s: %w", file, textfile.Reason(err))
@@ -99,7 +99,7 @@ func (s *snapshotDiff) describe(ctx context.Context, file, local string) census.
 		s.warnings = append(s.warnings, fmt.Sprintf("the backup record for %s cannot be read: %v", file, err))
 	}
 	if r.Doubt != "" {
-		s.warnings = append(s.warnings, doubtWarning(file, r))
+		s.warnings = append(s.warnings, suspectDataWarning(file, r))
 	}
 	return census.DiffBackup{File: file, Cluster: r.Cluster, ClusterID: r.ClusterID, TakenAt: r.TakenAt}
 }

@@ -25,10 +25,10 @@ const snapshotRestoreHelp = "Print the commands to run on each member to restore
 	"The members are taken from the backup, unless --initial-cluster is given."
 
 type snapshotRestore struct {
-	target                        *target
-	file, dataDir, initial, token string
-	kubernetes                    string
-	members                       []backup.Member // if empty, the backup's own members are used
+	target                               *target
+	file, dataDir, initialCluster, token string
+	kubernetes                           string
+	members                              []backup.Member // if empty, the backup's own members are used
 }
 
 func addSnapshotRestore(cmd *kingpin.CmdClause, t *target) cli.Action {
@@ -36,7 +36,7 @@ func addSnapshotRestore(cmd *kingpin.CmdClause, t *target) cli.Action {
 	cmd.Arg("FILE", "Backup file. A backup in an object store (s3://bucket/name) is downloaded to the "+
 		"current directory.").Required().StringVar(&s.file)
 	dataDir := addDataDir(cmd, "data-dir", "Path to etcd's data directory on the members.")
-	addInitialCluster(cmd, &s.initial)
+	addInitialCluster(cmd, &s.initialCluster)
 	cmd.Flag("initial-cluster-token", "Token of the new cluster. By default, a new one is generated.").PlaceHolder("TEXT").StringVar(&s.token)
 	cmd.Flag("kubernetes", "Whether Kubernetes uses the cluster: yes, no, or auto to detect this from the keys. "+
 		"Kubernetes clients must be made aware of the restore.").
@@ -53,7 +53,7 @@ func addSnapshotRestore(cmd *kingpin.CmdClause, t *target) cli.Action {
 }
 
 func (s *snapshotRestore) run(ctx context.Context, site platform.Site, stdout, stderr io.Writer) (err error) {
-	if s.members, err = parseInitialCluster(s.initial); err != nil {
+	if s.members, err = parseInitialCluster(s.initialCluster); err != nil {
 		return err
 	}
 	r, err := s.plan(ctx, stderr)
@@ -81,8 +81,8 @@ func (s *snapshotRestore) run(ctx context.Context, site platform.Site, stdout, s
 		return json.NewEncoder(stdout).Encode(byMember)
 	}
 
-	r.Ctl = s.configuredCtl(ctx)
-	steps, err := restoreAt(site, r)
+	r.Ctl = s.configuredCtlPrefix(ctx)
+	steps, err := restoreSteps(site, r)
 	if err != nil {
 		return err
 	}
@@ -92,17 +92,17 @@ func (s *snapshotRestore) run(ctx context.Context, site platform.Site, stdout, s
 	return err
 }
 
-// configuredCtl returns the ctl command prefix for the cluster in the configuration file, or "" if there is
+// configuredCtlPrefix returns the ctl command prefix for the cluster in the configuration file, or "" if there is
 // no such cluster. The prefix ensures that the final key count queries that cluster rather than another etcd
 // on this host.
-func (s *snapshotRestore) configuredCtl(ctx context.Context) string {
+func (s *snapshotRestore) configuredCtlPrefix(ctx context.Context) string {
 	t := s.target
 	if t.file == "" || t.local {
 		return ""
 	}
 
-	c, err := t.configured(ctx)
-	if err != nil || t.loaded == nil || !t.loaded.NamesEndpoints() { // A restore barely needs the configuration, so ignore errors in it.
+	c, err := t.configuredCluster(ctx)
+	if err != nil || t.loadedConfig == nil || !t.loadedConfig.NamesEndpoints() { // A restore barely needs the configuration, so ignore errors in it.
 		return ""
 	}
 	return CommandLine(t.file, c)
@@ -125,7 +125,7 @@ func (s *snapshotRestore) plan(ctx context.Context, stderr io.Writer) (snapshot.
 		return none, err
 	}
 	if contents.Copied {
-		fmt.Fprint(stderr, comment("etcd-monitor: "+copiedDatabaseWarning(s.file)))
+		fmt.Fprint(stderr, shellComment("etcd-monitor: "+copiedDatabaseWarning(s.file)))
 	}
 
 	r, err := backup.Describe(ctx, s.file)
@@ -136,7 +136,7 @@ func (s *snapshotRestore) plan(ctx context.Context, stderr io.Writer) (snapshot.
 		r.Members, r.Doubt = nil, ""
 	}
 	if r.Doubt != "" {
-		fmt.Fprintln(stderr, "# etcd-monitor: warning: "+doubtWarning(s.file, r))
+		fmt.Fprintln(stderr, "# etcd-monitor: warning: "+suspectDataWarning(s.file, r))
 	}
 
 	if len(s.members) > 0 {
@@ -154,7 +154,7 @@ func (s *snapshotRestore) plan(ctx context.Context, stderr io.Writer) (snapshot.
 	unpack, file := contents.UnpackCommand(ctx, s.file)
 	restore := snapshot.Restore{
 		File: file, Members: r.Members, Token: s.token, DataDir: dataDir, Copied: contents.Copied, Unpack: unpack,
-		Bump: s.bump(contents, stderr), PlanID: newPlanID(), Size: contents.UnpackedSize(), SHA256: contents.UnpackedSHA256(),
+		Bump: s.needsRevisionBump(contents, stderr), PlanID: newPlanID(), Size: contents.UnpackedSize(), SHA256: contents.UnpackedSHA256(),
 	}
 	if datadir.Contains(s.file) {
 		restore.CopyTo, err = datadir.Outside()
@@ -178,15 +178,15 @@ func (t *target) localBackup(ctx context.Context, name string, stderr io.Writer)
 
 	local, err := t.download(ctx, name, ".", 0)
 	if err == nil {
-		fmt.Fprint(stderr, comment("etcd-monitor: downloaded "+name+" to "+local))
+		fmt.Fprint(stderr, shellComment("etcd-monitor: downloaded "+name+" to "+local))
 	}
 	return local, err
 }
 
-// bump reports whether the restore must bump the revision, which Kubernetes requires. It returns true if
+// needsRevisionBump reports whether the restore must bump the revision, which Kubernetes requires. It returns true if
 // detection fails: an unnecessary bump costs other programs only their history, but without a bump Kubernetes
 // would use stale caches.
-func (s *snapshotRestore) bump(contents snapshot.Contents, stderr io.Writer) bool {
+func (s *snapshotRestore) needsRevisionBump(contents snapshot.Contents, stderr io.Writer) bool {
 	if s.kubernetes != "auto" {
 		return s.kubernetes == "yes"
 	}

@@ -72,7 +72,7 @@ func (s *snapshotSave) run(ctx context.Context, stdout, stderr io.Writer) error 
 	if s.file == "-" && s.census {
 		return cli.UsageError(errors.New("--census cannot be used when the backup is written to standard output"))
 	}
-	s.target.Warn(stderr, s.noEffect(c)...)
+	s.target.Warn(stderr, s.noEffectRules(c)...)
 
 	var counted *census.Census
 	var failure error
@@ -105,7 +105,7 @@ func (s *snapshotSave) run(ctx context.Context, stdout, stderr io.Writer) error 
 	if s.census {
 		if counted != nil {
 			counted.Cluster, counted.ClusterID, counted.TakenAt = r.Cluster, r.ClusterID, r.TakenAt
-			failure = s.target.report(ctx, counted, stdout, stderr)
+			failure = s.target.reportCensus(ctx, counted, stdout, stderr)
 		}
 		if failure != nil { // a failed census does not invalidate the backup
 			o.Notice("the census of the backup failed: " + failure.Error())
@@ -118,8 +118,8 @@ func (s *snapshotSave) run(ctx context.Context, stdout, stderr io.Writer) error 
 	return nil
 }
 
-// noEffect returns the rules for flags that have no effect given the destination of c's backup.
-func (s *snapshotSave) noEffect(c config.Cluster) []cli.NoEffect {
+// noEffectRules returns the rules for flags that have no effect given the destination of c's backup.
+func (s *snapshotSave) noEffectRules(c config.Cluster) []cli.NoEffect {
 	return []cli.NoEffect{
 		{When: s.file == "-", Flags: "work-dir min-free no-proof", Why: "a backup on standard output is neither stored nor tested"},
 		{When: s.skipTest && !config.IsObjectAddress(cmp.Or(s.file, c.Backups.Place)), Flags: "work-dir", Why: "--no-proof skips the test restore"},

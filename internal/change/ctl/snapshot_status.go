@@ -25,7 +25,7 @@ func addSnapshotStatus(cmd *kingpin.CmdClause, t *target) cli.Action {
 	flags := addBackupFlags(cmd, t, "Directory for a temporary copy, if the backup is compressed, "+
 		"in an archive file or in an object store. Default: the backup's directory, or the system's temporary directory.")
 	return func(ctx context.Context, stdout, stderr io.Writer) error {
-		t.Warn(stderr, withoutConfiguration(*file))
+		t.Warn(stderr, unusedConfigFlags(*file))
 		return flags.read(ctx, *file, stderr, func(_, database string) error {
 			status, err := snapshot.ReadStatus(database)
 			if err != nil {

@@ -24,7 +24,7 @@ func savedBackup(t *testing.T, flags ...string) string {
 }
 
 // Scripts often compress a backup after it is saved. The test restore remains valid only if the content is unchanged.
-func TestBackupPackedLater(t *testing.T) {
+func TestCompressedBackupStaysVerifiedIfIntact(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	tested, other := savedBackup(t), savedBackup(t, "--no-proof")
@@ -93,7 +93,7 @@ func TestRestoreOnlyPrints(t *testing.T) {
 	}
 }
 
-func TestRestoreReadsBackTheConfiguredCluster(t *testing.T) {
+func TestRestorePlanVerifiesConfiguredCluster(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	dir := savedBackup(t)

@@ -24,7 +24,7 @@ import (
 
 // This file contains helpers for the commands that print manual steps to run on a cluster's machines.
 
-const usualDataDir = platform.UsualDataDir
+const defaultDataDir = platform.UsualDataDir
 
 // parseDataDir validates and cleans the path of the members' data directory, so that appending a suffix gives
 // a sibling directory. The path refers to other machines, so a relative path stays relative unless its last
@@ -74,16 +74,16 @@ func parseInitialCluster(list string) (members []backup.Member, err error) {
 	return members, nil
 }
 
-// stepsAt renders each step with the commands for the given site.
-func stepsAt(site platform.Site, steps []platform.ManualStep) (placed []display.Step) {
+// stepsForSite renders each step with the commands for the given site.
+func stepsForSite(site platform.Site, steps []platform.ManualStep) (placed []display.Step) {
 	for _, s := range steps {
 		placed = append(placed, s.At(site))
 	}
 	return placed
 }
 
-// restoreAt returns the restore steps for a site. It uses the platform's native restore procedure if there is one.
-func restoreAt(site platform.Site, r snapshot.Restore) ([]display.Step, error) {
+// restoreSteps returns the restore steps for a site. It uses the platform's native restore procedure if there is one.
+func restoreSteps(site platform.Site, r snapshot.Restore) ([]display.Step, error) {
 	file, err := filepath.Abs(r.File) // k3s changes its working directory before opening the file.
 	if err != nil {
 		return nil, err
@@ -95,7 +95,7 @@ func restoreAt(site platform.Site, r snapshot.Restore) ([]display.Step, error) {
 
 	r.StoppedByHand = site.StopsInWords()
 	steps, err := r.Steps()
-	return stepsAt(site, steps), err
+	return stepsForSite(site, steps), err
 }
 
 // allowComments enables comments in an interactive zsh, which would otherwise run them as commands. It must
@@ -119,7 +119,7 @@ func formatSteps(lost, summary string, site platform.Site, steps []display.Step)
 			commands = platform.Script(commands...)
 		}
 
-		b.WriteString("\n" + comment(fmt.Sprintf("%d. %s", i+1, s.Text)))
+		b.WriteString("\n" + shellComment(fmt.Sprintf("%d. %s", i+1, s.Text)))
 		for _, command := range commands {
 			isBlock := display.IsBlock(command)
 			if isBlock && follows {
@@ -142,7 +142,7 @@ func formatOutline(lost string, steps []display.Step) string {
 
 	var b strings.Builder
 	for _, line := range lines {
-		b.WriteString(comment(strings.ReplaceAll(line, "\n", `\n`)))
+		b.WriteString(shellComment(strings.ReplaceAll(line, "\n", `\n`)))
 	}
 	return b.String()
 }
@@ -161,7 +161,7 @@ func formatPreparation(site platform.Site) string {
 		"If a member has a new address, first update its certificates and "+addresses+".",
 		"Run each step as root, on the machines that it names. After a command has failed, the rest does nothing.",
 		"Use sudo -i to become root: sudo before a step does not work. If you gave relative paths, then change back to this directory.")
-	return comment(strings.Join(lines, "\n"))
+	return shellComment(strings.Join(lines, "\n"))
 }
 
 // newPlanID returns a timestamp that distinguishes this plan from plans printed earlier.
@@ -170,12 +170,12 @@ func newPlanID() string { return time.Now().UTC().Format("20060102T150405.000Z")
 // site returns the platform that runs the members, along with their data directory. paths are the command's
 // file arguments, which help to guess the platform.
 func (t *target) site(ctx context.Context, dataDir func(platform.Site) string, paths ...string) (platform.Site, error) {
-	c, err := t.configured(ctx)
+	c, err := t.configuredCluster(ctx)
 	if err != nil && t.local {
 		return platform.Site{}, err
 	}
 	if err != nil && t.platform == "" { // A restore barely needs the configuration, so only warn.
-		fmt.Fprint(t.stderr, comment("etcd-monitor: warning: cannot read the platform from the configuration: "+err.Error()))
+		fmt.Fprint(t.stderr, shellComment("etcd-monitor: warning: cannot read the platform from the configuration: "+err.Error()))
 	}
 
 	c.Site.Name = cmp.Or(platform.Name(t.platform), c.Site.Name)
@@ -197,7 +197,7 @@ func (t *target) site(ctx context.Context, dataDir func(platform.Site) string, p
 // running takes precedence over a leftover unit or manifest.
 func siteOfDirectory(ctx context.Context, dataDir string) (site platform.Site, found bool) {
 	for _, m := range local.Look(ctx).Members {
-		if m.Foreign || m.Site.DataDir == "" || resolved(m.Site.DataDir) != resolved(dataDir) {
+		if m.Foreign || m.Site.DataDir == "" || resolvePath(m.Site.DataDir) != resolvePath(dataDir) {
 			continue
 		}
 		if !found || m.Wanted {
@@ -207,8 +207,8 @@ func siteOfDirectory(ctx context.Context, dataDir string) (site platform.Site, f
 	return site, found
 }
 
-// resolved returns the absolute path of dir, with symbolic links resolved if dir exists.
-func resolved(dir string) string {
+// resolvePath returns the absolute path of dir, with symbolic links resolved if dir exists.
+func resolvePath(dir string) string {
 	if absolute, err := filepath.Abs(dir); err == nil {
 		dir = absolute
 	}
@@ -223,7 +223,7 @@ func resolved(dir string) string {
 func addDataDir(cmd *kingpin.CmdClause, flag, help string) func(platform.Site) string {
 	given := false
 	typed := cmd.Flag(flag, help+" With --local or --platform, the default is the member's or the platform's data directory.").
-		Default(usualDataDir).IsSetByUser(&given).String()
+		Default(defaultDataDir).IsSetByUser(&given).String()
 
 	return func(site platform.Site) string {
 		if given {
@@ -233,9 +233,9 @@ func addDataDir(cmd *kingpin.CmdClause, flag, help string) func(platform.Site) s
 	}
 }
 
-// comment turns every line of text into a shell comment. This includes lines that result from line breaks in
+// shellComment turns every line of text into a shell comment. This includes lines that result from line breaks in
 // member names and keys, which are untrusted.
-func comment(text string) string {
+func shellComment(text string) string {
 	lines := strings.FieldsFunc(textfile.Visible(text), func(r rune) bool { return r == '\n' || r == '\r' })
 	return "# " + strings.Join(lines, "\n# ") + "\n"
 }

@@ -14,10 +14,10 @@ import (
 )
 
 // A failed step removes its partial copy and stops the later steps, but not the operator's shell.
-func TestStepsCanBePasted(t *testing.T) {
+func TestPastedStepsStopAtFirstFailure(t *testing.T) {
 	const name, unprintable = "it's $HOME!!\nSTEP\n`b`", "\x1b'; echo c"
 	record := func(text string) string { return platform.Call("printf", "%s,", text) + " >> log" }
-	text := formatSteps("a\nexit", comment("A member's (data); exit"), platform.Site{}, []display.Step{
+	text := formatSteps("a\nexit", shellComment("A member's (data); exit"), platform.Site{}, []display.Step{
 		display.Do("It's first.", record(name)),
 		display.Do("Only in words.", "# Stop etcd."),
 		display.Do("Another name.", record(unprintable)),

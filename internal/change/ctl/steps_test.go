@@ -8,11 +8,11 @@ import (
 )
 
 // Scripts read the JSON, and were written when the default data directory depended on no other argument.
-func TestJSONTakesNoDataDirectoryFromAGuess(t *testing.T) {
+func TestJSONOutputDoesNotGuessDataDirectory(t *testing.T) {
 	const backup, ofK3s = "/var/lib/rancher/k3s/server/db/snapshots/daily", "/var/lib/rancher/k3s/server/db/etcd"
 
 	for _, c := range []struct{ output, platform, want string }{
-		{"json", "", usualDataDir},
+		{"json", "", defaultDataDir},
 		{"json", "k3s", ofK3s},
 		{"simple", "", ofK3s},
 	} {

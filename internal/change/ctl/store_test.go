@@ -85,7 +85,7 @@ func isEmpty(t *testing.T, directory string) {
 }
 
 // Each request of each command to an object store fails in every way.
-func TestSoakStoreFaults(t *testing.T) {
+func TestSoakObjectStoreFaults(t *testing.T) {
 	suite.Soak(t, "takes minutes")
 	l := newStoreLab(t)
 	limit, unit := objectstore.StallLimit, minio.DefaultRetryUnit
@@ -185,7 +185,7 @@ func (l storeLab) restore(ctx context.Context, t *testing.T, url string, _ *s3te
 }
 
 // The commands' messages must match how the object store actually behaves.
-func TestCtlStoreAsItBehaves(t *testing.T) {
+func TestObjectStoreMessagesAreAccurate(t *testing.T) {
 	suite.Integration(t)
 	l := newStoreLab(t)
 	store := s3test.NewMemory(l.objects)

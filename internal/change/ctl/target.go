@@ -33,7 +33,7 @@ type target struct {
 	local             bool // --local: use the cluster of a member on this host
 
 	endpoints             []string
-	domain, service       string // --discovery-srv and --discovery-srv-name, which replace the endpoints
+	srvDomain, srvService string // --discovery-srv and --discovery-srv-name, which replace the endpoints
 	discoverInsecure      bool   // if false, the SRV records are not trusted
 	cacert, cert, key     string
 	user, password, token string
@@ -49,14 +49,14 @@ type target struct {
 	trust string // --trust, for commands that compare the members' data
 	quota int64  // --db-quota-bytes; 0 if it was not set
 
-	hasOwnEndpoints bool // whether an etcdctl command was given --endpoints
-	hinted          bool // whether hintAtLocal has already run
-	cannotConnect   bool // set by open if connecting or logging in failed
+	hasOwnEndpoints  bool // whether an etcdctl command was given --endpoints
+	localHintChecked bool // whether suggestLocalFlag has already run
+	cannotConnect    bool // set by open if connecting or logging in failed
 
 	stderr       io.Writer       // receives warnings; nil suppresses them
 	stdin        io.Reader       // nil if the command must not read it
 	batchCluster *config.Cluster // in a batch, the batch's cluster, which replaces the configured one
-	loaded       *config.File    // the configuration; nil until first use
+	loadedConfig *config.File    // the configuration; nil until first use
 
 	localMembers map[string]*host.Member // members found by --local, keyed by cluster name
 }
@@ -70,8 +70,8 @@ const (
 	loginMonitor    = "monitor"
 )
 
-// declare returns a kingpin command with all the flags that may precede a ctl command, bound to t.
-func (t *target) declare() *kingpin.CmdClause {
+// declareFlags returns a kingpin command with all the flags that may precede a ctl command, bound to t.
+func (t *target) declareFlags() *kingpin.CmdClause {
 	cmd := kingpin.New("etcd-monitor", "").Command("ctl", "")
 	t.addFlags(cmd)
 	cli.SetFlag(cmd, &t.login, "login", "", "Credentials to use: operations or monitor.", cli.OneOf(loginOperations, loginMonitor))
@@ -82,10 +82,10 @@ func (t *target) declare() *kingpin.CmdClause {
 // arguments.
 func newTarget(args []string) (*target, []string, error) {
 	t := &target{file: os.Getenv("ETCD_MONITOR_CONFIG_FILE"), login: loginOperations, stdin: os.Stdin}
-	flags := t.declare()
+	flags := t.declareFlags()
 	var others []string
 	for {
-		name, value, length := flagAt(args)
+		name, value, length := parseLeadingFlag(args)
 		switch {
 		case length == 0:
 			return t, append(others, args...), nil
@@ -108,27 +108,27 @@ func newTarget(args []string) (*target, []string, error) {
 
 // config returns the configuration. It is read only once, because the file may be a pipe.
 func (t *target) config(ctx context.Context) (_ *config.File, err error) {
-	if t.loaded != nil {
-		return t.loaded, nil
+	if t.loadedConfig != nil {
+		return t.loadedConfig, nil
 	}
 
-	t.loaded, _, err = cli.LoadConfig(ctx, config.Load, t.file, config.Overrides{LookupEnv: t.lookupEnv})
+	t.loadedConfig, _, err = cli.LoadConfig(ctx, config.Load, t.file, config.Overrides{LookupEnv: t.lookupEnv})
 	switch {
 	case err != nil || !t.local:
-	case len(t.endpoints) > 0 || t.domain != "" || t.hasOwnEndpoints:
+	case len(t.endpoints) > 0 || t.srvDomain != "" || t.hasOwnEndpoints:
 		return nil, cli.UsageError(errors.New("--local cannot be combined with --endpoints or --discovery-srv"))
 	default:
 		var found string
-		if t.loaded, t.localMembers, found, err = cli.LocalMembers(ctx, t.loaded); err == nil && t.stderr != nil {
-			fmt.Fprint(t.stderr, comment("etcd-monitor: "+found))
+		if t.loadedConfig, t.localMembers, found, err = cli.LocalMembers(ctx, t.loadedConfig); err == nil && t.stderr != nil {
+			fmt.Fprint(t.stderr, shellComment("etcd-monitor: "+found))
 		}
 	}
-	return t.loaded, cli.WrongHost(err, t.file, t.name)
+	return t.loadedConfig, cli.WrongHost(err, t.file, t.name)
 }
 
-// configured returns the selected cluster's configuration with the credentials chosen by --login. The
+// configuredCluster returns the selected cluster's configuration with the credentials chosen by --login. The
 // connection flags are not applied.
-func (t *target) configured(ctx context.Context) (config.Cluster, error) {
+func (t *target) configuredCluster(ctx context.Context) (config.Cluster, error) {
 	if t.batchCluster != nil {
 		if t.name != "" && t.name != t.batchCluster.Name {
 			return config.Cluster{}, cli.UsageError(fmt.Errorf("--cluster=%s: all commands in a batch use the cluster %s; "+
@@ -141,20 +141,20 @@ func (t *target) configured(ctx context.Context) (config.Cluster, error) {
 	if err != nil {
 		return config.Cluster{}, err
 	}
-	c, err := t.selected(file)
+	c, err := t.selectCluster(file)
 	if err != nil {
 		return c, err
 	}
 
-	t.warnOfCluster(file, c)
+	t.warnUnusedSettings(file, c)
 	if operator, ok := c.ForOperations(); ok && t.login == loginOperations {
 		c = operator
 	}
 	return c, nil
 }
 
-// selected returns the cluster named by --cluster, or the only configured cluster if the flag was not given.
-func (t *target) selected(file *config.File) (config.Cluster, error) {
+// selectCluster returns the cluster named by --cluster, or the only configured cluster if the flag was not given.
+func (t *target) selectCluster(file *config.File) (config.Cluster, error) {
 	c, err := cli.SelectCluster(file.Clusters(), t.name)
 	if err != nil {
 		return c, cli.UsageError(err)
@@ -162,8 +162,8 @@ func (t *target) selected(file *config.File) (config.Cluster, error) {
 	return c, nil
 }
 
-// warnOfCluster warns if --login or any configuration key has no effect for cluster c.
-func (t *target) warnOfCluster(file *config.File, c config.Cluster) {
+// warnUnusedSettings warns if --login or any configuration key has no effect for cluster c.
+func (t *target) warnUnusedSettings(file *config.File, c config.Cluster) {
 	if t.stderr == nil {
 		return
 	}
@@ -172,7 +172,7 @@ func (t *target) warnOfCluster(file *config.File, c config.Cluster) {
 		Flags: "login",
 		Why:   "no operations credentials are configured for the cluster",
 	})
-	if len(t.endpoints) == 0 && t.domain == "" && !t.hasOwnEndpoints { // the keys may have an effect with endpoints from flags
+	if len(t.endpoints) == 0 && t.srvDomain == "" && !t.hasOwnEndpoints { // the keys may have an effect with endpoints from flags
 		i := slices.IndexFunc(file.Clusters(), func(other config.Cluster) bool { return other.Name == c.Name })
 		t.WarnOfKeys(t.stderr, file, "etcd", fmt.Sprintf("clusters[%d]", i))
 	}
@@ -183,7 +183,7 @@ func (t *target) warnOfCluster(file *config.File, c config.Cluster) {
 // --password always override their variables, because the loader rejects a user without a password.
 func (t *target) lookupEnv(name string) (string, bool) {
 	switch {
-	case strings.HasPrefix(name, VariablePrefix) && t.unconfigured(os.Environ()), name == "ETCDCTL_USER" && t.user != "":
+	case strings.HasPrefix(name, VariablePrefix) && t.hasNoConfig(os.Environ()), name == "ETCDCTL_USER" && t.user != "":
 		return "", false
 	case name == "ETCDCTL_PASSWORD" && t.password != "":
 		return t.password, true
@@ -197,12 +197,12 @@ func (t *target) cluster(ctx context.Context) (config.Cluster, error) {
 	if err != nil {
 		return c, err
 	}
-	if len(t.endpoints) == 0 && t.domain == "" {
-		t.hintAtLocal(ctx, c.TLS.Enabled)
+	if len(t.endpoints) == 0 && t.srvDomain == "" {
+		t.suggestLocalFlag(ctx, c.TLS.Enabled)
 	}
 	c, err = cli.WithEndpoints(ctx, c)
 	if err == nil && t.stderr != nil {
-		t.Warn(t.stderr, t.noEffectOn(c)...)
+		t.Warn(t.stderr, t.connectionNoEffectRules(c)...)
 	}
 	return c, err
 }
@@ -212,23 +212,23 @@ func (t *target) cluster(ctx context.Context) (config.Cluster, error) {
 const defaultEndpointHint = "Trying the default endpoint, " + config.DefaultEndpoint + ". " +
 	"To use the etcd on this host, add --local. For any other etcd, use --endpoints."
 
-// hintAtLocal suggests --local if the command is about to wait for a default endpoint that is not responding.
-func (t *target) hintAtLocal(ctx context.Context, encrypted bool) {
-	if t.stderr == nil || t.batchCluster != nil || t.hinted {
+// suggestLocalFlag suggests --local if the command is about to wait for a default endpoint that is not responding.
+func (t *target) suggestLocalFlag(ctx context.Context, encrypted bool) {
+	if t.stderr == nil || t.batchCluster != nil || t.localHintChecked {
 		return
 	}
 
-	t.hinted = true
+	t.localHintChecked = true
 	if file, err := t.config(ctx); err == nil { // A command that needs the configuration reports the error itself.
 		if cli.LocalHint(ctx, file, encrypted) != "" {
-			fmt.Fprint(t.stderr, comment("etcd-monitor: "+defaultEndpointHint))
+			fmt.Fprint(t.stderr, shellComment("etcd-monitor: "+defaultEndpointHint))
 		}
 	}
 }
 
 // settings returns the cluster's configuration with the flags applied. The flags have the same meaning as in etcdctl.
 func (t *target) settings(ctx context.Context) (config.Cluster, error) {
-	c, err := t.configured(ctx)
+	c, err := t.configuredCluster(ctx)
 	if err != nil {
 		return c, err
 	}
@@ -254,15 +254,15 @@ func (t *target) withFlags(c config.Cluster) (_ config.Cluster, err error) {
 	}
 
 	switch {
-	case t.domain != "":
-		c.DNSSRV, c.DNSSRVName, c.Endpoints, c.TargetsFile = t.domain, t.service, nil, ""
+	case t.srvDomain != "":
+		c.DNSSRV, c.DNSSRVName, c.Endpoints, c.TargetsFile = t.srvDomain, t.srvService, nil, ""
 		if !t.discoverInsecure {
 			c.TLS.Enabled = true
 			// As in etcdctl, a certificate is normally verified against the host name. Without a CA file,
 			// however, every public CA is trusted, so forged SRV records could point to a host with a valid
 			// certificate. In that case, verify it against the domain.
 			if c.TLS.CAFile == "" {
-				c.TLS.ServerName = t.domain
+				c.TLS.ServerName = t.srvDomain
 			}
 		}
 	case len(t.endpoints) > 0:
@@ -291,10 +291,10 @@ func schemelessUseTLS(first string, secure bool) bool {
 	return secure
 }
 
-// command returns the shell-quoted prefix of a ctl command line that connects to the same cluster c. The
+// commandPrefix returns the shell-quoted prefix of a ctl command line that connects to the same cluster c. The
 // prefix contains the configuration file and the flags that override it, or all connection settings if there
 // is no file or --local was given. It never contains the password.
-func (t *target) command(c config.Cluster) string {
+func (t *target) commandPrefix(c config.Cluster) string {
 	bare := t.file == "" || t.local // The printed steps may remove the member that --local found.
 	words := []string{"etcd-monitor", "ctl"}
 	for _, f := range []struct {
@@ -305,7 +305,7 @@ func (t *target) command(c config.Cluster) string {
 		{name: "cluster", value: c.Name, needed: !bare},
 		{name: "login", value: t.login, needed: t.login == loginMonitor},
 		{name: "platform", value: cmp.Or(t.platform, string(c.Site.Name)), needed: bare || t.platform != ""},
-		{name: "endpoints", value: strings.Join(c.Endpoints, ","), needed: bare || len(t.endpoints) > 0 || t.domain != ""},
+		{name: "endpoints", value: strings.Join(c.Endpoints, ","), needed: bare || len(t.endpoints) > 0 || t.srvDomain != ""},
 		{name: "cacert", value: c.TLS.CAFile, needed: bare || t.cacert != ""},
 		{name: "cert", value: c.TLS.CertFile, needed: bare || t.cert != ""},
 		{name: "key", value: c.TLS.KeyFile, needed: bare || t.key != ""},
@@ -320,18 +320,18 @@ func (t *target) command(c config.Cluster) string {
 }
 
 // CommandLine returns the shell-quoted prefix of a ctl command line for cluster c in the given configuration file.
-func CommandLine(file string, c config.Cluster) string { return (&target{file: file}).command(c) }
+func CommandLine(file string, c config.Cluster) string { return (&target{file: file}).commandPrefix(c) }
 
-// commandAt returns a function that builds the ctl command prefix for c. If the function is given any
+// commandPrefixFunc returns a function that builds the ctl command prefix for c. If the function is given any
 // endpoints, they replace c's endpoints.
-func (t *target) commandAt(c config.Cluster) func(endpoints []string) string {
+func (t *target) commandPrefixFunc(c config.Cluster) func(endpoints []string) string {
 	return func(endpoints []string) string {
 		if len(endpoints) == 0 {
-			return t.command(c)
+			return t.commandPrefix(c)
 		}
 		direct, there := *t, c
 		direct.endpoints, there.Endpoints = endpoints, endpoints
-		return direct.command(there)
+		return direct.commandPrefix(there)
 	}
 }
 
@@ -348,7 +348,7 @@ func (t *target) auth() (config.Auth, error) {
 		password = cmp.Or(password, its)
 	}
 
-	if password == "" && t.canAsk() {
+	if password == "" && t.canPrompt() {
 		_, _ = fmt.Fprintf(os.Stderr, "Password for %s: ", name)
 		typed, err := term.ReadPassword(int(os.Stdin.Fd()))
 		_, _ = fmt.Fprintln(os.Stderr)
@@ -377,7 +377,7 @@ func (t *target) open(ctx context.Context) (*ops.Cluster, ops.Facts, error) {
 	if u, err := user.Current(); err == nil {
 		by = u.Username
 	}
-	c, err := ops.Open(ops.Options{Cluster: settings, By: by, Ctl: t.commandAt(settings), Trust: t.trust, Local: t.localMembers[settings.Name]})
+	c, err := ops.Open(ops.Options{Cluster: settings, By: by, Ctl: t.commandPrefixFunc(settings), Trust: t.trust, Local: t.localMembers[settings.Name]})
 	if err != nil {
 		return nil, ops.Facts{}, err
 	}
@@ -387,6 +387,6 @@ func (t *target) open(ctx context.Context) (*ops.Cluster, ops.Facts, error) {
 		c.Close()
 	}
 	t.cannotConnect = f.CannotConnect()
-	t.warnOfUnusedQuota(&f)
+	t.warnIfQuotaUnused(&f)
 	return c, f, cli.Interrupted(ctx, err)
 }

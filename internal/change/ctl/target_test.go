@@ -10,14 +10,14 @@ import (
 )
 
 // Printed commands must reach the cluster of the command that prints them.
-func TestTargetCommand(t *testing.T) {
+func TestCommandPrefixSelectsSameCluster(t *testing.T) {
 	c := config.Cluster{Name: "east", Endpoints: []string{"https://a:1", "https://b:1"}, TLS: config.TLS{CAFile: "my ca"}, Auth: config.Auth{Username: "ann", Password: "hunter2"}}
 	for want, in := range map[string]target{
 		"etcd-monitor ctl --endpoints=https://a:1,https://b:1 --cacert='my ca' --user=ann":        {user: "ann:hunter2"},
 		"etcd-monitor ctl --config.file=f.yml --cluster=east":                                     {file: "f.yml"},
 		"etcd-monitor ctl --config.file=f.yml --cluster=east --endpoints=https://a:1,https://b:1": {file: "f.yml", endpoints: []string{"a:1,b:1"}},
 	} {
-		if got := in.command(c); got != want {
+		if got := in.commandPrefix(c); got != want {
 			t.Errorf("%s, want %s", got, want)
 		}
 	}
@@ -25,7 +25,7 @@ func TestTargetCommand(t *testing.T) {
 
 // Commands in a batch never ask for confirmation: the question would not be
 // seen.
-func TestBatchDoesNotAsk(t *testing.T) {
+func TestBatchNeverPromptsForConfirmation(t *testing.T) {
 	device, err := os.OpenFile("/dev/zero", os.O_WRONLY, 0) // which counts as a terminal, but gives no answer
 	if err != nil {
 		t.Skip(err)

@@ -73,9 +73,9 @@ type undeleteCommand struct {
 }
 
 func addUndelete(cmd *kingpin.CmdClause, t *target) cli.Action {
-	u := &undeleteCommand{change: addChange(cmd, t)}
+	u := &undeleteCommand{change: addChangeFlags(cmd, t)}
 	yes := cmd.GetFlag("yes")
-	yes.SetValue(repeatableSwitch{yes.Model().Value})
+	yes.SetValue(repeatableBoolFlag{yes.Model().Value})
 	for _, s := range undeleteSelections {
 		u.selections = append(u.selections, s.declare(cmd))
 	}
@@ -96,7 +96,7 @@ func addUndelete(cmd *kingpin.CmdClause, t *target) cli.Action {
 	u.backupFlags = addBackupFlags(cmd, t, "Directory for a temporary snapshot of the cluster, "+
 		"and for a copy of a backup that is compressed, in an archive file or in an object store. "+
 		"Default: the system's temporary directory, or the backup's own directory for a compressed backup or an archive file.")
-	u.several = true // The cluster snapshot always uses --work-dir and --min-free.
+	u.readsSeveral = true // The cluster snapshot always uses --work-dir and --min-free.
 	return u.run
 }
 
@@ -117,9 +117,9 @@ func parseRevision(text string) (int64, error) {
 	return revision, nil
 }
 
-// selected returns the Chooser for the command line. It returns an error unless exactly one way of selecting
+// selectedChooser returns the Chooser for the command line. It returns an error unless exactly one way of selecting
 // keys was used.
-func (u *undeleteCommand) selected() (undelete.Chooser, error) {
+func (u *undeleteCommand) selectedChooser() (undelete.Chooser, error) {
 	var choosers []undelete.Chooser
 	var usages []string
 	for i, s := range u.selections {
@@ -143,14 +143,14 @@ func (u *undeleteCommand) selected() (undelete.Chooser, error) {
 }
 
 func (u *undeleteCommand) run(ctx context.Context, stdout, stderr io.Writer) (err error) {
-	if u.chooser, err = u.selected(); err != nil {
+	if u.chooser, err = u.selectedChooser(); err != nil {
 		return cli.UsageError(err)
 	}
 	if u.cluster, u.facts, err = u.target.open(ctx); err != nil {
 		return err
 	}
 	defer u.cluster.Close()
-	u.request.Ctl = u.target.command(u.cluster.Settings())
+	u.request.Ctl = u.target.commandPrefix(u.cluster.Settings())
 
 	// If the cluster's state already rules out any change, refuse before taking a snapshot.
 	if p := (ops.Undelete{}).Plan(u.facts); len(p.Refusals) > 0 {
@@ -205,7 +205,7 @@ func (u *undeleteCommand) prepare(ctx context.Context, r undelete.Request, from 
 
 // snapshot takes a temporary snapshot of the cluster and opens it. The caller must call done.
 func (u *undeleteCommand) snapshot(ctx context.Context, stderr io.Writer) (d *undelete.Database, done func(), err error) {
-	directory, remove, err := backup.TempDir(cmp.Or(u.work, os.TempDir()), "etcd-monitor-undelete")
+	directory, remove, err := backup.TempDir(cmp.Or(u.workDir, os.TempDir()), "etcd-monitor-undelete")
 	if err != nil {
 		return nil, nil, fmt.Errorf("create a directory for a temporary snapshot (see --work-dir): %w", err)
 	}
@@ -246,7 +246,7 @@ func (u *undeleteCommand) withBackup(ctx context.Context, name string, stderr io
 			return err
 		}
 		if record.Doubt != "" {
-			fmt.Fprintln(stderr, "etcd-monitor: "+doubtWarning(name, record))
+			fmt.Fprintln(stderr, "etcd-monitor: "+suspectDataWarning(name, record))
 		}
 
 		database, err := undelete.Open(ctx, file, "the backup "+ops.ShowKey(name))

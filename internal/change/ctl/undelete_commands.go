@@ -25,7 +25,7 @@ func (u *undeleteCommand) command(from string, revision int64, deletion undelete
 		{text: "--deletion=" + deletion.String(), needed: !deletion.IsZero()},
 		{text: "--without-lease", needed: u.request.WithoutLease},
 		{text: "--force", needed: u.request.Force},
-		{text: "--work-dir=" + display.ShellQuote(u.work), needed: u.work != ""},
+		{text: "--work-dir=" + display.ShellQuote(u.workDir), needed: u.workDir != ""},
 		{text: fmt.Sprintf("--min-free=%d", max(u.minFree, 0)), needed: u.minFree != 0},
 	} {
 		if f.needed {
@@ -35,31 +35,31 @@ func (u *undeleteCommand) command(from string, revision int64, deletion undelete
 	return strings.Join(slices.Concat(words, flags, []string{u.chooser.Arguments()}), " ")
 }
 
-// sameSource returns the current command line, restricted to the given deletions. It includes --yes only if
+// commandForDeletion returns the current command line, restricted to the given deletions. It includes --yes only if
 // the current command has --yes and is not a dry run.
-func (u *undeleteCommand) sameSource(deletion undelete.Span) string {
+func (u *undeleteCommand) commandForDeletion(deletion undelete.Span) string {
 	if u.change.yes && !u.change.dryRun {
 		return u.command(u.from, u.request.Revision, deletion, "--yes")
 	}
 	return u.command(u.from, u.request.Revision, deletion)
 }
 
-// repeatableSwitch is a boolean flag that may be repeated, so that a script can append --yes to a printed
+// repeatableBoolFlag is a boolean flag that may be repeated, so that a script can append --yes to a printed
 // command that may already contain it.
-type repeatableSwitch struct{ kingpin.Value }
+type repeatableBoolFlag struct{ kingpin.Value }
 
 // IsBoolFlag returns true so that kingpin accepts the flag without a value.
-func (repeatableSwitch) IsBoolFlag() bool { return true }
+func (repeatableBoolFlag) IsBoolFlag() bool { return true }
 
 // IsCumulative returns true so that kingpin allows the flag to be repeated.
-func (repeatableSwitch) IsCumulative() bool { return true }
+func (repeatableBoolFlag) IsCumulative() bool { return true }
 
 // addCommands adds to p the command line that runs the plan and one command line for each alternative. If it
 // is unclear which deletion is meant, the plan is refused when --yes was given or there is nothing to
 // restore. Otherwise the ambiguity is noted in the plan's advice.
 func (u *undeleteCommand) addCommands(p *undelete.Prepared) {
 	for _, o := range p.Options {
-		p.Keys.Choices = append(p.Keys.Choices, ops.KeyChoice{Text: o.Text, Command: u.sameSource(o.Span)})
+		p.Keys.Choices = append(p.Keys.Choices, ops.KeyChoice{Text: o.Text, Command: u.commandForDeletion(o.Span)})
 	}
 
 	switch {
@@ -71,6 +71,6 @@ func (u *undeleteCommand) addCommands(p *undelete.Prepared) {
 	}
 
 	if p.Count() > 0 && len(p.Refusals) == 0 {
-		p.Keys.Command = u.sameSource(p.Span)
+		p.Keys.Command = u.commandForDeletion(p.Span)
 	}
 }

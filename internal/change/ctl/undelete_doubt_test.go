@@ -82,7 +82,7 @@ func (l *undeleteLab) act(prefix, script string) []string {
 	return args
 }
 
-func TestUndeleteDoesNotGuess(t *testing.T) {
+func TestUndeleteRefusesAmbiguousDeletions(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	shared := newUndeleteLab(t, etcdtest.Options{Members: 1})
@@ -143,7 +143,7 @@ func TestUndeleteDoesNotGuess(t *testing.T) {
 	}
 }
 
-func TestUndeleteSaysWhereTheRestIs(t *testing.T) {
+func TestUndeleteSuggestsCommandsForMissingKeys(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	l, dir := newUndeleteLab(t, etcdtest.Options{Members: 1}), filepath.Join(t.TempDir(), "our backups")

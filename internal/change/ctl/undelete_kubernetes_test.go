@@ -11,9 +11,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// TestUndeleteObjects covers the cases that need no API server. TestKubernetesUndelete in internal/deploytest
+// TestUndeleteSelectsKubernetesObjects covers the cases that need no API server. TestKubernetesUndelete in internal/deploytest
 // uses a real one.
-func TestUndeleteObjects(t *testing.T) {
+func TestUndeleteSelectsKubernetesObjects(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	l := newUndeleteLab(t, etcdtest.Options{Members: 1})
@@ -60,7 +60,7 @@ func TestUndeleteObjects(t *testing.T) {
 	l.wantStored("/kubernetes.io/namespaces/", before)
 }
 
-func TestUndeleteWithoutOwnerReferences(t *testing.T) {
+func TestUndeleteFindsDependentsWithoutOwnerRefs(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	l := newUndeleteLab(t, etcdtest.Options{Members: 1})
@@ -91,7 +91,7 @@ func TestUndeleteWithoutOwnerReferences(t *testing.T) {
 	}
 }
 
-func TestUndeleteObjectsDoesNotGuess(t *testing.T) {
+func TestUndeleteNamespaceFailsOnUnclearHistory(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	l := newUndeleteLab(t, etcdtest.Options{Members: 1})

@@ -46,7 +46,7 @@ func (u *undeleteCommand) countMissing(
 	}
 	switch again := len(missing) - compacted; {
 	case !finished || err != nil:
-		result.Advice = append(result.Advice, "To continue exactly this run: "+u.sameSource(p.Span))
+		result.Advice = append(result.Advice, "To continue exactly this run: "+u.commandForDeletion(p.Span))
 	case again > 0:
 		result.Advice = append(result.Advice, fmt.Sprintf("Another client has deleted %s again. "+
 			"Stop it, and then find its deletions with: %s",
@@ -55,8 +55,8 @@ func (u *undeleteCommand) countMissing(
 	return result
 }
 
-// incomplete returns an error if any keys are still missing or if not all keys could be counted.
-func incomplete(r *ops.KeyResult) error {
+// missingKeysError returns an error if any keys are still missing or if not all keys could be counted.
+func missingKeysError(r *ops.KeyResult) error {
 	switch {
 	case r.Uncounted != "" && len(r.Missing) > 0:
 		return fmt.Errorf("the cluster is still missing %s, and perhaps more, because %s",

@@ -175,7 +175,7 @@ func TestUndeleteFromHistory(t *testing.T) {
 }
 
 // An overwritten key is not restored, but the output shows where to find its old value.
-func TestUndeleteOfOverwrittenKeys(t *testing.T) {
+func TestUndeleteShowsWhereOverwrittenValuesAre(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	l := newUndeleteLab(t, etcdtest.Options{Members: 1})
@@ -287,7 +287,7 @@ func packBackup(t *testing.T, file string) string {
 	return name
 }
 
-func TestUndeleteFromAnotherCluster(t *testing.T) {
+func TestUndeleteFromAnotherClusterRequiresForce(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	other, l := newUndeleteLab(t, etcdtest.Options{Members: 1}), newUndeleteLab(t, etcdtest.Options{Members: 1})
@@ -309,7 +309,7 @@ func TestUndeleteFromAnotherCluster(t *testing.T) {
 	other.expect(cli.ExitFailed, strings.Fields("undelete /key --yes --from="+file), "its revision 2 differs")
 }
 
-func TestUndeleteWithinLimitsOfRequests(t *testing.T) {
+func TestUndeleteRespectsRequestLimits(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	l := newUndeleteLab(t, etcdtest.Options{Members: 1, ExtraFlags: []string{"--max-request-bytes=8000000"}})
@@ -336,7 +336,7 @@ func TestUndeleteWithinLimitsOfRequests(t *testing.T) {
 	l.wantStored("/a/", want)
 }
 
-func TestUndeleteNearTheQuota(t *testing.T) {
+func TestUndeleteRefusesToExceedQuota(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	const quota = 16 << 20

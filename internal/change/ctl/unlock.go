@@ -22,7 +22,7 @@ type Unlocked struct {
 }
 
 func addUnlock(cmd *kingpin.CmdClause, t *target) cli.Action {
-	change := addChange(cmd, t)
+	change := addChangeFlags(cmd, t)
 	return func(ctx context.Context, stdout, stderr io.Writer) error {
 		c, _, err := t.open(ctx)
 		if err != nil {
@@ -55,7 +55,7 @@ func (f *changeFlags) release(ctx context.Context, c *ops.Cluster, holders []ops
 	case f.dryRun:
 		return false, nil
 	case !f.yes && !f.target.confirm(stderr):
-		return false, f.target.notConfirmed()
+		return false, f.target.notConfirmedError()
 	}
 
 	if err := c.Unlock(ctx, holders); err != nil {

@@ -28,11 +28,11 @@ const (
 var sweptElsewhere = []struct{ sites, dir, test string }{
 	{"internal/keep/backup/objectstore/access/sso.go", "internal/keep/backup/objectstore/access", "TestFailingPortal"},
 	{"internal/keep/backup/objectstore/access/", "internal/keep/backup/objectstore/access", "TestFailingTokenService"},
-	{"internal/keep/backup/objectstore/", "internal/change/ctl", "TestSoakStoreFaults"},
+	{"internal/keep/backup/objectstore/", "internal/change/ctl", "TestSoakObjectStoreFaults"},
 	// Benchmarks and operations run on request, and a failed request is their result.
 	{"benchmark/", "benchmark", "TestErrors"},
 	{"internal/change/ops/", "internal/change/ops", "TestRun"},
-	{"internal/collect/etcd/changes.go", "internal/change/ctl", "TestLiveCensusLosesItsLeader"},
+	{"internal/collect/etcd/changes.go", "internal/change/ctl", "TestLiveCensusFailsOnLeaderLoss"},
 	// These files carry the requests of others.
 	{"internal/base/webclient/", "internal/run/app", "TestSweep"},
 	{"internal/collect/etcd/link.go", "internal/run/app", "TestSweep"},
