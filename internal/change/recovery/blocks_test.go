@@ -58,7 +58,7 @@ func TestBlocksPassShellcheck(t *testing.T) {
 	shelltest.Check(t, steps)
 }
 
-func TestEveryStepIsOutlined(t *testing.T) {
+func TestEveryStepHasDistinctOutline(t *testing.T) {
 	for _, name := range append(platform.Names(), "") {
 		steps := stepsOn(t, platform.Site{Name: platform.Name(name)})
 		for _, step := range steps {

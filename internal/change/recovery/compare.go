@@ -8,10 +8,10 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// rank sorts the sources so that the one that preserves the most data comes first. It compares raft indexes
+// rankSources sorts the sources so that the one that preserves the most data comes first. It compares raft indexes
 // rather than revisions, because they also reflect leases, users and writes that are only in a member's log.
 // [conflict] decides whether two indexes are comparable at all.
-func rank(sources []*Source) {
+func rankSources(sources []*Source) {
 	kinds := []Kind{RunningMember, Backup, DataDirectory, DatabaseFile}
 	index := func(s *Source) uint64 {
 		if s.Index == nil {
@@ -29,18 +29,18 @@ func rank(sources []*Source) {
 	})
 }
 
-// conflict returns the reason why other cannot be confirmed to share the chosen source's history. It returns
+// historyConflict returns the reason why other cannot be confirmed to share the chosen source's history. It returns
 // "" if other is an earlier or later state of that history.
-func conflict(chosen, other *Source, difference Difference) string {
-	if other.Revision == nil && !other.hasWholeLog() {
+func historyConflict(chosen, other *Source, difference Difference) string {
+	if other.Revision == nil && !other.hasCompleteLog() {
 		return fmt.Sprintf("%v cannot be read and may contain newer data (%s)", other, other.Damage)
 	}
-	if why := foreign(chosen, other); why != "" {
+	if why := clusterMismatch(chosen, other); why != "" {
 		return why
 	}
 
 	// A restore restarts the raft log but keeps the revisions.
-	if outruns(chosen, other) || outruns(other, chosen) {
+	if hasImpossibleRevision(chosen, other) || hasImpossibleRevision(other, chosen) {
 		return fmt.Sprintf("%v has revision %d at raft entry %d, but %v has revision %d at entry %d: "+
 			"the cluster was restored or recreated in between, or one of them has lost data",
 			other, *other.Revision, other.applied, chosen, *chosen.Revision, chosen.applied)
@@ -57,9 +57,9 @@ func conflict(chosen, other *Source, difference Difference) string {
 	return ""
 }
 
-// foreign returns the reason to suspect that a and b belong to different clusters, or "" if there is none. A
+// clusterMismatch returns the reason to suspect that a and b belong to different clusters, or "" if there is none. A
 // database stores member IDs but no cluster ID, so the member IDs are compared if a cluster ID is missing.
-func foreign(a, b *Source) string {
+func clusterMismatch(a, b *Source) string {
 	if a.ClusterID != "" && b.ClusterID != "" {
 		if a.ClusterID == b.ClusterID {
 			return ""
@@ -76,15 +76,15 @@ func foreign(a, b *Source) string {
 	return fmt.Sprintf("%v has no member in common with %v, so it may belong to another cluster", b, a)
 }
 
-// outruns reports whether a has a higher revision than b without having applied more raft entries. That is
+// hasImpossibleRevision reports whether a has a higher revision than b without having applied more raft entries. That is
 // impossible if they share a history.
-func outruns(a, b *Source) bool {
+func hasImpossibleRevision(a, b *Source) bool {
 	return a.Revision != nil && b.Revision != nil && *a.Revision > *b.Revision && a.applied <= b.applied
 }
 
-// objection returns the reason, if any, that the related source s gives for distrusting the chosen source. It
+// reasonToDistrust returns the reason, if any, that the related source s gives for distrusting the chosen source. It
 // returns "" if there is none.
-func (p *planner) objection(s *Source) string {
+func (p *planner) reasonToDistrust(s *Source) string {
 	switch chosen := p.chosen; {
 	case s == chosen && s.Doubt != "":
 		return fmt.Sprintf("the data in %v may be wrong: %s", s, s.Doubt)
@@ -98,8 +98,8 @@ func (p *planner) objection(s *Source) string {
 	return ""
 }
 
-// unseenMembers reports whether a member is running but rejects the login, and no source provides that member's data.
-func (p *planner) unseenMembers() bool {
+// hasUninspectedMember reports whether a member is running but rejects the login, and no source provides that member's data.
+func (p *planner) hasUninspectedMember() bool {
 	if p.Facts.QuorumUnknown != cluster.UnknownAuth {
 		return false
 	}
@@ -113,7 +113,7 @@ func (p *planner) unseenMembers() bool {
 			return true
 		}
 	}
-	return !slices.ContainsFunc(p.Sources, (*Source).ofMember)
+	return !slices.ContainsFunc(p.Sources, (*Source).isMemberState)
 }
 
 func advertises(m cluster.ListedMember, endpoint string) bool {

@@ -28,18 +28,18 @@ func (p *planner) guard(site platform.Site) []string {
 // memberGuard returns the commands that abort a step if the member on that machine might belong to a working
 // majority.
 func (p *planner) memberGuard(site platform.Site) []string {
-	return append(p.definitions(site), display.If("! is_stopped", "require_no_quorum", p.requireNoLeader())...)
+	return append(p.guardFunctions(site), display.If("! is_stopped", "require_no_quorum", p.requireNoLeader())...)
 }
 
 // survivorGuard returns the safety checks for the survivor's step. Unlike memberGuard, they check for a
 // quorum even if the member is stopped, because the step would start a second cluster.
 func (p *planner) survivorGuard(site platform.Site) []string {
-	return append(p.definitions(site), "require_no_quorum", "is_stopped || "+p.requireNoLeader())
+	return append(p.guardFunctions(site), "require_no_quorum", "is_stopped || "+p.requireNoLeader())
 }
 
 func (p *planner) requireNoLeader() string { return platform.Call("require_no_leader", p.Site.PlanID) }
 
-func (p *planner) definitions(site platform.Site) []string {
+func (p *planner) guardFunctions(site platform.Site) []string {
 	return []string{platform.DefineIsStopped(site, p.DataDir), p.defineStatusAt(), p.defineOwnState(), p.defineNoQuorum()}
 }
 
@@ -76,7 +76,7 @@ func (p *planner) defineStatusAt() string {
 func (p *planner) defineOwnState() string {
 	var lines []string
 	for _, m := range p.knownMembers() {
-		lines = append(lines, display.If(platform.BelongsTo(p.DataDir, uint64(m.ID)), p.stateOf(m), "return")...)
+		lines = append(lines, display.If(platform.BelongsTo(p.DataDir, uint64(m.ID)), p.memberStateCommand(m), "return")...)
 	}
 	return display.Function("own_state", append(lines, "echo unknown")...)
 }
@@ -87,7 +87,7 @@ func (p *planner) defineNoQuorum() string {
 	lines := display.If(p.Facts.Ctl(nil)+" get any-key </dev/null >/dev/null 2>&1", "fail_with_quorum")
 	for _, m := range p.knownMembers() {
 		if !m.IsLearner { // A learner never campaigns, so it keeps reporting a leader that is gone.
-			lines = append(lines, `[ "$(`+p.stateOf(m)+`)" != has-leader ] || fail_with_quorum`)
+			lines = append(lines, `[ "$(`+p.memberStateCommand(m)+`)" != has-leader ] || fail_with_quorum`)
 		}
 	}
 	return display.Function("require_no_quorum", lines...)
@@ -111,9 +111,9 @@ func (p *planner) knownMembers() (members []cluster.ListedMember) {
 	return members
 }
 
-// stateOf returns the shell command that queries m's state. It tries m's client URLs, and any endpoint that
+// memberStateCommand returns the shell command that queries m's state. It tries m's client URLs, and any endpoint that
 // no known member advertises and that might therefore lead to m.
-func (p *planner) stateOf(m cluster.ListedMember) string {
+func (p *planner) memberStateCommand(m cluster.ListedMember) string {
 	urls := slices.Clone(m.ClientURLs)
 	for _, endpoint := range p.Facts.Connection.Endpoints {
 		if !slices.ContainsFunc(p.knownMembers(), func(other cluster.ListedMember) bool { return advertises(other, endpoint) }) {

@@ -15,7 +15,7 @@ import (
 // partition.
 func (p *planner) clusterGuard(site platform.Site) []string {
 	lines := []string{p.defineStatusAt(), p.defineNoQuorum(), "require_no_quorum"}
-	voters, needed := p.votersToAsk()
+	voters, needed := p.votersToQuery()
 	if len(voters) == 0 {
 		return append(lines, platform.Call("require_confirmation", p.Site.PlanID))
 	}
@@ -26,15 +26,15 @@ func (p *planner) clusterGuard(site platform.Site) []string {
 
 	var asks []string
 	for _, m := range voters {
-		asks = append(asks, display.If(p.isIdle(site, m), "echo "+m.ID.String())...)
+		asks = append(asks, display.If(p.idleCondition(site, m), "echo "+m.ID.String())...)
 	}
 	return append(lines, display.Function("idle_voters", asks...), platform.Call("require_no_majority", p.Site.PlanID, fmt.Sprint(needed)))
 }
 
-// votersToAsk returns the voting members, and how many of them must be stopped or leaderless to rule out a
+// votersToQuery returns the voting members, and how many of them must be stopped or leaderless to rule out a
 // working majority. Unless the list comes from a running member, all of them are needed, because a member
 // list read from a file may be outdated.
-func (p *planner) votersToAsk() (voters []cluster.ListedMember, needed int) {
+func (p *planner) votersToQuery() (voters []cluster.ListedMember, needed int) {
 	isLearner := func(m cluster.ListedMember) bool { return m.IsLearner }
 	if len(p.Facts.List) == 0 {
 		voters = slices.DeleteFunc(p.knownMembers(), isLearner)
@@ -45,11 +45,11 @@ func (p *planner) votersToAsk() (voters []cluster.ListedMember, needed int) {
 	return voters, len(voters) - cluster.QuorumSize(len(voters)) + 1
 }
 
-// isIdle returns a shell condition that is true if m has no leader or is stopped. Only Talos can report a
+// idleCondition returns a shell condition that is true if m has no leader or is stopped. Only Talos can report a
 // stopped member to another machine. A refused connection does not prove that the member is stopped, because
 // a firewall can also refuse connections.
-func (p *planner) isIdle(site platform.Site, m cluster.ListedMember) string {
-	leaderless := `[ "$(` + p.stateOf(m) + `)" = no-leader ]`
+func (p *planner) idleCondition(site platform.Site, m cluster.ListedMember) string {
+	leaderless := `[ "$(` + p.memberStateCommand(m) + `)" = no-leader ]`
 	if site.Name != platform.Talos {
 		return leaderless + " || { " + platform.BelongsTo(p.DataDir, uint64(m.ID)) + " && is_stopped; }"
 	}

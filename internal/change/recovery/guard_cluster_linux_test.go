@@ -26,7 +26,7 @@ talosctl*status*hidden) echo "m$n   000000000000000$n   2 MB   false   etcdserve
 esac
 `
 
-func TestARemoteRecoveryNeedsProof(t *testing.T) {
+func TestRemoteRecoveryRequiresProofOfQuorumLoss(t *testing.T) {
 	bin := t.TempDir()
 	for name := range strings.FieldsSeq("sleep docker curl ctl etcd-monitor talosctl rke etcd-manager-ctl") {
 		etcdtest.OK(t, os.WriteFile(filepath.Join(bin, name), []byte(remoteTools), 0o700))

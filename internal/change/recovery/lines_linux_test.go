@@ -22,7 +22,7 @@ case " $* " in
 esac
 `
 
-func TestNoLineActsAlone(t *testing.T) {
+func TestStepLinesAreHarmlessWhenRunAlone(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	m := etcdtest.New(t, etcdtest.Options{Members: 1}).Member(0)

@@ -13,15 +13,15 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// shownKeys is the maximum number of lost keys listed in the text output. The JSON output lists them all.
-const shownKeys = 20
+// maxShownKeys is the maximum number of lost keys listed in the text output. The JSON output lists them all.
+const maxShownKeys = 20
 
 // describeLoss sets Lost, LostKeys and LostOutline. The description starts with the point after which writes
 // are lost, followed by what each source reveals about those writes.
 func (p *planner) describeLoss() {
 	lines := []string{p.lossBoundary()}
 	for _, s := range p.relatedSources {
-		lines = append(lines, p.beside(s), p.onlyInLog(s))
+		lines = append(lines, p.describeUnusedSource(s), p.describeDiscardedWrites(s))
 		if s.Damage != "" {
 			lines = append(lines, fmt.Sprintf("etcd cannot start from %v: %s.", s, s.Damage))
 		}
@@ -29,9 +29,9 @@ func (p *planner) describeLoss() {
 
 	slices.Sort(p.LostKeys)
 	p.LostKeys = slices.Compact(p.LostKeys)
-	lines = append(lines, describeKeys(p.LostKeys))
+	lines = append(lines, describeLostKeys(p.LostKeys))
 
-	if _, unread := p.voters((*Source).hasWholeLog); len(unread) > 0 && !p.losesNothing() {
+	if _, unread := p.partitionVoters((*Source).hasCompleteLog); len(unread) > 0 && !p.losesNothing() {
 		lines = append(lines, fmt.Sprintf("The total loss is unknown, because no complete log of %s was given (--data-dir).",
 			english.WordSeries(unread, "or")))
 	}
@@ -51,7 +51,7 @@ func (p *planner) outlineLoss() string {
 		return "no acknowledged write, if the given directories are current"
 	}
 
-	text := fmt.Sprintf("all writes later than %s of %v", p.chosen.end(), p.chosen)
+	text := fmt.Sprintf("all writes later than %s of %v", p.chosen.describeLastEntry(), p.chosen)
 	if len(p.LostKeys) > 0 {
 		text += ", affecting at least " + display.Count(len(p.LostKeys), "key")
 	}
@@ -63,11 +63,11 @@ func (p *planner) lossBoundary() string {
 		return fmt.Sprintf("Nothing that was acknowledged, unless a member has run since its directory was copied. "+
 			"Each such write is in one of the given logs, and %v has them all.", p.chosen)
 	}
-	return fmt.Sprintf("Whatever the cluster accepted after %s, where %v ends.", p.chosen.end(), p.chosen)
+	return fmt.Sprintf("Whatever the cluster accepted after %s, where %v ends.", p.chosen.describeLastEntry(), p.chosen)
 }
 
-// end describes the last revision or raft entry that a recovery from this source keeps.
-func (s *Source) end() string {
+// describeLastEntry describes the last revision or raft entry that a recovery from this source keeps.
+func (s *Source) describeLastEntry() string {
 	if s.Revision == nil || s.Replays {
 		return fmt.Sprintf("raft entry %d", *s.Index)
 	}
@@ -78,20 +78,20 @@ func (s *Source) end() string {
 // write only after a quorum has logged it. If the voters whose logs are missing are too few to form a quorum,
 // every acknowledged write is therefore in one of the given logs.
 func (p *planner) losesNothing() bool {
-	read, unread := p.voters(func(s *Source) bool { return s.hasWholeLog() && s.intactVoter() })
+	read, unread := p.partitionVoters(func(s *Source) bool { return s.hasCompleteLog() && s.isIntactVoter() })
 	if len(read) == 0 || len(unread) >= cluster.QuorumSize(len(read)+len(unread)) {
 		return false
 	}
 
 	hasMore := func(s *Source) bool {
-		return s.committed() > *p.chosen.Index || len(s.writesAfter(*p.chosen.Index)) > 0
+		return s.committedIndex() > *p.chosen.Index || len(s.writesAfter(*p.chosen.Index)) > 0
 	}
 	return len(p.doubts) == 0 && !slices.ContainsFunc(p.relatedSources, hasMore) && p.votersAreCurrent()
 }
 
-// committed returns the index of the last raft entry that is reflected in the source's database or snapshot.
+// committedIndex returns the index of the last raft entry that is reflected in the source's database or snapshot.
 // [Source.writesAfter] returns the later writes.
-func (s *Source) committed() uint64 {
+func (s *Source) committedIndex() uint64 {
 	if s.dir != nil {
 		return max(s.applied, s.dir.Start)
 	}
@@ -104,21 +104,21 @@ func (s *Source) committed() uint64 {
 func (p *planner) votersAreCurrent() bool {
 	var latest, ofVoters uint64
 	for _, s := range p.relatedSources {
-		has := s.committed()
+		has := s.committedIndex()
 		latest = max(latest, has)
 		if s.dir != nil {
 			latest, has = max(latest, s.dir.Log.Commit), max(has, s.dir.Log.Last)
 		}
-		if s.intactVoter() {
+		if s.isIntactVoter() {
 			ofVoters = max(ofVoters, has)
 		}
 	}
 	return ofVoters >= latest
 }
 
-// voters splits the voting members into those with a related source that satisfies condition, and the rest.
+// partitionVoters splits the voting members into those with a related source that satisfies condition, and the rest.
 // It returns both as sorted lists of names.
-func (p *planner) voters(condition func(*Source) bool) (with, without []string) {
+func (p *planner) partitionVoters(condition func(*Source) bool) (with, without []string) {
 	for _, m := range p.members() {
 		name := cmp.Or(cluster.SafeLabel(m.Name), m.ID.String())
 		switch {
@@ -135,27 +135,27 @@ func (p *planner) voters(condition func(*Source) bool) (with, without []string) 
 	return with, without
 }
 
-// beside returns a sentence that explains whether the unused source s is ahead of or behind the chosen
+// describeUnusedSource returns a sentence that explains whether the unused source s is ahead of or behind the chosen
 // source. It returns "" if s is unusable or ends at the same raft index.
-func (p *planner) beside(s *Source) string {
+func (p *planner) describeUnusedSource(s *Source) string {
 	switch chosen := p.chosen; {
 	case s.Index == nil || *s.Index == *chosen.Index:
 		return ""
 	case *s.Index > *chosen.Index:
-		return fmt.Sprintf("Not used, although it has later data, which is lost: %v, up to %s.", s, s.end())
-	case s.ofMember() && s.Revision != nil && chosen.database != nil && chosen.database.Compacted >= *s.Revision:
+		return fmt.Sprintf("Not used, although it has later data, which is lost: %v, up to %s.", s, s.describeLastEntry())
+	case s.isMemberState() && s.Revision != nil && chosen.database != nil && chosen.database.Compacted >= *s.Revision:
 		return fmt.Sprintf("Not used, because %v is ahead of it: %v, which ends at %s. "+
 			"The history was compacted, so it is unknown whether its last writes are kept. "+
 			"If it belongs to a cluster that was restored later with the same IDs, choose it with --use.",
-			chosen, s, s.end())
+			chosen, s, s.describeLastEntry())
 	default:
-		return fmt.Sprintf("Not used, because %v is ahead of it: %v, which ends at %s.", chosen, s, s.end())
+		return fmt.Sprintf("Not used, because %v is ahead of it: %v, which ends at %s.", chosen, s, s.describeLastEntry())
 	}
 }
 
-// onlyInLog describes the writes in the log of s that the new cluster will lack, and adds their keys to
+// describeDiscardedWrites describes the writes in the log of s that the new cluster will lack, and adds their keys to
 // LostKeys. It returns "" if there are none.
-func (p *planner) onlyInLog(s *Source) string {
+func (p *planner) describeDiscardedWrites(s *Source) string {
 	writes := s.writesAfter(*p.chosen.Index)
 	if len(writes) == 0 {
 		return ""
@@ -172,13 +172,13 @@ func (p *planner) onlyInLog(s *Source) string {
 	return text
 }
 
-func describeKeys(keys []string) string {
+func describeLostKeys(keys []string) string {
 	if len(keys) == 0 {
 		return ""
 	}
 
 	var shown []string
-	for _, key := range keys[:min(len(keys), shownKeys)] {
+	for _, key := range keys[:min(len(keys), maxShownKeys)] {
 		shown = append(shown, ops.ShowKey(key))
 	}
 	if more := len(keys) - len(shown); more > 0 {

@@ -13,17 +13,17 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 )
 
-// startAsUsual adds the steps that start the chosen member normally, which suffices if it is already the only voter.
-func (p *planner) startAsUsual(check platform.ManualStep) {
-	note, place := p.prepare()
+// startNormally adds the steps that start the chosen member normally, which suffices if it is already the only voter.
+func (p *planner) startNormally(check platform.ManualStep) {
+	note, place := p.prepareDataDir()
 	text := "On " + p.chosen.Member + ", keep a copy of the data, and start etcd as usual: it is the only voting member. " +
 		"Do not use --force-new-cluster, which can drop the last writes in its log." + note
-	p.Steps = append(p.Steps, p.onSurvivor("copies the data, starts etcd normally", text, place, platform.Site.StartAndWait), check)
+	p.Steps = append(p.Steps, p.survivorStep("copies the data, starts etcd normally", text, place, platform.Site.StartAndWait), check)
 }
 
 // forceNewCluster adds the steps that start the chosen member with --force-new-cluster.
 func (p *planner) forceNewCluster(check platform.ManualStep) {
-	note, place := p.prepare()
+	note, place := p.prepareDataDir()
 	text := "On " + p.chosen.Member + ", keep a copy of the data. Then start etcd once with --force-new-cluster, " +
 		"so that the member forms a single-member cluster." + note +
 		" If etcd reads its flags from a file (--config-file), it ignores variables, and needs the line force-new-cluster: " +
@@ -33,7 +33,7 @@ func (p *planner) forceNewCluster(check platform.ManualStep) {
 	// The own_state check is a fallback for machines without etcd-monitor.
 	answers := "{ " + check.Commands[0] + ` || [ "$(own_state)" = has-leader ]; }`
 	start := func(site platform.Site) []string { return site.ForceNewCluster(answers) }
-	p.Steps = append(p.Steps, p.onSurvivor("copies the data, forces a new cluster of one member", text, place, start), check)
+	p.Steps = append(p.Steps, p.survivorStep("copies the data, forces a new cluster of one member", text, place, start), check)
 }
 
 // restoreNewCluster adds the steps that restore the chosen member's own database as a single-member cluster.
@@ -55,12 +55,12 @@ func (p *planner) restoreNewCluster(self backup.Member, check platform.ManualSte
 		"Do not use --force-new-cluster: " + why + ". " + snapshot.WhereEtcdutlIs + note
 
 	const does = "moves the data aside, starts a new cluster from its database"
-	p.Steps = append(p.Steps, p.onSurvivor(does, text, append(place, restore.Replacing(self)...), platform.Site.StartAndWait), check)
+	p.Steps = append(p.Steps, p.survivorStep(does, text, append(place, restore.Replacing(self)...), platform.Site.StartAndWait), check)
 }
 
-// onOthers returns the step that stops every member except the chosen one and moves its data aside, so that
+// stopOthersStep returns the step that stops every member except the chosen one and moves its data aside, so that
 // it cannot start with the old data.
-func (p *planner) onOthers() platform.ManualStep {
+func (p *planner) stopOthersStep() platform.ManualStep {
 	name := p.chosen.Member
 	outline := p.otherMachines() + ": stops etcd, moves the data aside"
 	text := "On every other machine of the cluster (NOT on " + name + "), stop etcd and move any data away. " +
@@ -69,12 +69,12 @@ func (p *planner) onOthers() platform.ManualStep {
 	hasRoom := platform.Call("require_room_to_move", p.DataDir)
 
 	return platform.Manual(outline, text, func(site platform.Site) []string {
-		return slices.Concat(platform.RequireLogInPlace(site), []string{p.mark().Absent(), isOther, hasRoom}, p.memberGuard(site), site.Stop(),
-			platform.MoveAside(p.DataDir), []string{p.mark().Set()})
+		return slices.Concat(platform.RequireLogInPlace(site), []string{p.doneMarker().Absent(), isOther, hasRoom}, p.memberGuard(site), site.Stop(),
+			platform.MoveAside(p.DataDir), []string{p.doneMarker().Set()})
 	})
 }
 
-// otherMachines describes the machines on which the [planner.onOthers] step runs. The member list may be
+// otherMachines describes the machines on which the [planner.stopOthersStep] step runs. The member list may be
 // outdated, so the names are given only as examples.
 func (p *planner) otherMachines() string {
 	var names []string
@@ -92,38 +92,38 @@ func (p *planner) otherMachines() string {
 	return text
 }
 
-// onSurvivor returns a step that stops the chosen member, runs the change commands on its data, and starts
+// survivorStep returns a step that stops the chosen member, runs the change commands on its data, and starts
 // it. The step can run only once, and only on the machine with that data. Anywhere else it would start a
 // second cluster with older data or none. The does argument summarises the change for the outline.
-func (p *planner) onSurvivor(does, text string, change []string, start func(platform.Site) []string) platform.ManualStep {
+func (p *planner) survivorStep(does, text string, change []string, start func(platform.Site) []string) platform.ManualStep {
 	if p.chosen.replay != nil {
 		does += " (after a repair of the data)"
 	}
-	if p.comparedElsewhere() {
+	if p.chosenIsOutsideDataDir() {
 		does = "puts " + p.chosen.Name + " in place, " + does
 	}
 	outline := p.chosen.Member + ": stops etcd, " + does
 
 	isHere := p.hasChosenData()
-	if p.comparedElsewhere() {
+	if p.chosenIsOutsideDataDir() {
 		isHere = "[ -e " + display.ShellQuote(p.chosen.dir.Path) + " ] || " + isHere
 	}
 	isHere = display.Require(isHere, "The data of "+p.chosen.Member+" is not here. Check the machine, and --member-data-dir.")
 
 	return platform.Manual(outline, text, func(site platform.Site) []string {
-		return slices.Concat(platform.RequireLogInPlace(site), []string{p.mark().Absent(), isHere}, p.survivorRoom(), p.survivorGuard(site), site.Stop(),
-			[]string{platform.Call("require_unused", p.DataDir)}, change, []string{p.mark().Set()}, start(site))
+		return slices.Concat(platform.RequireLogInPlace(site), []string{p.doneMarker().Absent(), isHere}, p.survivorSpaceCheck(), p.survivorGuard(site), site.Stop(),
+			[]string{platform.Call("require_unused", p.DataDir)}, change, []string{p.doneMarker().Set()}, start(site))
 	})
 }
 
-func (p *planner) mark() platform.Mark { return platform.MarkOf(p.DataDir, p.Site.PlanID) }
+func (p *planner) doneMarker() platform.Mark { return platform.MarkOf(p.DataDir, p.Site.PlanID) }
 
 // hasChosenData returns a shell condition that is true if the machine's data directory belongs to the chosen member.
 func (p *planner) hasChosenData() string { return platform.BelongsTo(p.DataDir, uint64(p.chosen.id)) }
 
-// comparedElsewhere reports whether the chosen source is a directory other than the data directory that etcd
+// chosenIsOutsideDataDir reports whether the chosen source is a directory other than the data directory that etcd
 // starts from.
-func (p *planner) comparedElsewhere() bool {
+func (p *planner) chosenIsOutsideDataDir() bool {
 	return p.chosen.dir != nil && p.chosen.dir.Path != p.DataDir+"/member"
 }
 
@@ -131,19 +131,19 @@ func (p *planner) comparedElsewhere() bool {
 // is not the directory that etcd starts from.
 func (p *planner) hasOtherDirectory() string {
 	from := display.ShellQuote(p.chosen.dir.Path)
-	return fmt.Sprintf(`[ -e %[1]s ] && [ "$(stat -Lc %%d:%%i %[1]s)" != "$(stat -Lc %%d:%%i %[2]s 2>/dev/null)" ]`, from, p.at("/member"))
+	return fmt.Sprintf(`[ -e %[1]s ] && [ "$(stat -Lc %%d:%%i %[1]s)" != "$(stat -Lc %%d:%%i %[2]s 2>/dev/null)" ]`, from, p.quotedDataPath("/member"))
 }
 
 // placeDirectory returns the commands that copy the chosen directory into etcd's data directory, and a note
 // for the operator. The machine's original directory may be gone, or etcd may have replaced it with an empty
 // one.
 func (p *planner) placeDirectory() (note string, commands []string) {
-	if !p.comparedElsewhere() {
+	if !p.chosenIsOutsideDataDir() {
 		return "", nil
 	}
 
 	// Finish the copy before moving the old data, because the source may be inside the old data.
-	from, dir, member, copied := display.ShellQuote(p.chosen.dir.Path), p.at(""), p.at("/member"), p.at("/member.copying")
+	from, dir, member, copied := display.ShellQuote(p.chosen.dir.Path), p.quotedDataPath(""), p.quotedDataPath("/member"), p.quotedDataPath("/member.copying")
 	chain := slices.Concat(
 		[]string{"rm -rf " + copied},
 		platform.Writing(copied, "cp -a -L "+from+" "+copied, "chown -R --reference="+dir+" "+copied),
@@ -159,5 +159,5 @@ func (p *planner) placeDirectory() (note string, commands []string) {
 		"Otherwise, copy it to that path, unless it was copied from %[1]s on that machine.", member, from), commands
 }
 
-// at returns the data directory's path with suffix appended, quoted for a shell.
-func (p *planner) at(suffix string) string { return display.ShellQuote(p.DataDir + suffix) }
+// quotedDataPath returns the data directory's path with suffix appended, quoted for a shell.
+func (p *planner) quotedDataPath(suffix string) string { return display.ShellQuote(p.DataDir + suffix) }

@@ -20,7 +20,7 @@ import (
 type Files struct {
 	Sources []*Source
 
-	work    string // temporary directory for copies of packed or locked databases
+	workDir string // temporary directory for copies of packed or locked databases
 	cleanup []func()
 }
 
@@ -34,9 +34,9 @@ func Open(ctx context.Context, site platform.Site, directories, backups []string
 
 	// Ignore a failure here, so that a full disk does not block a recovery that needs no temporary copy. If a
 	// copy is needed, making it reports the error.
-	f.work = os.TempDir()
-	if work, done, err := backup.TempDir(f.work, "etcd-monitor-recovery"); err == nil {
-		f.work, f.cleanup = work, []func(){done}
+	f.workDir = os.TempDir()
+	if work, done, err := backup.TempDir(f.workDir, "etcd-monitor-recovery"); err == nil {
+		f.workDir, f.cleanup = work, []func(){done}
 	}
 
 	if err := f.read(ctx, site, directories, backups); err != nil {
@@ -57,11 +57,11 @@ func (f *Files) Close() {
 
 func (f *Files) read(ctx context.Context, site platform.Site, directories, backups []string) error {
 	for _, name := range directories {
-		d, err := datadir.ReadWithLog(name, logOf(name, site), f.work)
+		d, err := datadir.ReadWithLog(name, walDirFor(name, site), f.workDir)
 		if err != nil {
 			return err
 		}
-		f.Sources = append(f.Sources, ofDirectory(name, &d))
+		f.Sources = append(f.Sources, directorySource(name, &d))
 	}
 
 	for _, name := range backups {
@@ -80,8 +80,8 @@ func (f *Files) read(ctx context.Context, site platform.Site, directories, backu
 	return ctx.Err()
 }
 
-// logOf returns the site's --wal-dir if dir is the site's data directory, and "" otherwise.
-func logOf(dir string, site platform.Site) string {
+// walDirFor returns the site's --wal-dir if dir is the site's data directory, and "" otherwise.
+func walDirFor(dir string, site platform.Site) string {
 	given, _ := os.Stat(dir) // os.SameFile returns false if either Stat fails.
 	own, _ := os.Stat(site.DataDir)
 	if os.SameFile(given, own) {
@@ -94,10 +94,10 @@ func (f *Files) readBackup(ctx context.Context, name string) (*Source, error) {
 	s := &Source{Name: name, Kind: Backup, method: unusable, file: name}
 
 	var database datadir.Database
-	contents, file, done, err := snapshot.Open(name, f.work, 0)
+	contents, file, done, err := snapshot.Open(name, f.workDir, 0)
 	if err == nil {
 		f.cleanup = append(f.cleanup, done)
-		database, err = datadir.ReadDatabase(file, f.work)
+		database, err = datadir.ReadDatabase(file, f.workDir)
 	}
 	if contents.Copied {
 		s.Kind = DatabaseFile

@@ -92,15 +92,15 @@ type planner struct {
 // Plan returns the recovery plan for r. It performs no I/O except through [Request.Difference].
 func Plan(r Request) Recovery {
 	p := planner{Request: r, Recovery: Recovery{
-		Cluster: r.Facts.Cluster, Sources: append([]*Source{}, slices.Concat(running(&r.Facts), r.Files)...),
+		Cluster: r.Facts.Cluster, Sources: append([]*Source{}, slices.Concat(runningSources(&r.Facts), r.Files)...),
 		Refusals: []string{}, Choices: []string{}, LostKeys: []string{}, Steps: []platform.ManualStep{},
 	}}
 	p.assumeRepairs()
-	rank(p.Sources)
-	p.nameMembers()
+	rankSources(p.Sources)
+	p.resolveMemberNames()
 	p.Survivors = survivors(p.Sources)
 
-	for _, stage := range []func(){p.checkCluster, p.choose, p.compare, p.preferUsualStart, p.addSteps} {
+	for _, stage := range []func(){p.checkCluster, p.chooseSource, p.compareSources, p.preferNormalStart, p.addSteps} {
 		stage()
 		if len(p.Refusals) > 0 {
 			p.Steps, p.SiteSteps = []platform.ManualStep{}, nil
@@ -120,8 +120,8 @@ func Plan(r Request) Recovery {
 
 func (p *planner) refuse(why ...string) { p.Refusals = append(p.Refusals, why...) }
 
-// nameMembers sets each source's member name by looking up its ID in the member lists of all sources.
-func (p *planner) nameMembers() {
+// resolveMemberNames sets each source's member name by looking up its ID in the member lists of all sources.
+func (p *planner) resolveMemberNames() {
 	for _, s := range p.Sources {
 		if s.id == 0 {
 			continue
@@ -143,7 +143,7 @@ func survivors(sources []*Source) []Survivor {
 	list := []Survivor{}
 	for _, s := range sources {
 		seen := slices.ContainsFunc(list, func(other Survivor) bool { return other.ID == s.id.String() })
-		if seen || s.method > restoreOwn {
+		if seen || s.method > restoreOwnDatabase {
 			continue
 		}
 
@@ -169,13 +169,13 @@ func (p *planner) checkCluster() {
 	}
 }
 
-const rejectedLogin = "cannot inspect the members' data because they reject the login, which also happens without a quorum. " +
+const loginRejectedMessage = "cannot inspect the members' data because they reject the login, which also happens without a quorum. " +
 	"If the credentials are correct, pass the data directories of the remaining members with --data-dir, even if they are running"
 
-// choose selects the source that the operator named, or otherwise the most advanced usable source.
-func (p *planner) choose() {
+// chooseSource selects the source that the operator named, or otherwise the most advanced usable source.
+func (p *planner) chooseSource() {
 	for _, s := range p.Sources {
-		if s.method != unusable && (p.Use == "" || filepath.Clean(p.Use) == filepath.Clean(p.choice(s))) {
+		if s.method != unusable && (p.Use == "" || filepath.Clean(p.Use) == filepath.Clean(p.useFlagValue(s))) {
 			p.chosen = s
 			return
 		}
@@ -191,32 +191,32 @@ func (p *planner) choose() {
 		}
 		p.refuse("specify the data directory of another member (--data-dir), or a backup (--snapshot)")
 	case p.Facts.QuorumUnknown == cluster.UnknownAuth:
-		p.refuse(p.Facts.AfterFailures(rejectedLogin))
+		p.refuse(p.Facts.AfterFailures(loginRejectedMessage))
 	default:
 		p.refuse(p.Facts.AfterFailures("no member is responding, and no data directory was given: " +
 			"copy the directory of a stopped member to this machine (--data-dir), or specify a snapshot (--snapshot)"))
 	}
 }
 
-// compare checks every other source against the chosen one. If that raises doubts and there are alternatives,
+// compareSources checks every other source against the chosen one. If that raises doubts and there are alternatives,
 // it requires the operator to choose a source with --use.
-func (p *planner) compare() {
+func (p *planner) compareSources() {
 	for _, s := range p.Sources {
 		if s == p.chosen {
 			p.relatedSources = append(p.relatedSources, s)
-		} else if why := conflict(p.chosen, s, p.Difference); why != "" {
+		} else if why := historyConflict(p.chosen, s, p.Difference); why != "" {
 			p.doubts = append(p.doubts, why)
 		} else {
 			p.relatedSources = append(p.relatedSources, s)
 		}
 	}
 
-	unseen := p.unseenMembers()
+	unseen := p.hasUninspectedMember()
 	if unseen {
-		p.doubts = append(p.doubts, rejectedLogin)
+		p.doubts = append(p.doubts, loginRejectedMessage)
 	}
 	for _, s := range p.relatedSources {
-		if why := p.objection(s); why != "" {
+		if why := p.reasonToDistrust(s); why != "" {
 			p.doubts = append(p.doubts, why)
 		}
 	}
@@ -231,14 +231,14 @@ func (p *planner) compare() {
 func (p *planner) offerChoices() {
 	for _, s := range p.Sources {
 		if s.method != unusable {
-			p.Choices = append(p.Choices, p.Command+" --use="+display.ShellQuote(p.choice(s)))
+			p.Choices = append(p.Choices, p.Command+" --use="+display.ShellQuote(p.useFlagValue(s)))
 		}
 	}
 }
 
-// choice returns the --use value that selects s. Operators often name a directory after its member, so a
+// useFlagValue returns the --use value that selects s. Operators often name a directory after its member, so a
 // running member is identified by its ID if the names collide.
-func (p *planner) choice(s *Source) string {
+func (p *planner) useFlagValue(s *Source) string {
 	namesake := func(file *Source) bool { return filepath.Clean(file.Name) == s.Name }
 	if s.Kind == RunningMember && slices.ContainsFunc(p.Files, namesake) {
 		return s.id.String()

@@ -53,7 +53,7 @@ func directory(id cluster.ID, index uint64, flaws ...flaw) circumstance {
 		for _, f := range flaws {
 			f(d)
 		}
-		r.Files = append(r.Files, ofDirectory(name, d))
+		r.Files = append(r.Files, directorySource(name, d))
 	}
 }
 
@@ -144,7 +144,7 @@ func (cases plans) check(t *testing.T) {
 	}
 }
 
-func TestChoice(t *testing.T) {
+func TestPlanChoosesMostAdvancedSource(t *testing.T) {
 	plans{
 		"a later directory": {given(runs(1, 50), directory(3, 60)), "uses /d3|running member m1, which ends at revision 40"},
 		"a later backup":    {given(directory(3, 50), saved(60)), "uses b.db|restores &{b.db|backup b.db is ahead"},
@@ -164,7 +164,7 @@ func TestChoice(t *testing.T) {
 	}.check(t)
 }
 
-func TestRefusals(t *testing.T) {
+func TestPlanRefusesUnsafeRecovery(t *testing.T) {
 	login := unknown(cluster.UnknownAuth)
 	plans{
 		"a quorum":           {given(directory(1, 50), func(r *Request) { r.Facts.HasQuorum = cluster.Known(true) }), "refused|has a quorum"},
@@ -187,7 +187,7 @@ func TestRefusals(t *testing.T) {
 	}.check(t)
 }
 
-func TestWhatCannotBeCompared(t *testing.T) {
+func TestPlanRequiresChoiceIfSourcesConflict(t *testing.T) {
 	otherCluster := func(d *datadir.Directory) { d.Log.Cluster = 8 }
 	beforeRestore := func(d *datadir.Database) { d.Revision = 30 }
 	plans{
@@ -210,7 +210,7 @@ func TestWhatCannotBeCompared(t *testing.T) {
 	}.check(t)
 }
 
-func TestLoss(t *testing.T) {
+func TestPlanDescribesDataLoss(t *testing.T) {
 	plans{
 		"a minority":           {given(directory(1, 50)), "!Nothing|no complete log of m2 or m3|as soon as 2 of 3"},
 		"a majority":           {given(directory(1, 50), directory(2, 45)), "Nothing|m1 and m2 is intact"},
@@ -228,7 +228,7 @@ func TestLoss(t *testing.T) {
 }
 
 // --force-new-cluster is used only if it is known to be safe. A database records only the minor version of etcd.
-func TestForceOrRestore(t *testing.T) {
+func TestPlanForcesNewClusterOnlyIfSafe(t *testing.T) {
 	const forced, restored = "ETCD_FORCE_NEW_CLUSTER|!etcdutl snapshot", "etcdutl snapshot restore|!ETCD_FORCE_NEW_CLUSTER"
 	learns := func(s *cluster.Status) { s.IsLearner = true }
 	plans{
@@ -248,7 +248,7 @@ func TestForceOrRestore(t *testing.T) {
 	}.check(t)
 }
 
-func TestSteps(t *testing.T) {
+func TestPlanStepsUseCorrectAddressesAndPaths(t *testing.T) {
 	moved := func(r *Request) {
 		r.Members = []backup.Member{{Name: "m3", PeerURLs: []string{"http://new:1"}}, {Name: "m4", PeerURLs: []string{"http://new:2"}}}
 	}
@@ -269,7 +269,7 @@ func TestSteps(t *testing.T) {
 	}.check(t)
 }
 
-func TestSurvivors(t *testing.T) {
+func TestPlanListsEachSurvivorOnce(t *testing.T) {
 	r := Plan(given(runs(1, 50), directory(1, 50), directory(2, 60, crashed), directory(3, 70, noLog), saved(80)))
 	if got, want := fmt.Sprint(r.Survivors), "[{m2 2 /d2 0 60} {m1 1 running 0 50}]"; got != want {
 		t.Errorf("got %s, want %s", got, want)

@@ -27,7 +27,7 @@ func (f *Files) findRepair(s *Source) error {
 
 		after, replay, err = s.dir.RepairedWith(b.database)
 		if replay != nil && b.database.File != b.file {
-			s.packed, replay = b, nil
+			s.packedBackup, replay = b, nil
 		}
 	}
 	if err != nil {
@@ -35,7 +35,7 @@ func (f *Files) findRepair(s *Source) error {
 	}
 
 	if replay != nil {
-		s.repaired = ofDirectory(s.Name, after)
+		s.repaired = directorySource(s.Name, after)
 		s.repaired.Damage, s.repaired.replay = s.Damage, replay
 	}
 	return nil
@@ -47,7 +47,7 @@ func (f *Files) findRepair(s *Source) error {
 func (p *planner) assumeRepairs() {
 	for i, s := range p.Sources {
 		r := s.repaired
-		if r == nil || r.Role != Voter || r.method > force && r.replay.DropsDatabase {
+		if r == nil || r.Role != Voter || r.method > forceNew && r.replay.DropsDatabase {
 			continue
 		}
 		if m := p.Facts.Member(r.id); m == nil || m.Status == nil {
@@ -56,9 +56,9 @@ func (p *planner) assumeRepairs() {
 	}
 }
 
-// preferUsualStart chooses a normal start instead of a recovery if the chosen member is the only voter,
+// preferNormalStart chooses a normal start instead of a recovery if the chosen member is the only voter,
 // unless the operator passed --use.
-func (p *planner) preferUsualStart() {
+func (p *planner) preferNormalStart() {
 	s := p.chosen
 	if s.dir == nil {
 		return
@@ -69,29 +69,29 @@ func (p *planner) preferUsualStart() {
 	if p.members() == nil && !slices.ContainsFunc(s.dir.Log.Members, unnamed) {
 		s.members = s.dir.Log.Members
 	}
-	if p.Use == "" && s.intactVoter() && s.votesAlone() {
-		s.method = startAlone
+	if p.Use == "" && s.isIntactVoter() && s.isSoleVoter() {
+		s.method = startSoleVoter
 	}
 }
 
-// replaysSuffice reports whether repairing the damaged members is enough to give the old cluster a quorum again.
-func (p *planner) replaysSuffice() bool {
-	intact, others := p.voters((*Source).intactVoter)
+// replaysRestoreQuorum reports whether repairing the damaged members is enough to give the old cluster a quorum again.
+func (p *planner) replaysRestoreQuorum() bool {
+	intact, others := p.partitionVoters((*Source).isIntactVoter)
 	switch voters := len(intact) + len(others); {
-	case p.Use != "", len(p.Members) > 0, len(p.toReplay()) == 0:
+	case p.Use != "", len(p.Members) > 0, len(p.sourcesToReplay()) == 0:
 		return false
-	case voters == 1 && (p.comparedElsewhere() || p.chosen.replay == nil): // The regular recovery steps move a copy into place.
+	case voters == 1 && (p.chosenIsOutsideDataDir() || p.chosen.replay == nil): // The regular recovery steps move a copy into place.
 		return false
 	default:
 		return len(intact) >= cluster.QuorumSize(voters) && p.votersAreCurrent()
 	}
 }
 
-// toReplay returns each member's best source, but only if that source needs a repair and the repair loses no data.
-func (p *planner) toReplay() (sources []*Source) {
+// sourcesToReplay returns each member's best source, but only if that source needs a repair and the repair loses no data.
+func (p *planner) sourcesToReplay() (sources []*Source) {
 	for i, s := range p.relatedSources {
 		seen := slices.ContainsFunc(p.relatedSources[:i], func(other *Source) bool { return other.id == s.id })
-		if s.replay != nil && s.intactVoter() && !seen {
+		if s.replay != nil && s.isIntactVoter() && !seen {
 			sources = append(sources, s)
 		}
 	}
@@ -103,23 +103,23 @@ func (p *planner) toReplay() (sources []*Source) {
 func (p *planner) replayInPlace() {
 	p.LostOutline = "no acknowledged write, and no member"
 	p.Lost = "Nothing that was acknowledged, and no member: etcd can replay its write-ahead log."
-	for _, s := range p.toReplay() {
+	for _, s := range p.sourcesToReplay() {
 		p.Lost += fmt.Sprintf("\nUntil it is repaired, etcd cannot start from %v: %s.", s, s.Damage)
-		p.Steps = append(p.Steps, p.replayOn(s))
+		p.Steps = append(p.Steps, p.replayStep(s))
 	}
 	for _, doubt := range p.doubts {
 		p.Lost += "\nWarning: " + doubt + "."
 	}
 
-	if _, others := p.voters(func(s *Source) bool { return slices.Contains(p.toReplay(), s) }); len(others) > 0 {
+	if _, others := p.partitionVoters(func(s *Source) bool { return slices.Contains(p.sourcesToReplay(), s) }); len(others) > 0 {
 		names := english.WordSeries(others, "and")
 		p.Steps = append(p.Steps, platform.Manual(names+": starts etcd", "On "+names+", start etcd as usual, "+
 			"unless it is already running. Replace a member that has lost its data only when the cluster has a quorum.", platform.Site.Resume))
 	}
 
-	p.step("you: print another plan if the addresses have changed",
+	p.addStep("you: print another plan if the addresses have changed",
 		"Only if the members cannot run at their old peer addresses, create a new cluster: "+
-			"run this command again with --use="+display.ShellQuote(p.choice(p.chosen)))
+			"run this command again with --use="+display.ShellQuote(p.useFlagValue(p.chosen)))
 
 	endpoints, note := p.endpointsOf(cluster.FindMember(p.members(), p.chosen.id))
 	count := platform.ReadBack(p.Facts.Ctl(endpoints))
@@ -131,8 +131,8 @@ func (p *planner) replayInPlace() {
 	}
 }
 
-// replayOn returns the step that repairs a member's data on its own machine and then starts the member normally.
-func (p *planner) replayOn(s *Source) platform.ManualStep {
+// replayStep returns the step that repairs a member's data on its own machine and then starts the member normally.
+func (p *planner) replayStep(s *Source) platform.ManualStep {
 	outline := s.Member + ": stops etcd, copies and repairs the data, starts etcd"
 	text := fmt.Sprintf("On %s, repair the data and start etcd as usual. %v", s.Member, s.replay)
 	if s.dir.Path != p.DataDir+"/member" {
@@ -151,22 +151,22 @@ func (p *planner) adviseReplay() {
 	for _, s := range p.relatedSources {
 		outline := "you: consider replaying the log of " + s.Member + " instead, which keeps more"
 		switch {
-		case s.packed != nil:
-			p.step(outline, fmt.Sprintf("First unpack %v, and run this command again with that file: "+
-				"etcd can replay the log in %v onto it, which keeps the later writes.", s.packed, s))
+		case s.packedBackup != nil:
+			p.addStep(outline, fmt.Sprintf("First unpack %v, and run this command again with that file: "+
+				"etcd can replay the log in %v onto it, which keeps the later writes.", s.packedBackup, s))
 		case s.repaired != nil && s.Role == Learner && s.dir.Log.Commit > *p.chosen.Index:
-			p.step(outline, fmt.Sprintf("The log in %v has later writes, which etcd can replay. "+
+			p.addStep(outline, fmt.Sprintf("The log in %v has later writes, which etcd can replay. "+
 				"First run sudo etcd-monitor diagnose on that member's host and follow its repair steps. Then run this command again.", s))
-		case s.replay != nil && s.intactVoter() && !s.votesAlone():
-			p.step(outline, fmt.Sprintf("%s can come back with all its writes, because etcd can replay its log. For steps that keep every member, "+
+		case s.replay != nil && s.isIntactVoter() && !s.isSoleVoter():
+			p.addStep(outline, fmt.Sprintf("%s can come back with all its writes, because etcd can replay its log. For steps that keep every member, "+
 				"give the directories of a majority (--data-dir), or run sudo etcd-monitor diagnose on each host.", s.Member))
 		}
 	}
 }
 
-// prepare returns the commands that put the chosen directory in place, keep a copy of it and repair it if
+// prepareDataDir returns the commands that put the chosen directory in place, keep a copy of it and repair it if
 // necessary. It also returns a note for the operator.
-func (p *planner) prepare() (note string, commands []string) {
+func (p *planner) prepareDataDir() (note string, commands []string) {
 	note, commands = p.placeDirectory()
 	if r := p.chosen.replay; r != nil {
 		return note + " " + r.String(), append(commands, host.RepairLines(r, platform.Site{DataDir: p.DataDir})...)

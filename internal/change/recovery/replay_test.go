@@ -29,7 +29,7 @@ func replayable(cuts bool) circumstance {
 	}
 }
 
-func TestLeastLossComesFirst(t *testing.T) {
+func TestPlanPrefersLogReplayToNewCluster(t *testing.T) {
 	const keeps = "Nothing|a.snap|--count-only|!ETCD_FORCE|!etcdutl|!member add"
 	whole, cut := replayable(false), replayable(true)
 	plans{
@@ -74,13 +74,13 @@ var damages = []damage{
 	{name: "no database, forced", script: "rm snap/db", forced: true},
 }
 
-func TestReplays(t *testing.T) {
+func TestLogReplayRepairsDamagedMember(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	replays(t, damages[:3], "3.5", "3.7")
 }
 
-func TestSoakReplays(t *testing.T) {
+func TestSoakLogReplayRepairsDamagedMember(t *testing.T) {
 	suite.Soak(t, "repairs 52 members")
 	replays(t, damages, "3.4", "3.5", "3.6", "3.7")
 }

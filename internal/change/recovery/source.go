@@ -30,15 +30,15 @@ const (
 	Unlisted Role = "not a member" // The member was removed, or had not yet learned that it was added.
 )
 
-// method is the way in which a new cluster is created from a source. Among sources with the same data, the
+// recoveryMethod is the way in which a new cluster is created from a source. Among sources with the same data, the
 // lowest value is preferred.
-type method int
+type recoveryMethod int
 
 const (
-	startAlone      method = iota // start the only voter as usual
-	force                         // start the member with --force-new-cluster
-	restoreOwn                    // restore the member's database on its own machine
-	restoreEveryone               // restore the database on all voting members
+	startSoleVoter     recoveryMethod = iota // start the only voter as usual
+	forceNew                                 // start the member with --force-new-cluster
+	restoreOwnDatabase                       // restore the member's database on its own machine
+	restoreOnAllVoters                       // restore the database on all voting members
 	unusable
 )
 
@@ -60,7 +60,7 @@ type Source struct {
 	Doubt  string  `json:"doubt,omitempty"` // why the data may be wrong even though it is readable
 	Chosen bool    `json:"chosen"`
 
-	method   method
+	method   recoveryMethod
 	id       cluster.ID // member ID
 	term     uint64
 	applied  uint64 // raft index that corresponds to Revision
@@ -68,18 +68,18 @@ type Source struct {
 	alarms   []cluster.Alarm
 	database *datadir.Database
 	dir      *datadir.Directory
-	file     string // the file to restore if method is restoreEveryone
+	file     string // the file to restore if method is restoreOnAllVoters
 
-	repaired *Source      // for a damaged directory, its state after a log replay
-	replay   *host.Replay // the repair needed to reach the state that this source describes
-	packed   *Source      // a packed backup onto which the log could be replayed once unpacked
+	repaired     *Source      // for a damaged directory, its state after a log replay
+	replay       *host.Replay // the repair needed to reach the state that this source describes
+	packedBackup *Source      // a packed backup onto which the log could be replayed once unpacked
 }
 
 // String returns a noun phrase for use in messages, such as "the backup b.db".
 func (s *Source) String() string { return "the " + string(s.Kind) + " " + ops.ShowKey(s.Name) }
 
-// running returns a source for each member that responded to the status request.
-func running(f *ops.Facts) (sources []*Source) {
+// runningSources returns a source for each member that responded to the status request.
+func runningSources(f *ops.Facts) (sources []*Source) {
 	for _, m := range f.Members {
 		st := m.Status
 		if st == nil {
@@ -90,10 +90,10 @@ func running(f *ops.Facts) (sources []*Source) {
 		s := &Source{
 			Name: m.Label, Kind: RunningMember, Member: m.Label, Role: Voter, ClusterID: st.ClusterID.String(),
 			Revision: st.Revision.Ptr(), Index: st.RaftIndex.Ptr(),
-			method: force, id: m.ID, term: st.Term, members: f.List,
+			method: forceNew, id: m.ID, term: st.Term, members: f.List,
 		}
 		if m.Learner || st.IsLearner {
-			s.Role, s.method, s.Index = Learner, restoreOwn, st.Applied.Ptr()
+			s.Role, s.method, s.Index = Learner, restoreOwnDatabase, st.Applied.Ptr()
 		}
 
 		if applied, known := st.Applied.Get(); known && st.RaftIndex.OK && st.Revision.OK {
@@ -108,8 +108,8 @@ func running(f *ops.Facts) (sources []*Source) {
 	return sources
 }
 
-// ofDirectory returns the source for a data directory, and determines how a cluster can be recovered from it.
-func ofDirectory(name string, d *datadir.Directory) *Source {
+// directorySource returns the source for a data directory, and determines how a cluster can be recovered from it.
+func directorySource(name string, d *datadir.Directory) *Source {
 	s := &Source{
 		Name: name, Kind: DataDirectory, Damage: d.Damage,
 		method: unusable, id: d.Log.Member, term: d.Log.Term, dir: d, file: d.DatabaseFile(),
@@ -120,28 +120,28 @@ func ofDirectory(name string, d *datadir.Directory) *Source {
 	if d.Database != nil {
 		s.setDatabase(d.Database)
 	}
-	s.Role = roleIn(d, s.members)
+	s.Role = roleAfterReplay(d, s.members)
 
 	switch {
 	case d.Damage != "" || s.Role == Unlisted:
-	case s.Role == Voter && forceable(d):
-		s.method, s.Index = force, new(max(d.Log.Commit, s.applied))
+	case s.Role == Voter && canForceNewCluster(d):
+		s.method, s.Index = forceNew, new(max(d.Log.Commit, s.applied))
 		s.Replays = d.Start > s.applied || len(s.writesAfter(*s.Index)) < len(d.Log.Writes)
 	case d.Database != nil:
-		s.method = restoreOwn
+		s.method = restoreOwnDatabase
 	}
 
 	// A sole voter commits its entire log when it starts normally. Every other recovery method discards the
 	// end of the log.
-	if s.intactVoter() && s.votesAlone() && len(s.writesAfter(*s.Index)) > 0 {
-		s.method, s.Index, s.Replays = startAlone, &d.Log.Last, true
+	if s.isIntactVoter() && s.isSoleVoter() && len(s.writesAfter(*s.Index)) > 0 {
+		s.method, s.Index, s.Replays = startSoleVoter, &d.Log.Last, true
 	}
 	return s
 }
 
-// votesAlone reports whether the directory's member is the only voter and its log contains no pending
+// isSoleVoter reports whether the directory's member is the only voter and its log contains no pending
 // membership change.
-func (s *Source) votesAlone() bool {
+func (s *Source) isSoleVoter() bool {
 	otherVoter := func(m cluster.ListedMember) bool { return !m.IsLearner && m.ID != s.id }
 	members, settled := s.members, s.applied
 	if s.applied == 0 { // The log is replayed from its first entry.
@@ -152,8 +152,8 @@ func (s *Source) votesAlone() bool {
 	return !slices.ContainsFunc(members, otherVoter) && !slices.ContainsFunc(s.dir.Log.Writes, ofMembers)
 }
 
-// roleIn returns the role that the directory's member will have after replaying its log.
-func roleIn(d *datadir.Directory, members []cluster.ListedMember) (role Role) {
+// roleAfterReplay returns the role that the directory's member will have after replaying its log.
+func roleAfterReplay(d *datadir.Directory, members []cluster.ListedMember) (role Role) {
 	switch listed := cluster.FindMember(members, d.Log.Member); {
 	case d.Log.Member == 0:
 		return ""
@@ -179,20 +179,20 @@ func roleIn(d *datadir.Directory, members []cluster.ListedMember) (role Role) {
 	return role
 }
 
-// forceable reports whether --force-new-cluster is known to be safe on a voter's data directory.
+// canForceNewCluster reports whether --force-new-cluster is known to be safe on a voter's data directory.
 //
 // The flag truncates the log at the commit index recorded in the log. After a crash, the database is usually
 // ahead of that index. The member then skips new writes, and members that join never receive the truncated
 // entries. Since 3.5.22 and 3.6.1, etcd keeps all entries that the database has applied (etcd pull requests
 // 20339 and 20071), but a data directory does not record the patch release.
-func forceable(d *datadir.Directory) bool {
+func canForceNewCluster(d *datadir.Directory) bool {
 	return d.Database == nil || d.Database.Applied <= d.Log.Commit || cluster.VersionAtLeast(d.Database.Version, 3, 7, 0)
 }
 
-// setDatabase fills in the source from its database. It sets the method to restoreEveryone, which is possible
+// setDatabase fills in the source from its database. It sets the method to restoreOnAllVoters, which is possible
 // with any database.
 func (s *Source) setDatabase(d *datadir.Database) {
-	s.method, s.database, s.applied = restoreEveryone, d, d.Applied
+	s.method, s.database, s.applied = restoreOnAllVoters, d, d.Applied
 	s.Revision, s.Index = &d.Revision, &d.Applied
 	if len(d.Members) > 0 {
 		s.members = d.Members
@@ -213,19 +213,19 @@ func (s *Source) hasAlarm(kind string) bool {
 	return slices.ContainsFunc(s.alarms, func(a cluster.Alarm) bool { return a.Type == kind })
 }
 
-// ofMember reports whether the source is a running member or a data directory, as opposed to a backup.
-func (s *Source) ofMember() bool { return s.dir != nil || s.Kind == RunningMember }
+// isMemberState reports whether the source is a running member or a data directory, as opposed to a backup.
+func (s *Source) isMemberState() bool { return s.dir != nil || s.Kind == RunningMember }
 
-// intactVoter reports whether the source is a voting member whose data etcd can start from. This excludes a
+// isIntactVoter reports whether the source is a voting member whose data etcd can start from. This excludes a
 // member that was restarted on an empty disk, which has its old IDs but only the raft entries that add the
 // members.
-func (s *Source) intactVoter() bool {
+func (s *Source) isIntactVoter() bool {
 	whole := s.Damage == "" || s.replay != nil && !s.replay.Cuts
 	return s.Role == Voter && whole && *s.Index > uint64(len(s.members))
 }
 
-// hasWholeLog reports whether the source has a log that could be read completely.
-func (s *Source) hasWholeLog() bool { return s.dir != nil && s.dir.Log.Damage == "" }
+// hasCompleteLog reports whether the source has a log that could be read completely.
+func (s *Source) hasCompleteLog() bool { return s.dir != nil && s.dir.Log.Damage == "" }
 
 // writesAfter returns the writes after the given raft index that are in the source's log but not in its database.
 func (s *Source) writesAfter(index uint64) []datadir.Write {

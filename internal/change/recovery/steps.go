@@ -15,19 +15,19 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 )
 
-// step adds a step whose commands are the same on every platform.
-func (p *planner) step(outline, text string, commands ...string) {
+// addStep adds a step whose commands are the same on every platform.
+func (p *planner) addStep(outline, text string, commands ...string) {
 	p.Steps = append(p.Steps, platform.ManualStep{Outline: outline, Text: text, Commands: append([]string{}, commands...)})
 }
 
 func (p *planner) addSteps() {
-	if p.replaysSuffice() {
+	if p.replaysRestoreQuorum() {
 		p.replayInPlace()
 		return
 	}
 
 	if !p.Facts.HasQuorum.OK {
-		p.step("you: confirm the loss of the quorum", fmt.Sprintf("Make sure that the quorum is lost: "+
+		p.addStep("you: confirm the loss of the quorum", fmt.Sprintf("Make sure that the quorum is lost: "+
 			"this cannot be confirmed from here (%s). If the cluster works, the following steps destroy data.", p.Facts.QuorumUnknown))
 	}
 	p.adviseReplay()
@@ -35,28 +35,28 @@ func (p *planner) addSteps() {
 
 	for _, alarm := range []string{cluster.NoSpace, cluster.Corrupt} {
 		if p.chosen.hasAlarm(alarm) {
-			p.step("you: plan to clear the "+alarm+" alarm afterwards",
+			p.addStep("you: plan to clear the "+alarm+" alarm afterwards",
 				fmt.Sprintf("The %s alarm is active in %v and carries over to the new cluster. Once the cluster is running, use ctl repair %s.",
 					alarm, p.chosen, strings.ToLower(alarm)))
 		}
 	}
 
 	warnings := len(p.Steps)
-	if p.chosen.method == restoreEveryone {
+	if p.chosen.method == restoreOnAllVoters {
 		p.Restore = &Restore{File: p.chosen.file, Members: p.newMembers(), Guard: p.guard, Ctl: p.ctlAfterRestore()}
 	} else {
-		p.fromSurvivor()
+		p.rebuildFromSurvivor()
 	}
 
 	for _, step := range p.Steps {
 		p.SiteSteps = append(p.SiteSteps, step.At(p.Site))
 	}
-	if own, ok := platform.OwnRecovery(p.Site, p.leastSize(), p.guard(p.Site)); ok && p.Restore == nil {
+	if own, ok := platform.OwnRecovery(p.Site, p.minDatabaseSize(), p.guard(p.Site)); ok && p.Restore == nil {
 		own.Text = fmt.Sprintf("Recover from %v, on the machine of %s. If that is a copy, first put it in place of %s/member there. %s",
 			p.chosen, p.chosen.Member, p.DataDir, own.Text)
 		p.SiteSteps = p.SiteSteps[:warnings]
 		if p.chosen.replay != nil {
-			p.SiteSteps = append(p.SiteSteps, p.replayOn(p.chosen).At(p.Site))
+			p.SiteSteps = append(p.SiteSteps, p.replayStep(p.chosen).At(p.Site))
 		}
 		p.SiteSteps = append(p.SiteSteps, own, platform.ReadBack(p.ctlAfterRestore()).At(p.Site))
 	}
@@ -71,26 +71,26 @@ func (p *planner) ctlAfterRestore() string {
 	return p.Facts.Ctl(nil)
 }
 
-const findSetting = " If etcd does not start, sudo etcd-monitor diagnose on its host looks for a setting, " +
+const diagnoseHint = " If etcd does not start, sudo etcd-monitor diagnose on its host looks for a setting, " +
 	"mount or permission that needs fixing."
 
 // adviseRestart adds a step that suggests a normal restart of the members, if that might make the recovery
 // unnecessary.
 func (p *planner) adviseRestart() {
 	const outline = "you: try restarting the missing members instead, which loses nothing"
-	intact, others := p.voters((*Source).intactVoter)
+	intact, others := p.partitionVoters((*Source).isIntactVoter)
 	voters := len(intact) + len(others)
 
 	switch quorum := cluster.QuorumSize(voters); {
-	case p.chosen.method == startAlone: // The plan itself is a normal restart.
-		p.step("you: note that a normal start is enough", "There is no need to create a new cluster."+findSetting)
+	case p.chosen.method == startSoleVoter: // The plan itself is a normal restart.
+		p.addStep("you: note that a normal start is enough", "There is no need to create a new cluster."+diagnoseHint)
 	case len(intact) >= quorum && p.votersAreCurrent():
-		p.step(outline, fmt.Sprintf("The data of %s is intact, which is enough for a quorum. First try to start etcd there as usual, "+
-			"at the old peer addresses: that also keeps what is only in the logs. Continue only if that is impossible."+findSetting,
+		p.addStep(outline, fmt.Sprintf("The data of %s is intact, which is enough for a quorum. First try to start etcd there as usual, "+
+			"at the old peer addresses: that also keeps what is only in the logs. Continue only if that is impossible."+diagnoseHint,
 			english.WordSeries(intact, "and")))
 	case len(intact) < quorum && voters > 1:
-		p.step(outline, fmt.Sprintf("First try to bring back members: as soon as %d of %d voting members run with the data that they last had, "+
-			"the cluster works again with every acknowledged write. Continue only if that is impossible."+findSetting, quorum, voters))
+		p.addStep(outline, fmt.Sprintf("First try to bring back members: as soon as %d of %d voting members run with the data that they last had, "+
+			"the cluster works again with every acknowledged write. Continue only if that is impossible."+diagnoseHint, quorum, voters))
 	}
 }
 
@@ -101,7 +101,7 @@ func (p *planner) newMembers() []backup.Member {
 		return p.Members
 	}
 
-	isOfMember := func(s *Source) bool { return s.ofMember() && len(s.members) > 0 }
+	isOfMember := func(s *Source) bool { return s.isMemberState() && len(s.members) > 0 }
 	lists := p.relatedSources
 	if i := slices.IndexFunc(p.Sources, isOfMember); i >= 0 && p.chosen.dir == nil && !slices.ContainsFunc(p.relatedSources, isOfMember) {
 		lists = p.Sources[i:]
@@ -115,9 +115,9 @@ func (p *planner) newMembers() []backup.Member {
 	return nil
 }
 
-// fromSurvivor adds the steps that start the chosen member as a single-member cluster and then add the other
+// rebuildFromSurvivor adds the steps that start the chosen member as a single-member cluster and then add the other
 // members back.
-func (p *planner) fromSurvivor() {
+func (p *planner) rebuildFromSurvivor() {
 	s, members := p.chosen, p.newMembers()
 	listed := cluster.FindMember(p.members(), s.id)
 
@@ -130,23 +130,23 @@ func (p *planner) fromSurvivor() {
 	} else if len(p.Members) > 0 {
 		p.refuse(fmt.Sprintf("--initial-cluster must include %s, the member that the new cluster is created from", s.Member))
 	}
-	if s.method == restoreOwn && len(self.PeerURLs) == 0 {
+	if s.method == restoreOwnDatabase && len(self.PeerURLs) == 0 {
 		p.refuse(fmt.Sprintf("cannot restore %s because it is not in any source's member list: "+
 			"pass its data directory with --data-dir, even if it is running, or list it first in --initial-cluster", s.Member))
 	}
 
 	if len(p.members()) != 1 || len(members) > 0 {
-		p.Steps = append(p.Steps, p.onOthers())
+		p.Steps = append(p.Steps, p.stopOthersStep())
 	}
 
 	endpoints, note := p.endpointsOf(listed)
 	ctl := p.Facts.Ctl(endpoints)
 	member := s.id.String()
-	switch check := p.check(ctl, note); s.method {
-	case startAlone:
-		p.startAsUsual(check)
+	switch check := p.dataCheckStep(ctl, note); s.method {
+	case startSoleVoter:
+		p.startNormally(check)
 		p.removeLearners(ctl)
-	case force:
+	case forceNew:
 		p.forceNewCluster(check)
 		p.removeLearners(ctl)
 	default:
@@ -156,7 +156,7 @@ func (p *planner) fromSurvivor() {
 	}
 
 	p.updatePeerURLs(ctl, member, self)
-	p.addOthers(ctl, members)
+	p.rejoinOtherVoters(ctl, members)
 	p.Steps = append(p.Steps, platform.ReadBack(ctl))
 }
 
@@ -187,8 +187,8 @@ func (p *planner) endpointsOf(survivor cluster.ListedMember) (endpoints []string
 		name, strings.Join(survivor.ClientURLs, ","))
 }
 
-// check returns the step in which the operator verifies the new cluster's data.
-func (p *planner) check(ctl, note string) platform.ManualStep {
+// dataCheckStep returns the step in which the operator verifies the new cluster's data.
+func (p *planner) dataCheckStep(ctl, note string) platform.ManualStep {
 	text := "Check that the data is there"
 	if revision := p.chosen.Revision; revision != nil {
 		text += fmt.Sprintf(": the revision must be at least %d", *revision)
@@ -210,7 +210,7 @@ func (p *planner) removeLearners(ctl string) {
 	for _, m := range p.members() {
 		if m.IsLearner && m.ID != p.chosen.id {
 			name := cmp.Or(cluster.SafeLabel(m.Name), m.ID.String())
-			p.step("this machine: takes "+name+" off the member list", "Remove the learner "+name+" if the list still has it.",
+			p.addStep("this machine: takes "+name+" off the member list", "Remove the learner "+name+" if the list still has it.",
 				fmt.Sprintf("if %[1]s member list | grep %[2]s; then %[1]s member remove %[2]s; fi", ctl, m.ID))
 		}
 	}
@@ -223,24 +223,24 @@ func (p *planner) updatePeerURLs(ctl, member string, self backup.Member) {
 	switch {
 	case len(self.PeerURLs) == 0:
 	case len(p.Members) == 0:
-		p.step(outline+", if it has changed", "If members have new peer addresses, replace the old ones in this command and the next, "+
+		p.addStep(outline+", if it has changed", "If members have new peer addresses, replace the old ones in this command and the next, "+
 			"or print the steps again with --initial-cluster. Otherwise, skip this step.", update)
-	case p.chosen.method != restoreOwn: // A restore already sets the peer URLs.
-		p.step(outline, "Give "+p.chosen.Member+" its peer address.", update)
+	case p.chosen.method != restoreOwnDatabase: // A restore already sets the peer URLs.
+		p.addStep(outline, "Give "+p.chosen.Member+" its peer address.", update)
 	}
 }
 
-// addOthers adds the steps that rejoin the other voting members one at a time, each with an empty data directory.
-func (p *planner) addOthers(ctl string, members []backup.Member) {
+// rejoinOtherVoters adds the steps that rejoin the other voting members one at a time, each with an empty data directory.
+func (p *planner) rejoinOtherVoters(ctl string, members []backup.Member) {
 	if len(p.members())+len(p.Members) == 0 {
-		p.step("this machine: adds the other members, which you start without data",
+		p.addStep("this machine: adds the other members, which you start without data",
 			"Add the other members again, one at a time, with their names and peer URLs. No source has the member list.",
 			ctl+" member add NAME --peer-urls=URL --promote")
 	}
 
 	for _, m := range members {
 		name := cluster.SafeLabel(m.Name)
-		p.step("this machine: adds "+name+" to the cluster; you start etcd on "+name+", without data",
+		p.addStep("this machine: adds "+name+" to the cluster; you start etcd on "+name+", without data",
 			"Add "+name+" again. When the command says that it waits for you, "+platform.HowToRejoin(p.Site),
 			fmt.Sprintf("%s member add %s --peer-urls=%s --promote", ctl, display.ShellQuote(m.Name), peerURLs(m)))
 	}
