@@ -16,20 +16,20 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 )
 
-// run is a remedy of this process, from the decision to its end.
+// run tracks a remedy that this process carries out, from the decision until it finishes.
 type run struct {
 	state    *clusterState
 	proposal Proposal
 	by       string
 	claimed  time.Time
-	job      string // its ID, as soon as it has started; the Controller's lock guards it
+	job      string // the job ID, once started; guarded by Controller.mu
 
 	// The job's goroutine owns the fields below.
-	wanted        bool               // it was decided again under the lock
-	before, after map[string]float64 // see measure
+	wanted        bool               // the decision was confirmed under the cluster's lock
+	before, after map[string]float64 // the figures before and after the remedy; see measure
 }
 
-// Errors of Approve.
+// Errors returned by Approve.
 var (
 	ErrNotProposed = errors.New("the policy currently proposes no remedy for this cluster")
 	ErrOnlyPlans   = errors.New("the policy is only allowed to plan remedies, not to run them: " +
@@ -37,15 +37,15 @@ var (
 	errBusy = errors.New("a remedy is already running on this cluster")
 )
 
-// unwantedError means that a remedy is not necessary or not allowed now. Nothing was changed.
+// unwantedError means that a remedy is currently unnecessary or not allowed. Nothing was changed.
 type unwantedError struct{ error }
 
-// retryPause is the pause after an attempt that could not begin. Without it, a lasting cause would
-// make us take the lock in every round.
+// retryPause is the delay after an attempt that could not start. Without it, a persistent error would make
+// the Controller take the cluster's lock in every round.
 const retryPause = time.Minute
 
-// Approve carries out what a policy proposes, on behalf of a user. It decides from a new
-// observation first, so that no job is started that cannot run.
+// Approve starts the remedy that a policy proposes, on behalf of a user. It first repeats the decision with a
+// fresh observation of the cluster, to avoid starting a job that cannot run.
 func (ctrl *Controller) Approve(ctx context.Context, name, policy, by string) (ops.Job, error) {
 	proposals := ctrl.Report(name).Proposals
 	i := slices.IndexFunc(proposals, func(p Proposal) bool { return p.Policy.Name == policy })
@@ -80,14 +80,13 @@ func (ctrl *Controller) Approve(ctx context.Context, name, policy, by string) (o
 	return ctrl.start(context.WithoutCancel(ctx), logins[i], r)
 }
 
-// claim makes a proposal the remedy that is running on the cluster. The caller holds the lock of
-// the Controller.
+// claim records a proposal as the cluster's running remedy. The caller must hold Controller.mu.
 func (c *clusterState) claim(p *Proposal, by string) *run {
 	c.running = &run{state: c, proposal: *p, by: by, claimed: time.Now()}
 	return c.running
 }
 
-// start plans the remedy with the login for operations, and starts its job.
+// start plans the remedy, using the cluster's operations credentials, and starts its job.
 func (ctrl *Controller) start(ctx context.Context, login config.Cluster, r *run) (ops.Job, error) {
 	o := ops.Remedy{
 		Operation: r.proposal.operation, Policy: r.proposal.Policy.Name, By: r.by,
@@ -114,12 +113,12 @@ func (ctrl *Controller) start(ctx context.Context, login config.Cluster, r *run)
 	ctrl.mu.Lock()
 	r.job = job.ID
 	ctrl.mu.Unlock()
-	background.Wake(ctrl.changed) // A reload may have forbidden it before it had a job to stop.
+	background.Wake(ctrl.changed) // A reload may have disallowed the remedy before there was a job to cancel.
 	return job, nil
 }
 
-// confirm decides about a proposal again, with the settings of now and from a new View, which it
-// returns.
+// confirm re-evaluates a proposal with the current settings and a fresh View. It returns that View, and an
+// error if the remedy must not run.
 func (ctrl *Controller) confirm(ctx context.Context, p *Proposal, record Record) (fleet.View, error) {
 	view, err := fleet.AwaitView(ctx, ctrl.View, p.Cluster)
 	if err != nil {
@@ -147,7 +146,7 @@ func (ctrl *Controller) confirm(ctx context.Context, p *Proposal, record Record)
 	return view, nil
 }
 
-// acting returns the policy of that name, if it may change the cluster.
+// acting returns the named policy and reports whether it is allowed to change the cluster.
 func (s *Settings) acting(cluster string, labels map[string]string, name string) (config.Policy, bool) {
 	for _, p := range s.For(cluster, labels) {
 		if p.Name == name {
@@ -157,7 +156,8 @@ func (s *Settings) acting(cluster string, labels map[string]string, name string)
 	return config.Policy{}, false
 }
 
-// helped returns the figures afterwards, and an error if the problem is still there.
+// helped measures the cluster after a remedy. It returns the figures, and an error unless the problem is
+// known to be gone.
 func (ctrl *Controller) helped(ctx context.Context, p *Proposal) (map[string]float64, error) {
 	view, err := fleet.AwaitView(context.WithoutCancel(ctx), ctrl.View, p.Cluster)
 	if err != nil {
@@ -166,7 +166,7 @@ func (ctrl *Controller) helped(ctx context.Context, p *Proposal) (map[string]flo
 	return measure(&view), resolved(&view, p.Policy)
 }
 
-// resolved returns an error unless the problem of a policy is known to be gone.
+// resolved returns an error unless the problem that the policy addresses is known to be gone.
 func resolved(view *fleet.View, p config.Policy) error {
 	after, holds := evaluate(view, p)
 	switch {
@@ -180,14 +180,14 @@ func resolved(view *fleet.View, p config.Policy) error {
 	return nil
 }
 
-// ended reports how a remedy has ended, and lets the next one begin.
+// ended records and publishes the outcome of a remedy, and allows the next remedy to start.
 func (ctrl *Controller) ended(ctx context.Context, login config.Cluster, r *run, err error) {
 	if r.wanted && r.after == nil {
-		if view, err := fleet.AwaitView(ctx, ctrl.View, login.Name); err == nil { // Otherwise, they stay unknown.
+		if view, err := fleet.AwaitView(ctx, ctrl.View, login.Name); err == nil { // Otherwise, the figures stay unknown.
 			r.after = measure(&view)
 		}
 	}
-	ctrl.read(ctx, login, r.state) // The next decision must know of this remedy.
+	ctrl.read(ctx, login, r.state) // The next decision must take this remedy into account.
 
 	now := time.Now()
 	ctrl.mu.Lock()
@@ -204,8 +204,8 @@ func (ctrl *Controller) ended(ctx context.Context, login config.Cluster, r *run,
 	ctrl.Events.Add(event)
 }
 
-// conclude tells the tracker and the counters about the end of a remedy, and returns whether there
-// is an outcome to report. The caller holds the lock of the Controller.
+// conclude updates the tracker and the counters when a remedy ends, and reports whether there is an outcome
+// to publish. The caller must hold Controller.mu.
 func (r *run) conclude(err error, now time.Time, interval time.Duration) (report bool) {
 	c, policy := r.state, r.proposal.Policy.Name
 	c.running = nil
@@ -221,13 +221,13 @@ func (r *run) conclude(err error, now time.Time, interval time.Duration) (report
 	stopping := errors.Is(err, context.Canceled) || errors.Is(err, ops.ErrStopping)
 
 	switch {
-	case r.wanted: // The cooldown follows, unless the attempt could not even be recorded.
+	case r.wanted: // The cooldown applies, unless the attempt could not be recorded.
 		if !c.record.has(policy, r.claimed) {
 			c.tracker.Postpone(policy, failure, now.Add(retryPause))
 		}
 	case locked || unwanted || stopping:
-		// Two processes that take the lock at the same moment both withdraw, so they must not
-		// return together.
+		// If two processes take the lock at the same moment, both back off. A random delay keeps them from
+		// retrying at the same time.
 		c.tracker.Postpone(policy, failure, now.Add(rand.N(max(interval, time.Second))))
 		return false
 	case refused:
@@ -239,14 +239,14 @@ func (r *run) conclude(err error, now time.Time, interval time.Duration) (report
 
 	c.tracker.Fail(ops.Attempt{Policy: policy, Begun: r.claimed, Ended: now, Failure: failure, By: r.by})
 	if !r.wanted && r.proposal.Failure == failure {
-		return false // It has been reported, and nothing was changed.
+		return false // The same failure was already reported, and nothing was changed.
 	}
 	c.counts[Result{policy, Failed}]++
 	return true
 }
 
-// stopForbidden ends the running remedies whose policies may no longer act, after their current
-// steps.
+// stopForbidden cancels the running remedies whose policies are not allowed to act any more. Each remedy
+// finishes its current step first.
 func (ctrl *Controller) stopForbidden(s Settings) {
 	logins := ctrl.logins()
 	ctrl.mu.Lock()

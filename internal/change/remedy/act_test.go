@@ -138,8 +138,8 @@ func fullOfHistory(t *testing.T, client *clientv3.Client) {
 	}
 }
 
-// TestAct: on clusters of every release, under load, each policy mends its problem without a hand.
-// Two exporters do it once.
+// TestAct checks, on every etcd release and under load, that a policy repairs a NOSPACE alarm unattended, and
+// that two exporters run the remedy only once between them.
 func TestAct(t *testing.T) {
 	suite.Integration(t)
 	for _, release := range releases {
@@ -248,7 +248,7 @@ func clusterOf(t *testing.T, release string, quota int64) *etcdtest.Cluster {
 	return etcdtest.New(t, o)
 }
 
-// TestSwitch: a dry run also stops a remedy that is under way, after its current step.
+// TestSwitch checks that switching to a dry run also stops a running remedy after its current step.
 func TestSwitch(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
@@ -326,8 +326,8 @@ func TestApproval(t *testing.T) {
 	}
 }
 
-// TestGiveUp: what forbids a remedy is respected, and nothing is changed: a lock that a crash has
-// left behind, a clock that was set back, and three failures.
+// TestGiveUp checks that nothing is changed while a remedy is blocked by a stale lock, by three failures in a
+// row or by a clock that was set back.
 func TestGiveUp(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()

@@ -8,14 +8,14 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 )
 
-// noMember is returned if a problem does not exist, whatever the figures are.
+// noMember means that the cluster does not have a trigger's problem, regardless of the policy's figures.
 const noMember = cluster.ID(0)
 
-// allMembers is returned if a problem concerns the whole cluster.
+// allMembers means that a problem affects the whole cluster.
 const allMembers = ^cluster.ID(0)
 
-// problems has the function for each of config.Triggers. It returns the member that the
-// action is for, noMember, or allMembers.
+// problems maps each of config.Triggers to the function that detects its problem. The function returns the
+// member to act on, noMember or allMembers.
 var problems = map[string]func(*fleet.View, *ops.Facts) cluster.ID{
 	"nospace":       func(_ *fleet.View, f *ops.Facts) cluster.ID { return allMembersIf(f.NoSpace()) },
 	"fragmentation": unlessNoSpace,
@@ -44,16 +44,17 @@ func allMembersIf(exists bool) cluster.ID {
 	return noMember
 }
 
-// unlessNoSpace leaves a full database to the trigger nospace, whose action does more. Otherwise, a less
-// urgent remedy would begin the pause before it.
+// unlessNoSpace returns allMembers unless a NOSPACE alarm is active. A full database is left to the nospace
+// trigger, whose action does more. Otherwise, a less urgent remedy would start the cooldown and delay that
+// action.
 func unlessNoSpace(_ *fleet.View, f *ops.Facts) cluster.ID { return allMembersIf(!f.NoSpace()) }
 
-// minSpeedup is how many times faster the disk of a follower must be than that of the
-// leader. Moving the leadership delays writes, so it must be worthwhile.
+// minSpeedup is how many times faster a follower's disk must be than the leader's. A leadership transfer
+// delays writes, so the gain must be worth it.
 const minSpeedup = 4
 
-// fastestFollower returns the healthy follower with the fastest disk, if it is much faster than that
-// of the leader.
+// fastestFollower returns the healthy follower with the fastest disk if that disk is at least minSpeedup
+// times faster than the leader's, and noMember otherwise.
 func fastestFollower(view *fleet.View, _ *ops.Facts) cluster.ID {
 	leader, best := view.Verdict.Leader.Leader, noMember
 	slow, measured := view.Disks[leader].WALFsync.Get()
@@ -75,12 +76,12 @@ func fastestFollower(view *fleet.View, _ *ops.Facts) cluster.ID {
 	return best
 }
 
-// action implements an action of a policy.
+// action describes how a policy's action is carried out and which guards apply to it.
 type action struct {
 	operation func(d config.Defragment, member cluster.ID) ops.Operation
-	// subcommand is the command of ctl. The ID of the member follows, if the action is for one.
+	// subcommand is the equivalent ctl subcommand. If the action targets one member, the member ID is appended to it.
 	subcommand string
-	// irreversible is true if the action cannot be undone, so that it needs a backup to run unattended.
+	// irreversible is true if the action cannot be undone and therefore needs a backup to run unattended.
 	irreversible bool
 	// defragments is true if the action is subject to [check.DefragmentationRisk].
 	defragments bool
@@ -88,7 +89,7 @@ type action struct {
 	compacts bool
 }
 
-// actions has all that config.Triggers name.
+// actions contains every action named in config.Triggers.
 var actions = map[string]action{
 	"repair_nospace": {
 		operation:  func(config.Defragment, cluster.ID) ops.Operation { return ops.RepairNoSpace{} },
@@ -112,8 +113,8 @@ var actions = map[string]action{
 	},
 }
 
-// command returns the command that does the same. etcdctl needs the endpoint of the leader to
-// move the leadership.
+// command returns the equivalent ctl command line. For move-leader, it adds the leader's endpoint, which
+// etcdctl requires.
 func (a action) command(c *Case, member cluster.ID) string {
 	v := &c.View.Verdict
 	text := "etcd-monitor ctl " + c.flags(v.Cluster) + " " + a.subcommand

@@ -9,15 +9,15 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 )
 
-// Conditions reports whether the conditions of a policy hold now, and returns the figures
-// that it compares. A figure that is not known fulfils no condition.
+// Conditions returns the figures that a policy compares, and reports whether its conditions currently hold.
+// An unknown figure never satisfies a condition.
 func Conditions(view *fleet.View, p config.Policy) ([]Figure, bool) {
 	list, holds := evaluate(view, p)
 	return list, cluster.IsTrue(holds)
 }
 
-// evaluate is like Conditions, but tells false from unknown. One condition that is known not to
-// hold decides, whatever else is unknown.
+// evaluate is like Conditions, but distinguishes false from unknown. If any condition is known to be false,
+// the result is false even if other conditions are unknown.
 func evaluate(view *fleet.View, p config.Policy) ([]Figure, cluster.Opt[bool]) {
 	parts := []cluster.Opt[bool]{triggered(view, p.Trigger)}
 	list := make([]Figure, 0, len(p.When.All))
@@ -36,12 +36,13 @@ func evaluate(view *fleet.View, p config.Policy) ([]Figure, cluster.Opt[bool]) {
 	return list, cluster.Known(true)
 }
 
-// triggered reports whether the cluster has the problem of a trigger, apart from the figures.
+// triggered reports whether the cluster has the problem that a trigger detects, ignoring the policy's figures.
 func triggered(view *fleet.View, trigger string) cluster.Opt[bool] {
-	f := ops.Facts{Verdict: view.Verdict, Now: view.Verdict.Start} // No trigger needs more.
+	f := ops.Facts{Verdict: view.Verdict, Now: view.Verdict.Start} // No trigger needs other facts.
 	found := problems[trigger](view, &f) != noMember
 
-	// Any member reports the alarms of all. The other triggers compare members with each other.
+	// One responding member is enough to see all alarms. The slow_leader and learner triggers compare
+	// members, so they need the status of every member.
 	visible := view.Verdict.Up
 	if trigger == "slow_leader" || trigger == "learner" {
 		visible = visible && !slices.ContainsFunc(view.Verdict.Members, func(m cluster.Member) bool { return m.Status == nil })

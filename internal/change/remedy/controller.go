@@ -18,13 +18,14 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 )
 
-// Options of a Controller.
+// Options holds the dependencies of a Controller.
 type Options struct {
 	Logger *slog.Logger
-	Views  func() []fleet.View // the clusters as of their last rounds
+	Views  func() []fleet.View // returns the latest observation of each cluster
 	Events *store.Events       // receives the events; may be nil
 
-	// The other ones are for clusters with a login for operations. View observes a cluster now.
+	// The remaining fields are used only for clusters with operations credentials. View makes a fresh
+	// observation of a cluster.
 	View     func(ctx context.Context, cluster string) (fleet.View, error)
 	Clusters func() []config.Cluster
 	Jobs     *ops.Jobs
@@ -35,28 +36,28 @@ type Options struct {
 type Controller struct {
 	Options
 
-	changed chan struct{}  // receives a value when there is a reason to decide again at once
-	work    sync.WaitGroup // readings of records, and remedies that are being started
+	changed chan struct{}  // signalled to trigger an immediate decision
+	work    sync.WaitGroup // background Record reads, and remedies that are being started
 
 	mu       sync.Mutex // guards the fields below, and everything in a clusterState
 	settings Settings
 	clusters map[string]*clusterState // by name
 }
 
-// clusterState is the state of one cluster.
+// clusterState is the Controller's state for one cluster.
 type clusterState struct {
 	tracker Tracker
 	report  Report
 
 	record  Record
-	readAt  time.Time // when the reading that gave record began
+	readAt  time.Time // when the last read of record started
 	reading bool
 
-	running *run           // the remedy of this process, if there is one
-	counts  map[Result]int // remedies of this process
+	running *run           // the remedy that this process is running, or nil
+	counts  map[Result]int // how many remedies this process has finished, by policy and result
 }
 
-// Result is one result of the remedies of a policy.
+// Result is the key by which finished remedies are counted: a policy name and either Helped or Failed.
 type Result struct{ Policy, Result string }
 
 // New returns a Controller without policies.
@@ -64,7 +65,7 @@ func New(o Options) *Controller {
 	return &Controller{Options: o, changed: make(chan struct{}, 1), clusters: map[string]*clusterState{}}
 }
 
-// Follow replaces the settings.
+// Follow replaces the settings and triggers a new decision.
 func (ctrl *Controller) Follow(s Settings) {
 	ctrl.mu.Lock()
 	ctrl.settings = s
@@ -82,8 +83,8 @@ func (ctrl *Controller) Report(cluster string) Report {
 	return Report{}
 }
 
-// Each calls visit with the state of every cluster, and with the number of remedies that this
-// process has carried out there. visit must not call the Controller.
+// Each calls visit for every cluster, passing its report and the counts of the remedies that this process has
+// run on it. visit must not call the Controller's methods.
 func (ctrl *Controller) Each(visit func(*Report, map[Result]int)) {
 	ctrl.mu.Lock()
 	defer ctrl.mu.Unlock()
@@ -92,7 +93,8 @@ func (ctrl *Controller) Each(visit func(*Report, map[Result]int)) {
 	}
 }
 
-// Run decides about the clusters until ctx ends. It does nothing as long as remediation is off.
+// Run evaluates the policies and starts due remedies until ctx is cancelled. It is idle while remediation is
+// disabled.
 func (ctrl *Controller) Run(ctx context.Context) {
 	defer ctrl.work.Wait()
 	for {
@@ -123,8 +125,8 @@ func (ctrl *Controller) Run(ctx context.Context) {
 	}
 }
 
-// nextDecision returns when time first ends the blockers of a remedy, or latest if that is
-// earlier. Processes that have withdrawn from the lock together thus return one after the other.
+// nextDecision returns the earliest time at which all blockers of a remedy expire, or latest if that is
+// earlier. Processes that backed off from the lock together therefore retry at different times.
 func (ctrl *Controller) nextDecision(latest time.Time) time.Time {
 	ctrl.mu.Lock()
 	defer ctrl.mu.Unlock()
@@ -138,7 +140,8 @@ func (ctrl *Controller) nextDecision(latest time.Time) time.Time {
 	return latest
 }
 
-// decide makes the reports about these clusters, and forgets all others.
+// decide updates the reports of the clusters in views and publishes new events. It drops the state of any
+// other cluster unless a remedy is still running on it.
 func (ctrl *Controller) decide(views []fleet.View, s Settings, now time.Time) {
 	var events []store.Event
 	hasLogin := map[string]bool{}
@@ -156,7 +159,7 @@ func (ctrl *Controller) decide(views []fleet.View, s Settings, now time.Time) {
 		}
 		current[name] = c
 
-		if !hasLogin[name] { // A reload may have removed it, and nothing would renew the record.
+		if !hasLogin[name] { // A reload may have removed the credentials, so the record would go stale.
 			c.record, c.readAt = Record{}, time.Time{}
 		}
 
@@ -180,7 +183,7 @@ func (ctrl *Controller) decide(views []fleet.View, s Settings, now time.Time) {
 	}
 }
 
-// advance starts the remedies that are due, and reads the records that are outdated.
+// advance starts the remedies that are due and refreshes outdated records.
 func (ctrl *Controller) advance(ctx context.Context, s Settings, now time.Time) {
 	logins := ctrl.logins()
 	ctrl.mu.Lock()
@@ -194,7 +197,7 @@ func (ctrl *Controller) advance(ctx context.Context, s Settings, now time.Time) 
 
 		if p, due := c.report.Due(); due && c.running == nil {
 			r := c.claim(&p, "policy "+p.Policy.Name)
-			ctrl.work.Go(func() { _, _ = ctrl.start(ctx, login, r) }) // It reports its errors itself.
+			ctrl.work.Go(func() { _, _ = ctrl.start(ctx, login, r) }) // start reports its own errors.
 		}
 		if !c.reading && now.Sub(c.readAt) >= c.recordAge(s.Interval) {
 			c.reading = true
@@ -203,7 +206,7 @@ func (ctrl *Controller) advance(ctx context.Context, s Settings, now time.Time) 
 	}
 }
 
-// logins returns the clusters that have a login for operations.
+// logins returns the clusters that have operations credentials.
 func (ctrl *Controller) logins() []config.Cluster {
 	if ctrl.Clusters == nil {
 		return nil
@@ -211,14 +214,14 @@ func (ctrl *Controller) logins() []config.Cluster {
 	return slices.DeleteFunc(slices.Clone(ctrl.Clusters()), func(c config.Cluster) bool { return !c.Operations.Enabled })
 }
 
-// idleRecordAge is how often the record of a cluster is read while nothing depends on it. Each
-// reading is a login and two raft entries.
+// idleRecordAge is how often a cluster's record is read while no decision depends on it. Each read costs a
+// login and two Raft entries.
 const idleRecordAge = time.Minute
 
-// recordAge returns the age from which the record is read again.
+// recordAge returns the age at which the cached record must be read again.
 func (c *clusterState) recordAge(interval time.Duration) time.Duration {
 	if c.tracker.active() || len(c.record.Holders) > 0 {
-		return interval / 2 // in every round, although rounds are not exactly an interval apart
+		return interval / 2 // Half, so that every round reads it despite timing jitter.
 	}
 	return idleRecordAge
 }
@@ -230,7 +233,8 @@ func (ctrl *Controller) readInBackground(ctx context.Context, login config.Clust
 	c.reading = false
 }
 
-// read reads the record of a cluster, and returns the newest one that is known.
+// read fetches a cluster's record and returns it. It also updates the cached record, unless ctx was cancelled
+// or a read that started later has already done so.
 func (ctrl *Controller) read(ctx context.Context, login config.Cluster, c *clusterState) Record {
 	began := time.Now()
 	found, err := ctrl.Jobs.Record(ctx, login)

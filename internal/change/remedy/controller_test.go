@@ -61,7 +61,7 @@ func TestTracker(t *testing.T) {
 	}
 }
 
-// TestEvents: a proposal is reported once, and again when nothing speaks against it any more.
+// TestEvents checks that a proposal is reported once, and once more when it becomes unblocked.
 func TestEvents(t *testing.T) {
 	events := store.NewEvents(0, noon, nil)
 	view := healthy(3, fragmented, down(3))
@@ -122,7 +122,8 @@ func TestOff(t *testing.T) {
 	})
 }
 
-// A policy whose login a reload has removed says so, and does not look as if it were about to act.
+// If a reload removes the operations credentials, the proposal gives that as a blocker instead of appearing
+// ready to run.
 func TestLoginRemoved(t *testing.T) {
 	s, views := acting(t), []fleet.View{healthy(3, fragmented)}
 	login := config.Cluster{Name: "east", Operations: config.Operations{Enabled: true}}

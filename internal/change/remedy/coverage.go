@@ -11,32 +11,32 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 )
 
-// Coverage says on how much of the history a Replay has tested a policy.
+// Coverage describes how much of the history a Replay was able to test a policy against.
 type Coverage struct {
 	Policy    config.Policy
 	Proposals int
 	Tested    time.Duration // 0 if the policy could not be tested at all
 	Untested  []Untested
-	// Idle is for how long the conditions were fulfilled, but the action had nothing to do.
+	// Idle is how long the conditions held while the action had nothing to do.
 	Idle time.Duration
 }
 
-// Untested is a part of the history that does not show what a policy would have done.
+// Untested is the amount of history against which a policy could not be tested for one reason.
 type Untested struct {
 	Why    string
 	Length time.Duration
 }
 
-// coverageTracker collects the Coverage of a policy.
+// coverageTracker accumulates the Coverage of one policy.
 type coverageTracker struct {
 	Coverage
 
-	// The current stretch of points at which it is known whether the conditions hold.
+	// These fields describe the current stretch: a run of points at which the policy's conditions could be evaluated.
 	first, last time.Time
 	length      time.Duration
 }
 
-// Coverage returns how much of the history so far each policy that applies was tested on.
+// Coverage returns the coverage of each applicable policy over the history replayed so far.
 func (r *Replay) Coverage() []Coverage {
 	var list []Coverage
 	for _, policy := range r.For(r.Now.Verdict.Cluster, r.Now.Labels) {
@@ -58,7 +58,7 @@ func (r *Replay) coveredOf(policy config.Policy) *coverageTracker {
 	return r.covered[policy.Trigger]
 }
 
-// cover notes what a point, which stands for that length of time, shows about each policy.
+// cover adds one history point to the coverage of each policy. length is the time that the point represents.
 func (r *Replay) cover(view *fleet.View, report *Report, length time.Duration) {
 	at := view.Verdict.Start
 	for _, policy := range report.Policies {
@@ -87,7 +87,8 @@ func (r *Replay) cover(view *fleet.View, report *Report, length time.Duration) {
 	}
 }
 
-// endStretch counts the current stretch as tested if a proposal could have been made within it.
+// endStretch ends the current stretch. The stretch counts as tested only if it was long enough for the policy
+// to make a proposal.
 func (c *coverageTracker) endStretch() {
 	switch {
 	case c.length == 0:
@@ -107,7 +108,7 @@ func (c *coverageTracker) skip(why string, length time.Duration) {
 	c.Untested = append(c.Untested, Untested{why, length})
 }
 
-// untestable returns why a point does not show whether the conditions of a policy held, or "".
+// untestable returns why a policy's conditions cannot be evaluated at a history point, or "" if they can.
 func (r *Replay) untestable(view *fleet.View, p config.Policy, holds cluster.Opt[bool]) string {
 	switch {
 	case r.Step > p.When.For:
@@ -119,7 +120,8 @@ func (r *Replay) untestable(view *fleet.View, p config.Policy, holds cluster.Opt
 		return "the cluster was not responding at the time"
 	}
 
-	// A view cannot express that these are unknown: it looks as if there were no problem.
+	// A View cannot mark alarms, learners or disks as unknown, so missing history would look like the absence
+	// of a problem.
 	if why := r.unrecorded(view, p.Trigger); why != "" {
 		return why
 	}
@@ -136,7 +138,8 @@ func (r *Replay) untestable(view *fleet.View, p config.Policy, holds cluster.Opt
 	return "a member was not responding at the time, or its metrics are missing from the history"
 }
 
-// unrecorded returns what the history lacks to show the problem of a trigger, or "".
+// unrecorded explains which data the history lacks to detect a trigger's problem, or returns "" if nothing is
+// missing.
 func (r *Replay) unrecorded(view *fleet.View, trigger string) string {
 	const noEvents = "the history has no events for that period, so "
 
@@ -160,7 +163,7 @@ func (r *Replay) unrecorded(view *fleet.View, trigger string) string {
 	return ""
 }
 
-// withoutFsync returns why the duration of the leader's fsyncs is unknown, or "".
+// withoutFsync returns why the leader's WAL fsync duration is unknown, or "" if it is known.
 func (r *Replay) withoutFsync(view *fleet.View) string {
 	leader := view.Verdict.Leader.Leader
 	switch {
@@ -174,7 +177,8 @@ func (r *Replay) withoutFsync(view *fleet.View) string {
 	return ""
 }
 
-// unmeasured returns why the figure of a comparison is unknown although the members answered, or "".
+// unmeasured returns why the figure in a comparison is unknown even though the members responded, or "" if it
+// finds no reason.
 func (r *Replay) unmeasured(view *fleet.View, c config.Comparison) string {
 	if !c.OfQuota() {
 		return r.withoutFsync(view)

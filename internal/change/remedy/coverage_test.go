@@ -25,7 +25,7 @@ func quietPoint(at time.Time) store.Point {
 	return p
 }
 
-// TestCoverage takes one thing away from two hours of complete history.
+// TestCoverage removes one kind of data at a time from two hours of complete history.
 func TestCoverage(t *testing.T) {
 	without := func(f store.Metric, from int) func(int, *store.Point) bool {
 		return func(_ int, p *store.Point) bool {

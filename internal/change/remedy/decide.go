@@ -17,20 +17,20 @@ type Case struct {
 	// Since is when the conditions of the policy began to hold without interruption.
 	Since time.Time
 	Now   time.Time
-	// Record is the last remedies and the lock of the cluster.
+	// Record contains the cluster's recent remedies and the holders of its lock.
 	Record Record
 	Settings
 
-	retry blocker // after an attempt of this process that could not begin
+	retry blocker // delays the retry after this process failed to start a remedy
 }
 
-// Settings apply to all clusters.
+// Settings holds the remediation settings, which apply to all clusters.
 type Settings struct {
 	config.Remediation
 
-	Defragment config.Defragment // limits of every defragmentation
-	Interval   time.Duration     // between two decisions about the clusters
-	File       string            // the configuration file, for commands
+	Defragment config.Defragment // limits that apply to every defragmentation
+	Interval   time.Duration     // time between two rounds of decisions
+	File       string            // path of the configuration file, used in suggested commands
 }
 
 // Proposal is what a policy would do to a cluster now.
@@ -38,28 +38,28 @@ type Proposal struct {
 	Cluster string
 	Policy  config.Policy
 	Since   time.Time // when the problem began
-	Figures []Figure  // the values that fulfil the conditions
+	Figures []Figure  // the values that satisfy the conditions
 	Plan    ops.Plan
-	Command string // the command of ctl that does the same
-	// New is true for the first proposal for this problem, and for the first one that nothing
-	// blocks. A Tracker sets it.
+	Command string // the equivalent ctl command line
+	// New is true for the first proposal for this problem, and again for the first proposal that is not
+	// blocked. It is set by a Tracker.
 	New bool
-	// Held lists why it must not be done by itself now. If it is empty, nothing blocks it.
+	// Held lists the reasons why the remedy must not run automatically now. It is empty if nothing blocks the remedy.
 	Held []string
-	// Until is when the last of those reasons ends. It is zero if there is none, and if time
-	// alone does not end all of them.
+	// Until is when the last reason in Held expires. It is zero if Held is empty, or if one of the reasons
+	// does not expire on its own.
 	Until time.Time
 	// Unchecked lists the guards that could not be checked, each with its reason.
 	Unchecked []string
-	// Failure is why the last remedy of the policy has failed, as long as that matters; "" if
-	// it has not. A Tracker sets it.
+	// Failure is why the policy's last remedy failed. It is "" if that remedy did not fail or the failure is
+	// not relevant any more. It is set by a Tracker.
 	Failure string
 
 	operation ops.Operation
 }
 
-// Decide returns what the policy would do. It returns false if the conditions do not hold,
-// or not for long enough, and if there is nothing to do.
+// Decide returns what the policy would do. It returns false if the conditions do not hold, if they have not
+// held for long enough, or if there is nothing to do.
 func Decide(c Case) (Proposal, bool) {
 	if c.Since.IsZero() || c.Now.Sub(c.Since) < c.Policy.When.For {
 		return Proposal{}, false
@@ -78,7 +78,7 @@ func Decide(c Case) (Proposal, bool) {
 		return Proposal{}, false
 	}
 	if len(plan.Refusals) > 0 {
-		plan.Steps = plan.Steps[:0] // planning ended there
+		plan.Steps = plan.Steps[:0] // Planning stopped at the refusal, so the steps are incomplete.
 	}
 
 	p := Proposal{
@@ -89,7 +89,7 @@ func Decide(c Case) (Proposal, bool) {
 	return p, true
 }
 
-// holdBack sets Held and Until.
+// holdBack sets p.Held and p.Until from the blockers.
 func (p *Proposal) holdBack(blockers []blocker, now time.Time) {
 	var longest time.Duration
 	for _, o := range blockers {
@@ -100,7 +100,7 @@ func (p *Proposal) holdBack(blockers []blocker, now time.Time) {
 		return
 	}
 
-	// The hours of the policy may be over by then.
+	// If the blockers expire outside the policy's hours, wait until those hours begin again.
 	p.Until = now.Add(longest)
 	if hours := p.Policy.Hours; !hours.Contains(p.Until) {
 		p.Until = hours.Next(p.Until)

@@ -179,7 +179,7 @@ func TestHours(t *testing.T) {
 	}
 }
 
-// TestVocabulary: every word of the configuration has its function, and the other way round.
+// TestVocabulary checks that every trigger, action and figure in package config is implemented here, and vice versa.
 func TestVocabulary(t *testing.T) {
 	var triggers, doing []string
 	for _, p := range config.Triggers {

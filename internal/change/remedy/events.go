@@ -10,7 +10,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 )
 
-// newEvents returns the events for what is new in a report.
+// newEvents returns an event for each new proposal in r, and for each stale lock that the previous report did
+// not list.
 func newEvents(before, r *Report, now time.Time) []store.Event {
 	var list []store.Event
 	for _, p := range r.Proposals {
@@ -34,7 +35,7 @@ func newEvents(before, r *Report, now time.Time) []store.Event {
 	return list
 }
 
-// publish logs an event, and adds it to the others.
+// publish logs an event and adds it to the event store.
 func (ctrl *Controller) publish(e store.Event) {
 	if e.Type == store.RemedyProposed {
 		ctrl.Logger.Info("remedy proposed",
@@ -46,7 +47,7 @@ func (ctrl *Controller) publish(e store.Event) {
 	ctrl.Events.Add(e)
 }
 
-// event returns the event with which the proposal begins.
+// event returns the RemedyProposed event that announces the proposal.
 func (p *Proposal) event() store.Event {
 	message := p.Summary()
 	if len(p.Held) > 0 {
@@ -58,7 +59,7 @@ func (p *Proposal) event() store.Event {
 	}
 }
 
-// reasons are those of triggers that need no figure.
+// reasons holds the text that Summary uses for triggers that need no figure.
 var reasons = map[string]string{"nospace": "the NOSPACE alarm is active", "learner": "a learner has caught up"}
 
 // Summary describes the proposal in one line.
@@ -78,8 +79,7 @@ func (p *Proposal) Summary() string {
 	return text
 }
 
-// outcome returns the event and the entry of the audit log for a remedy that has ended. failure is
-// "" if it has helped.
+// outcome returns the event and the audit log entry for a finished remedy. failure is "" if the remedy succeeded.
 func (r *run) outcome(failure string, now time.Time) (store.Event, store.Change) {
 	p := &r.proposal
 	e := store.Event{
@@ -94,13 +94,13 @@ func (r *run) outcome(failure string, now time.Time) (store.Event, store.Change)
 
 	if failure != "" {
 		e.Type, e.Severity, e.Message = store.RemedyFailed, store.Warning, "Policy "+p.Policy.Name+" failed: "+failure
-		e.Data["command"] = p.Command // It completes the rest.
+		e.Data["command"] = p.Command // Running this command finishes the remaining steps.
 		c.Outcome, c.Reason = store.Failed, failure+"; "+c.Reason
 	}
 	return e, c
 }
 
-// formatFigures formats figures by their names.
+// formatFigures formats figures as a list of names and values, sorted by name.
 func formatFigures(values map[string]float64) string {
 	if len(values) == 0 {
 		return "unknown"

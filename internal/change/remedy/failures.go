@@ -6,26 +6,26 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// minReported is how long a failure is reported even if its problem is gone, so that every
-// Prometheus scrapes it.
+// minReported is the minimum time for which a failure is reported, even if the problem is gone, so that every
+// Prometheus server scrapes it.
 const minReported = 5 * time.Minute
 
-// failures decides for how long the last failure of a policy is reported. That counts from when
-// this process has learned of it: the outage in which a remedy fails also hides the record, and a
-// killed remedy looks as if it were running until its lock is released.
+// failures decides how long a policy's last failure is reported. The period starts when this process learns
+// of the failure, which can be much later: the outage that makes a remedy fail also makes the record
+// unreadable, and a killed remedy appears to be running until its lock is released.
 type failures struct {
-	unrecorded Outcome // a failure of this process that the cluster may not have
+	unrecorded Outcome // a local failure that may be missing from the cluster's record
 
-	last        Outcome   // the last failure that is known
-	reportUntil time.Time // until when it is reported in any case
-	resolved    bool      // its problem was measured to be gone after that
-	unconfirmed bool      // it is from before the start, and its problem has not been seen since
-	started     bool      // the record was read before
+	last        Outcome   // the last known failure
+	reportUntil time.Time // the failure is always reported until this time
+	resolved    bool      // the problem was seen to be gone after reportUntil
+	unconfirmed bool      // the failure predates this process, and the conditions have been unknown since
+	started     bool      // the record has been read at least once
 }
 
-// next returns the last remedy of the policy if it has failed and that still matters: at first
-// always, then until its problem is gone. If the problem returns later, the failure does not,
-// unless the policy has stopped.
+// next returns the policy's last remedy if it failed and should still be reported. A new failure is reported
+// for at least minReported, and then until the problem is gone. If the problem comes back later, the old
+// failure is reported again only if the policy was stopped by repeated failures.
 func (f *failures) next(r *Report, policy string, holds cluster.Opt[bool], now time.Time) (Outcome, bool) {
 	last := f.lastResult(r, policy)
 	if last.Result == Failed && !f.knows(last) {
@@ -53,13 +53,13 @@ func (f *failures) next(r *Report, policy string, holds cluster.Opt[bool], now t
 	return Outcome{}, false
 }
 
-// knows reports whether o is the last known failure. The record has it with a slightly later
-// beginning than this process has noted.
+// knows reports whether o is the last known failure. The start times need not be equal, because the cluster's
+// record has a slightly later one than this process noted.
 func (f *failures) knows(o Outcome) bool {
 	return f.last.Result != "" && !o.Begun.Before(f.last.Begun) && !o.Begun.After(lastActivity(f.last.Attempt))
 }
 
-// lastResult returns the last remedy of the policy that is over. It is zero if there is none.
+// lastResult returns the policy's last finished remedy, or the zero value if there is none.
 func (f *failures) lastResult(r *Report, policy string) Outcome {
 	last := f.unrecorded
 	for _, o := range r.Outcomes {
@@ -67,7 +67,7 @@ func (f *failures) lastResult(r *Report, policy string) Outcome {
 			continue
 		}
 		if !lastActivity(o.Attempt).Before(last.Begun) && !o.Open() {
-			f.unrecorded = Outcome{} // the cluster has this attempt, or a later one
+			f.unrecorded = Outcome{} // The cluster's record contains this attempt or a later one.
 		}
 		if f.unrecorded.Result == "" || o.Begun.After(lastActivity(last.Attempt)) {
 			last = o

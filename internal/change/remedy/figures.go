@@ -10,16 +10,16 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 )
 
-// Figure is a value that a condition compares with its limit.
+// Figure is a measured value, together with the condition that compares it with a limit.
 type Figure struct {
 	config.Comparison
 
 	Value  cluster.Opt[float64]
-	Member string // label of the member that has the value
+	Member string // label of the member on which Value was measured
 }
 
-// holds reports whether the comparison holds. If a member has no value, it may have the highest
-// one, so that only a value above the limit decides.
+// holds reports whether the comparison is true. If complete is false, a member without a value might have the
+// highest one, so the result is known only if Value exceeds the limit.
 func (f Figure) holds(complete bool) cluster.Opt[bool] {
 	value, known := f.Value.Get()
 	switch {
@@ -33,7 +33,7 @@ func (f Figure) holds(complete bool) cluster.Opt[bool] {
 	return cluster.Known(f.Below && value < f.Limit)
 }
 
-// String formats the figure for people.
+// String returns the figure's name, value and comparison in human-readable form.
 func (f Figure) String() string {
 	value := "unknown"
 	if v, known := f.Value.Get(); known {
@@ -45,14 +45,14 @@ func (f Figure) String() string {
 	return f.Figure + " is " + value + " (" + f.Comparison.String() + ")"
 }
 
-// reading is the highest value of a figure.
+// reading is the highest value of a figure among the members.
 type reading struct {
 	value    cluster.Opt[float64]
-	member   string // label of the member that has it
-	complete bool   // every member that counts has a value
+	member   string // label of the member with that value
+	complete bool   // every relevant member reported a value
 }
 
-// figures has the function for each of config.Figures.
+// figures maps each of config.Figures to the function that measures it.
 var figures = map[string]func(*fleet.View) reading{
 	"database": ofQuota(func(st *cluster.Status) (int64, bool) { return st.DBSize.Get() }),
 	"in_use":   ofQuota(func(st *cluster.Status) (int64, bool) { return st.DBInUse.Get() }),
@@ -70,7 +70,8 @@ var figures = map[string]func(*fleet.View) reading{
 	},
 }
 
-// ofQuota returns a figure that is a part of the quota.
+// ofQuota returns a function that measures a size as a fraction of each member's quota and picks the highest
+// fraction.
 func ofQuota(size func(*cluster.Status) (bytes int64, ok bool)) func(*fleet.View) reading {
 	return func(view *fleet.View) reading {
 		highest := reading{complete: true}
@@ -95,8 +96,8 @@ func ofQuota(size func(*cluster.Status) (bytes int64, ok bool)) func(*fleet.View
 	}
 }
 
-// measure returns all figures that are known, by name, and nospace: 1 while that alarm is active.
-// They are reported before and after a remedy, whatever its policy compares.
+// measure returns all known figures by name, plus "nospace", which is 1 while that alarm is active. These
+// values are reported before and after every remedy, regardless of which figures its policy compares.
 func measure(view *fleet.View) map[string]float64 {
 	values := map[string]float64{}
 	for name, read := range figures {

@@ -13,7 +13,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
 
-// minLeaderAge is how long the leadership must not have changed.
+// minLeaderAge is how long the leader must have been stable before a remedy may run.
 const minLeaderAge = 5 * time.Minute
 
 // firstTerm is the raft term of the first leader that a cluster elects.
@@ -22,12 +22,12 @@ const firstTerm = 2
 // blocker is one reason why a remedy must not be carried out now.
 type blocker struct {
 	why   string
-	until time.Time // zero if time alone does not end it
+	until time.Time // zero if the blocker does not expire on its own
 }
 
-// guards returns why nothing must be done to the cluster in its present state. No policy can
-// loosen them. What package ops refuses is not done either: among others, that is every change
-// without a confirmed member list.
+// guards returns the reasons why it is unsafe to change the cluster in its current state. No policy can relax
+// these checks. They include the refusals of package ops, which, for example, rejects every change without a
+// confirmed member list.
 func guards(c *Case, f *ops.Facts, a action, plan ops.Plan) []blocker {
 	var list []blocker
 	block := func(why string) {
@@ -39,7 +39,7 @@ func guards(c *Case, f *ops.Facts, a action, plan ops.Plan) []blocker {
 	for _, refusal := range plan.Refusals {
 		block(refusal)
 	}
-	if troubles := f.Troubles(); len(troubles) > 0 { // also while members are being added
+	if troubles := f.Troubles(); len(troubles) > 0 { // This includes members that are still being added.
 		block("not every member is healthy: " + troubles[0])
 	}
 	if t, known := c.View.Verdict.FailureTolerance.Get(); !known || t < 1 {
@@ -73,8 +73,8 @@ func dataDiffer(c *Case, f *ops.Facts) bool {
 	return c.View.Hash != nil && cluster.IsTrue(c.View.Hash.Mismatch) || slices.ContainsFunc(f.Findings, ofMember)
 }
 
-// wentBack returns a blocker if the revision of the cluster went back. Somebody may still need the
-// history to find out what was lost.
+// wentBack returns a blocker if the cluster's revision went backwards. The key history may still be needed to
+// find out what was lost.
 func wentBack(f *ops.Facts) []blocker {
 	for _, finding := range f.Findings {
 		if finding.Member == 0 {
@@ -84,8 +84,8 @@ func wentBack(f *ops.Facts) []blocker {
 	return nil
 }
 
-// election returns a blocker if the leader has changed recently, or may have. etcd does not
-// report since when a member leads, so a process that has just started must wait.
+// election returns a blocker if the leader changed recently or may have done so. etcd does not report when
+// the leader was elected, so a process that has just started must wait.
 func election(c *Case) []blocker {
 	track := c.View.Track
 	if since, changed := track.LeaderSince.Get(); changed && c.Now.Sub(since) < minLeaderAge {
@@ -101,8 +101,8 @@ func election(c *Case) []blocker {
 	return nil
 }
 
-// unchecked returns the guards that could not be checked, and that do not hold a remedy back
-// because most clusters would then never get one.
+// unchecked lists the guards that could not be checked. They do not block a remedy, because most clusters
+// would then never be remediated.
 func unchecked(c *Case) []string {
 	var list []string
 	switch hash := c.View.Hash; {
@@ -119,7 +119,8 @@ func unchecked(c *Case) []string {
 	return list
 }
 
-// backingUp returns from which member a backup is being taken, or may be; "" if from none.
+// backingUp returns a blocking reason if a backup is being taken from a member or that cannot be ruled out,
+// and "" otherwise.
 func backingUp(f *ops.Facts) string {
 	for _, m := range f.Members {
 		d, read := f.Digests[m.ID]
@@ -127,7 +128,7 @@ func backingUp(f *ops.Facts) string {
 		switch {
 		case counted && active > 0:
 			return "a backup is being taken from " + m.Label
-		case counted, m.Status == nil: // A member that does not answer is a reason of its own.
+		case counted, m.Status == nil: // Another guard covers members that are not responding.
 		case !read || d.LacksValues(): // Complete metrics lack the counter only until the first backup.
 			return "the metrics of " + m.Label + " cannot be read, so it is unknown whether a backup is being taken from it"
 		}
@@ -135,7 +136,7 @@ func backingUp(f *ops.Facts) string {
 	return ""
 }
 
-// defragmenting returns which member is being defragmented, or "".
+// defragmenting returns a blocking reason if a member is being defragmented, and "" otherwise.
 func defragmenting(f *ops.Facts) string {
 	for i := range f.Members {
 		if m := &f.Members[i]; f.Digests[m.ID].Value(cluster.DigestDefragInflight).Or(0) > 0 {
@@ -145,7 +146,7 @@ func defragmenting(f *ops.Facts) string {
 	return ""
 }
 
-// defragmentationRisk returns why the version of a member makes a defragmentation unsafe, or "".
+// defragmentationRisk returns why a member's etcd version makes defragmentation unsafe, or "" if no version does.
 func defragmentationRisk(members []cluster.Member) string {
 	for _, m := range members {
 		if m.Status == nil {
@@ -158,7 +159,8 @@ func defragmentationRisk(members []cluster.Member) string {
 	return ""
 }
 
-// upgrading returns whether members run different versions, or may be downgraded.
+// upgrading returns a blocking reason if the members run different versions or a downgrade is enabled, and ""
+// otherwise.
 func upgrading(members []cluster.Member) string {
 	version := ""
 	for i := range members {
@@ -177,7 +179,8 @@ func upgrading(members []cluster.Member) string {
 	return ""
 }
 
-// missingBackup returns why there is no recent backup that passed a test restore, or "".
+// missingBackup returns a blocking reason unless a recent backup is known to have passed a test restore, in
+// which case it returns "".
 func missingBackup(c *Case) string {
 	b := c.View.Backups
 	switch {

@@ -15,8 +15,8 @@ const (
 	clockSkew = time.Minute
 )
 
-// limits returns what holds a remedy back although the cluster could take it: the hours of the
-// policy, the lock, and the remedies before it.
+// limits returns the blockers that do not depend on the cluster's health: the policy's hours, the lock, and
+// the limits that follow from earlier remedies.
 func limits(c *Case) []blocker {
 	var list []blocker
 	if hours := c.Policy.Hours; !hours.Contains(c.Now) {
@@ -25,7 +25,7 @@ func limits(c *Case) []blocker {
 	}
 	list = append(list, locked(c)...)
 
-	// A policy that only plans needs no login, and has no budget.
+	// A policy that only plans needs no credentials and is not rate-limited.
 	if !c.Policy.Acts() {
 		return list
 	}
@@ -58,7 +58,7 @@ func locked(c *Case) []blocker {
 	return list
 }
 
-// cooldown returns the pause after the last remedy of any policy. It begins when that has ended.
+// cooldown returns a blocker during the cooldown period, which starts when the last remedy of any policy ends.
 func cooldown(c *Case) []blocker {
 	if len(c.Record.Attempts) == 0 {
 		return nil
@@ -80,7 +80,7 @@ func cooldown(c *Case) []blocker {
 	return nil
 }
 
-// lastActivity returns when an attempt has ended, or begun if that is not recorded.
+// lastActivity returns the end time of an attempt, or its start time if no later end was recorded.
 func lastActivity(a ops.Attempt) time.Time {
 	if a.Ended.After(a.Begun) {
 		return a.Ended

@@ -86,7 +86,8 @@ func TestLimits(t *testing.T) {
 	}
 }
 
-// A failure is reported without a proposal, by any process, and only for its own problem.
+// A failure is reported even without a proposal, whichever process ran the remedy, and only until the
+// original problem is gone.
 func TestFailureIsAFactOfItsOwn(t *testing.T) {
 	s, record := acting(t), recordOf(did("x", time.Minute, false))
 	well, ill, silent := healthy(3), healthy(3, fragmented), healthy(3, down(3))
@@ -123,7 +124,8 @@ func TestFailureIsAFactOfItsOwn(t *testing.T) {
 	}
 }
 
-// A long remedy of another process is no failure, and our own operation leaves no lock behind.
+// A long-running remedy in another process is not a failure, and the lock is not stale while this process is
+// running an operation.
 func TestRunningRemedy(t *testing.T) {
 	record := recordOf(ops.Attempt{Policy: "x", Begun: noon.Add(-20 * time.Minute)})
 	record.Holders = []ops.Holder{{ID: "1", Since: noon.Add(-20 * time.Minute)}}

@@ -9,26 +9,26 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 )
 
-// Record is what a cluster keeps about operations, as this process has last read it. The zero
-// value was never read.
+// Record is this process's latest copy of the remedy history and the lock that are stored in a cluster. The
+// zero value means that they have never been read.
 type Record struct {
 	ops.Record
 
-	Read bool  // it was read at least once
-	Err  error // of the last reading; the other fields are then from an earlier one
-	Busy bool  // an operation of this process is running on the cluster
+	Read bool  // the record was read successfully at least once
+	Err  error // error of the last read; if set, the data is from an earlier read
+	Busy bool  // this process is running an operation on the cluster
 
-	noLogin bool // there is no login for operations, so it cannot be read and no remedy can run
+	noLogin bool // without operations credentials, no record can be read and no remedy can run
 }
 
-// The results of a remedy.
+// Possible results of a remedy.
 const (
 	Running = "running"
 	Helped  = "helped"
 	Failed  = "failed"
 )
 
-// Outcome is a remedy that any process has begun, with its result.
+// Outcome is a remedy that was started by any etcd-monitor process, together with its result.
 type Outcome struct {
 	ops.Attempt
 
@@ -39,8 +39,9 @@ type Outcome struct {
 func (r *Record) outcomes() []Outcome {
 	list := make([]Outcome, len(r.Attempts))
 	for i, a := range r.Attempts {
-		// The process of a remedy takes the lock before it records anything. The lock of another
-		// host can look as old, because of its clock. Release 0.1.0 has not recorded who acted.
+		// A process takes the lock before it records an attempt, so the attempt's own lock is never newer
+		// than the attempt. Clock skew can make another host's lock look just as old, so the user and host
+		// must match too. Release 0.1.0 did not record who acted.
 		holds := func(h ops.Holder) bool {
 			return !h.Since.After(a.Begun) && (a.By == "" || h.By == a.By && h.Host == a.Host)
 		}
@@ -59,12 +60,12 @@ func (r *Record) outcomes() []Outcome {
 	return list
 }
 
-// has reports whether the policy has begun a remedy since then.
+// has reports whether the policy started a remedy at or after since.
 func (r *Record) has(policy string, since time.Time) bool {
 	return slices.ContainsFunc(r.Attempts, func(a ops.Attempt) bool { return a.Policy == policy && !a.Begun.Before(since) })
 }
 
-// stopped reports whether the policy has failed too often in a row.
+// stopped reports whether the policy's last ops.MaxFailures finished remedies all failed.
 func (r *Record) stopped(policy string) bool {
 	failures := 0
 	for _, o := range r.outcomes() {
@@ -79,14 +80,14 @@ func (r *Record) stopped(policy string) bool {
 	return failures >= ops.MaxFailures
 }
 
-// maxLockAge is the age from which a lock is reported as left behind.
+// maxLockAge is the age at which a lock is reported as stale.
 const maxLockAge = 15 * time.Minute
 
-// leftBehind reports whether a lock is so old that its operation has probably crashed. A time in
-// the future must not hide that for long.
+// leftBehind reports whether a lock is so old that its operation has probably crashed. It uses the absolute
+// age, so that a timestamp in the future cannot hide a stale lock for long.
 func leftBehind(h ops.Holder, now time.Time) bool { return now.Sub(h.Since).Abs() >= maxLockAge }
 
-// flags returns the flags with which a command finds the cluster.
+// flags returns the command-line flags that select the cluster.
 func (s *Settings) flags(cluster string) string {
 	return "--config.file=" + display.ShellQuote(s.File) + " --cluster=" + display.ShellQuote(cluster)
 }

@@ -10,46 +10,46 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 )
 
-// HistoryEvents are the types of events that a Replay needs.
+// HistoryEvents lists the event types that a Replay needs.
 var HistoryEvents = []store.EventType{
 	store.ClusterConnected, store.LeaderChanged, store.AlarmRaised, store.AlarmCleared,
 	store.MemberAdded, store.MemberPromoted, store.MemberRemoved,
 }
 
-// Replay repeats the decisions for the recorded history of a cluster. History has no
-// quotas, versions and thresholds: they are taken from Now. It is assumed that no watchers
-// were behind, that no backups were being taken, and that no remedy was carried out.
-// Backups count as tested from the beginning if they were tested at all.
+// Replay runs the policies against the recorded history of a cluster. The history does not include quotas,
+// versions or thresholds, so they are taken from Now. Replay assumes that no watchers were lagging, no
+// backups were in progress and no remedy was carried out. A backup that ever passed a test restore counts as
+// tested from the moment it was taken.
 type Replay struct {
-	Settings               // with the time between two points as Interval
-	Step     time.Duration // the period that a point sums up
+	Settings               // Interval is the time between two history points
+	Step     time.Duration // the period that each point aggregates
 	Now      fleet.View    // the cluster as it is now
 	Labels   map[cluster.ID]string
-	Events   []store.Event  // of the types HistoryEvents, oldest first, until today
-	Backups  []store.Backup // those that passed a test restore
+	Events   []store.Event  // all events of the HistoryEvents types up to the present, oldest first
+	Backups  []store.Backup // the backups that passed a test restore
 
-	// The history so far: its points, the time that they stand for, and the gaps between them.
+	// Totals for the history replayed so far: the number of points, the time they represent, and the number of gaps.
 	Points int
 	Length time.Duration
 	Gaps   int
 
 	tracker Tracker
 	covered map[string]*coverageTracker // by trigger
-	last    time.Time                   // of the latest point
-	next    int                         // event
-	roles   []store.Event               // those of Events that add, promote or remove a member
+	last    time.Time                   // time of the latest point
+	next    int                         // index of the next event to apply
+	roles   []store.Event               // the events that add, promote or remove a member
 	leader  string
-	since   cluster.Opt[time.Time] // of the leader
-	full    map[string]bool        // members with the alarm NOSPACE
+	since   cluster.Opt[time.Time] // when the leader was elected
+	full    map[string]bool        // whether a member has a NOSPACE alarm, by label
 }
 
-// Next returns the new proposals at the next point of the history.
+// Next replays the next history point and returns the proposals that are new at that point.
 func (r *Replay) Next(p store.Point) []Proposal {
 	length := p.At.Sub(r.last)
 	switch {
 	case r.Points == 0:
 		length, r.roles = r.Interval, slices.DeleteFunc(slices.Clone(r.Events), func(e store.Event) bool { return !changesRole(e.Type) })
-	case length <= 0: // Two periods that are read one after the other both have the point between them.
+	case length <= 0: // Consecutive queries both return the point on their shared boundary.
 		return nil
 	case length > r.gap():
 		length = r.Interval
@@ -66,11 +66,12 @@ func (r *Replay) Next(p store.Point) []Proposal {
 	return slices.DeleteFunc(report.Proposals, func(p Proposal) bool { return !p.New })
 }
 
-// gap is the longest time between two points that does not interrupt a condition.
+// gap returns the maximum time between two points for which a condition still counts as uninterrupted.
 func (r *Replay) gap() time.Duration { return max(maxGap, 2*r.Interval) }
 
-// happened reports whether an event belongs before a point. A point has the time at which its period
-// begins, so the very first one is older than the connection that it was measured with.
+// happened reports whether an event must be applied before the point with timestamp at. A point is stamped
+// with the start of its period, so the very first point appears older than the ClusterConnected event that
+// preceded its measurements.
 func (r *Replay) happened(e *store.Event, at time.Time) bool {
 	if r.next == 0 && e.Type == store.ClusterConnected {
 		at = at.Add(r.Step)
@@ -82,8 +83,9 @@ func changesRole(t store.EventType) bool {
 	return t == store.MemberAdded || t == store.MemberPromoted || t == store.MemberRemoved
 }
 
-// wasLearner reports whether a member was a learner at that time. today is its present role, which
-// is unknown if it is no member any more. Until a member has started, events have its ID as its label.
+// wasLearner reports whether a member was a learner at the given time. today is whether it is a learner now,
+// and is unknown if it has left the cluster. Until a member has started, events identify it by its ID instead
+// of its label.
 func (r *Replay) wasLearner(m *cluster.Member, today cluster.Opt[bool], at time.Time) bool {
 	added := false
 	for i := range r.roles {
@@ -101,10 +103,10 @@ func (r *Replay) wasLearner(m *cluster.Member, today cluster.Opt[bool], at time.
 	return today.Or(added)
 }
 
-// applyEvent updates what the points do not have.
+// applyEvent updates the leader and the alarms, which history points do not record.
 func (r *Replay) applyEvent(e *store.Event) {
 	switch e.Type {
-	case store.ClusterConnected: // after a restart of etcd-monitor; active alarms follow
+	case store.ClusterConnected: // etcd-monitor restarted; events for the active alarms follow.
 		r.leader, _ = e.Data["leader"].(string)
 		r.since, r.full = cluster.Opt[time.Time]{}, nil
 	case store.LeaderChanged:
@@ -120,7 +122,7 @@ func (r *Replay) applyEvent(e *store.Event) {
 	}
 }
 
-// view returns the cluster as it was at that time.
+// view reconstructs the cluster's View at a history point.
 func (r *Replay) view(p store.Point) fleet.View {
 	view := fleet.View{
 		Quotas: r.Now.Quotas, Thresholds: r.Now.Thresholds, Labels: r.Now.Labels, Endpoints: r.Now.Endpoints, Disks: map[cluster.ID]cluster.Disk{},
@@ -155,7 +157,7 @@ func (r *Replay) view(p store.Point) fleet.View {
 
 	for label, full := range r.full {
 		listed := slices.ContainsFunc(v.Members, func(m cluster.Member) bool { return m.Label == label })
-		if full && !listed { // the events do not have the ID, and no policy needs it
+		if full && !listed { // Events lack the member ID, but no policy needs it.
 			v.StrayAlarms = []cluster.Alarm{{Member: cluster.NoMember, Type: cluster.NoSpace}}
 		}
 	}
@@ -165,7 +167,7 @@ func (r *Replay) view(p store.Point) fleet.View {
 	return view
 }
 
-// member returns a member as it was at that time. Its version is that of today.
+// member reconstructs a member's state at a history point, using the etcd version that it runs today.
 func (r *Replay) member(p store.MemberPoint, at time.Time) cluster.Member {
 	m := cluster.Member{
 		ID: p.ID, Label: cmp.Or(r.Labels[p.ID], p.ID.String()), Listed: true, Started: true,
@@ -193,7 +195,7 @@ func (r *Replay) member(p store.MemberPoint, at time.Time) cluster.Member {
 	return m
 }
 
-// backups returns what was known of the backups at that time.
+// backups reconstructs the backup status at the given time.
 func (r *Replay) backups(at time.Time) *fleet.Backups {
 	b := &fleet.Backups{OK: true, Proof: true}
 	for _, one := range r.Backups {

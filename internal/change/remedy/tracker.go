@@ -11,40 +11,40 @@ import (
 )
 
 const (
-	// maxGap is how long it may be unknown whether the conditions of a policy hold, without their
-	// duration beginning anew. A round in which a member answers too late has no figures of it.
+	// maxGap is how long a policy's conditions may be unknown before the time for which they have held is
+	// reset. Short gaps occur because a round has no figures for a member that responds too late.
 	maxGap = time.Minute
 )
 
-// Tracker follows the problems of one cluster over time. It makes no requests and has no clock.
-// The zero value is ready to use.
+// Tracker tracks the problems of one cluster over time. It makes no requests and never reads the clock. The
+// zero value is ready to use.
 type Tracker struct {
 	policies map[string]*policyState // by name
 }
 
-// policyState is what a Tracker remembers of a policy.
+// policyState is a Tracker's state for one policy.
 type policyState struct {
 	policy      config.Policy
 	first, last time.Time // when its conditions were first and last seen to hold; zero if they do not
-	proposed    bool      // there was a proposal since first
-	unblocked   bool      // there was a proposal that nothing blocked
+	proposed    bool      // a proposal has been made for the current problem
+	unblocked   bool      // an unblocked proposal has been made for it
 
-	retry    blocker // after an attempt that could not begin
+	retry    blocker // delays the retry after an attempt that could not start
 	failures failures
 }
 
 // Report is the state of remediation on one cluster.
 type Report struct {
 	Cluster   string
-	Policies  []config.Policy // those that apply
+	Policies  []config.Policy // the policies that apply to the cluster
 	Proposals []Proposal
-	// Failures has the last remedy of each policy if that has failed, until it no longer matters.
+	// Failures lists each policy's last remedy if it failed and the failure is still relevant.
 	Failures []Outcome
-	// Outcomes are the last remedies of all processes, oldest first.
+	// Outcomes lists the recent remedies run by any process, oldest first.
 	Outcomes []Outcome
-	// LeftBehind has the locks whose operations have probably crashed.
+	// LeftBehind lists the locks whose operations have probably crashed.
 	LeftBehind []ops.Holder
-	Unlock     string // the command that releases them
+	Unlock     string // the command that releases the stale locks
 	Record     Record
 }
 
@@ -58,7 +58,7 @@ func (r *Report) Due() (Proposal, bool) {
 	return Proposal{}, false
 }
 
-// Next returns what the policies would do to the cluster in its next View.
+// Next updates the Tracker with the cluster's latest View and returns what the policies would do.
 func (t *Tracker) Next(view *fleet.View, record Record, s Settings, now time.Time) Report {
 	r := Report{Cluster: view.Verdict.Cluster, Policies: s.For(view.Verdict.Cluster, view.Labels), Outcomes: record.outcomes(), Record: record}
 	for _, holder := range record.Holders {
@@ -92,8 +92,9 @@ func (t *Tracker) Next(view *fleet.View, record Record, s Settings, now time.Tim
 	return r
 }
 
-// observe updates for how long the conditions have held. One measurement against them ends that,
-// and so do other conditions after a reload, and a clock that was set back.
+// observe tracks how long the policy's conditions have held. That period is reset if the conditions are false
+// even once, if they have not been seen to hold for longer than gap, if a reload changes them, or if the
+// clock is set back.
 func (p *policyState) observe(policy config.Policy, holds cluster.Opt[bool], now time.Time, gap time.Duration) {
 	same := policy.Trigger == p.policy.Trigger && slices.Equal(policy.When.All, p.policy.When.All)
 	interrupted := now.Before(p.last) || now.Sub(p.last) > gap
@@ -110,30 +111,30 @@ func (p *policyState) observe(policy config.Policy, holds cluster.Opt[bool], now
 	}
 }
 
-// propose notes a proposal. It reports whether that is the first one for the problem, or the first
-// that nothing blocks.
+// propose records a proposal. It reports whether this is the first proposal for the problem, or the first one
+// that is not blocked.
 func (p *policyState) propose(unblocked bool) (isNew bool) {
 	isNew = !p.proposed || unblocked && !p.unblocked
 	p.proposed, p.unblocked = true, p.unblocked || unblocked
 	return isNew
 }
 
-// Fail notes that an attempt of this process has failed, because it may have been unable to record
-// that in the cluster.
+// Fail remembers a failed attempt by this process, in case the failure could not be recorded in the cluster.
 func (t *Tracker) Fail(a ops.Attempt) {
 	if p := t.policies[a.Policy]; p != nil {
 		p.failures.unrecorded = Outcome{a, Failed}
 	}
 }
 
-// Postpone holds a policy back after an attempt that could not begin, and so has no pause after it.
+// Postpone blocks a policy until the given time. It is used after an attempt that could not start, because no
+// cooldown follows such an attempt.
 func (t *Tracker) Postpone(policy, why string, until time.Time) {
 	if p := t.policies[policy]; p != nil {
 		p.retry = blocker{why: "the last attempt could not start and will be retried at " + timestamp(until) + ": " + why, until: until}
 	}
 }
 
-// active reports whether the conditions of a policy that may act hold.
+// active reports whether the conditions currently hold for any policy that is allowed to act.
 func (t *Tracker) active() bool {
 	for _, p := range t.policies {
 		if p.policy.Acts() && !p.first.IsZero() {

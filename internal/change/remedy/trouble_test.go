@@ -82,8 +82,8 @@ func silentDatabase(t *testing.T) *sql.History {
 	return h
 }
 
-// TestReplacedDuringRemedy: a cluster that waits for its turn after a reload is judged when it
-// has come, both before the remedy and after it.
+// TestReplacedDuringRemedy checks that the checks before and after a remedy wait for the first observation of
+// a cluster that a reload has replaced.
 func TestReplacedDuringRemedy(t *testing.T) {
 	for _, c := range []struct {
 		turn           time.Duration
