@@ -121,7 +121,7 @@ func (f *benchmarkFlags) run(ctx context.Context, kind string, stdout, stderr io
 		return cli.UsageError(err)
 	}
 	f.settings.Warn(stderr, slices.Concat(f.push.noEffect(gateway), f.noEffect(c, file.Benchmark()))...)
-	f.settings.WarnOfKeys(stderr, file, "benchmark.default")
+	f.settings.WarnUnusedKeys(stderr, file, "benchmark.default")
 
 	if f.push.delete {
 		return gateway.Delete(ctx, c.Cluster.Name, c.Type)

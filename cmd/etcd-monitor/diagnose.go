@@ -80,7 +80,7 @@ func (f *diagnoseFlags) run(ctx context.Context, stdout, stderr io.Writer) error
 	f.settings.Warn(stderr, unusedThresholds()...)
 	file, err := f.settings.loadAndWarn(ctx, stderr, clusterSections...)
 	if err != nil {
-		return cli.WrongHost(err, f.settings.file, f.cluster)
+		return cli.ExplainMissingConfig(err, f.settings.file, f.cluster)
 	}
 
 	file, hosts := f.settings.discoverLocalClusters(ctx, file)

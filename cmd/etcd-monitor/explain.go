@@ -68,7 +68,7 @@ func (f *explainFlags) read(ctx context.Context, stderr io.Writer) (logs.Report,
 	localHost := local.Look(ctx)
 	hosts := cli.Clusters(ctx, localHost)
 	if len(hosts) == 0 {
-		return logs.Report{}, cli.UsageError(fmt.Errorf("%w. %s", cli.NoMember(localHost), hint))
+		return logs.Report{}, cli.UsageError(fmt.Errorf("%w. %s", cli.NoMemberError(localHost), hint))
 	}
 
 	m := hosts[0].Members[0]

@@ -156,7 +156,7 @@ func memberByLabel(v *cluster.Verdict, label string) *cluster.Member {
 // works this out from the member's settings, because a member that uses TLS would log a test connection.
 func defaultEndpointResponds(ctx context.Context, defaultMember *host.Member, clientUsesTLS bool) bool {
 	if defaultMember == nil || defaultMember.InUse().Partial || defaultMember.Process.FileChanged {
-		return cli.DefaultAnswers(ctx, clientUsesTLS)
+		return cli.DefaultEndpointResponds(ctx, clientUsesTLS)
 	}
 	return clientUsesTLS != defaultMember.ServesPlainly(host.DefaultSocket)
 }

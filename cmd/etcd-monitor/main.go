@@ -39,7 +39,7 @@ func main() {
 	if !slices.Contains(os.Args, "--completion-bash") {
 		unknownVars = unknownVariables(os.Environ())
 	}
-	os.Exit(run(os.Args[1:], cli.OnScreen(os.Stdout), cli.OnScreen(os.Stderr), unknownVars...))
+	os.Exit(run(os.Args[1:], cli.WrapIfTerminal(os.Stdout), cli.WrapIfTerminal(os.Stderr), unknownVars...))
 }
 
 // run executes a command line and returns the exit code. The first interrupt shuts the program down

@@ -48,7 +48,7 @@ func addRemediesTest(remedies *kingpin.CmdClause) command {
 			if problems := c.PolicyMistakes(); len(problems) > 0 {
 				return problems
 			}
-			r.settings.WarnOfKeys(stderr, c, slices.Concat(clusterSections, []string{"remediation.policies"})...)
+			r.settings.WarnUnusedKeys(stderr, c, slices.Concat(clusterSections, []string{"remediation.policies"})...)
 			return r.run(ctx, h, c, stdout)
 		})
 	}}

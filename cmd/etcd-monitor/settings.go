@@ -121,7 +121,7 @@ func (s *settings) loadAndWarn(ctx context.Context, stderr io.Writer, sections .
 	if s.localSummary != "" {
 		fmt.Fprintln(stderr, "etcd-monitor: "+s.localSummary)
 	}
-	s.WarnOfKeys(stderr, file, sections...)
+	s.WarnUnusedKeys(stderr, file, sections...)
 	return file, nil
 }
 

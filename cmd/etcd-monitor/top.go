@@ -34,7 +34,7 @@ func addTop(a *kingpin.Application) command {
 		file, hosts := s.discoverLocalClusters(ctx, file)
 		for _, h := range hosts {
 			if len(h.Members) == 0 && h.noMemberRunning() {
-				return cli.ExitError(exitHealthUnknown, cli.NoMember(h.Host))
+				return cli.ExitError(exitHealthUnknown, cli.NoMemberError(h.Host))
 			}
 		}
 		for _, c := range file.Clusters() {

@@ -48,10 +48,10 @@ func SelectCluster(clusters []config.Cluster, name string) (config.Cluster, erro
 		name, strings.Join(names, ", "))
 }
 
-// WrongHost replaces a LoadConfig error with advice to use the exporter's host, if a cluster was named and
+// ExplainMissingConfig replaces a LoadConfig error with advice to use the exporter's host, if a cluster was named and
 // the configuration file does not exist. Commands in alerts specify both the file and the cluster, and may be
 // pasted on any host.
-func WrongHost(err error, file, name string) error {
+func ExplainMissingConfig(err error, file, name string) error {
 	if err == nil || file == "" || name == "" {
 		return err
 	}

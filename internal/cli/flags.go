@@ -70,14 +70,14 @@ func (f *TextFlag) String() string { return f.Text }
 func (f *TextFlag) IsBoolFlag() bool { return f.IsSwitch }
 
 // Duration returns a parser for durations that rejects values below the given minimum.
-func Duration(least time.Duration) func(string) (time.Duration, error) {
+func Duration(minimum time.Duration) func(string) (time.Duration, error) {
 	return func(s string) (time.Duration, error) {
 		d, err := config.ParseDuration(s)
 		if err != nil {
 			return 0, fmt.Errorf("%q %w", s, err)
 		}
-		if d < least {
-			return 0, fmt.Errorf("%s is less than %s", s, least)
+		if d < minimum {
+			return 0, fmt.Errorf("%s is less than %s", s, minimum)
 		}
 		return d, nil
 	}

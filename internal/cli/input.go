@@ -58,12 +58,12 @@ func (in *Input) Record(cmd *kingpin.CmdClause) {
 				in.Note(f.Model().Name, *e.Value)
 			}
 		}
-		in.noteVariables(cmd.Model().Flags)
+		in.recordVariables(cmd.Model().Flags)
 		return nil
 	})
 }
 
-func (in *Input) noteVariables(flags []*kingpin.FlagModel) {
+func (in *Input) recordVariables(flags []*kingpin.FlagModel) {
 	in.variables = map[string]string{}
 	for _, f := range flags {
 		if _, key := f.Value.(*KeyFlag); !key && os.Getenv(f.Envar) != "" && !in.Has(f.Name) {
@@ -119,9 +119,9 @@ func NoEffectWarning(o config.Origin, why string) config.Warning {
 // Warn prints a warning for each given flag that has no effect.
 func (in *Input) Warn(stderr io.Writer, rows ...NoEffect) { in.Print(stderr, in.Ignored(rows...)) }
 
-// WarnOfKeys warns about configuration keys in the given sections that have no effect. Keys in other sections
+// WarnUnusedKeys warns about configuration keys in the given sections that have no effect. Keys in other sections
 // belong to other commands, whose flags may supply what those keys need.
-func (in *Input) WarnOfKeys(stderr io.Writer, file *config.File, sections ...string) {
+func (in *Input) WarnUnusedKeys(stderr io.Writer, file *config.File, sections ...string) {
 	in.Print(stderr, slices.DeleteFunc(file.Ignored(), func(w config.Warning) bool {
 		return !slices.ContainsFunc(sections, func(s string) bool {
 			return w.Key == s || strings.HasPrefix(w.Key, s+".") || strings.HasPrefix(w.Key, s+"[")

@@ -35,7 +35,7 @@ func LocalMembers(ctx context.Context, file *config.File) (_ *config.File, _ map
 	here := local.Look(ctx)
 	hosts := Clusters(ctx, here)
 	if len(hosts) == 0 {
-		return nil, nil, "", fmt.Errorf("--local: %w", NoMember(here))
+		return nil, nil, "", fmt.Errorf("--local: %w", NoMemberError(here))
 	}
 
 	clusters := host.Reach(hosts, file.Clusters()[0])
@@ -68,7 +68,7 @@ func Clusters(ctx context.Context, here *host.Host) []*host.Host {
 	// A container with its own network may be exposed at the default endpoint by a proxy or a firewall rule.
 	for _, h := range hosts {
 		if m := h.Members[0]; silent && m.OwnNetwork {
-			silent = !DefaultAnswers(ctx, strings.HasPrefix(m.Connection.Endpoint, "https:"))
+			silent = !DefaultEndpointResponds(ctx, strings.HasPrefix(m.Connection.Endpoint, "https:"))
 		}
 	}
 
@@ -87,8 +87,8 @@ func Doubts(h *host.Host) (text string) {
 	return text
 }
 
-// NoMember returns an error that explains why no usable member was found on this host.
-func NoMember(here *host.Host) error {
+// NoMemberError returns an error that explains why no usable member was found on this host.
+func NoMemberError(here *host.Host) error {
 	switch {
 	case len(here.Denied) > 0:
 		return fmt.Errorf("permission denied reading %s: use sudo", here.Denied[0])
@@ -102,21 +102,21 @@ func NoMember(here *host.Host) error {
 // responding. Otherwise it returns "". encrypted means that the caller uses TLS regardless of the
 // configuration.
 func LocalHint(ctx context.Context, file *config.File, encrypted bool) string {
-	if file.NamesEndpoints() || DefaultAnswers(ctx, encrypted || file.Clusters()[0].TLS.Enabled) {
+	if file.NamesEndpoints() || DefaultEndpointResponds(ctx, encrypted || file.Clusters()[0].TLS.Enabled) {
 		return ""
 	}
 	return "No etcd is responding at the default endpoint, " + config.DefaultEndpoint +
 		". Set --endpoints, or add --local to use the etcd on this host."
 }
 
-// answerLimit is the timeout for probing the default endpoint. It allows one round trip through a tunnel, and
+// defaultProbeTimeout is the timeout for probing the default endpoint. It allows one round trip through a tunnel, and
 // uses only half of the one second in which diagnose reports on a member that fails to start.
-const answerLimit = 500 * time.Millisecond
+const defaultProbeTimeout = 500 * time.Millisecond
 
-// DefaultAnswers reports whether a gRPC server is listening at the default endpoint. If encrypted is true,
+// DefaultEndpointResponds reports whether a gRPC server is listening at the default endpoint. If encrypted is true,
 // any server that accepts the TCP connection counts.
-func DefaultAnswers(ctx context.Context, encrypted bool) bool {
-	ctx, cancel := context.WithTimeout(ctx, answerLimit)
+func DefaultEndpointResponds(ctx context.Context, encrypted bool) bool {
+	ctx, cancel := context.WithTimeout(ctx, defaultProbeTimeout)
 	defer cancel()
 	conn, err := new(net.Dialer).DialContext(ctx, "tcp", config.DefaultEndpoint)
 	if err != nil {

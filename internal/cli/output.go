@@ -54,9 +54,9 @@ func (h helpWriter) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// CanFill reports whether w is a regular file or a device other than the null device. Writes to these can
+// IsFileOrDevice reports whether w is a regular file or a device other than the null device. Writes to these can
 // fail silently, whereas a broken pipe raises a signal.
-func CanFill(w io.Writer) bool {
+func IsFileOrDevice(w io.Writer) bool {
 	info := fileInfo(w)
 	if info == nil {
 		return false

@@ -14,14 +14,14 @@ import (
 // can contain one.
 const loneDash = "\x00"
 
-// outputs lists the flags for which "-" means the same as an empty string: no output file.
-var outputs = []string{"--out", "--output", "--file"}
+// outputFileFlags lists the flags for which "-" means the same as an empty string: no output file.
+var outputFileFlags = []string{"--out", "--output", "--file"}
 
 // Parse is like app.Parse, but preserves a lone "-" as the value of an argument or flag.
 func Parse(app *kingpin.Application, args []string) (command string, err error) {
 	line := slices.Clone(args)
 	for i := 1; i < len(args); i++ {
-		if args[i] == "-" && !slices.Contains(outputs, args[i-1]) {
+		if args[i] == "-" && !slices.Contains(outputFileFlags, args[i-1]) {
 			line[i] = loneDash
 		}
 	}
@@ -39,22 +39,22 @@ func Parse(app *kingpin.Application, args []string) (command string, err error) 
 		}
 		switch c := e.Clause.(type) {
 		case *kingpin.ArgClause:
-			c.SetValue(dashed{c.Model().Value})
+			c.SetValue(dashRestorer{c.Model().Value})
 		case *kingpin.FlagClause:
-			c.SetValue(dashed{c.Model().Value})
+			c.SetValue(dashRestorer{c.Model().Value})
 		}
 	}
 	return app.Parse(line)
 }
 
-// dashed wraps a kingpin.Value and converts loneDash back to "-".
-type dashed struct{ kingpin.Value }
+// dashRestorer wraps a kingpin.Value and converts loneDash back to "-".
+type dashRestorer struct{ kingpin.Value }
 
 // Set implements kingpin.Value.
-func (d dashed) Set(s string) error { return d.Value.Set(strings.ReplaceAll(s, loneDash, "-")) }
+func (d dashRestorer) Set(s string) error { return d.Value.Set(strings.ReplaceAll(s, loneDash, "-")) }
 
 // IsCumulative reports whether the wrapped flag or argument can be repeated.
-func (d dashed) IsCumulative() bool {
+func (d dashRestorer) IsCumulative() bool {
 	c, ok := d.Value.(interface{ IsCumulative() bool })
 	return ok && c.IsCumulative()
 }

@@ -17,9 +17,9 @@ var (
 	unexpectedWord = regexp.MustCompile(`^unexpected ([\w-]+)$`)
 )
 
-// replaced contains hints for flags that etcd, etcdctl or etcdutl accepts but etcd-monitor does not. A key is
+// unknownFlagHints contains hints for flags that etcd, etcdctl or etcdutl accepts but etcd-monitor does not. A key is
 // a flag, a command followed by a flag, or just a command, which covers all its unknown flags.
-var replaced = map[string]string{
+var unknownFlagHints = map[string]string{
 	"--ca-file": "use --cacert", "--trusted-ca-file": "use --cacert", "--cert-file": "use --cert", "--key-file": "use --key",
 	"--user":     "use --username with --password-file, or set ETCDCTL_USER",
 	"--password": "use --password-file, or set ETCDCTL_PASSWORD",
@@ -40,10 +40,10 @@ func Suggest(app *kingpin.Application, err error) error {
 	}
 
 	flags := slices.Clone(model.Flags)
-	instead := replaced["--"+m[1]]
+	instead := unknownFlagHints["--"+m[1]]
 	for _, c := range model.Commands {
 		flags = append(flags, c.Flags...)
-		instead = cmp.Or(instead, replaced[c.Name+" --"+m[1]], replaced[c.Name])
+		instead = cmp.Or(instead, unknownFlagHints[c.Name+" --"+m[1]], unknownFlagHints[c.Name])
 	}
 	if instead != "" {
 		return fmt.Errorf("%w: %s", err, instead)

@@ -19,8 +19,8 @@ func NewScreen(file *os.File) *Screen {
 	return &Screen{VisibleWriter: textfile.VisibleWriter{To: file}, file: file}
 }
 
-// OnScreen wraps file in a Screen if it is a terminal. Otherwise it returns file unchanged.
-func OnScreen(file *os.File) io.Writer {
+// WrapIfTerminal wraps file in a Screen if it is a terminal. Otherwise it returns file unchanged.
+func WrapIfTerminal(file *os.File) io.Writer {
 	if !IsTerminal(file) {
 		return file
 	}

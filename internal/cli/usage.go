@@ -93,7 +93,7 @@ func groupFlags(own, all []*kingpin.FlagModel) []flagGroup {
 		if f.Hidden {
 			continue
 		}
-		title := titleOf(f)
+		title := groupTitle(f)
 		if title == "" {
 			title = inheritedFlags
 			if slices.ContainsFunc(own, func(o *kingpin.FlagModel) bool { return o.Name == f.Name }) {
@@ -112,8 +112,8 @@ func groupFlags(own, all []*kingpin.FlagModel) []flagGroup {
 	return groups
 }
 
-// titleOf returns the title of the group that f belongs to, or "" if no group matches.
-func titleOf(f *kingpin.FlagModel) string {
+// groupTitle returns the title of the group that f belongs to, or "" if no group matches.
+func groupTitle(f *kingpin.FlagModel) string {
 	key, isKey := f.Value.(*KeyFlag)
 	title, longest := "", 0
 	for _, g := range flagGroups {
@@ -138,13 +138,13 @@ func withDefaults(flags []*kingpin.FlagModel) []*kingpin.FlagModel {
 	for i, f := range flags {
 		shown[i] = new(*f)
 		if f.IsBoolFlag() && f.Name != "help" && f.Name != "version" && !strings.Contains(f.Help, "Default: ") {
-			shown[i].Help += " Default: " + defaultOfSwitch(f) + "."
+			shown[i].Help += " Default: " + boolFlagDefault(f) + "."
 		}
 	}
 	return shown
 }
 
-func defaultOfSwitch(f *kingpin.FlagModel) string {
+func boolFlagDefault(f *kingpin.FlagModel) string {
 	text := cmp.Or(strings.Join(f.Default, ""), "false")
 	if key, isKey := f.Value.(*KeyFlag); isKey {
 		text = cmp.Or(key.Derived, text)

@@ -158,7 +158,7 @@ func outputsFor(args []string, stdout, stderr io.Writer) (out, errs io.Writer) {
 	switch {
 	case slices.Contains(needsTerminal, command):
 		return cli.Direct(stdout), cli.Direct(stderr)
-	case !cli.CanFill(stdout), command == "make-mirror": // make-mirror prints too rarely to notice that this process was killed
+	case !cli.IsFileOrDevice(stdout), command == "make-mirror": // make-mirror prints too rarely to notice that this process was killed
 		return cli.Unchecked(stdout), stderr
 	case cli.SameFile(stdout, stderr): // sharing one pipe preserves the order of the lines
 		return stdout, stdout

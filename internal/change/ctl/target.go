@@ -123,7 +123,7 @@ func (t *target) config(ctx context.Context) (_ *config.File, err error) {
 			fmt.Fprint(t.stderr, shellComment("etcd-monitor: "+found))
 		}
 	}
-	return t.loadedConfig, cli.WrongHost(err, t.file, t.name)
+	return t.loadedConfig, cli.ExplainMissingConfig(err, t.file, t.name)
 }
 
 // configuredCluster returns the selected cluster's configuration with the credentials chosen by --login. The
@@ -174,7 +174,7 @@ func (t *target) warnUnusedSettings(file *config.File, c config.Cluster) {
 	})
 	if len(t.endpoints) == 0 && t.srvDomain == "" && !t.hasOwnEndpoints { // the keys may have an effect with endpoints from flags
 		i := slices.IndexFunc(file.Clusters(), func(other config.Cluster) bool { return other.Name == c.Name })
-		t.WarnOfKeys(t.stderr, file, "etcd", fmt.Sprintf("clusters[%d]", i))
+		t.WarnUnusedKeys(t.stderr, file, "etcd", fmt.Sprintf("clusters[%d]", i))
 	}
 }
 
