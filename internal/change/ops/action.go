@@ -15,35 +15,34 @@ import (
 // Action is the kind of a step.
 type Action string
 
-// All actions.
+// The actions that a step can perform.
 const (
-	MoveLeader      Action = "move_leader"      // the member hands over the leadership
-	Defrag          Action = "defragment"       // one member
-	Compact         Action = "compact"          // the key history, up to a revision
-	Disarm          Action = "disarm"           // the alarm NOSPACE
-	DisarmCorrupt   Action = "disarm_corrupt"   // the alarm CORRUPT, if all members have the same data
-	RemoveMember    Action = "remove_member"    // from the member list
+	MoveLeader      Action = "move_leader"      // transfer leadership away from the member
+	Defrag          Action = "defragment"       // defragment one member
+	Compact         Action = "compact"          // compact the key history up to a revision
+	Disarm          Action = "disarm"           // disarm the NOSPACE alarm
+	DisarmCorrupt   Action = "disarm_corrupt"   // disarm the CORRUPT alarm if all members have the same data
+	RemoveMember    Action = "remove_member"    // remove the member from the member list
 	AddLearner      Action = "add_learner"      // add a member that does not vote yet
-	AwaitMember     Action = "await_member"     // wait until the operator has started it and it has caught up
+	AwaitMember     Action = "await_member"     // wait until the new member has started and caught up
 	PromoteMember   Action = "promote_member"   // make a learner a voter
-	UpdateMember    Action = "update_member"    // change its peer URLs
-	EnableDowngrade Action = "enable_downgrade" // of the whole cluster
-	CreateKeys      Action = "create_keys"      // keys that do not exist
+	UpdateMember    Action = "update_member"    // change the member's peer URLs
+	EnableDowngrade Action = "enable_downgrade" // enable a downgrade of the whole cluster
+	CreateKeys      Action = "create_keys"      // create keys that do not exist
 )
 
-// clusterClient has the calls to the cluster that steps need. [Cluster] implements it, and tests replace it.
+// clusterClient is the set of cluster calls that steps need. [Cluster] implements it, and tests use fakes.
 type clusterClient interface {
-	// observe queries all members, and returns facts that are no older than the
-	// call.
+	// observe queries all members and returns facts that were gathered after the call began.
 	observe(context.Context) (Facts, error)
-	// compare hashes the data of the members, for these facts and all later ones.
+	// compare hashes the members' data. The result is stored in the given facts and included in later observations.
 	compare(context.Context, *Facts)
-	// lock prevents other operations from changing the cluster; see lock.
+	// lock takes the cluster lock, which prevents other operations from changing the cluster; see lock.go.
 	lock(ctx context.Context, operation string) (heldLock, error)
-	// attempts returns the last remedies, oldest first; saveAttempts replaces their record.
+	// attempts returns the remedy history, oldest first, and saveAttempts overwrites it.
 	attempts(context.Context) ([]Attempt, error)
 	saveAttempts(context.Context, []Attempt) error
-	// clients measures how long clients have to wait, until it is stopped.
+	// clients starts simulated clients that measure read latency until they are stopped.
 	clients(Facts) *clients
 
 	defragment(context.Context, cluster.ID) error
@@ -56,32 +55,37 @@ type clusterClient interface {
 	promote(context.Context, cluster.ID) error
 	updateMember(ctx context.Context, id cluster.ID, peerURLs []string) error
 	enableDowngrade(ctx context.Context, to cluster.Release) error
-	// create creates all keys and returns the revision, or none and returns those that exist.
+	// create creates all the keys atomically and returns the revision. If any of them already exists, it
+	// creates nothing and returns the existing keys.
 	create(context.Context, []keyValue) (revision int64, existing map[string]bool, err error)
-	// readBack returns a response for each key.
+	// readBack reads the keys and returns one response per key, in the same order.
 	readBack(context.Context, []keyValue) ([]*pb.RangeResponse, error)
 }
 
-// heldLock is a lock that was taken.
+// heldLock is a cluster lock that this process has acquired.
 type heldLock interface {
 	// checkHeld returns an error if we no longer hold the lock.
 	checkHeld(context.Context) error
 	release(context.Context) error
-	// leftovers describes the notes of the operation that remain after the release, and how to delete them.
+	// leftovers describes any notes (see notes.go) that the operation has left in the cluster after releasing
+	// the lock, and how to delete them.
 	leftovers(context.Context) ([]string, error)
 }
 
-// A stepHandler implements an action. The runner waits until check passes, calls do, and waits
-// until nothing is pending.
+// A stepHandler implements an action. The runner waits until check passes, calls do, and then waits until
+// pending returns nil.
 type stepHandler struct {
 	// check returns an error if the step must not be done now.
 	check func(*Facts, *Step) error
-	// needless reports whether there is nothing left to do; nil means never.
+	// needless reports whether the step can be skipped because there is nothing left to do. If the field is
+	// nil, the step is never skipped.
 	needless func(*Facts, *Step) bool
 	do       func(context.Context, clusterClient, *Facts, *Step) error
-	// unfinished reports whether do must be called again, after another check; nil means never.
+	// unfinished reports whether do must be called again, after another check. If the field is nil, do is
+	// called once.
 	unfinished func(*Step) bool
-	// pending returns what is still missing before the next step may start, or nil.
+	// pending returns an error that describes what must still happen before the next step may start, or nil
+	// if the step has taken effect.
 	pending func(*Facts, *Step) error
 }
 
@@ -199,7 +203,7 @@ var stepHandlers = map[Action]stepHandler{
 
 func noCheck(*Facts, *Step) error { return nil }
 
-// errorIf returns an error with that text if the condition is true.
+// errorIf returns an error with the given text if condition is true, and nil otherwise.
 func errorIf(condition bool, text string) error {
 	if condition {
 		return errors.New(text)
@@ -207,7 +211,7 @@ func errorIf(condition bool, text string) error {
 	return nil
 }
 
-// checkHealthy returns an error if the member of the step is gone or in trouble.
+// checkHealthy returns an error if the step's member is unhealthy or has left the cluster.
 func (f *Facts) checkHealthy(s *Step) error {
 	m := f.Member(s.member)
 	if m == nil {
@@ -219,8 +223,8 @@ func (f *Facts) checkHealthy(s *Step) error {
 	return nil
 }
 
-// gainTooSmall reports whether the member of the step would free too little by now, because
-// it was defragmented since the plan was made.
+// gainTooSmall reports whether defragmenting the step's member would free less than the minimum, as happens
+// if the member was defragmented after the plan was made. It returns false while the NOSPACE alarm is active.
 func (f *Facts) gainTooSmall(s *Step) bool {
 	m := f.Member(s.member)
 	if m == nil || f.NoSpace() {
@@ -230,8 +234,7 @@ func (f *Facts) gainTooSmall(s *Step) bool {
 	return known && d.gain() < s.minGain
 }
 
-// checkTransfer returns an error if the member of the step cannot hand over the
-// leadership.
+// checkTransfer returns an error if the step's member cannot transfer leadership.
 func (f *Facts) checkTransfer(s *Step) error {
 	if f.transfereeOf(s) == nil {
 		return errNoTransferee
@@ -252,7 +255,8 @@ func transferLeadership(ctx context.Context, c clusterClient, f *Facts, s *Step)
 	return c.moveLeader(ctx, s.member, transferee.ID)
 }
 
-// promote waits only briefly for a learner that may be dead, because a step cannot be interrupted.
+// promote promotes the step's learner. If no endpoint reaches the learner, it may be dead, so promote uses a
+// short timeout because a step cannot be interrupted.
 func promote(ctx context.Context, c clusterClient, f *Facts, s *Step) error {
 	if s.unreached {
 		var cancel context.CancelFunc
@@ -267,8 +271,7 @@ func promote(ctx context.Context, c clusterClient, f *Facts, s *Step) error {
 	return err
 }
 
-// transfereeOf returns the member that takes over the leadership in this step, or nil if it
-// cannot.
+// transfereeOf returns the member that the step transfers leadership to, or nil if there is no eligible member.
 func (f *Facts) transfereeOf(s *Step) *cluster.Member {
 	if s.transferee == 0 {
 		return f.bestTransferee(s.member)
@@ -279,5 +282,5 @@ func (f *Facts) transfereeOf(s *Step) *cluster.Member {
 	return nil
 }
 
-// warningError is what went wrong in a call that has nevertheless made its change.
+// warningError wraps a non-fatal error: the call that returned it has still made its change.
 type warningError struct{ error }

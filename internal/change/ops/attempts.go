@@ -15,46 +15,47 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// The last remedies are a note beside the lock, whose holder alone changes them.
+// The remedy history is stored in the cluster as a note (see notes.go), like the lock. Only the lock holder
+// changes it.
 const (
 	attemptsKey  = "/etcd-monitor/remedies"
 	attemptsRole = "etcd-monitor-remedies "
 )
 
-// Attempt is a remedy that was begun, as it is kept in the cluster.
+// Attempt is one run of a remedy, as stored in the cluster's remedy history.
 type Attempt struct {
 	Policy string    `json:"policy"`
 	Begun  time.Time `json:"begun"`
-	Helped bool      `json:"helped"` // false also while it runs, and if the process was killed
+	Helped bool      `json:"helped"` // also false while running, or if the process was killed
 
-	// Release 0.1.0 has not recorded the other fields.
+	// Release 0.1.0 did not record the fields below.
 	Ended   time.Time `json:"ended,omitzero"`
 	Failure string    `json:"failure,omitempty"`
 	By      string    `json:"by,omitempty"`
 	Host    string    `json:"host,omitempty"`
 }
 
-// Open reports whether no result of the attempt is recorded.
+// Open reports whether the attempt has no recorded result.
 func (a Attempt) Open() bool { return !a.Helped && a.Ended.IsZero() }
 
-// Record is what a cluster keeps about operations.
+// Record is the state that operations store in a cluster: the remedy history and the lock.
 type Record struct {
-	Attempts []Attempt // the last remedies, oldest first
-	Holders  []Holder  // of the lock; none if it is free
+	Attempts []Attempt // the remedy history, oldest first
+	Holders  []Holder  // the lock holders; empty if the lock is free
 }
 
-// MaxFailures is the number of failures in a row after which a policy stops. The record keeps as
-// many attempts of each policy, however old they are.
+// MaxFailures is the number of consecutive failures after which a policy stops. The remedy history keeps at
+// least this many of each policy's latest attempts, regardless of their age.
 const MaxFailures = 3
 
-// WithAttempt returns the record of remedies with one more, and without those that no limit needs
-// any longer.
+// WithAttempt returns the remedy history with next appended. It drops old attempts that count towards neither
+// the daily limit nor [MaxFailures].
 func WithAttempt(past []Attempt, next Attempt) []Attempt {
 	kept := []Attempt{next}
 	count := map[string]int{next.Policy: 1}
 	for _, a := range slices.Backward(past) {
 		count[a.Policy]++
-		if count[a.Policy] <= MaxFailures || next.Begun.Sub(a.Begun) < 25*time.Hour { // a day, and an hour for other clocks
+		if count[a.Policy] <= MaxFailures || next.Begun.Sub(a.Begun) < 25*time.Hour { // a day, plus an hour for clock skew
 			kept = append(kept, a)
 		}
 	}
@@ -63,7 +64,7 @@ func WithAttempt(past []Attempt, next Attempt) []Attempt {
 	return kept
 }
 
-// Record reads the record of a cluster, with the login for operations.
+// Record reads a cluster's remedy history and lock holders, using the operations credentials.
 func (j *Jobs) Record(ctx context.Context, settings config.Cluster) (r Record, err error) {
 	c, err := j.open(settings, "")
 	if err != nil {
@@ -71,7 +72,7 @@ func (j *Jobs) Record(ctx context.Context, settings config.Cluster) (r Record, e
 	}
 	defer c.Close()
 
-	c.last = Facts{Verdict: c.observer.Observe(ctx).Verdict} // Nobody else has this Cluster.
+	c.last = Facts{Verdict: c.observer.Observe(ctx).Verdict} // c is not shared, so no locking is needed.
 	r, err = readRecord(ctx, c.attempts, c.Holders)
 	if errors.Is(err, rpctypes.ErrPermissionDenied) {
 		err = errNeedsRoot
@@ -79,7 +80,7 @@ func (j *Jobs) Record(ctx context.Context, settings config.Cluster) (r Record, e
 	return r, err
 }
 
-// readRecord reads the two parts of a record so that they fit together.
+// readRecord reads the remedy history and the lock holders so that they are consistent with each other.
 func readRecord(ctx context.Context, attempts func(context.Context) ([]Attempt, error), holders func(context.Context) ([]Holder, error)) (r Record, err error) {
 	if r.Attempts, err = attempts(ctx); err != nil {
 		return Record{}, err
@@ -88,8 +89,9 @@ func readRecord(ctx context.Context, attempts func(context.Context) ([]Attempt, 
 		return Record{}, err
 	}
 
-	// A remedy that has ended between the two reads would look as if it had been killed, whether
-	// the lock is free by then or has passed to another operation.
+	// Read the history again if its last attempt has no result. A remedy that finished between the two reads
+	// would otherwise appear to have been killed, because the lock is by then free or held by another
+	// operation.
 	if n := len(r.Attempts); n > 0 && r.Attempts[n-1].Open() {
 		r.Attempts, err = attempts(ctx)
 	}
@@ -98,8 +100,8 @@ func readRecord(ctx context.Context, attempts func(context.Context) ([]Attempt, 
 
 var errBadRecord = errors.New("the stored remedy history is invalid; delete it with `etcd-monitor remedies reset`")
 
-// Forget removes the record of the last remedies, so that policies which were stopped can act
-// again. It takes the lock, because a remedy that is running would write the record back.
+// Forget deletes the remedy history, so that stopped policies can act again. It takes the lock, because a
+// running remedy would write the history back.
 func (c *Cluster) Forget(ctx context.Context) (err error) {
 	if _, err := c.Observe(ctx); err != nil {
 		return err
@@ -127,8 +129,8 @@ func (c *Cluster) attempts(ctx context.Context) ([]Attempt, error) {
 	return newest(texts)
 }
 
-// newest returns the record with the latest attempt. There are several if the process was
-// killed while it replaced one.
+// newest parses the stored copies of the remedy history and returns the most recent copy. Several copies
+// exist if a process was killed while it was replacing the history.
 func newest(texts []string) (list []Attempt, err error) {
 	for _, text := range texts {
 		var one []Attempt
@@ -142,8 +144,8 @@ func newest(texts []string) (list []Attempt, err error) {
 	return list, nil
 }
 
-// later reports whether a was recorded after b. An attempt is recorded at its beginning and at its
-// end, and once more if it turns out to have failed after all.
+// later reports whether a was recorded after b. An attempt is recorded when it begins, when it ends, and once
+// more if it is later found to have failed.
 func later(a, b Attempt) bool {
 	return a.Begun.After(b.Begun) || a.Begun.Equal(b.Begun) && (b.Open() || a.Ended.After(b.Ended))
 }

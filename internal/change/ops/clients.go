@@ -12,18 +12,18 @@ import (
 // clientPause is the pause between two simulated client reads.
 const clientPause = 20 * time.Millisecond
 
-// clients are simulated, to measure how long real ones have to wait during a step.
-// They make linearizable reads through every voting member, one at a time.
+// clients is a set of simulated clients that measure how long real clients have to wait during a step. There
+// is one per member, and each makes one linearizable read at a time.
 type clients struct {
 	cancel context.CancelFunc
 	all    sync.WaitGroup
 
 	ids    []cluster.ID
-	waited []time.Duration // the longest read through each of ids; only its client uses it until stop
+	waited []time.Duration // the longest read per member of ids; owned by its goroutine until stop
 }
 
-// newClients starts to measure. read makes one read and returns when it has
-// ended, or its context has.
+// newClients starts a simulated client for each member. read must perform a single read and return when the
+// read completes or its context is cancelled.
 func newClients(ids []cluster.ID, read func(context.Context, cluster.ID)) *clients {
 	ctx, cancel := context.WithCancel(context.Background())
 	c := &clients{cancel: cancel, ids: ids, waited: make([]time.Duration, len(ids))}
@@ -40,8 +40,8 @@ func newClients(ids []cluster.ID, read func(context.Context, cluster.ID)) *clien
 	return c
 }
 
-// stop ends the reads. It returns the longest wait of a read through the member own, and
-// through any other, in seconds. A read that was still waiting counts too.
+// stop stops the clients. It returns the longest read through the member own and the longest read through any
+// other member, in seconds. Reads that were still in flight are included.
 func (c *clients) stop(own cluster.ID) (through, others float64) {
 	c.cancel()
 	c.all.Wait()

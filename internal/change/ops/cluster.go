@@ -27,20 +27,19 @@ import (
 const (
 	// callTimeout bounds a call that needs a quorum.
 	callTimeout = 7 * time.Second
-	// standstillTimeout bounds a defragmentation or compaction. It is long enough
-	// for hundreds of gigabytes. If a member dies meanwhile, pings detect that
-	// much earlier.
+	// standstillTimeout bounds a defragmentation or compaction. It is long enough for hundreds of gigabytes.
+	// If the member dies during the call, keepalive pings detect the failure much sooner.
 	standstillTimeout = 2 * time.Hour
-	// findTimeout is how long to search for members that no endpoint leads to.
+	// findTimeout is how long to wait for the discovery of members that no configured endpoint reaches.
 	findTimeout = 5 * time.Second
 	// metricsAge is the maximum age of the members' own metrics.
 	metricsAge = 5 * time.Second
 )
 
-// Options say which cluster to change, and on whose behalf.
+// Options specify which cluster to change, and on whose behalf.
 type Options struct {
-	Cluster  config.Cluster // with the credentials for operations
-	By       string         // user who started the operation, for the lock
+	Cluster  config.Cluster // must contain the operations credentials
+	By       string         // the user who started the operation, recorded in the lock
 	Logger   *slog.Logger
 	Timeouts Timeouts // default DefaultTimeouts
 	// Ctl, Trust and Local are passed on to the [Facts].
@@ -61,7 +60,7 @@ type Cluster struct {
 	kubernetes cluster.Opt[bool]
 	names      map[cluster.ID]string // see addedNames
 	stale      []cluster.ID          // see staleNames
-	compared   *Comparison           // the last one; nil before the first
+	compared   *Comparison           // the latest comparison; nil if there has been none
 }
 
 // Open returns a Cluster. It is not an error if the cluster cannot be reached.
@@ -81,10 +80,10 @@ func Open(o Options) (*Cluster, error) {
 	}, nil
 }
 
-// Settings returns those with which the cluster was opened.
+// Settings returns the configuration that the cluster was opened with.
 func (c *Cluster) Settings() config.Cluster { return c.opts.Cluster }
 
-// Close ends all connections.
+// Close closes all connections to the cluster.
 func (c *Cluster) Close() {
 	c.mu.Lock()
 	conns := c.conns
@@ -150,8 +149,8 @@ func (c *Cluster) observe(ctx context.Context) (Facts, error) {
 	return f, nil
 }
 
-// Plan plans an operation for the current state of the cluster. It calls incomplete if the plan
-// lacks the largest prefixes, although it should have them.
+// Plan plans an operation for the current state of the cluster. If the plan should list the largest key
+// prefixes and they cannot all be read, Plan calls incomplete with the error.
 func (c *Cluster) Plan(ctx context.Context, o Operation, f Facts, incomplete func(error)) Plan {
 	if _, wanted := o.(RepairNoSpace); wanted && len(f.healthyVoters()) > 0 {
 		var err error
@@ -165,10 +164,10 @@ func (c *Cluster) Plan(ctx context.Context, o Operation, f Facts, incomplete fun
 	return o.Plan(f)
 }
 
-// Run carries out a plan as far as that is safe, and calls onProgress after every
-// change. It returns an error unless everything was done: Locked if another
-// operation is running, Refused if the cluster no longer allows the plan. If ctx
-// ends, Run stops between two steps.
+// Run executes a plan for as long as it is safe to continue, and calls onProgress whenever the result
+// changes. It returns an error unless every step was completed. The error is [Locked] if another operation is
+// running, and [Refused] if the cluster's state no longer allows the plan. If ctx is cancelled, Run stops
+// between two steps.
 func (c *Cluster) Run(ctx context.Context, o Operation, p Plan, onProgress func(Result)) (Result, error) {
 	if _, err := c.Observe(ctx); err != nil { // the lock needs to know the members
 		return Result{Operation: p.Operation, Cluster: p.Cluster, State: Failed, Error: err.Error(), Started: time.Now().UTC(), Steps: []StepResult{}}, err
@@ -177,7 +176,7 @@ func (c *Cluster) Run(ctx context.Context, o Operation, p Plan, onProgress func(
 	return r.run(ctx, o, p)
 }
 
-// conn returns a connection that leads to the member.
+// conn returns a cached or new connection to the member.
 func (c *Cluster) conn(id cluster.ID) (*etcd.Conn, error) {
 	for _, e := range c.observer.Members() {
 		if e.Member != id {
@@ -197,8 +196,7 @@ func (c *Cluster) conn(id cluster.ID) (*etcd.Conn, error) {
 	return nil, fmt.Errorf("no endpoint reaches member %s; add its client URL to the endpoints", id)
 }
 
-// callMember makes one call through that member, after checking that the connection leads
-// to it.
+// callMember makes a single call to the given member, after verifying that the connection really reaches that member.
 func (c *Cluster) callMember(ctx context.Context, id cluster.ID, limit time.Duration, call func(context.Context, *etcd.Conn) error) error {
 	conn, err := c.conn(id)
 	if err != nil {
@@ -218,8 +216,8 @@ func (c *Cluster) callMember(ctx context.Context, id cluster.ID, limit time.Dura
 	return conn.Call(ctx, func(ctx context.Context) error { return call(ctx, conn) })
 }
 
-// retry makes a call through one member after the other until etcd returns
-// success or a final error. The call may be executed several times.
+// retry tries the call on each voter in turn until it succeeds, fails with a non-retryable error, or ctx
+// ends. etcd may execute the call more than once.
 func (c *Cluster) retry(ctx context.Context, call func(context.Context, *etcd.Conn) error) error {
 	err := errors.New("no member of the cluster could be reached")
 	for {
@@ -246,7 +244,7 @@ func (c *Cluster) retry(ctx context.Context, call func(context.Context, *etcd.Co
 	}
 }
 
-// retryFor is retry with a time limit.
+// retryFor is like retry, but with a timeout.
 func (c *Cluster) retryFor(ctx context.Context, limit time.Duration, call func(context.Context, *etcd.Conn) error) error {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
@@ -262,14 +260,14 @@ func (c *Cluster) read(ctx context.Context, r *pb.RangeRequest) (resp *pb.RangeR
 	return resp, err
 }
 
-// proposalDropped is what a leader answers while it hands over the leadership.
+// proposalDropped is the error message that a leader returns during a leadership transfer.
 const proposalDropped = "raft proposal dropped"
 
 // retryable reports whether a failed call may succeed if it is repeated.
 func retryable(err error) bool {
-	etcdErr := rpctypes.Error(err) // found by its text
+	etcdErr := rpctypes.Error(err) // matches on the error text
 	if errors.Is(etcdErr, rpctypes.ErrAuthOldRevision) || errors.Is(etcdErr, rpctypes.ErrTooManyRequests) {
-		return true // the latter while a member catches up
+		return true // ErrTooManyRequests occurs while a member is catching up
 	}
 	switch status.Code(err) {
 	case codes.Unavailable, codes.DeadlineExceeded, codes.Canceled, codes.Aborted:
@@ -281,8 +279,8 @@ func retryable(err error) bool {
 	return false
 }
 
-// voters returns the members to ask: first the leader, then the others that were
-// healthy in the last round, then the rest.
+// voters returns the started voters in the order in which to try them: the leader, then the others that were
+// healthy in the last observation, then the unhealthy ones.
 func (c *Cluster) voters() []cluster.ID {
 	c.mu.Lock()
 	f := c.last
@@ -330,8 +328,8 @@ func (c *Cluster) moveLeader(ctx context.Context, from, to cluster.ID) error {
 	})
 }
 
-// compact returns when one member has removed the old revisions. The others may
-// still be busy with that.
+// compact compacts the history up to revision. It returns as soon as one member has physically removed the
+// old revisions, so the other members may still be compacting.
 func (c *Cluster) compact(ctx context.Context, revision int64) error {
 	ids := c.voters()
 	if len(ids) == 0 {

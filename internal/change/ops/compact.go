@@ -10,17 +10,18 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// KeepRevisions is how many revisions a compaction keeps by default. Watchers
-// that were disconnected for a moment need them.
+// KeepRevisions is the number of revisions that a compaction keeps by default, so that briefly disconnected
+// watchers can resume.
 const KeepRevisions = 1000
 
 // CompactHistory removes old revisions of the keys. Current values are not
 // affected.
 type CompactHistory struct {
 	Keep int64 // number of latest revisions to keep
-	// UpTo is a revision that is always kept, with all later ones; 0 means none.
+	// UpTo is the highest revision to compact to, so this revision and all later ones are always kept. 0
+	// means no such limit.
 	UpTo int64
-	// Behind accepts that watchers which are behind may lose events.
+	// Behind allows the compaction even if lagging watchers may lose events.
 	Behind bool
 }
 
@@ -55,7 +56,7 @@ func (c CompactHistory) Plan(f Facts) Plan {
 	return p
 }
 
-// add adds the step if there is anything to compact.
+// add adds the compaction step to the plan if there is anything to compact.
 func (c CompactHistory) add(p *Plan, f *Facts) {
 	now, before := f.compactable(), f.compacted()
 	if now == 0 {
@@ -100,15 +101,15 @@ func (f *Facts) Revision() int64 {
 	return newest
 }
 
-// compactedByKubernetes reports whether Kubernetes uses the cluster and, as far as the members'
-// metrics show it, still compacts it.
+// compactedByKubernetes reports whether Kubernetes uses the cluster and is still compacting it. If the
+// members' metrics do not cover compactions, it assumes that Kubernetes is.
 func (f *Facts) compactedByKubernetes() bool {
 	c, known := cluster.CompactionOf(slices.Collect(maps.Values(f.Digests))).Get()
 	return f.Kubernetes && (!known || !c.Last.IsZero() && !c.Stopped(f.Now))
 }
 
-// checkWatchers returns an error if a compaction would hurt watchers, unless that is
-// accepted.
+// checkWatchers returns an error if a compaction could make lagging watchers lose events, unless the operator
+// has accepted that risk.
 func (f *Facts) checkWatchers(accepted bool) error {
 	if accepted {
 		return nil
@@ -129,13 +130,13 @@ func (f *Facts) checkWatchers(accepted bool) error {
 // minStablePolls is how many consecutive checks must find that no more space became free.
 const minStablePolls = 5
 
-// checkCompactionDone returns an error if members are still removing old revisions, which shows
-// in the space in use.
+// checkCompactionDone returns an error while members may still be removing old revisions. It considers the
+// compaction finished once the total space in use has stopped shrinking.
 func checkCompactionDone(f *Facts, s *Step) error {
 	var used int64
 	for _, m := range f.Members {
 		if m.Status != nil {
-			used += m.Status.DBInUse.Or(0) // A size that goes missing only prolongs the wait.
+			used += m.Status.DBInUse.Or(0) // A missing size only prolongs the wait.
 		}
 	}
 	if used < s.before || s.before == 0 {

@@ -16,21 +16,22 @@ import (
 )
 
 const (
-	// hashTimeout limits the hashing of one database, which reads all of it.
+	// hashTimeout bounds the hashing of one member's data, which reads the whole database.
 	hashTimeout = 2 * time.Minute
-	// comparisons is how often the members are hashed if writes or compactions come in between.
+	// comparisons is the maximum number of attempts to compare the members when writes or compactions interfere.
 	comparisons = 3
 )
 
-// Comparison is what the voting members said about their data. Learners reject the request.
+// Comparison is the result of hashing the data of the voting members. Learners are not included, because they
+// reject hash requests.
 type Comparison struct {
 	Fingerprints map[cluster.ID]cluster.Fingerprint
-	Failed       map[cluster.ID]error // of the healthy members that have no fingerprint
-	Alarm        bool                 // the alarm CORRUPT was raised before the comparison began
+	Failed       map[cluster.ID]error // the error for each healthy member without a fingerprint
+	Alarm        bool                 // the CORRUPT alarm was already active when the comparison began
 }
 
-// compares reports whether an operation needs a [Comparison]: it decides which copies of the
-// data remain, or which one is multiplied.
+// compares reports whether an operation needs a [Comparison]. That is the case if the operation determines
+// which copies of the data survive, or which copy is replicated to a new member.
 func compares(o Operation) bool {
 	switch o.(type) {
 	case AddToCluster, Promote, RemoveFromCluster, Replace, RepairCorrupt:
@@ -42,10 +43,10 @@ func compares(o Operation) bool {
 // compare implements clusterClient.
 func (c *Cluster) compare(ctx context.Context, f *Facts) {
 	if f.checkOperable() != nil {
-		return // Nothing is allowed, whatever the data are.
+		return // Every operation is refused anyway.
 	}
 
-	// Hashing loads a member, so they take turns, and the leader comes last.
+	// Hashing puts load on a member, so the members are hashed one at a time, with the leader last.
 	var order []cluster.ID
 	for _, m := range f.healthyVoters(f.Leader.Leader) {
 		order = append(order, m.ID)
@@ -62,7 +63,8 @@ func (c *Cluster) compare(ctx context.Context, f *Facts) {
 			break
 		}
 
-		// Different compactions are no sign of writes: those of members that have diverged stay different.
+		// Only errWritten indicates writes. Differing compaction revisions do not, because they persist
+		// between members that have diverged.
 		for _, err := range f.Data.Failed {
 			written = written || errors.Is(err, errWritten)
 		}
@@ -73,11 +75,11 @@ func (c *Cluster) compare(ctx context.Context, f *Facts) {
 	c.compared = f.Data
 }
 
-// errWritten means that a member was to be hashed at its latest revision, and got another one.
+// errWritten means that a member's revision changed between reading the revision and hashing the data.
 var errWritten = errors.New("the member received a write during the comparison")
 
-// fingerprints hashes the members at one point in their history. It reports false if a write or a
-// compaction may have come in between. busy means that writes are expected.
+// fingerprints hashes the members at the same point in their history and stores the results in d. It returns
+// false if a write or a compaction may have interfered. busy means that concurrent writes are expected.
 func (c *Cluster) fingerprints(ctx context.Context, d *Comparison, order []cluster.ID, busy bool) (steady bool) {
 	first := c.revisions(ctx, d, order)
 	second := c.revisions(ctx, d, order)
@@ -85,8 +87,9 @@ func (c *Cluster) fingerprints(ctx context.Context, d *Comparison, order []clust
 		return true
 	}
 
-	// Without writes, each member is hashed at its own revision, so that one with more or fewer
-	// writes differs, too. Otherwise the revision is one that most members have reached.
+	// If there are no writes, each member is hashed at its own latest revision, so that a member with extra
+	// or missing writes also gets a different fingerprint. Otherwise, all are hashed at a revision that a
+	// majority has reached.
 	var common int64
 	reached, notPassed := majorityRevisions(first, second)
 	if busy || !maps.Equal(first, second) {
@@ -101,8 +104,9 @@ func (c *Cluster) fingerprints(ctx context.Context, d *Comparison, order []clust
 			continue
 		}
 
-		// It lacks writes that were confirmed before it was read, or had some that most lacked later.
-		// That needs no hash, which it may not have at the common revision.
+		// The member differs if it lacks writes that were confirmed before it was read, or if it had writes
+		// that a majority still lacked afterwards. No hash is needed to show this, and the member may be
+		// unable to compute one at the common revision.
 		differs := revision < reached || first[id] > notPassed
 		if differs && common != 0 {
 			d.Fingerprints[id] = cluster.Fingerprint{Revision: revision}
@@ -127,15 +131,15 @@ func (c *Cluster) fingerprints(ctx context.Context, d *Comparison, order []clust
 	return steady && len(compacted) <= 1
 }
 
-// majorityRevisions returns the revision that most members had reached in the first pass, and the
-// one that most had not passed in the second. Neither pass may be empty.
+// majorityRevisions returns the highest revision that a majority had reached in the first pass, and the
+// lowest revision that a majority had not exceeded in the second. Neither map may be empty.
 func majorityRevisions(first, second map[cluster.ID]int64) (reached, notPassed int64) {
 	before, after := slices.Sorted(maps.Values(first)), slices.Sorted(maps.Values(second))
 	return before[len(before)-cluster.QuorumSize(len(before))], after[cluster.QuorumSize(len(after))-1]
 }
 
-// revisions returns what a linearizable read through each member says, except for members that
-// have failed.
+// revisions returns each member's revision according to a linearizable read. It skips members that are
+// already in d.Failed, and adds members whose read fails to d.Failed.
 func (c *Cluster) revisions(ctx context.Context, d *Comparison, order []cluster.ID) map[cluster.ID]int64 {
 	found := map[cluster.ID]int64{}
 	for _, id := range order {
@@ -157,7 +161,7 @@ func (c *Cluster) revisions(ctx context.Context, d *Comparison, order []cluster.
 	return found
 }
 
-// fingerprint hashes the data of a member up to a revision, or with 0 up to its latest one.
+// fingerprint hashes a member's data up to the given revision, or up to its latest revision if revision is 0.
 func (c *Cluster) fingerprint(ctx context.Context, id cluster.ID, revision int64) (h cluster.Fingerprint, err error) {
 	err = c.callMember(ctx, id, hashTimeout, func(ctx context.Context, conn *etcd.Conn) error {
 		r, err := conn.Maintenance.HashKV(ctx, &pb.HashKVRequest{Revision: revision})

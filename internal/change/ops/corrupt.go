@@ -14,13 +14,13 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// A majority of hashes decides which data are right. The member that the alarm CORRUPT names is
-// never looked at: etcd's periodic check blames a follower if the leader is the one that differs,
-// and a member that replaced this follower would get the leader's data.
+// The correct data is determined by a majority vote on the members' hashes. The member named by the CORRUPT
+// alarm plays no part in the decision. If the leader's data differs, etcd's periodic check blames a follower,
+// and a replacement for that follower would copy the leader's data.
 
 const corruptRunbook = "`etcd-monitor render runbook EtcdDataInconsistent`"
 
-// corrupt reports whether the alarm CORRUPT is raised.
+// corrupt reports whether the CORRUPT alarm is active.
 func (f *Facts) corrupt() bool { return len(f.alarms(cluster.Corrupt)) > 0 }
 
 // fingerprints returns the fingerprints of the members that are still in the cluster.
@@ -58,7 +58,7 @@ func (f *Facts) groups() (groups [][]*cluster.Member) {
 	return groups
 }
 
-// enumerate returns the labels of at least one member, such as "m1, m2 and m3".
+// enumerate formats the members' labels as a sorted list, such as "m1, m2 and m3". members must not be empty.
 func enumerate(members []*cluster.Member) string {
 	var labels []string
 	for _, m := range members {
@@ -73,13 +73,13 @@ func enumerate(members []*cluster.Member) string {
 	return strings.Join(labels[:last], ", ") + " and " + labels[last]
 }
 
-// sides are the started members of a cluster, by what is known about their data.
+// sides classifies the started members by whether their data is correct, wrong or unknown.
 type sides struct {
 	right, wrong []*cluster.Member
 	unknown      []*cluster.Member // learners, and voting members that could not be hashed
 }
 
-// sides returns which members have the right data, or an error if that cannot be decided.
+// sides classifies the members by their data. It returns an error if the correct data cannot be determined.
 func (f *Facts) sides() (s sides, err error) {
 	reference, err := f.reference()
 	if err != nil {
@@ -102,15 +102,15 @@ func (f *Facts) sides() (s sides, err error) {
 	return s, nil
 }
 
-// reference returns the fingerprint of the right data: that of the majority, or without one, that
-// of the member which the operator trusts.
+// reference returns the fingerprint of the correct data. This is the majority's fingerprint or, if there is
+// no majority, the fingerprint of the member named by --trust.
 func (f *Facts) reference() (cluster.Fingerprint, error) {
 	if f.Data == nil || f.corrupt() && !f.Data.Alarm {
 		return cluster.Fingerprint{}, errors.New("the CORRUPT alarm was raised, and the members' data has not been compared since; run " +
 			f.quoted("repair corrupt") + " to compare it")
 	}
 
-	// A single member agrees with itself, which says nothing against the alarm.
+	// A single member trivially agrees with itself, which does not disprove the alarm.
 	fingerprints := f.fingerprints()
 	common, exists := cluster.MajorityFingerprint(fingerprints, f.voters())
 	exists = exists && len(fingerprints) > 1
@@ -137,7 +137,8 @@ func (f *Facts) reference() (cluster.Fingerprint, error) {
 	return trusted, nil
 }
 
-// noMajority describes what the members have, and how to come to a decision.
+// noMajority returns the error for a comparison that found no majority. The error lists the different copies
+// of the data and explains how to choose one.
 func (f *Facts) noMajority() error {
 	text := "found no majority of voting members with identical data"
 	if f.voters() == 1 {
@@ -165,7 +166,7 @@ func (f *Facts) noMajority() error {
 	return fmt.Errorf("%s out which member has the right data (see %s), then run %s", text, corruptRunbook, f.quoted("repair corrupt --trust=MEMBER"))
 }
 
-// uncompared says why a member has no fingerprint.
+// uncompared returns a message that explains why a member has no fingerprint.
 func (f *Facts) uncompared(m *cluster.Member) string {
 	why := cmp.Or(unhealthyReason(m), "it was not a healthy voting member at the time")
 	switch err := f.Data.Failed[m.ID]; {
@@ -179,8 +180,8 @@ func (f *Facts) uncompared(m *cluster.Member) string {
 	return "the data of " + m.Label + " could not be compared: " + why
 }
 
-// rightLeader returns the sides, or an error unless the leader is known to have the right data.
-// It is the one that sends them to a new member.
+// rightLeader classifies the members by their data, and returns an error unless the leader's data is known to
+// be correct. The leader matters because a new member copies its data.
 func (f *Facts) rightLeader() (sides, error) {
 	s, err := f.sides()
 	leader := f.Member(f.Leader.Leader)
@@ -207,8 +208,8 @@ func (s sides) against(m *cluster.Member) string {
 	return m.Label + " has different data from " + enumerate(s.right)
 }
 
-// suspect returns what speaks against the first member that is not known to have the right data,
-// with the command that ends it, or nil if there is none.
+// suspect returns an error about the first member whose data is not known to be correct, including how to fix
+// the problem. It returns nil if there is no such member.
 func (f *Facts) suspect(s sides) error {
 	switch {
 	case len(s.wrong) > 0 && f.checkRemovable(s.wrong[0].ID) == nil:
@@ -229,17 +230,16 @@ func (f *Facts) suspect(s sides) error {
 	return fmt.Errorf("%s. Bring that member back and repeat the command, or replace it with %s", f.uncompared(m), f.replacement(m))
 }
 
-// replacement returns the command that replaces a member by one with its name and addresses.
+// replacement returns the command that replaces a member with a new member of the same name and peer URLs.
 func (f *Facts) replacement(m *cluster.Member) string {
 	l := cluster.FindMember(f.List, m.ID)
 	return f.command("replace", reference(m), display.ShellQuote(cmp.Or(l.Name, m.Label)), peerURLsFlag(l.PeerURLs))
 }
 
-// checkDispensable returns an error if the data of the members differ, and this one is not known to be
-// the one that can go.
+// checkDispensable returns an error if the members' data differs and m's copy is not known to be safe to discard.
 func (f *Facts) checkDispensable(m *cluster.Member) error {
 	if !f.dataDiffer() || m.Learner || !m.Started {
-		return nil // Without a vote or without data, it is not part of any majority.
+		return nil // A learner or unstarted member is not part of any majority.
 	}
 
 	s, err := f.rightLeader()
@@ -264,8 +264,8 @@ func (f *Facts) checkLeaderData() error {
 	return err
 }
 
-// checkAllAgree returns an error unless all members are known to have the right data. gone is a member
-// that is removed before, or 0.
+// checkAllAgree returns an error unless every member's data is known to be correct. It ignores the member
+// gone, which an earlier step removes; 0 means no such member.
 func (f *Facts) checkAllAgree(gone cluster.ID) error {
 	s, err := f.rightLeader()
 	if err != nil {
@@ -277,9 +277,9 @@ func (f *Facts) checkAllAgree(gone cluster.ID) error {
 	return f.suspect(s)
 }
 
-// planCorruptAlarm adds the step that ends the alarm CORRUPT, or says what is left to do. Without a
-// dispute, it warns of members that could not be compared. gone is a member that an earlier step
-// removes, or 0.
+// planCorruptAlarm adds the step that disarms the CORRUPT alarm, or advice on what remains to be done. If
+// there is no sign of differing data, it only warns about members that could not be compared. gone is a
+// member that an earlier step removes, or 0.
 func (f *Facts) planCorruptAlarm(p *Plan, gone cluster.ID) {
 	if !f.dataDiffer() {
 		f.warnOfUncompared(p)
@@ -308,8 +308,8 @@ func (f *Facts) warnOfUncompared(p *Plan) {
 	}
 }
 
-// RepairCorrupt ends the alarm CORRUPT if all members have the same data. Otherwise, its refusal
-// says which member has to be replaced, and how.
+// RepairCorrupt disarms the CORRUPT alarm if all members have the same data. Otherwise, the plan is refused,
+// and the refusal explains which member must be replaced and how.
 type RepairCorrupt struct{}
 
 // Name implements Operation.
@@ -350,7 +350,7 @@ func (r RepairCorrupt) Plan(f Facts) Plan {
 	return p
 }
 
-// checkAllCompared returns an error if a member has data that were not compared with those of the others.
+// checkAllCompared returns an error if any started member was missing from the data comparison.
 func (f *Facts) checkAllCompared() error {
 	if f.Data == nil {
 		return errors.New("the members' data was not compared")
@@ -371,7 +371,8 @@ func (f *Facts) checkAllCompared() error {
 	return errorIf(len(missing) > 0, strings.Join(missing, "; "))
 }
 
-// disarmCorrupt disarms every alarm CORRUPT, and no other, if a new comparison allows it.
+// disarmCorrupt compares the members again and, if their data matches, disarms every CORRUPT alarm. Other
+// alarms remain active afterwards.
 func disarmCorrupt(ctx context.Context, c clusterClient, f *Facts, _ *Step) error {
 	c.compare(ctx, f)
 	if err := f.checkAllAgree(0); err != nil {
@@ -384,9 +385,10 @@ func disarmCorrupt(ctx context.Context, c clusterClient, f *Facts, _ *Step) erro
 		}
 	}
 
-	// Before 3.6, the end of any alarm makes running members accept writes again, whereas one that
-	// starts later finds NOSPACE in its database and rejects the same writes. Only a first alarm
-	// NOSPACE changes that, so all of them are disarmed and raised again.
+	// Before etcd 3.6, disarming any alarm makes the running members accept writes again, even if NOSPACE is
+	// still active. A member that starts later finds NOSPACE in its database and rejects those same writes.
+	// The running members enforce NOSPACE again only when the first such alarm is raised, so disarm all
+	// NOSPACE alarms and then raise them again.
 	old := func(m cluster.Member) bool {
 		return m.Status != nil && !cluster.VersionAtLeast(m.Status.Version, 3, 6, 0)
 	}

@@ -23,12 +23,12 @@ import (
 const (
 	// maxTxnKeys is the default of etcd's --max-txn-ops.
 	maxTxnKeys = 128
-	// maxTxnBytes is a third of the default of --max-request-bytes, so that other clients wait less.
-	// A larger value has a transaction of its own.
+	// maxTxnBytes limits the size of a transaction to a third of etcd's default --max-request-bytes, so that
+	// other clients are delayed less. A larger value is written in a dedicated transaction.
 	maxTxnBytes = 512 << 10
 
-	// A round of transactions ends after this time, or this space in the database. The lock, the
-	// quota and the health of the cluster are checked before each round.
+	// A round of transactions ends after roundTime, or once its keys take up roundSpace bytes in the
+	// database. The lock, the quota and the cluster's health are checked before each round.
 	roundTime  = 500 * time.Millisecond
 	roundSpace = 2 << 20
 )
@@ -36,12 +36,13 @@ const (
 // creation is the state of a step that creates keys.
 type creation struct {
 	waiting      []NewKey
-	space        int64 // that they need; see spaceOf
+	space        int64 // bytes that the waiting keys need; see spaceOf
 	withoutLease bool
-	pause        time.Duration // what is left of it; see [KeyStage]
-	// The limits of a transaction. etcd does not reveal its own, so they fall when it rejects one.
+	pause        time.Duration // the remainder of [KeyStage.Pause]
+	// maxKeys and maxBytes limit the size of a transaction. etcd does not report its own limits, so these are
+	// lowered whenever it rejects a transaction as too large.
 	maxKeys, maxBytes int
-	tooLarge          string // the first key that does not fit into any
+	tooLarge          string // the first key that was too large even on its own
 }
 
 // keyValue is a key with its value in memory.
@@ -50,10 +51,11 @@ type keyValue struct {
 	lease      int64
 }
 
-// requestSize returns the bytes that a key adds to a transaction, which names it three times.
+// requestSize estimates how many bytes a key and its value add to a transaction. The key appears three times:
+// in the comparison, the put and the fallback read.
 func requestSize(keySize, valueSize int) int { return 3*keySize + valueSize + 64 }
 
-// createKeys does one round of a step.
+// createKeys runs one round of a CreateKeys step. A round either waits for part of the pause or writes transactions.
 func createKeys(ctx context.Context, c clusterClient, f *Facts, s *Step) error {
 	if s.creation.pause > 0 {
 		background.Sleep(ctx, min(s.creation.pause, roundTime))
@@ -61,7 +63,7 @@ func createKeys(ctx context.Context, c clusterClient, f *Facts, s *Step) error {
 		return ctx.Err()
 	}
 
-	// Earlier results, which other goroutines may be reading, point to the old counts.
+	// Copy the counts, because other goroutines may be reading earlier results that point to them.
 	counts := *s.Keys
 	s.Keys = &counts
 	w := keyWriter{client: c, creation: &s.creation, counts: &counts, compare: f.quoted("endpoint hashkv --cluster")}
@@ -93,7 +95,7 @@ type keyWriter struct {
 	compare string // the command that compares the members
 }
 
-// nextBatch takes the keys of the next transaction from those that wait, and reads their values.
+// nextBatch dequeues the keys for the next transaction and loads their values.
 func (w *keyWriter) nextBatch() ([]keyValue, error) {
 	var batch []keyValue
 	size := 0
@@ -114,7 +116,7 @@ func (w *keyWriter) nextBatch() ([]keyValue, error) {
 	return batch, nil
 }
 
-// write creates those keys of a batch that do not exist, in their order.
+// write creates the keys of a batch in order, skipping any that already exist.
 func (w *keyWriter) write(ctx context.Context, batch []keyValue) error {
 	for len(batch) > 0 {
 		revision, existing, err := w.client.create(ctx, batch)
@@ -132,8 +134,8 @@ func (w *keyWriter) write(ctx context.Context, batch []keyValue) error {
 	return nil
 }
 
-// rejected handles the error of a transaction. If it is due to its size or to a lease, the halves are
-// written separately, so that one key does not stop the others.
+// rejected handles a failed transaction. If the cause is its size or a missing lease, the two halves of the
+// batch are retried separately, so that one bad key does not block the others.
 func (w *keyWriter) rejected(ctx context.Context, batch []keyValue, err error) error {
 	leaseGone := errors.Is(err, rpctypes.ErrLeaseNotFound)
 	switch {
@@ -177,7 +179,8 @@ func isTooLarge(err error) bool {
 		status.Code(err) == codes.ResourceExhausted && strings.Contains(err.Error(), "larger than max")
 }
 
-// verify reads back the keys that were created at a revision.
+// verify reads back the keys that were created at the given revision, and returns an error if any differs
+// from what was written.
 func (w *keyWriter) verify(ctx context.Context, batch []keyValue, revision int64) error {
 	found, err := w.client.readBack(ctx, batch)
 	if err != nil {
@@ -198,8 +201,8 @@ func (w *keyWriter) verify(ctx context.Context, batch []keyValue, revision int64
 	return nil
 }
 
-// create implements clusterClient. A transaction nested in it for each key would need no second attempt,
-// but etcd counts nested writes neither against the quota nor under the alarm NOSPACE.
+// create implements clusterClient. One nested transaction per key would avoid a retry when some keys exist,
+// but etcd checks nested writes against neither the quota nor the NOSPACE alarm.
 func (c *Cluster) create(ctx context.Context, batch []keyValue) (revision int64, existing map[string]bool, err error) {
 	txn := &pb.TxnRequest{}
 	for _, kv := range batch {
@@ -243,11 +246,12 @@ func (c *Cluster) readBack(ctx context.Context, batch []keyValue) ([]*pb.RangeRe
 	return found, nil
 }
 
-// maxTxnResponse is the maximum size of the response to a transaction, in bytes. It is far above
-// the 10 MiB that etcd recommends as the maximum of a request.
+// maxTxnResponse is the maximum size of a transaction's response, in bytes. It is far above the 10 MiB that
+// etcd recommends as the maximum request size.
 const maxTxnResponse = 256 << 20
 
-// txn makes a transaction that can be repeated. Its response has an answer to each operation.
+// txn commits a transaction with retries, so the transaction must be safe to repeat. It returns an error
+// unless there is one response per operation.
 func (c *Cluster) txn(ctx context.Context, txn *pb.TxnRequest) (resp *pb.TxnResponse, err error) {
 	err = c.retryFor(ctx, lockTimeout, func(ctx context.Context, conn *etcd.Conn) (err error) {
 		resp, err = conn.KV.Txn(ctx, txn, grpc.MaxCallRecvMsgSize(maxTxnResponse))

@@ -14,30 +14,29 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/space"
 )
 
-// defragmentRate is the assumed speed of a defragmentation, in bytes in use per
-// second, if there was no earlier run. Small machines with slow disks reach it.
+// defragmentRate is the assumed defragmentation speed, in bytes of live data per second, for a member without
+// earlier runs. Even small machines with slow disks reach this speed.
 const defragmentRate = 50 << 20
 
-// transferThreshold is the standstill, in seconds, from which a leader first hands over
-// the leadership. That is not free: etcd drops the writes that other members
-// forward to the leader in these milliseconds, and their clients get a timeout
-// after seven seconds. While a leader stands still, writes through the other
-// members continue, but leases are not renewed. Three seconds are safe for leases
-// of five seconds or more, which clients renew after a third of that time.
+// transferThreshold is the expected downtime, in seconds, at or above which a leader transfers leadership
+// before it is defragmented. A transfer has a cost: for a few milliseconds, etcd drops the writes that other
+// members forward to the leader, and their clients time out after seven seconds. Without a transfer, writes
+// through the other members continue while the leader is blocked, but leases are not renewed. Three seconds
+// is safe for leases with a TTL of at least five seconds, which clients renew after a third of the TTL.
 const transferThreshold = 3
 
-// livenessThreshold is the standstill, in seconds, from which a liveness probe may end a
-// member. kubeadm's probe reads a key.
+// livenessThreshold is the expected downtime, in seconds, at or above which a liveness probe may get a member
+// killed. kubeadm's probe reads a key, which blocks during a defragmentation.
 const livenessThreshold = 60
 
 // Defragment releases the unused space in the members' database files, one member
 // after the other, the leader last.
 type Defragment struct {
 	config.Defragment
-	// Members limits it to the members with these names; empty means all.
+	// Members lists the names of the members to defragment; empty means all members.
 	Members []string
-	// Outage accepts that clients have to wait. With one or two voting members
-	// this cannot be avoided, nor if members have failed while NOSPACE is raised.
+	// Outage allows the operation even if it blocks all clients. An outage is unavoidable with one or two
+	// voting members, or if members have failed while the NOSPACE alarm is active.
 	Outage bool
 }
 
@@ -71,8 +70,8 @@ func (d Defragment) Plan(f Facts) Plan {
 	return p
 }
 
-// refuseUnmeasured keeps a plan without steps from saying that there is nothing to do, if a voting
-// member was left out because too little is known about it.
+// refuseUnmeasured refuses an empty plan if a voter was skipped because its state, size or quota is unknown.
+// The plan would otherwise wrongly report that there is nothing to do.
 func (f *Facts) refuseUnmeasured(p *Plan) {
 	for _, l := range p.LeftOut {
 		m := &f.Members[slices.IndexFunc(f.Members, func(m cluster.Member) bool { return m.Label == l.Member })]
@@ -83,8 +82,8 @@ func (f *Facts) refuseUnmeasured(p *Plan) {
 	}
 }
 
-// addAll adds the steps for the chosen members, or refuses. It reports whether the plan is
-// refused because an outage was not accepted.
+// addAll adds the steps for the selected members, or refuses the plan. It reports whether accepting an outage
+// would have avoided the refusal.
 func (d Defragment) addAll(p *Plan, f *Facts) (needsOutage bool) {
 	members, err := f.selectMembers(d.Members)
 	if err != nil {
@@ -118,7 +117,7 @@ func (d Defragment) addAll(p *Plan, f *Facts) (needsOutage bool) {
 	return false
 }
 
-// failedVoterAdvice says what to do about the voting members that are down or have never started.
+// failedVoterAdvice returns advice for each removable voter that is down or has never started.
 func (f *Facts) failedVoterAdvice() (advice []string) {
 	if f.checkChangeable() != nil {
 		return nil // No member can be removed.
@@ -134,7 +133,8 @@ func (f *Facts) failedVoterAdvice() (advice []string) {
 	return advice
 }
 
-// defragment does the step. A full disk is easily taken for a full quota, so the error tells them apart.
+// defragment defragments the step's member. If the disk is full, the error says so explicitly, because a full
+// disk is easily mistaken for an exceeded quota.
 func defragment(ctx context.Context, c clusterClient, f *Facts, s *Step) error {
 	err := c.defragment(ctx, s.member)
 	if err == nil || !strings.Contains(err.Error(), "no space left on device") {
@@ -149,7 +149,8 @@ func defragment(ctx context.Context, c clusterClient, f *Facts, s *Step) error {
 		"Enlarge that disk or free space on it, but delete nothing in etcd's data directory. Then repeat this command", err, s.Member, need)
 }
 
-// checkHours returns an error outside the hours, unless the cluster accepts no writes.
+// checkHours returns an error outside the allowed hours. The hours are ignored while the NOSPACE alarm is
+// active, because the cluster is already rejecting writes.
 func (f *Facts) checkHours(hours config.Hours) error {
 	if hours.Contains(f.Now) || f.NoSpace() {
 		return nil
@@ -159,7 +160,7 @@ func (f *Facts) checkHours(hours config.Hours) error {
 
 // add adds the steps for one member.
 func (d Defragment) add(p *Plan, f *Facts, m *cluster.Member) {
-	db, _ := databaseOf(m) // A member whose sizes are unknown was left out.
+	db, _ := databaseOf(m) // Members with unknown sizes have already been skipped.
 	gain := db.gain()
 	standstill, basis := f.standstill(m.ID, db)
 
@@ -210,10 +211,10 @@ func (d Defragment) skipReason(f *Facts, m *cluster.Member) string {
 	return ""
 }
 
-// database has the sizes of a member's database, in bytes.
+// database holds the allocated and in-use sizes of a member's database, in bytes.
 type database struct{ size, used int64 }
 
-// databaseOf returns the sizes, and whether both are known.
+// databaseOf returns a member's database sizes and reports whether both are known.
 func databaseOf(m *cluster.Member) (database, bool) {
 	if m.Status == nil {
 		return database{}, false
@@ -223,22 +224,23 @@ func databaseOf(m *cluster.Member) (database, bool) {
 	return database{size, used}, sizeKnown && usedKnown
 }
 
-// gain is what a defragmentation frees at least.
+// gain returns the minimum number of bytes that a defragmentation would free.
 func (d database) gain() int64 { return max(d.size-d.used, 0) }
 
-// standstill estimates how many seconds a member will not respond during its
-// defragmentation, and returns what the estimate is based on.
+// standstill estimates for how many seconds a member will be unresponsive while it is being defragmented. It
+// also returns a phrase that gives the basis of the estimate.
 func (f *Facts) standstill(id cluster.ID, db database) (seconds float64, basis string) {
 	bySize := math.Max(float64(db.used)/defragmentRate, 0.1)
 	earlier := f.Digests[id].HistogramIncrease(cluster.Digest{}, cluster.DigestDefrag)
-	// If the mean is far shorter, there was less data then.
+	// Ignore the earlier runs if their mean is far below the size-based estimate, because the member must
+	// have had less data then.
 	if mean := earlier.Sum / float64(earlier.Count); earlier.Count > 0 && mean > bySize/10 {
 		return mean, "the mean of " + display.Count(int(earlier.Count), "earlier run")
 	}
 	return bySize, "estimated from its size"
 }
 
-// selectMembers returns the members with those names, or all if there are no names, the leader last.
+// selectMembers returns the named members, or all members if names is empty. The leader comes last.
 func (f *Facts) selectMembers(names []string) ([]*cluster.Member, error) {
 	var named, list, leader []*cluster.Member
 	for _, name := range names {
@@ -261,8 +263,8 @@ func (f *Facts) selectMembers(names []string) ([]*cluster.Member, error) {
 	return append(list, leader...), nil
 }
 
-// bestTransferee returns the best member to take over from the leader: the healthy voter
-// that is least behind, or nil if there is none. One whose lag is unknown comes last.
+// bestTransferee returns the best successor to the leader, which is the healthy voter with the smallest lag,
+// or nil if there is none. Voters with an unknown lag rank last.
 func (f *Facts) bestTransferee(leader cluster.ID) *cluster.Member {
 	var best *cluster.Member
 	for _, m := range f.healthyVoters(leader) {

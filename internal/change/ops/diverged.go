@@ -8,10 +8,12 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// Members that have applied the same log have the same revision. If they do not, a compaction at
-// the higher one misses the others, which take it for a future revision and keep their history.
+// Members that have applied the same log normally have the same revision. If their revisions have diverged, a
+// compaction at the highest revision has no effect on the other members, which treat it as a future revision
+// and keep their history.
 
-// revisionRounds is how many more rounds may look for a divergence. The first one cannot tell it from a lag.
+// revisionRounds is the maximum number of extra observations used to detect diverged revisions. A single
+// observation cannot distinguish divergence from lag.
 const revisionRounds = 3
 
 // confirmRevisions observes again while the revisions of the voters differ for an unknown reason.
@@ -25,8 +27,8 @@ func (c *Cluster) confirmRevisions(ctx context.Context, f Facts) (_ Facts, err e
 	return f, err
 }
 
-// divergence returns which members have other data according to their revisions, as a sentence
-// without its period, or "" if none was found.
+// divergence describes the members whose revisions show that their data differs. The text has no final full
+// stop, and is empty if no such member was found.
 func (f *Facts) divergence() string {
 	var found []string
 	for _, finding := range f.Findings {
@@ -37,7 +39,8 @@ func (f *Facts) divergence() string {
 	return strings.Join(found, ". ")
 }
 
-// checkSameRevisions returns an error, with the next step, if the members have diverged.
+// checkSameRevisions returns an error if the members' revisions have diverged. The error includes the command
+// to run next.
 func (f *Facts) checkSameRevisions() error {
 	found := f.divergence()
 	if found == "" {
@@ -47,10 +50,10 @@ func (f *Facts) checkSameRevisions() error {
 		f.quoted("repair corrupt") + " shows which member to replace, and how")
 }
 
-// compactable returns the highest revision at which a compaction reaches all healthy voters; 0 if unknown.
+// compactable returns the highest revision that every healthy voter can compact to, or 0 if it is unknown.
 func (f *Facts) compactable() int64 {
 	if f.divergence() == "" {
-		return f.Revision() // A member with a lower one is only behind in the log.
+		return f.Revision() // Members with a lower revision are only lagging.
 	}
 	return f.lowestRevision()
 }
@@ -66,8 +69,8 @@ func (f *Facts) lowestRevision() int64 {
 	return revision
 }
 
-// compacted returns the revision up to which all healthy voters have compacted; 0 if unknown.
-// Repeating a compaction does no harm to those that have done it.
+// compacted returns the revision up to which all healthy voters have compacted, or 0 if it is unknown. Using
+// the lowest value is safe, because repeating a compaction is harmless on members that have already done it.
 func (f *Facts) compacted() int64 {
 	var lowest cluster.Opt[float64]
 	for _, m := range f.healthyVoters() {

@@ -1,11 +1,8 @@
-// Package ops changes clusters: it defragments, compacts, adds and removes
-// members, and repairs. Every operation follows the same sequence: check, plan,
-// act, verify.
+// Package ops changes clusters: it defragments and compacts them, adds and removes members, and makes
+// repairs. Every operation follows the same sequence: check, plan, act, verify.
 //
-// An [Operation] derives a [Plan] from [Facts], without side effects. A plan is
-// data: it can be printed, and a dry run ends there. [Cluster.Run] takes the
-// cluster's lock. Before each [Step] it checks the cluster again, then it does
-// the step and waits until the cluster has recovered. It stops at the first
-// problem. It never abandons a member in the middle of a step: once work on a
-// member has begun, it waits for the end.
+// An [Operation] derives a [Plan] from [Facts], without side effects. A plan is plain data, so a dry run only
+// prints it. [Cluster.Run] takes the cluster lock. For each [Step], it checks the cluster again, executes the
+// step and waits until the cluster has recovered. It stops at the first problem. It never abandons a member
+// in the middle of a step: once work on a member has begun, Run waits for that work to finish.
 package ops

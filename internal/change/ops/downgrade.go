@@ -17,7 +17,7 @@ import (
 
 // AllowDowngrade prepares the members for a restart with the previous minor version of etcd.
 type AllowDowngrade struct {
-	To string // that version, such as 3.5, or a release of it
+	To string // the target minor version, such as 3.5, or a patch release of it
 }
 
 // Name implements Operation.
@@ -66,8 +66,8 @@ func (o AllowDowngrade) release() (cluster.Release, bool) {
 // minor returns the minor version of a release, such as "3.5".
 func minor(r cluster.Release) string { return fmt.Sprintf("%d.%d", r[0], r[1]) }
 
-// downgrade returns the minor version to which a downgrade is enabled, 0.0.0 if none is.
-// Members before 3.6 do not report it.
+// downgrade returns the target minor version of the enabled downgrade, or 0.0.0 if no downgrade is enabled.
+// Members older than 3.6 do not report a downgrade.
 func (f *Facts) downgrade() (to cluster.Release) {
 	for i := range f.Members {
 		if st := f.Members[i].Status; st != nil && cluster.IsTrue(st.DowngradeEnabled) {
@@ -126,9 +126,9 @@ func releaseOf(m *cluster.Member) (r cluster.Release) {
 	return r
 }
 
-// checkStorageVersion returns an error unless the data of all members has the format of that minor
-// version. They convert it some seconds after a change, and only while all of them answer.
-// Until then, an older etcd does not start with it.
+// checkStorageVersion returns an error unless every member's data is in the storage format of the given minor
+// version. Members convert their data a few seconds after the cluster version changes, and only while all of
+// them are responding. An older etcd cannot start on data that has not been converted.
 func (f *Facts) checkStorageVersion(to cluster.Release) (err error) {
 	for _, m := range f.Members {
 		if m.Status == nil {

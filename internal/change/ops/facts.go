@@ -15,7 +15,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
 
-// Facts are the data from which an operation is planned and checked.
+// Facts is the observed state of a cluster, from which an operation is planned and checked.
 type Facts struct {
 	cluster.Verdict
 	Now time.Time
@@ -23,30 +23,34 @@ type Facts struct {
 	// are missing.
 	Digests map[cluster.ID]cluster.Digest
 	Quotas  map[cluster.ID]cluster.Quota // members whose quota is unknown are missing
-	// Kubernetes is true if Kubernetes stores its objects here. It then compacts
-	// the cluster itself.
+	// Kubernetes is true if Kubernetes stores its objects in this cluster, in which case Kubernetes also
+	// compacts the cluster.
 	Kubernetes bool
-	// KubernetesUnknown is true if the keys that would show that could not be read.
+	// KubernetesUnknown is true if the keys that identify a Kubernetes cluster could not be read.
 	KubernetesUnknown bool
-	// AddedNames are the names with which members were added that have never started. etcd
-	// does not store them; members that were added with etcdctl are missing.
+	// AddedNames maps members that have never started to the names they were added with. etcd does not store
+	// these names, so they are unknown for members that were added with etcdctl.
 	AddedNames map[cluster.ID]string
 	// Prefixes are the largest key prefixes. Only some operations need them.
 	Prefixes []Prefix
 	// Data is the last comparison of the members' data, or nil. Only some operations need one.
 	Data *Comparison
-	// Findings are those about the revision, from which diagnose reports other data, too.
+	// Findings are the findings about revisions. The diagnose command uses the same findings to report
+	// members with different data.
 	Findings []cluster.RevisionFinding
-	// Trust is the member whose data are right if no majority has the same; "" for none.
+	// Trust names the member whose data is taken to be correct if no majority of members has the same data.
+	// It is empty if the operator named no member.
 	Trust string
-	// Endpoints has the URL at which each member was reached.
+	// Endpoints maps each member to the URL at which it was reached.
 	Endpoints map[cluster.ID]string
-	// Connection is how we connect, for the steps of findings.
+	// Connection holds the connection settings, which are needed to generate the advice for findings.
 	Connection config.Cluster
-	// Local is the member on this host, whose settings the advice follows; nil if none was looked for.
+	// Local is the member on this host, or nil if it was not looked up. Advice is adapted to the way this
+	// member is configured.
 	Local *host.Member
-	// Ctl returns how a command of ctl for this cluster begins, with the connection flags that the
-	// user gave. Endpoints, if any, replace the user's. nil means that the environment has them.
+	// Ctl returns the prefix of a ctl command line for this cluster, including the user's connection flags.
+	// If endpoints is not empty, it replaces the user's endpoints. A nil Ctl means that the connection
+	// settings come from the environment.
 	Ctl func(endpoints []string) string
 }
 
@@ -72,15 +76,15 @@ func unhealthyReason(m *cluster.Member) string {
 		return "it is not serving linearizable reads"
 	}
 
-	// An unknown lag is no trouble: a member serves a linearizable read only when it has caught up.
+	// An unknown lag is not a problem, because a member serves a linearizable read only once it has caught up.
 	if lag, known := m.Lag.Get(); known && lag > cluster.MaxCaughtUpLag {
 		return fmt.Sprintf("it is %d raft entries behind", lag)
 	}
 	return ""
 }
 
-// Troubles returns the members that the cluster cannot rely on, with the reasons. A
-// learner that is catching up is one of them.
+// Troubles returns a "label: reason" entry for each member that the cluster cannot rely on, including
+// learners that are still catching up.
 func (f *Facts) Troubles() (list []string) {
 	for _, m := range f.Members {
 		why := unhealthyReason(&m)
@@ -107,7 +111,7 @@ func (f *Facts) healthyVoters(except ...cluster.ID) []*cluster.Member {
 	return list
 }
 
-// alarms returns the alarms of that type, including those of removed members or of none.
+// alarms returns the active alarms of the given type, including alarms that name a removed member or no member.
 func (f *Facts) alarms(kind string) (list []cluster.Alarm) {
 	for a := range f.ActiveAlarms {
 		if a.Type == kind {
@@ -117,10 +121,11 @@ func (f *Facts) alarms(kind string) (list []cluster.Alarm) {
 	return list
 }
 
-// NoSpace reports whether the alarm NOSPACE is raised for any member.
+// NoSpace reports whether the NOSPACE alarm is active for any member.
 func (f *Facts) NoSpace() bool { return len(f.alarms("NOSPACE")) > 0 }
 
-// checkChangeable returns an error if the cluster must not be changed, except to repair wrong data.
+// checkChangeable returns an error if checkOperable does, or if the CORRUPT alarm is active. That alarm rules
+// out every change that does not help to repair the data.
 func (f *Facts) checkChangeable() error {
 	err := f.checkOperable()
 	if err == nil && f.corrupt() {
@@ -129,8 +134,8 @@ func (f *Facts) checkChangeable() error {
 	return err
 }
 
-// checkFitFor returns an error if the state of the cluster rules out the operation. The alarm CORRUPT
-// does not rule out changes of the members, because they are its cure.
+// checkFitFor returns an error if the state of the cluster rules out the operation. The CORRUPT alarm does
+// not rule out membership changes, because they are how a corrupt member is repaired.
 func (f *Facts) checkFitFor(o Operation) error {
 	if _, update := o.(UpdatePeerURLs); update || compares(o) {
 		return f.checkOperable()
@@ -161,28 +166,29 @@ func (f *Facts) checkOperable() error {
 	return nil
 }
 
-// voters returns the number of voting members, and 0 if it is unknown. No decision rests on
-// that 0, because checkOperable then refuses every plan and every step.
+// voters returns the number of voting members, or 0 if it is unknown. No decision depends on that 0, because
+// checkOperable refuses every plan and step in that case.
 func (f *Facts) voters() int { return f.Voters.Or(0) }
 
-// quorum returns the size of the quorum, and like voters 0 if it is unknown.
+// quorum returns the quorum size, or 0 if it is unknown; see [Facts.voters].
 func (f *Facts) quorum() int { return f.QuorumSize.Or(0) }
 
-// CannotConnect reports whether failed connections or logins hide the state of the cluster. Every
-// operation is then refused.
+// CannotConnect reports whether the state of the cluster is unknown because connections or logins failed.
+// Every operation is then refused.
 func (f *Facts) CannotConnect() bool {
 	rejected := f.QuorumUnknown == cluster.UnknownAuth || f.QuorumUnknown == cluster.UnknownTLS
 	return !f.Up || !f.HasQuorum.OK && rejected
 }
 
-// AfterFailures puts the failed connections and logins before their consequence, because they are what the
-// user has to correct.
+// AfterFailures prefixes the message consequence with the connection and login failures. The failures come
+// first because they are what the user has to fix.
 func (f *Facts) AfterFailures(consequence string) string {
 	return strings.Join(append(cluster.DescribeFailures(&f.Verdict), consequence), "; ")
 }
 
-// defragmentingMember returns the member that is being defragmented, according to the members'
-// own metrics, or "". If these cannot be read, that shows as a member that serves no reads.
+// defragmentingMember returns the label of the member whose metrics show a defragmentation in progress, or ""
+// if there is none. If a member's metrics cannot be read, its defragmentation is noticed only because the
+// member serves no reads.
 func (f *Facts) defragmentingMember() string {
 	for id, d := range f.Digests {
 		if n, known := d.Value(cluster.DigestDefragInflight).Get(); known && n > 0 {
@@ -192,9 +198,10 @@ func (f *Facts) defragmentingMember() string {
 	return ""
 }
 
-// checkCanSpare returns an error if the cluster cannot do without that member for a
-// while. With one or two voters it never can; outage means that this is accepted.
-// If members have failed, an outage is only acceptable to end the alarm NOSPACE.
+// checkCanSpare returns an error if the cluster cannot tolerate the given member being temporarily
+// unavailable. A cluster with one or two voters never can, unless outage is true, which means that the
+// operator accepts the downtime. If members have failed, an outage is acceptable only to clear the NOSPACE
+// alarm.
 func (f *Facts) checkCanSpare(id cluster.ID, outage bool) error {
 	if defragmentingMember := f.defragmentingMember(); defragmentingMember != "" && defragmentingMember != f.LabelOf(id) {
 		return fmt.Errorf("%s is being defragmented", defragmentingMember)
@@ -214,7 +221,7 @@ func (f *Facts) checkCanSpare(id cluster.ID, outage bool) error {
 	return nil
 }
 
-// describeUnhealthy returns the other voters that are in trouble, with the reasons.
+// describeUnhealthy lists the unhealthy voters other than except, with the reason for each.
 func (f *Facts) describeUnhealthy(except cluster.ID) string {
 	var list []string
 	for _, m := range f.Members {

@@ -7,8 +7,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// haltedError is the error if an operation ended halfway. It says what was
-// done, and which commands complete the rest.
+// haltedError is returned if a membership change stopped partway. Its message lists the completed steps and
+// the commands that perform the remaining ones.
 type haltedError struct {
 	error
 
@@ -19,7 +19,8 @@ func (e haltedError) Error() string { return e.error.Error() + ". " + e.where }
 
 func (e haltedError) Unwrap() error { return e.error }
 
-// halted adds to err where a change of the membership has stopped.
+// halted annotates err with how far a membership change got. For other operations, or if no step was started,
+// it returns err unchanged.
 func (r *runner) halted(ctx context.Context, p Plan, err error) error {
 	if !p.Membership() || len(r.result.Steps) == 0 {
 		return err // nothing was changed
@@ -33,12 +34,12 @@ func (r *runner) halted(ctx context.Context, p Plan, err error) error {
 	return haltedError{err, f.remainder(p.Steps)}
 }
 
-// remainder describes which steps have been done according to the member list, and the
-// commands for those that have not.
+// remainder describes which steps are complete according to the member list, and gives the commands for the
+// remaining steps.
 func (f *Facts) remainder(steps []Step) string {
 	var done, next []string
-	var old cluster.ID        // whose URLs the new member may take over
-	var added *cluster.Member // the new one, if it is in the member list
+	var old cluster.ID        // the removed member, whose URLs the new member may reuse
+	var added *cluster.Member // the new member, if it is in the member list
 	add := func(is bool, what string, commands ...string) {
 		if is {
 			done = append(done, what)
@@ -80,7 +81,7 @@ func (f *Facts) remainder(steps []Step) string {
 	return "So far, " + strings.Join(done, ", ") + ". To continue: " + strings.Join(next, ", then ")
 }
 
-// withPeerURLs returns the member with these peer URLs that is not the old one, or nil.
+// withPeerURLs returns the member other than old that has the given peer URLs, or nil if there is none.
 func (f *Facts) withPeerURLs(urls []string, old cluster.ID) *cluster.Member {
 	for _, l := range f.List {
 		if l.ID != old && f.hasPeerURLs(l.ID, urls) {

@@ -5,7 +5,7 @@ import (
 	"errors"
 )
 
-// HandOver moves the leadership to another member.
+// HandOver transfers leadership to the member named by To.
 type HandOver struct{ To string }
 
 // Name implements Operation.

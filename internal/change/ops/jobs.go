@@ -13,10 +13,10 @@ import (
 )
 
 const (
-	// keptJobs is how many jobs are kept.
+	// keptJobs is the maximum number of jobs kept in memory. Running jobs are never dropped.
 	keptJobs = 50
-	// MaxPlanAge is the maximum age of a plan that is started, as the cluster may
-	// have changed since.
+	// MaxPlanAge is the age after which a plan can no longer be started, because the cluster may have changed
+	// since it was made.
 	MaxPlanAge = 15 * time.Minute
 )
 
@@ -38,7 +38,7 @@ type Job struct {
 	cancel    context.CancelFunc
 }
 
-// Errors of Jobs.
+// Errors returned by the methods of [Jobs].
 var (
 	ErrNoJob        = errors.New("no such operation; it may have been deleted")
 	ErrNotPlanned   = errors.New("the operation was already started")
@@ -52,11 +52,11 @@ var (
 // the same time as other operations or each other.
 type Jobs struct {
 	log  *slog.Logger
-	base context.Context // of all running jobs
+	base context.Context // the parent context of all running jobs
 	end  context.CancelFunc
 	all  sync.WaitGroup
 
-	mu   sync.Mutex // guards the fields below, and the end of base, after which no job starts
+	mu   sync.Mutex // guards jobs and the cancellation of base, after which no job starts
 	jobs []*Job     // oldest first
 }
 
@@ -67,7 +67,7 @@ func NewJobs(log *slog.Logger) *Jobs {
 	return j
 }
 
-// Stop ends all running jobs after their current step, and waits for them.
+// Stop cancels all running jobs and waits for each to finish its current step.
 func (j *Jobs) Stop() {
 	j.mu.Lock()
 	j.end()
@@ -119,12 +119,12 @@ func (j *Jobs) prune() {
 	}
 }
 
-// Start begins to carry out a plan, and returns at once.
+// Start runs a planned job in the background and returns immediately.
 func (j *Jobs) Start(c config.Cluster, id, by string) (Job, error) {
 	return j.StartThen(c, id, by, nil)
 }
 
-// StartThen is like Start, and calls onDone with the error of the operation when it has ended.
+// StartThen is like Start, but also calls onDone with the operation's error, or nil, when the job finishes.
 func (j *Jobs) StartThen(c config.Cluster, id, by string, onDone func(error)) (Job, error) {
 	j.mu.Lock()
 	defer j.mu.Unlock()

@@ -18,7 +18,8 @@ type PastKey struct {
 	Value     []byte
 }
 
-// KeyAt reads a key at a revision from one member's own data, which needs no quorum.
+// KeyAt reads a key at the given revision from one member's local data. The read is serializable, so it needs
+// no quorum.
 func (c *Cluster) KeyAt(ctx context.Context, member cluster.ID, key []byte, revision int64) (k PastKey, err error) {
 	err = c.callMember(ctx, member, callTimeout, func(ctx context.Context, conn *etcd.Conn) error {
 		r, err := conn.KV.Range(ctx, &pb.RangeRequest{Key: key, Revision: revision, Serializable: true})

@@ -9,22 +9,21 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// limits are the conditions under which a release of etcd accepts another learner,
-// as long as --strict-reconfig-check has its default, true. They were read in
-// mayAddMember (etcdserver/server.go), isConnectedToQuorumAfterAddingNewMemberSince
-// (etcdserver/util.go) and ValidateConfigurationChange (membership/cluster.go) of
-// 3.4.0 to 3.7.5. What etcd demands before it removes or promotes a member is the
-// same in all of them, and less than checkRemovable and checkPromotable do.
+// limits are the conditions under which an etcd release accepts another learner, provided that
+// --strict-reconfig-check is true (the default). They come from mayAddMember (etcdserver/server.go),
+// isConnectedToQuorumAfterAddingNewMemberSince (etcdserver/util.go) and ValidateConfigurationChange
+// (membership/cluster.go) in etcd 3.4.0 to 3.7.5. The conditions for removing or promoting a member are the
+// same in all these releases, and are weaker than checkRemovable and checkPromotable.
 type limits struct {
-	// allVoters is true if all voting members must be connected. Otherwise, as many as are a
-	// quorum of one voting member more.
+	// allVoters is true if all voting members must be connected. Otherwise, enough must be connected to form
+	// a quorum in a cluster with one more voter.
 	allVoters bool
 	// learners is the maximum number of learners; 0 if it can be configured with
 	// --max-learners, whose default is 1.
 	learners int
 }
 
-// limitsOf returns the limits of a version. If it is unknown, they are the strictest.
+// limitsOf returns the limits of an etcd version, or the strictest limits if the version is unknown.
 func limitsOf(version string) limits {
 	l := limits{allVoters: true, learners: 1}
 	if cluster.VersionAtLeast(version, 3, 6, 0) {
@@ -35,8 +34,8 @@ func limitsOf(version string) limits {
 	return l
 }
 
-// connected returns how many of that many voting members must be connected. A single
-// one always accepts a learner.
+// connected returns how many of the voters must be connected for etcd to accept a learner. A cluster with a
+// single voter always meets this condition.
 func (l limits) connected(voters int) int {
 	if l.allVoters || voters == 1 {
 		return voters
@@ -44,8 +43,8 @@ func (l limits) connected(voters int) int {
 	return cluster.QuorumSize(voters + 1)
 }
 
-// limits returns the strictest limits of the voting members that answer, as any of
-// them may be asked.
+// limits returns the strictest limits among the responding voters, because the request may go to any of them.
+// It also returns the etcd version that has those limits.
 func (f *Facts) limits() (l limits, version string) {
 	for _, m := range f.Members {
 		if m.Learner || m.Status == nil {
@@ -61,10 +60,10 @@ func (f *Facts) limits() (l limits, version string) {
 	return l, version
 }
 
-// checkAddable returns an error if etcd would reject a learner, or if a voting member was
-// added and has not started yet. gone is a member that is removed before, or 0. If there
-// is one, etcd must accept the learner for certain. Otherwise, what is not known is left
-// to etcd, which changes nothing if it rejects a learner.
+// checkAddable returns an error if etcd would reject a new learner, or if a voting member was added but has
+// not started yet. gone is a member that an earlier step removes, or 0. After such a removal, it must be
+// certain that etcd accepts the learner. Without a removal, uncertain cases are left to etcd, because a
+// rejected request changes nothing.
 func (f *Facts) checkAddable(gone cluster.ID) error {
 	l, version := f.limits()
 	voters, absent, learners := 0, []string{}, []string{}
@@ -93,7 +92,7 @@ func (f *Facts) checkAddable(gone cluster.ID) error {
 	return nil
 }
 
-// tooManyLearners says why etcd accepts no learner beside these ones.
+// tooManyLearners returns a message that explains etcd's limit on learners and lists the existing learners.
 func tooManyLearners(learners []string) string {
 	return "etcd accepts one learner at a time (in 3.6 and later, up to --max-learners): " + strings.Join(learners, "; ")
 }
@@ -108,8 +107,7 @@ func (f *Facts) learners() (list []string) {
 	return list
 }
 
-// describeBlocker describes a member because of which no other can be added, and the commands
-// that help.
+// describeBlocker describes a member that blocks a membership change, and how to resolve the problem.
 func (f *Facts) describeBlocker(m *cluster.Member) string {
 	why, help := unhealthyReason(m), "repair it"
 	remove := "remove it with " + f.command("remove", reference(m))
@@ -127,9 +125,9 @@ func (f *Facts) describeBlocker(m *cluster.Member) string {
 		why, help = "it is a learner", "promote it with "+f.command("promote", reference(m))+", or "+remove
 	case why == "" && len(f.healthyVoters(m.ID)) < f.quorum():
 		return f.describe(m) + ", which the quorum needs: choose another name and peer URL"
-	case why == "": // a voting member in service
+	case why == "": // a healthy voter
 		return f.describe(m) + ", which is healthy: choose another name and peer URL, or stop that member and replace it"
-	case (m.Unreached || !m.Up.OK) && f.checkRemovable(m.ID) == nil: // The reason says how to reach it.
+	case (m.Unreached || !m.Up.OK) && f.checkRemovable(m.ID) == nil: // why already explains how to reach the member.
 		help = "if it is lost, " + remove
 	case m.Unreached || !m.Up.OK:
 		return f.describe(m) + ": " + why
@@ -140,7 +138,7 @@ func (f *Facts) describeBlocker(m *cluster.Member) string {
 	return f.describe(m) + ": " + why + "; " + help
 }
 
-// describeBlockingVoters describes the voting members that are in trouble, and the commands that help.
+// describeBlockingVoters describes the unhealthy voters and how to repair or remove each of them.
 func (f *Facts) describeBlockingVoters() string {
 	var list []string
 	for i := range f.Members {

@@ -17,14 +17,12 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
 )
 
-// Only one operation may change a cluster at a time, no matter who starts it or
-// where. The lock is stored in the cluster itself, without a lease. If the
-// process crashes, the lock stays, with a name and a time, until an operator has
-// checked the cluster and removes it.
+// Only one operation may change a cluster at a time, no matter who starts it or where. The lock is stored in
+// the cluster itself, without a lease. If the process crashes, the lock remains, with its holder's name and
+// start time, until an operator has checked the cluster and removed it.
 //
-// The lock is a note, see notes.go. An operation first creates its lock, and then
-// checks whether there is another one. If two start at the same time, at most one
-// of them continues.
+// The lock is stored as a note; see notes.go. An operation first creates its own lock and then checks whether
+// another lock exists. If two operations start at the same time, at most one of them continues.
 const (
 	lockKey  = "/etcd-monitor/operation"
 	lockRole = "etcd-monitor-operation "
@@ -43,14 +41,14 @@ type Holder struct {
 	Since     time.Time `json:"since"`
 }
 
-// storedHolder is the text of a lock.
+// storedHolder is the JSON content of a lock as stored in the cluster.
 type storedHolder struct {
 	Holder
 
-	PID int `json:"pid,omitempty"` // 0 in the locks of earlier versions
+	PID int `json:"pid,omitempty"` // 0 in locks written by earlier versions
 }
 
-// String describes the holder for people.
+// String returns a human-readable description of the holder.
 func (h Holder) String() string {
 	if h.ID == "" {
 		return "an unknown operation"
@@ -58,11 +56,11 @@ func (h Holder) String() string {
 	return fmt.Sprintf("%s (%s on %s, since %s)", h.Operation, h.By, h.Host, h.Since.Format(time.RFC3339))
 }
 
-// Locked is the error if another operation is running.
+// Locked is the error returned if another operation holds the cluster lock.
 type Locked struct {
 	Holder Holder
 
-	unlock string // the command that releases it
+	unlock string // the command that releases the lock
 }
 
 // Error implements error.
@@ -82,7 +80,7 @@ type releaseError struct{ error }
 
 func (e releaseError) Unwrap() error { return e.error }
 
-// lock is a lock that we hold.
+// lock is a cluster lock held by this process. It implements heldLock.
 type lock struct {
 	c    *Cluster
 	text string // the Holder, as JSON
@@ -101,7 +99,8 @@ func (c *Cluster) lock(ctx context.Context, operation string) (heldLock, error) 
 	ctx, cancel := context.WithTimeout(ctx, lockTimeout)
 	defer cancel()
 
-	// This also shows whether etcd serves us at all. If it fails, there is no lock to release.
+	// The cleanup also verifies that etcd accepts our requests. If it fails, no lock has been created, so
+	// there is nothing to release.
 	err = c.retry(ctx, func(ctx context.Context, conn *etcd.Conn) error { return sweep(ctx, conn, lockKey) })
 	if err != nil {
 		return nil, c.explainReadError(err)
@@ -130,9 +129,10 @@ func (c *Cluster) lock(ctx context.Context, operation string) (heldLock, error) 
 	return nil, errors.Join(err, l.release(context.WithoutCancel(ctx)))
 }
 
-// unlockKilledUndelete releases the lock of an undelete whose process on this host has ended. Unlike
-// other operations, it leaves nothing that an operator must check. If the process does run, in a container
-// with the same host name, it stops at its next check, and neither can overwrite a key.
+// unlockKilledUndelete releases a lock left by an undelete whose process on this host has exited. Unlike
+// other operations, an interrupted undelete leaves nothing that an operator must check. The process could
+// still be running in a container with the same host name. It would then stop at its next lock check, and
+// neither process can overwrite a key.
 func (c *Cluster) unlockKilledUndelete(ctx context.Context, host string) error {
 	texts, err := c.holders(ctx)
 	if err != nil {
@@ -151,7 +151,7 @@ func (c *Cluster) unlockKilledUndelete(ctx context.Context, host string) error {
 	return nil
 }
 
-// put writes the key if it does not exist.
+// put creates the lock key unless it already exists.
 func (l *lock) put(ctx context.Context, c *etcd.Conn) error {
 	_, err := c.Txn(ctx).
 		If(clientv3.Compare(clientv3.CreateRevision(lockKey), "=", 0)).
@@ -201,13 +201,13 @@ func (l *lock) leftovers(ctx context.Context) ([]string, error) {
 	return left, nil
 }
 
-// holders returns the text of all locks in the cluster. There may briefly be more
-// than one, until the operation that came second has removed its own.
+// holders returns the JSON text of every lock in the cluster. There may briefly be more than one, until the
+// operation that lost the race has removed its lock.
 func (c *Cluster) holders(ctx context.Context) ([]string, error) {
 	return c.readNotes(ctx, lockKey, lockRole)
 }
 
-// unlock removes the lock with that text, whether it is a key or a role.
+// unlock removes the lock with the given text, whether it is stored as a key or as a role.
 func (c *Cluster) unlock(ctx context.Context, text string) error {
 	return c.retryFor(ctx, lockTimeout, func(ctx context.Context, conn *etcd.Conn) error {
 		if err := c.dropKey(ctx, conn, lockKey, text); err != nil {
@@ -240,11 +240,10 @@ func (c *Cluster) explainReadError(err error) error {
 	return fmt.Errorf("read the cluster lock: %w", err)
 }
 
-// quoted returns a command of ctl for this cluster, as it is printed within a sentence.
+// quoted formats a ctl command for this cluster in backticks, for use in a message.
 func (c *Cluster) quoted(command string) string { return (&Facts{Ctl: c.opts.Ctl}).quoted(command) }
 
-// Holders returns who holds the lock of the cluster. The result is empty if it is
-// free.
+// Holders returns the holders of the cluster lock. The result is empty if the lock is free.
 func (c *Cluster) Holders(ctx context.Context) ([]Holder, error) {
 	texts, err := c.holders(ctx)
 	if err != nil {
@@ -277,7 +276,7 @@ func (c *Cluster) Unlock(ctx context.Context, dead []Holder) error {
 	return nil
 }
 
-// holderOf parses the text of a lock. It is untrusted input.
+// holderOf parses the text of a lock, which is untrusted input. It returns the zero Holder if the text is invalid.
 func holderOf(text string) Holder {
 	var h Holder
 	if json.Unmarshal([]byte(text), &h) != nil {

@@ -50,7 +50,7 @@ func (f *Facts) checkCaughtUp(id cluster.ID) error {
 	if lag, known := m.Lag.Get(); known && lag > cluster.MaxCaughtUpLag {
 		return fmt.Errorf("it is %d raft entries behind", lag)
 	}
-	return nil // if it cannot be reached from here, the leader decides when it is promoted
+	return nil // if the member is unreachable from here, the leader decides at promotion
 }
 
 // checkPromotable returns an error if a learner must not be promoted.
@@ -68,8 +68,8 @@ func (f *Facts) checkPromotable(id cluster.ID) error {
 	return f.checkExtraVoter(0)
 }
 
-// checkExtraVoter returns an error if the quorum would be at risk with one more voting
-// member. gone is a member that is removed before, or 0.
+// checkExtraVoter returns an error if too few members would be healthy to form a quorum once another voter is
+// added. gone is a member that an earlier step removes, or 0.
 func (f *Facts) checkExtraVoter(gone cluster.ID) error {
 	voters := f.voters() + 1
 	if m := f.Member(gone); m != nil && m.Listed && !m.Learner {
@@ -112,7 +112,7 @@ func (r RemoveFromCluster) Plan(f Facts) Plan {
 	return p
 }
 
-// remove adds the steps that remove a member, or refuses and says what has to be done first.
+// remove adds the steps that remove a member, or refuses the plan and advises what to do first.
 func (f *Facts) remove(p *Plan, m *cluster.Member) {
 	if err := f.checkDispensable(m); err != nil {
 		p.refuse(fmt.Errorf("%s cannot be removed: %w", f.describe(m), err))
@@ -134,7 +134,8 @@ func (f *Facts) remove(p *Plan, m *cluster.Member) {
 	}
 }
 
-// adviseRemoval says what has to be done before a member can be removed, and which others could be.
+// adviseRemoval adds advice on what must be done before m can be removed, and lists the members that are safe
+// to remove.
 func (f *Facts) adviseRemoval(p *Plan, m *cluster.Member) {
 	var safe []string
 	for i := range f.Members {
@@ -159,7 +160,7 @@ func (f *Facts) adviseRemoval(p *Plan, m *cluster.Member) {
 // AddToCluster adds a member, first as a learner. A learner has no vote until it
 // has caught up, so it cannot endanger the quorum.
 type AddToCluster struct {
-	Member   string // its future --name
+	Member   string // the --name that the new member will be started with
 	PeerURLs []string
 	// Promote waits until the member has been started and has caught up, and then
 	// promotes it.
@@ -192,8 +193,8 @@ func (a AddToCluster) Plan(f Facts) Plan {
 	return p
 }
 
-// validate returns an error if the member cannot be added as described, and advice if
-// something may be wrong. gone is a member that is removed first, or 0.
+// validate returns an error if the member cannot be added as described, and advice about likely mistakes.
+// gone is a member that an earlier step removes, or 0.
 func (a AddToCluster) validate(f *Facts, gone cluster.ID) (advice []string, err error) {
 	if a.Member == "" {
 		return nil, errors.New("the new member needs a name")
@@ -230,15 +231,15 @@ func (a AddToCluster) validate(f *Facts, gone cluster.ID) (advice []string, err 
 	return advice, nil
 }
 
-// add adds the steps, and the advice how to start the member. gone is a member
-// that will have been removed by then, or 0.
+// add adds the steps that add the member, and advice on how to start it. gone is a member that an earlier
+// step removes, or 0.
 func (a AddToCluster) add(p *Plan, f *Facts, gone cluster.ID) {
 	initial := []string{}
 	for _, l := range f.List {
 		if l.ID == gone {
 			continue
 		}
-		for _, u := range l.PeerURLs { // those of members that have never started, too: etcd compares the lists
+		for _, u := range l.PeerURLs { // include unstarted members, because etcd compares the lists
 			initial = append(initial, cmp.Or(l.Name, f.AddedNames[l.ID], l.ID.String())+"="+u)
 		}
 	}
@@ -280,7 +281,7 @@ func (o Promote) Plan(f Facts) Plan {
 			"remove the learner with " + f.command("remove", reference(m)) + ", and add it again once the cluster is repaired")
 	}
 	if err == nil && m.Unreached && len(f.healthyVoters()) < cluster.QuorumSize(f.voters()+1) {
-		// On a quiet cluster, etcd takes even a dead learner for one that has caught up.
+		// On an idle cluster, etcd considers even a dead learner to have caught up.
 		err = errors.New("the quorum would depend on it, and it is unknown whether it is running: add its client URL to the endpoints")
 	}
 	if err != nil {

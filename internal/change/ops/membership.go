@@ -15,13 +15,14 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
 )
 
-// namePrefix is where the names of added members are stored until they are promoted or
-// removed, by ID. etcd itself learns the name of a member when that member first starts.
-// If another tool promotes or removes the member, the key remains.
+// namePrefix is the key prefix under which the name of an added member is stored, by ID, until the member is
+// promoted or removed. etcd itself learns a member's name only when the member first starts. If another tool
+// promotes or removes the member, the key is left behind.
 const namePrefix = "/etcd-monitor/members/"
 
-// explainUnhealthy explains why etcd still rejected a change after lockTimeout. It counts only
-// connections that have lasted for 5 seconds, as seen by the member that is asked.
+// explainUnhealthy adds an explanation to an ErrUnhealthy that persisted for the whole of lockTimeout. etcd
+// counts a peer as connected only if the member that handles the request has been connected to it for 5
+// seconds.
 func explainUnhealthy(err error) error {
 	if errors.Is(err, rpctypes.ErrUnhealthy) {
 		return fmt.Errorf("%w: too few voting members have been connected to each other for the required 5 seconds; wait and repeat the command", err)
@@ -41,7 +42,7 @@ func (c *Cluster) removeMember(ctx context.Context, id cluster.ID) error {
 	return explainUnhealthy(err)
 }
 
-// addLearner implements clusterClient. With a warningError, the member was added.
+// addLearner implements clusterClient. If the error is a warningError, the member was still added.
 func (c *Cluster) addLearner(ctx context.Context, name string, peerURLs []string) (cluster.ID, error) {
 	ctx, cancel := context.WithTimeout(ctx, lockTimeout)
 	defer cancel()
@@ -53,8 +54,9 @@ func (c *Cluster) addLearner(ctx context.Context, name string, peerURLs []string
 		return err
 	}
 
-	// etcd derives the ID from the peer URLs and the second. If a member got it and was removed
-	// within that second, etcd rejects the ID with this error.
+	// etcd derives a member's ID from its peer URLs and the current time in seconds. If a member with the
+	// same ID was added and removed within the same second, etcd returns ErrMemberNotFound, so retry a second
+	// later.
 	err := c.retry(ctx, add)
 	if errors.Is(err, rpctypes.ErrMemberNotFound) {
 		if background.Sleep(ctx, time.Second) {
@@ -80,7 +82,7 @@ func (c *Cluster) addLearner(ctx context.Context, name string, peerURLs []string
 	return id, nil
 }
 
-// promote waits until the leader accepts that the learner has caught up.
+// promote promotes a learner, retrying until the leader considers it to have caught up or the Settle timeout expires.
 func (c *Cluster) promote(ctx context.Context, id cluster.ID) error {
 	ctx, cancel := context.WithTimeout(ctx, c.opts.Timeouts.Settle)
 	defer cancel()
@@ -111,7 +113,7 @@ func (c *Cluster) updateMember(ctx context.Context, id cluster.ID, peerURLs []st
 	})
 }
 
-// nameRole returns how the role begins that has the name of a member, if no key can be written.
+// nameRole returns the prefix of the role that stores a member's name when no key can be written.
 func nameRole(id cluster.ID) string { return "etcd-monitor-member " + id.String() + " " }
 
 // storeName stores the name with which a member was added.
@@ -148,8 +150,9 @@ func (c *Cluster) dropName(ctx context.Context, id cluster.ID) error {
 	})
 }
 
-// staleNames deletes the names that forgetName could not, and describes those that may remain.
-// Under the alarm CORRUPT no key can be deleted, which must not make its cure fail.
+// staleNames retries deleting the names that forgetName failed to delete, and describes any that may remain.
+// It ignores ErrCorrupt: no key can be deleted while the CORRUPT alarm is active, and that must not fail the
+// operation that repairs the corruption.
 func (c *Cluster) staleNames(ctx context.Context) (left []string) {
 	c.mu.Lock()
 	stale := c.stale
@@ -171,8 +174,8 @@ func (c *Cluster) staleNames(ctx context.Context) (left []string) {
 	return left
 }
 
-// addedNames returns the names with which the members were added that have never started. A
-// name that cannot be read is missing.
+// addedNames maps members that have never started to the names they were added with. A name that cannot be
+// read is empty or missing.
 func (c *Cluster) addedNames(ctx context.Context, f *Facts) map[cluster.ID]string {
 	names := map[cluster.ID]string{}
 	for _, l := range f.List {

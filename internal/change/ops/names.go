@@ -11,7 +11,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// ctl returns how a printed command of ctl begins. Endpoints, if any, replace the user's.
+// ctl returns the prefix of the ctl commands that appear in messages. Any given endpoints replace the user's
+// endpoints.
 func (f *Facts) ctl(endpoints ...string) string {
 	switch {
 	case f.Ctl != nil:
@@ -22,13 +23,13 @@ func (f *Facts) ctl(endpoints ...string) string {
 	return "etcd-monitor ctl"
 }
 
-// quoted returns a command of ctl as it is printed within a sentence.
+// quoted formats a ctl command in backticks, for use in a message.
 func (f *Facts) quoted(words ...string) string {
 	return "`" + f.ctl() + " " + strings.Join(words, " ") + "`"
 }
 
-// command is quoted for a command that changes a member. The operator's decision whom to trust
-// is passed on.
+// command formats a "ctl member" command in backticks. It carries over the operator's --trust flag if the
+// command needs it.
 func (f *Facts) command(verb, member string, more ...string) string {
 	if f.Trust != "" && f.dataDiffer() && verb != "promote" && verb != "update" {
 		more = append(slices.Clone(more), "--trust="+display.ShellQuote(f.Trust))
@@ -40,8 +41,8 @@ func peerURLsFlag(urls []string) string {
 	return "--peer-urls=" + display.ShellQuote(strings.Join(urls, ","))
 }
 
-// reference returns how commands name a member: its label, or its ID if it has never
-// started, because it has no name then.
+// reference returns the argument that identifies a member in a command. This is its label, or its ID if it
+// has never started and so has no name.
 func reference(m *cluster.Member) string {
 	if !m.Started {
 		return m.ID.String()
@@ -49,8 +50,8 @@ func reference(m *cluster.Member) string {
 	return m.Label
 }
 
-// describe returns the label of a member. If it has never started, the name that it
-// was added with and its peer URLs follow.
+// describe returns a member's label. For a member that has never started, it returns the ID, followed by the
+// name it was added with and its peer URLs.
 func (f *Facts) describe(m *cluster.Member) string {
 	if m.Started {
 		return m.Label
@@ -65,9 +66,9 @@ func (f *Facts) describe(m *cluster.Member) string {
 	return m.ID.String() + " (" + strings.Join(more, ", ") + ")"
 }
 
-// findMember finds a member by its label, its name, its ID in hexadecimal as etcdctl
-// prints it or in decimal as in etcdctl's JSON, or one of its peer URLs. One that has
-// never started is also found by the name that it was added with.
+// findMember finds a member by its label, its name, one of its peer URLs, or its ID. The ID may be
+// hexadecimal, as etcdctl prints it, or decimal, as in etcdctl's JSON output. A member that has never started
+// is also found by the name it was added with.
 func (f *Facts) findMember(name string) (*cluster.Member, error) {
 	var found []*cluster.Member
 	for i := range f.Members {
@@ -102,10 +103,10 @@ func (f *Facts) findMember(name string) (*cluster.Member, error) {
 	return nil, errors.New(text + strings.Join(list, ", "))
 }
 
-// noMemberError is the error if no member has a name.
+// noMemberError is returned by findMember if no member matches the name.
 type noMemberError struct{ error }
 
-// hasName reports whether a member can be called that.
+// hasName reports whether name identifies m in any of the forms that findMember accepts.
 func (f *Facts) hasName(m *cluster.Member, name string) bool {
 	l := cluster.FindMember(f.List, m.ID)
 	if name == "" {

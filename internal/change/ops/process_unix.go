@@ -7,7 +7,8 @@ import (
 	"syscall"
 )
 
-// processRuns returns false only if there is certainly no process with that ID, which must be positive.
+// processRuns reports whether a process with the given ID may be running. It returns false only if there is
+// certainly no such process. pid must be positive.
 func processRuns(pid int) bool {
 	err := syscall.Kill(pid, 0)
 	return !errors.Is(err, syscall.ESRCH)

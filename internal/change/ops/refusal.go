@@ -8,14 +8,16 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
 
-// refusal is why the state of the cluster rules out an operation, with the finding about that state.
+// refusal is an error that explains why the cluster's state rules out an operation. It carries the finding
+// that describes that state.
 type refusal struct {
 	why     string
 	finding check.Finding
-	cause   *check.Finding // nil unless another finding explains it
+	cause   *check.Finding // the finding that explains this one; nil if there is none
 }
 
-// Error returns the reason, the ID of the finding and its steps, and then the same for its cause.
+// Error returns the reason, the finding's ID and its recommended steps, followed by the same details for the
+// cause, if there is one.
 func (r refusal) Error() string {
 	text := withSteps(r.why, r.finding)
 	if r.cause != nil {
@@ -32,8 +34,8 @@ func withSteps(text string, f check.Finding) string {
 	return strings.TrimSuffix(strings.Join(parts, " "), ".")
 }
 
-// refusedFor returns a refusal with what the catalogue has found under that ID, so that an operation
-// gives the same advice as diagnose.
+// refusedFor returns a refusal that includes the finding with the given ID, so that an operation gives the
+// same advice as the diagnose command. If the checks produce no such finding, it returns a plain error.
 func (f *Facts) refusedFor(id check.ID, why string) error {
 	e := check.Evidence{Now: f.Now, Verdict: f.Verdict, Digests: f.Digests, Quotas: f.Quotas, Endpoints: f.Endpoints, Configured: f.Connection.Endpoints}
 	situation := check.Situation{Evidence: e, Config: f.Connection, Ctl: f.ctl()}
