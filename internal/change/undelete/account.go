@@ -7,8 +7,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 )
 
-// account returns lists of the missing keys for which the chooser has no entry. A key of a chosen deletion
-// that is not left out for a reason is unavailable, so that none can be forgotten.
+// account lists, by reason, the missing keys for which the chooser returned no entry. A key of a chosen
+// deletion that matches no other reason is listed as unavailable, so that no key is dropped silently.
 func (p *Prepared) account(r Request, c *Choice) []ops.KeyList {
 	handled := map[string]bool{}
 	for _, stage := range c.Stages {
@@ -65,7 +65,7 @@ func keyList(name, title string, keys []string) ops.KeyList {
 	return list
 }
 
-// Beyond returns how many of the keys that p creates cannot be had from the source of another operation.
+// Beyond returns how many of the keys that p creates cannot be restored from the source that other uses.
 func (p Prepared) Beyond(other Prepared) (n int) {
 	for _, stage := range p.Stages {
 		for _, k := range stage.Keys {
@@ -77,7 +77,7 @@ func (p Prepared) Beyond(other Prepared) (n int) {
 	return n
 }
 
-// blindSpots returns advice about what compactions hide of the chosen deletions.
+// blindSpots returns advice about the parts of the chosen deletions that compaction may have hidden.
 func (c *Choice) blindSpots(r Request) (advice []string) {
 	chosen := c.chosen()
 	if slices.ContainsFunc(chosen, func(d deletion) bool { return d.undated && d.open > 0 }) {

@@ -10,36 +10,37 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 )
 
-// Chooser decides which keys come back, with which values, and in which order.
+// Chooser decides which keys are restored, with which values, and in which order.
 type Chooser interface {
-	// Choose may be called several times, with different backups.
+	// Choose selects the keys to restore. It may be called several times, with different backups.
 	Choose(context.Context, Request) (Choice, error)
-	// Arguments returns the end of a command line that selects the same keys, quoted for a shell.
+	// Arguments returns the shell-quoted command-line arguments that select the same keys.
 	Arguments() string
 }
 
-// Request has the databases to choose from, and the flags that apply to every choice.
+// Request holds the databases to restore from and the flags that apply to every Chooser.
 type Request struct {
-	// Live is a new snapshot of the cluster.
+	// Live is a fresh snapshot of the cluster.
 	Live *Database
-	// Backup has the values; nil if they come from the history in Live.
+	// Backup is the backup to take the values from, or nil to take them from the history in Live.
 	Backup *Database
-	// Origin is that of the backup.
+	// Origin records whether Backup comes from this cluster.
 	Origin Origin
-	// Revision is the one whose state is wanted; 0 for that before each deletion. It is
-	// not before the compaction of the [Request.Source].
+	// Revision is the revision whose state is restored, or 0 to restore the state just before each deletion.
+	// A Chooser never receives a revision that is compacted in the [Request.Source].
 	Revision int64
-	// Deletion names the deletions to undo; zero for those after Revision, or else for the latest one.
+	// Deletion selects the deletions to undo. If it is zero, all deletions after Revision are undone, or the
+	// latest deletion if Revision is 0 too.
 	Deletion Span
-	// Ctl is the start of a command line of ctl for the cluster.
+	// Ctl is the prefix of suggested ctl commands for this cluster.
 	Ctl string
-	// Force overrides the refusals that offer it.
+	// Force overrides the refusals whose message suggests --force.
 	Force bool
-	// WithoutLease brings back keys whose lease is gone, without a lease.
+	// WithoutLease also restores keys whose lease is gone, and creates them without a lease.
 	WithoutLease bool
 }
 
-// Source returns the database that has the values.
+// Source returns the database that values are restored from: Backup if it is set, and Live otherwise.
 func (r Request) Source() *Database {
 	if r.Backup != nil {
 		return r.Backup
@@ -47,56 +48,60 @@ func (r Request) Source() *Database {
 	return r.Live
 }
 
-// Scope says which deletions are undone, and how certain that is.
+// Scope describes which deletions are undone and how certain that selection is.
 type Scope struct {
-	// Span selects the same deletions again, whatever is deleted in the meantime. It is zero if there are none.
+	// Span identifies the chosen deletions, and keeps selecting the same ones even if more keys are deleted
+	// later. It is zero if no deletion was chosen.
 	Span Span
-	// Doubt says why other deletions may be meant, which Options then has; empty if it is clear.
+	// Doubt explains why the user may have meant other deletions, which are listed in Options. It is empty if
+	// the selection is unambiguous.
 	Doubt   string
 	Options []Option
-	// Uncounted says why the deletions may have more keys than are known; empty if they have not.
+	// Uncounted explains why the deletions may include more keys than are known. It is empty otherwise.
 	Uncounted string
-	// NeedsBackup is true if a compaction has removed what was asked for, or may have.
+	// NeedsBackup is true if a compaction has removed, or may have removed, the requested data.
 	NeedsBackup bool
-	// Search has the deletions to look for in backups; zero for those of Span.
+	// Search is the range of deletions to look for in backups. If it is zero, Span is used.
 	Search Span
 }
 
-// Choice is what a [Chooser] wants to bring back. [Prepare] leaves out the keys that exist, and those whose
-// lease is gone. Keys in its texts and lists must be those of [ops.ShowKey].
+// Choice is what a [Chooser] proposes to restore. [Prepare] then skips the keys that exist and, unless
+// Request.WithoutLease is set, the keys whose lease is gone. Keys in messages and in Lists must be formatted
+// with [ops.ShowKey].
 type Choice struct {
 	Scope
 
 	// Stages are written in this order, and so are their entries. Each key appears once.
 	Stages []Stage
-	// LeftOut has the keys for which Advice or Refusals say why they do not come back, as they are in etcd.
+	// LeftOut lists the raw etcd keys that are not restored for a reason given in Advice or Refusals.
 	LeftOut []string
-	// Lists are shown apart in the plan, unless they are empty.
+	// Lists are extra key lists that the plan shows separately. Empty lists are omitted.
 	Lists []ops.KeyList
-	// Advice has whole sentences. Refusals begin in lower case, and have no period.
+	// Advice consists of complete sentences. Refusals start in lower case and have no final full stop.
 	Advice, Refusals []string
 
 	deletions []deletion
 }
 
-// Stage is a step of the plan. No transaction has entries of two stages.
+// Stage is one step of the plan. A transaction never mixes entries from different stages.
 type Stage struct {
-	Name    string // what the keys are, such as "namespaces"; may be empty
+	Name    string // describes the keys, such as "namespaces"; may be empty
 	Entries []Entry
 	Pause   time.Duration // see [ops.KeyStage]
 }
 
-// Entry is a key with the version that it gets back, which is no tombstone.
+// Entry is a key and the version to restore it to. The version is never a tombstone.
 type Entry struct {
 	Key     string
 	Version Version
 
 	unsaved  bool // The backup lacks the key, so the value is from the history of the cluster.
-	outdated bool // The value is from the backup, and the key had another one when it was deleted.
+	outdated bool // The value is from the backup and differs from the key's value at deletion.
 }
 
-// entry returns the entry of a key whose last known version is deleted. The value is that of the backup if it
-// has the key. The lease is always the last one, because that of the backup may have been replaced.
+// entry builds the Entry for a key. deleted is the last known version before the deletion. If inBackup is
+// true, the value is taken from saved instead. The lease always comes from deleted, because the lease in the
+// backup may have been replaced.
 func (r Request) entry(key string, deleted, saved Version, inBackup bool) Entry {
 	if !inBackup {
 		return Entry{Key: key, Version: deleted, unsaved: r.Backup != nil}
@@ -105,17 +110,18 @@ func (r Request) entry(key string, deleted, saved Version, inBackup bool) Entry 
 	return Entry{Key: key, Version: saved, outdated: !saved.Resembles(deleted.StoredValue)}
 }
 
-// Prepared is an operation with what is known about other ways to the keys.
+// Prepared is an undelete operation, together with the details needed to decide whether another selection or
+// source would restore more keys.
 type Prepared struct {
 	ops.Undelete
 	Scope
 
-	// Existing has the keys of the chosen deletions that exist again, with their leases and without values.
+	// Existing lists the keys of the chosen deletions that exist again, with their current leases but without values.
 	Existing []ops.NewKey
-	// Unavailable has their keys that are missing, and whose values the source does not have.
+	// Unavailable lists the missing keys of the chosen deletions whose values are not in the source.
 	Unavailable []string
 
-	reachable map[string]bool // the missing keys whose values the source has
+	reachable map[string]bool // true for each missing key whose value is in the source
 }
 
 // Count returns the number of keys that the operation creates.
@@ -126,8 +132,8 @@ func (p Prepared) Count() (n int) {
 	return n
 }
 
-// Prepare returns the operation that brings back what the chooser wants. The databases must stay
-// open until it has run.
+// Prepare builds the operation that restores the keys selected by chooser. The databases must stay open until
+// the operation has run.
 func Prepare(ctx context.Context, chooser Chooser, r Request) (Prepared, error) {
 	if r.Backup != nil && r.Origin.Foreign == "" {
 		var err error
@@ -157,7 +163,8 @@ func Prepare(ctx context.Context, chooser Chooser, r Request) (Prepared, error) 
 	return p, nil
 }
 
-// choose asks the chooser, unless the revision rules out any choice.
+// choose calls the chooser, unless the requested revision is in the future or compacted, in which case it
+// returns a refusal.
 func choose(ctx context.Context, chooser Chooser, r Request) (Choice, error) {
 	source := r.Source()
 	switch {
@@ -170,7 +177,7 @@ func choose(ctx context.Context, chooser Chooser, r Request) (Choice, error) {
 	return chooser.Choose(ctx, r)
 }
 
-// describe says where the values come from.
+// describe returns a description of the source of the values, for the plan.
 func (r Request) describe() string {
 	if r.Backup != nil {
 		return fmt.Sprintf("%s, which ends at revision %d", r.Backup.name, r.Backup.Revision)
@@ -178,7 +185,8 @@ func (r Request) describe() string {
 	return fmt.Sprintf("the history of the cluster, revisions %d to %d", max(r.Live.Compacted, 1), r.Live.Revision)
 }
 
-// addStages adds the entries that can be created, and returns lists of them and of the others.
+// addStages adds the entries that can be created to the operation. It returns the plan's key lists for both
+// the created and the skipped entries.
 func (p *Prepared) addStages(ctx context.Context, r Request, stages []Stage) ([]ops.KeyList, error) {
 	live, err := scanChosen(ctx, r.Live, stages)
 	if err != nil {
@@ -236,7 +244,7 @@ func (p *Prepared) addStages(ctx context.Context, r Request, stages []Stage) ([]
 	}, nil
 }
 
-// scanChosen returns what a database has of the keys in these stages.
+// scanChosen returns the versions that d holds for the keys in stages.
 func scanChosen(ctx context.Context, d *Database, stages []Stage) (Keys, error) {
 	chosen := map[string]bool{}
 	for _, stage := range stages {

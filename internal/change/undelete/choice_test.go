@@ -156,7 +156,8 @@ func TestWhichDeletion(t *testing.T) {
 	})
 }
 
-// These are histories that the model lacks. An empty want stands for a doubt.
+// These cases cover histories that the model test does not generate. An empty want means that the selection
+// must be reported as ambiguous.
 func TestChurnStaysDeleted(t *testing.T) {
 	const tick = " /etcd-monitor/tick"
 	for _, c := range []struct {
@@ -224,7 +225,8 @@ func TestWhichRevision(t *testing.T) {
 	})
 }
 
-// In each case with a doubt, undoing only the latest deletion could leave a mistake in place, or undo what was meant.
+// In each ambiguous case, undoing only the latest deletion could leave a mistake in place or undo an
+// intentional deletion.
 func TestDoubts(t *testing.T) {
 	expect(t, []choiceCase{
 		{name: "a loop over keys", history: "a,b,c -a -b -c", creates: "c=2", doubt: "loop", options: "3-5 4 5"},

@@ -5,7 +5,8 @@ import (
 	"slices"
 )
 
-// withoutChurn returns the candidates that are not explained by keys coming and going before the latest deletion.
+// withoutChurn removes the candidates that look like churn, that is, routine creation and deletion of keys
+// before the latest deletion. series is the series that contains the latest deletion.
 func withoutChurn(candidates, deletions []deletion, series Span) []deletion {
 	latest, usual := deletions[0], usualSize(deletions[1:])
 	if backupFavours(candidates, latest) {
@@ -22,19 +23,20 @@ func withoutChurn(candidates, deletions []deletion, series Span) []deletion {
 		case !harmful, latest.routine != "", latest.continues(d, series):
 			return false
 		case latest.total && latest.born < d.First:
-			return true // It has spared keys which the latest one took with all others.
+			return true // d spared keys that the latest deletion then removed along with all the rest.
 		}
 		return d.shortLived && !latest.shortLived && d.single()
 	})
 }
 
-// backupFavours reports whether the backup has keys of an earlier candidate, and none of the latest deletion. That one must
-// then outweigh all of them together.
+// backupFavours reports whether the backup contains keys of an earlier candidate but no key of the latest
+// deletion. The latest deletion must then be larger than all candidates combined to count as unambiguous.
 func backupFavours(candidates []deletion, latest deletion) bool {
 	return !latest.saved && slices.ContainsFunc(candidates, func(d deletion) bool { return d.saved })
 }
 
-// usualSize returns the number of keys that at least two short-lived deletions have reached, or 0.
+// usualSize returns the number of keys in the second-largest deletion of short-lived keys, or 0 if there are
+// fewer than two such deletions.
 func usualSize(deletions []deletion) (second int) {
 	var largest int
 	for _, d := range deletions {
@@ -45,8 +47,8 @@ func usualSize(deletions []deletion) (second int) {
 	return second
 }
 
-// largestLoss returns how many missing keys of these deletions existed at the same time. One mistake cannot have
-// taken more, however many came and went.
+// largestLoss returns the largest number of these deletions' missing keys that existed at the same time. A
+// single mistake cannot have deleted more than that, no matter how many keys came and went.
 func largestLoss(deletions []deletion) (largest int) {
 	type step struct {
 		revision int64
@@ -66,8 +68,8 @@ func largestLoss(deletions []deletion) (largest int) {
 	return largest
 }
 
-// withoutTemporary drops the latest deletions if they are churn of keys that the backup lacks. An operator who
-// names a backup misses keys that it has.
+// withoutTemporary drops the most recent deletions if they are only churn of keys that are not in the backup.
+// A user who specifies a backup is looking for keys that it contains.
 func withoutTemporary(r Request, deletions []deletion) []deletion {
 	i := slices.IndexFunc(deletions, func(d deletion) bool { return d.saved && (d.open > 0 || d.undoneAt > 0) })
 	if i <= 0 || deletions[i].routine != "" {
@@ -77,14 +79,14 @@ func withoutTemporary(r Request, deletions []deletion) []deletion {
 	meant, later := deletions[i], deletions[:i]
 	size, usual := meant.open, usualSize(later)
 	if meant.undoneAt > later[0].Last {
-		size = meant.keys // The run is repeated.
+		size = meant.keys // The user is repeating an earlier undelete.
 	}
 
 	var unusual []deletion
 	for _, d := range later {
 		alike := d.single() == meant.single()
 		if meant.undated {
-			alike = d.lastCreation <= meant.Last // Its requests are unknown, but a creation ends a loop.
+			alike = d.lastCreation <= meant.Last // The individual requests are unknown, but a creation ends a loop.
 		}
 
 		sameLoop := alike && d.open > 0 && d.born <= meant.Last
@@ -96,7 +98,8 @@ func withoutTemporary(r Request, deletions []deletion) []deletion {
 		}
 	}
 
-	// In the history of the backup itself, a deletion must stand out from the churn.
+	// The intended deletion must be at least as large as the unusual later ones. If it lies within the
+	// backup's own history, it must also be larger than the later churn.
 	if size < max(largestLoss(unusual), 1) || (meant.First <= r.backupEnd() && size <= largestLoss(later)) {
 		return deletions
 	}

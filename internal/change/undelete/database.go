@@ -1,13 +1,13 @@
-// Package undelete chooses deleted keys to bring back, from the history in a snapshot of the
-// cluster or from a backup. Package ops creates them.
+// Package undelete selects deleted keys to restore, either from the history in a snapshot of the cluster or
+// from a backup. Package ops then creates the keys.
 //
-// A [Chooser] scans the databases and returns a [Choice], of which [Prepare] makes the operation.
-// Every chooser lists the deletions that the backup and the cluster show together. Which of them is meant
-// (deletions.go, doubt.go, churn.go) and whether each of its keys is accounted for (account.go) is the same for all.
-// The names of the selected keys are kept in memory. Values stay in the files until they are written.
+// A [Chooser] scans the databases and returns a [Choice], which [Prepare] turns into an operation. Every
+// chooser lists the deletions found in the combined history of the backup and the cluster. All choosers share
+// the code that decides which deletion the user means (deletions.go, doubt.go, churn.go) and that accounts
+// for each of its keys (account.go). The names of the selected keys are kept in memory. Values stay in the
+// files until they are written.
 //
-// The history is read from a snapshot, because a member locks out writes while it replays
-// revisions for a watch.
+// The history is read from a snapshot, because a member blocks writes while it replays revisions for a watch.
 package undelete
 
 import (
@@ -27,18 +27,18 @@ import (
 
 // Database is an open snapshot or backup.
 type Database struct {
-	// Revision is the latest one.
+	// Revision is the latest revision in the database.
 	Revision int64
 	// Compacted is the earliest revision whose state is known; 0 if there was no compaction.
 	Compacted int64
 
-	name   string // for messages
+	name   string // identifies the database in messages
 	reader *census.Reader
-	// lastWrites has those of the last compacted revisions that are known to have written a key.
+	// lastWrites marks which of the last loopStride compacted revisions are known to have written a key.
 	lastWrites map[int64]bool
 }
 
-// Open opens the database in a file, which must not be packed. name is what messages call it.
+// Open opens a database file, which must already be unpacked. name identifies the database in messages.
 func Open(ctx context.Context, file, name string) (*Database, error) {
 	reader, err := census.NewReader(file)
 	if err != nil {
@@ -47,7 +47,7 @@ func Open(ctx context.Context, file, name string) (*Database, error) {
 
 	d := &Database{name: name, reader: reader, lastWrites: map[int64]bool{}}
 	if d.Compacted, err = reader.Compacted(); err == nil {
-		d.Revision = max(d.Compacted, 1) // That of an empty database is 1.
+		d.Revision = max(d.Compacted, 1) // An empty database is at revision 1.
 		err = reader.Revisions(func(r census.Revision) error {
 			d.Revision = max(d.Revision, r.Revision)
 			for _, written := range []int64{r.Created, r.Revision} {
@@ -67,20 +67,20 @@ func Open(ctx context.Context, file, name string) (*Database, error) {
 // Close closes the file. Values cannot be read afterwards.
 func (d *Database) Close() error { return d.reader.Close() }
 
-// Version is a write or a deletion of a key. Its methods Size and Value return the value.
+// Version is one write or deletion of a key. The embedded StoredValue provides the value and its size.
 type Version struct {
 	census.StoredValue
 
 	Revision int64
 	Created  int64 // the revision that created the key; 0 for a tombstone
 	Lease    int64 // 0 for none
-	Deleted  bool  // it is a tombstone
+	Deleted  bool  // true for a tombstone
 
-	position int32 // in its transaction
+	position int32 // the position within the transaction (sub-revision)
 }
 
-// Key is a key with its versions, the oldest first. It has at most one for a revision. A key that a
-// database does not have has none.
+// Key is a key with its versions, oldest first and at most one per revision. Versions is empty if the key is
+// not in the database.
 type Key struct {
 	Name     string
 	Versions []Version
@@ -101,7 +101,7 @@ func (k Key) after(revision int64) []Version {
 	return k.Versions[sort.Search(len(k.Versions), func(i int) bool { return k.Versions[i].Revision > revision }):]
 }
 
-// CreationAfter returns the first revision after this one that created the key, or 0.
+// CreationAfter returns the first revision after the given one at which the key was created, or 0 if there is none.
 func (k Key) CreationAfter(revision int64) int64 {
 	for _, v := range k.after(revision) {
 		if v.Created > revision {
@@ -126,7 +126,7 @@ func (k Key) Exists() bool {
 	return exists
 }
 
-// LastDeletion returns the revision of the last tombstone, or 0.
+// LastDeletion returns the revision of the key's last tombstone, or 0 if there is none.
 func (k Key) LastDeletion() int64 { return k.lastDeletionIn(Span{Last: math.MaxInt64}) }
 
 func (k Key) lastDeletionIn(s Span) int64 {
@@ -138,10 +138,10 @@ func (k Key) lastDeletionIn(s Span) int64 {
 	return 0
 }
 
-// Keys are sorted by name.
+// Keys is a list of keys sorted by name.
 type Keys []Key
 
-// Find returns the key with that name, without versions if there is none.
+// Find returns the named key. If the key is not in the list, the result has no versions.
 func (keys Keys) Find(name string) Key {
 	i, found := slices.BinarySearchFunc(keys, name, func(k Key, name string) int { return strings.Compare(k.Name, name) })
 	if !found {
@@ -150,9 +150,9 @@ func (keys Keys) Find(name string) Key {
 	return keys[i]
 }
 
-// Scan reads the whole database, and returns the keys for which selects is true. It must not keep
-// its argument. Our own keys are never returned: each run deletes the lock, which would
-// then be the latest deletion.
+// Scan reads the whole database and returns the keys for which selects returns true. selects must not retain
+// its argument. etcd-monitor's own keys are never returned, because each run deletes its lock key, and that
+// would always be the latest deletion.
 func (d *Database) Scan(ctx context.Context, selects func(key []byte) bool) (Keys, error) {
 	return d.scan(ctx, func(key []byte) bool { return !bytes.HasPrefix(key, []byte(ops.OwnPrefix)) && selects(key) })
 }
@@ -187,7 +187,8 @@ func (d *Database) scan(ctx context.Context, selects func(key []byte) bool) (Key
 	return keys, nil
 }
 
-// inOrder sorts versions, and keeps the last one of each revision: clients never see the others.
+// inOrder sorts versions by revision and keeps only the last version within each revision, because clients
+// never see the earlier ones.
 func inOrder(versions []Version) []Version {
 	slices.SortFunc(versions, func(a, b Version) int {
 		return cmp.Or(cmp.Compare(a.Revision, b.Revision), cmp.Compare(b.position, a.position))

@@ -9,57 +9,62 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 )
 
-// deletion is what one request has deleted of the selected keys, with what Kubernetes deleted after it.
-// Lists of deletions have the latest first.
+// deletion describes the selected keys that one request deleted, including any that Kubernetes deleted as a
+// consequence. Slices of deletions are sorted latest first.
 type deletion struct {
-	Span // a single revision, unless it is undated
+	Span // a single revision, or the whole compacted gap if the deletion is undated
 
 	firstKey string
 	keys     int
 	missing  []deletedKey
-	// open is the number of missing keys that were last deleted here, and are not known to be left out.
+	// open counts the keys left to restore: those that are missing, were last deleted by this deletion, and
+	// are not known to be skipped.
 	open int
-	// undoneAt is the last revision at which undelete has brought back one of its keys; 0 if it has not.
+	// undoneAt is the last revision at which undelete restored one of the deletion's keys, or 0 if it restored none.
 	undoneAt int64
-	// lastCreation is the last revision before it that is known to have created a selected key; 0 if there is none.
+	// lastCreation is the last revision before the deletion that is known to have created a selected key, or
+	// 0 if there is none.
 	lastCreation int64
-	// births has the revisions that created its keys, and born the first of them; 0 stands for an unknown one.
+	// births lists the revisions that created the deleted keys, and born is the earliest of them. An unknown
+	// revision is 0.
 	births []int64
 	born   int64
 
-	undated    bool // It has all that vanished between the end of the backup and the cluster's compaction.
-	compacted  bool // The values before it are in neither database.
-	oneObject  bool // The request named one object of Kubernetes, which was no namespace or CRD.
-	oneOfMany  bool // The request named one key or object, and the selection can have others.
-	follows    bool // No selected key was created since the previous deletion, and the backup was not saved.
-	shortLived bool // No other selected key was created or deleted while its keys existed.
-	total      bool // The request has left none of the selected keys, and did not name just one.
-	saved      bool // It has a key of the backup.
-	// routine says why it is probably no mistake, as the end of a sentence; empty if it may be one.
+	undated    bool // It covers all keys that vanished between the backup and the cluster's compaction.
+	compacted  bool // Neither database contains the values from before the deletion.
+	oneObject  bool // The request deleted one Kubernetes object other than a namespace or CRD.
+	oneOfMany  bool // The request deleted one key or object, but the selection can match others.
+	follows    bool // No selected key was created, nor the backup taken, since the previous deletion.
+	shortLived bool // No other selected key was created or deleted while the deleted keys existed.
+	total      bool // The request deleted all selected keys and was not aimed at a single key.
+	saved      bool // At least one of the deleted keys is in the backup.
+	// routine explains why the deletion is probably not a mistake, as a phrase that completes a sentence. It
+	// is empty if the deletion may be a mistake.
 	routine string
-	// suspect says why it must not be chosen by default; empty if it may be.
+	// suspect explains why the deletion must not be chosen by default. It is empty if there is no such reason.
 	suspect string
 }
 
-// single reports whether the request named one key or object.
+// single reports whether the request deleted only one key or object.
 func (d *deletion) single() bool { return d.keys == 1 || d.oneObject }
 
-// deletedKey is a key of a deletion.
+// deletedKey is one of the keys that a deletion removed.
 type deletedKey struct {
 	name         string
-	lastDeletion int64 // the first revision of the latest deletion that has it
+	lastDeletion int64 // the revision at which the key's most recent deletion began
 }
 
-// present is what the cluster shows of the fate of deleted keys.
+// present is the current state of the cluster, which shows what has happened to keys since their deletion.
 type present struct {
 	keys         Keys
 	leases       map[int64]bool
-	runs         []Span // in which undelete has held the lock
+	runs         []Span // the revision ranges during which undelete held the lock
 	withoutLease bool
 }
 
-// presentOf reads the leases and the earlier runs. A run comes after the deletion that it undoes, so the
-// history has its lock for as long as it has that deletion. Near the quota, the lock is no key, and leaves no trace.
+// presentOf reads the cluster's leases and finds earlier undelete runs by their lock keys. A run always
+// follows the deletion that it undoes, so its lock stays in the history at least as long as that deletion.
+// Near the quota, the lock is not stored as a key, so the run leaves no trace.
 func presentOf(ctx context.Context, r Request, live Keys) (present, error) {
 	leases, err := r.Live.reader.Leases()
 	if err != nil {
@@ -89,10 +94,12 @@ func presentOf(ctx context.Context, r Request, live Keys) (present, error) {
 
 func (p present) leaseGone(v Version) bool { return v.Lease != 0 && !p.leases[v.Lease] }
 
-// canCreate reports whether the lease of a version allows it to come back.
+// canCreate reports whether a version can be restored: it has no lease, its lease still exists, or
+// --without-lease is set.
 func (p present) canCreate(v Version) bool { return p.withoutLease || !p.leaseGone(v) }
 
-// add adds a key to a deletion, with its version before that. wanted is false for one that is known to be left out.
+// add adds a key to the deletion d. before is the key's version before the deletion. wanted is false if the
+// key is already known to be skipped.
 func (p present) add(d *deletion, key deletedKey, before Version, wanted bool) {
 	now := p.keys.Find(key.name)
 	d.keys++
@@ -110,7 +117,8 @@ func (p present) add(d *deletion, key deletedKey, before Version, wanted bool) {
 	}
 }
 
-// relate sets how the deletions lie among each other and among the creations of the selected keys.
+// relate sets the fields of each deletion that depend on its position relative to the other deletions and to
+// the creations of the selected keys.
 func relate(r Request, deletions []deletion, creations []int64) {
 	slices.Sort(creations)
 	for i := range deletions {
@@ -135,7 +143,7 @@ func relate(r Request, deletions []deletion, creations []int64) {
 	}
 }
 
-// hasAll reports whether these creations are all those of its own keys.
+// hasAll reports whether all of the given creation revisions belong to keys that d deleted.
 func (d *deletion) hasAll(creations []int64) bool {
 	return len(creations) <= d.keys && !slices.ContainsFunc(creations, func(revision int64) bool {
 		_, own := slices.BinarySearch(d.births, revision)
@@ -143,8 +151,9 @@ func (d *deletion) hasAll(creations []int64) bool {
 	})
 }
 
-// pick returns a choice that has no keys yet. Its deletions are those of --deletion, those after --rev, or else
-// the latest one. first is the first revision after the state that --rev asks for.
+// pick selects the deletions to undo and returns a Choice without any keys yet. It selects the deletions
+// given by --deletion, otherwise those after --rev, and otherwise the latest deletion. first is the first
+// revision after the state that --rev requests.
 func pick(r Request, deletions []deletion, first int64) Choice {
 	c := Choice{Scope: Scope{Span: r.Deletion}, deletions: deletions}
 	switch {
@@ -162,12 +171,13 @@ func pick(r Request, deletions []deletion, first int64) Choice {
 	return c
 }
 
-// chosen returns the deletions that are undone.
+// chosen returns the deletions that are to be undone.
 func (c *Choice) chosen() []deletion {
 	return slices.DeleteFunc(slices.Clone(c.deletions), func(d deletion) bool { return !d.overlaps(c.Span) })
 }
 
-// checkRequested compares --deletion with what compactions have left.
+// checkRequested validates --deletion against the uncompacted history. If the span overlaps an undated
+// deletion, it is widened to cover all of that deletion.
 func (c *Choice) checkRequested(r Request) {
 	source, chosen := r.Source(), c.chosen()
 	cut := c.Span.First <= source.Compacted && r.Origin.Foreign == ""
@@ -195,7 +205,8 @@ func (c *Choice) checkRequested(r Request) {
 	}
 }
 
-// adviseOfOthers says what is back already, and what stays deleted.
+// adviseOfOthers adds advice if the chosen deletion was already undone, or if keys from other deletions will
+// remain missing.
 func (c *Choice) adviseOfOthers(r Request) {
 	if chosen := c.chosen(); len(chosen) == 1 && chosen[0].undoneAt > 0 && chosen[0].open == 0 {
 		c.Advice = append(c.Advice, fmt.Sprintf("The deletion at %s was already undone at revision %d.",
@@ -220,7 +231,7 @@ func (c *Choice) adviseOfOthers(r Request) {
 	c.Advice = append(c.Advice, text)
 }
 
-// groups returns the table of the deletions.
+// groups returns one row per deletion for the table in the plan.
 func (c *Choice) groups() []ops.KeyGroup {
 	groups := []ops.KeyGroup{}
 	for _, d := range c.deletions {

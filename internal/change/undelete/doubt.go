@@ -9,23 +9,24 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 )
 
-// Option is a deletion, or a series of them, that the operator may have meant.
+// Option is a deletion, or a series of deletions, that the user may have meant.
 type Option struct {
 	Span Span
 	Text string
 }
 
-// partlyRestoredDoubt applies to a deletion that was partly undone before a compaction.
+// partlyRestoredDoubt is the Scope.Doubt message for a deletion that was partly undone before a compaction.
 const partlyRestoredDoubt = "some of the deleted keys are already back, " +
 	"and the compacted history no longer shows when the others were deleted. An earlier run may have skipped them on purpose; " +
 	"use --force to restore them too"
 
-// loopStride is how many revisions before a deletion are searched for a compacted step of the same loop. Without a
-// limit, every single deletion in a cluster that compacts would be in doubt.
+// loopStride is how many revisions before a deletion are searched for a compacted iteration of the same
+// deletion loop. Without this limit, every single-key deletion would be ambiguous in a cluster that compacts.
 const loopStride = 10
 
-// chooseLatest chooses the first of these deletions, and sets the doubt and the options if another may be meant. etcd
-// records neither the time nor the client of a deletion, so only order, sizes and the ages of keys are evidence.
+// chooseLatest selects deletions[0], and sets Doubt and Options if the user may have meant another deletion.
+// etcd records neither the time nor the client of a deletion, so the only evidence is the order and size of
+// the deletions and the age of their keys.
 func (c *Choice) chooseLatest(r Request, deletions []deletion) {
 	latest := deletions[0]
 	c.Span = latest.Span
@@ -73,8 +74,10 @@ func (c *Choice) chooseLatest(r Request, deletions []deletion) {
 	}
 }
 
-// mayContinue reports whether a deletion may be the last of a series that began in compacted revisions. A creation
-// after them ends a series. If the last one came before them, the backup would show the keys that vanished there.
+// mayContinue reports whether d may be the last in a series of deletions that began in the compacted
+// revisions hidden. This requires the last creation of a selected key to lie within hidden. A later creation
+// would have ended the series, and after an earlier one the backup would reveal the keys that vanished in
+// that range.
 func (d *deletion) mayContinue(r Request, hidden Span) bool {
 	if !d.oneOfMany || d.open == 0 || d.undoneAt > 0 || !hidden.contains(max(d.lastCreation, 1)) {
 		return false
@@ -88,18 +91,20 @@ func (d *deletion) mayContinue(r Request, hidden Span) bool {
 	return false
 }
 
-// continues reports whether a deletion may be a later step of the same loop as another. series is its own.
+// continues reports whether d may be a later iteration of the same deletion loop as earlier. series is the
+// series that contains d.
 func (d *deletion) continues(earlier deletion, series Span) bool {
 	return earlier.overlaps(series) && (d.single() || !earlier.single())
 }
 
-// onlyExpired reports whether all deletions are routine, and have nothing to bring back.
+// onlyExpired reports whether every deletion is routine, has no keys left to restore and was never undone.
 func onlyExpired(deletions []deletion) bool {
 	return !slices.ContainsFunc(deletions, func(d deletion) bool { return d.routine == "" || d.open > 0 || d.undoneAt > 0 })
 }
 
-// earlierCandidates returns the earlier deletions that may be the mistake, or a part of it. Those before one that was
-// undone in the meantime are not: the operator has left them.
+// earlierCandidates returns the earlier deletions that may be the mistake or part of it. If a deletion was
+// undone before the latest one happened, older deletions are excluded unless they are partly undone
+// themselves, because the user chose to leave them.
 func earlierCandidates(deletions []deletion) (candidates []deletion) {
 	latest, settled := deletions[0], false
 	for _, d := range deletions[1:] {
@@ -112,7 +117,8 @@ func earlierCandidates(deletions []deletion) (candidates []deletion) {
 	return candidates
 }
 
-// skippedDeletionDoubt returns a doubt if an earlier undelete skipped the latest deletion and undid an older one.
+// skippedDeletionDoubt returns a Scope.Doubt message if an earlier undelete skipped the latest deletion and
+// undid an older one, and "" otherwise.
 func skippedDeletionDoubt(deletions []deletion) string {
 	latest := deletions[0]
 	i := slices.IndexFunc(deletions, func(d deletion) bool { return d.undoneAt > latest.Last })
@@ -123,7 +129,8 @@ func skippedDeletionDoubt(deletions []deletion) string {
 		deletions[i].describe(), latest.describe())
 }
 
-// candidateDoubt returns why one of the candidates may be meant, or "". series is that of the latest deletion.
+// candidateDoubt explains why the user may have meant one of the candidates instead of the latest deletion,
+// or returns "". series is the series that contains the latest deletion.
 func candidateDoubt(latest deletion, candidates []deletion, series Span) string {
 	if len(candidates) == 0 {
 		return ""
@@ -165,7 +172,8 @@ func candidateDoubt(latest deletion, candidates []deletion, series Span) string 
 		latest.describe(), what, display.Count(open, "key"), display.Count(len(candidates), "earlier deletion"))
 }
 
-// series returns the deletions around one that follow each other.
+// series returns the span of the series that contains member. A series is a run of consecutive deletions with
+// no creation of a selected key and no backup between them.
 func (c *Choice) series(member deletion) Span {
 	var s Span
 	for _, d := range c.deletions {
@@ -181,7 +189,8 @@ func (c *Choice) series(member deletion) Span {
 	return s
 }
 
-// offer adds an option for the deletions in a span that have keys to bring back, unless it is there already.
+// offer adds an Option for the deletions within a span that have keys left to restore, unless the same Option
+// already exists.
 func (c *Choice) offer(within Span) {
 	var s Span
 	var open, count int

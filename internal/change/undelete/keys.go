@@ -12,7 +12,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 )
 
-// ByKey chooses one key, or those with a prefix. A deletion is one revision.
+// ByKey is a Chooser that selects one key, or all keys with a prefix. It treats each revision that deleted
+// keys as a separate deletion.
 type ByKey struct {
 	Key    string
 	Prefix bool
@@ -85,7 +86,7 @@ func (b ByKey) chooseAmong(r Request, now present, saved Keys) Choice {
 	case r.Origin.Foreign != "":
 		state, saved = 0, r.foreignState(saved)
 	case state < r.Live.Compacted:
-		state = min(state, r.Source().Revision) // The states in the gap are unknown.
+		state = min(state, r.Source().Revision) // Revisions between the backup and the cluster's compaction are unknown.
 	}
 
 	hasValue := func(k Key) bool {
@@ -124,7 +125,8 @@ func (b ByKey) chooseAmong(r Request, now present, saved Keys) Choice {
 	return c
 }
 
-// withoutDeletion explains that the history has no deletion whose values are left.
+// withoutDeletion returns the Choice for a history that contains no restorable deletion: a refusal, or advice
+// if the key exists.
 func (b ByKey) withoutDeletion(r Request, live Keys) Choice {
 	switch {
 	case !b.Prefix && live.Find(b.Key).Exists():
@@ -138,7 +140,7 @@ func (b ByKey) withoutDeletion(r Request, live Keys) Choice {
 	return Choice{Refusals: []string{"the history has no deletion of " + b.describe()}}
 }
 
-// deletionsOf returns a deletion for each revision that has tombstones in a timeline.
+// deletionsOf returns one deletion for each revision at which the timeline keys contains tombstones, latest first.
 func (b ByKey) deletionsOf(r Request, now present, keys, saved Keys) []deletion {
 	byRevision := map[int64]*deletion{}
 	var creations []int64
@@ -179,9 +181,9 @@ func (b ByKey) deletionsOf(r Request, now present, keys, saved Keys) []deletion 
 	return deletions
 }
 
-// markTotal finds the deletions of several keys that no key has survived.
+// markTotal marks the deletions that removed more than one key and left none of the selected keys.
 func markTotal(deletions []deletion, keys Keys) {
-	oldest := int64(math.MaxInt64) // the first creation of a key that exists, or that was deleted later
+	oldest := int64(math.MaxInt64) // earliest creation among the keys that outlived the deletion
 	for _, k := range keys {
 		if v, exists := k.Latest(); exists {
 			oldest = min(oldest, v.Created)
@@ -195,7 +197,8 @@ func markTotal(deletions []deletion, keys Keys) {
 	}
 }
 
-// placeInTimeline sets what compactions mean for a deletion of some of these keys.
+// placeInTimeline marks d as compacted, undated or suspect, depending on where it lies relative to the
+// compacted revisions. keys is the timeline of the selected keys.
 func (d *deletion) placeInTimeline(r Request, keys Keys) {
 	switch gap := r.gap(); {
 	case d.First <= r.timelineStart():
@@ -211,9 +214,9 @@ func (d *deletion) placeInTimeline(r Request, keys Keys) {
 	}
 }
 
-// repeatsRun reports whether an earlier run seems to have left out keys whose deletion has been
-// compacted since. Runs write in the order of the keys, so an interrupted one skips none. Keys at
-// the end are in doubt only if the compaction came after the run.
+// repeatsRun reports whether an earlier undelete appears to have deliberately skipped keys whose deletion has
+// since been compacted. A run writes keys in sorted order, so an interrupted run leaves only the last keys
+// missing. Missing keys at the end therefore count as skipped only if the compaction came after the run.
 func repeatsRun(keys Keys, gap Span) bool {
 	var undated, skipped int
 	var lastCreated int64

@@ -15,18 +15,18 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/change/undelete/cascade"
 )
 
-// stagePause is how long the watches of the API server and of the controllers get to deliver a stage.
-// Whether they have cannot be seen in etcd. It usually takes milliseconds.
+// stagePause is how long to wait for the watches of the API server and the controllers to deliver a stage's
+// objects. Delivery usually takes milliseconds, but cannot be observed from etcd.
 const stagePause = 5 * time.Second
 
-// defaultPrefix is that of kube-apiserver's --etcd-prefix.
+// defaultPrefix is the default value of kube-apiserver's --etcd-prefix.
 const defaultPrefix = "/registry/"
 
-// ByObject chooses objects of Kubernetes. A deletion is a whole cascade.
+// ByObject is a Chooser that selects Kubernetes objects. It treats a whole cascade as one deletion.
 type ByObject struct {
 	cascade.Selector
 
-	// Prefix is that of the API server; empty to find it.
+	// Prefix is the API server's --etcd-prefix. If it is empty, the prefix is detected from the keys.
 	Prefix string
 }
 
@@ -79,7 +79,7 @@ func (b ByObject) Choose(ctx context.Context, r Request) (Choice, error) {
 	return o.choice(), nil
 }
 
-// plane returns the control plane to choose from, or why there is none.
+// plane returns the control plane to restore objects in, or a refusal if there are several and no prefix was given.
 func (b ByObject) plane(planes []kubernetes.ControlPlane) (plane kubernetes.ControlPlane, refusal string) {
 	var prefixes []string
 	for _, p := range planes {
@@ -101,7 +101,7 @@ func (b ByObject) plane(planes []kubernetes.ControlPlane) (plane kubernetes.Cont
 	return planes[0], ""
 }
 
-// notFound explains why there is no state to take the objects from, or returns "".
+// notFound explains why the source has no state from which the objects can be restored, or returns "" if it has one.
 func (b ByObject) notFound(r Request, found *cascade.Found) string {
 	source, group := r.Source(), found.State
 	if r.Revision == 0 && len(found.Groups) > 0 {
@@ -125,13 +125,13 @@ func (b ByObject) notFound(r Request, found *cascade.Found) string {
 	return "the history has no deletion of an object matching " + b.Arguments()
 }
 
-// objects joins the cascades with the values of their objects.
+// objects combines the cascades that were found with the stored values of their objects.
 type objects struct {
 	request Request
 	found   *cascade.Found
 	now     present
 	saved   Keys
-	named   bool // They are selected by name.
+	named   bool // The object was selected with --name.
 }
 
 // version returns the version of a key that was written at a revision, and whether it is from the backup.
@@ -147,7 +147,7 @@ func (o objects) version(key string, revision int64) (v Version, inBackup bool) 
 func (o objects) deletions() (deletions []deletion) {
 	now := o.now
 	if o.request.Origin.Foreign != "" {
-		now.runs = nil // Their revisions cannot be compared with those of the cascades.
+		now.runs = nil // The runs' revisions are not comparable with those of a foreign backup.
 	}
 
 	for _, g := range o.found.Groups {
@@ -196,7 +196,7 @@ func (o objects) choice() Choice {
 	for _, stage := range chosen.Stages {
 		c.Stages = append(c.Stages, Stage{Name: resourcesOf(stage), Entries: entries(stage), Pause: stagePause})
 	}
-	c.Stages = append(c.Stages, Stage{Entries: entries(chosen.Existing)}) // Prepare lists them, and writes none.
+	c.Stages = append(c.Stages, Stage{Entries: entries(chosen.Existing)}) // Prepare lists these but does not write them.
 
 	for _, object := range chosen.LeftOut {
 		c.LeftOut = append(c.LeftOut, object.Key)
@@ -206,7 +206,8 @@ func (o objects) choice() Choice {
 	return c
 }
 
-// addTexts adds what package cascade says, which has names from the database.
+// addTexts adds advice and refusals from package cascade. It makes unprintable characters visible, because
+// the messages contain names from the database.
 func (c *Choice) addTexts(advice, refusals []string) {
 	for _, text := range advice {
 		c.Advice = append(c.Advice, textfile.Visible(text)+".")
@@ -227,7 +228,7 @@ func shown(objects []cascade.Object) (keys []string) {
 	return keys
 }
 
-// resourcesOf names the first few resources of a stage.
+// resourcesOf lists the first few resource names in a stage.
 func resourcesOf(stage []cascade.Object) string {
 	const most = 4
 	var names []string

@@ -14,7 +14,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/change/undelete/cascade"
 )
 
-// guardKubernetes adds refusals and advice to a choice by key, if Kubernetes wrote any of its values.
+// guardKubernetes adds refusals and advice to a Choice made by [ByKey] if any of its values were written by
+// Kubernetes.
 func (c *Choice) guardKubernetes(ctx context.Context, r Request) error {
 	written, err := c.kubernetesValues(ctx)
 	if err != nil || len(written.Keys) == 0 {
@@ -75,10 +76,10 @@ func (c *Choice) kubernetesValues(ctx context.Context) (*cascade.History, error)
 	return written, nil
 }
 
-// planeOf returns a control plane that contains a key. If none is known, its prefix is taken to be
-// the first part of the key.
+// planeOf returns the innermost control plane that contains key. If there is none, the key's first path
+// segment is assumed to be the prefix.
 func planeOf(key string, planes []kubernetes.ControlPlane) kubernetes.ControlPlane {
-	for _, plane := range slices.Backward(planes) { // an enclosing one comes first
+	for _, plane := range slices.Backward(planes) { // An enclosing prefix sorts before the prefixes nested in it.
 		if plane.Contains(key) {
 			return plane
 		}
@@ -89,7 +90,8 @@ func planeOf(key string, planes []kubernetes.ControlPlane) kubernetes.ControlPla
 	return kubernetes.ControlPlane{key}
 }
 
-// nameOf also names a key of an unknown form. No encryption key is seen in use for such a resource.
+// nameOf returns the object name for a key. If the key has an unknown layout, its directory serves as the
+// resource, and no encryption key will be found in use for that resource.
 func nameOf(key string, plane kubernetes.ControlPlane) kubernetes.Name {
 	if name, ok := plane.Name(key); ok {
 		return name

@@ -13,16 +13,17 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 )
 
-// Origin says whether a backup is from the cluster. The zero value means that it is.
+// Origin records whether a backup comes from this cluster. The zero value means that it does.
 type Origin struct {
-	// Foreign says what shows that it is from another cluster, or from another history of this
-	// one. Its revisions then mean nothing here.
+	// Foreign describes the evidence that the backup comes from another cluster, or from this cluster before
+	// a restore. If it is set, the backup's revisions are not comparable with the cluster's.
 	Foreign string
-	// Unknown says why its origin is not known.
+	// Unknown explains why the backup's origin could not be determined.
 	Unknown string
 }
 
-// OriginOf compares a backup with the cluster. file has its database, and record may be empty.
+// OriginOf determines whether a backup comes from the cluster. file is the path of the backup's database, and
+// record may be empty.
 func OriginOf(r Request, file string, record backup.Record, v *cluster.Verdict) Origin {
 	switch id := v.MainCluster.String(); {
 	case record.ClusterID != "" && record.ClusterID != id:
@@ -33,7 +34,7 @@ func OriginOf(r Request, file string, record backup.Record, v *cluster.Verdict) 
 		return Origin{}
 	}
 
-	// A database does not have the ID of its cluster, but those of the members.
+	// A database file contains the member IDs but not the cluster ID.
 	members, err := datadir.Members(file)
 	switch {
 	case err != nil:
@@ -46,11 +47,12 @@ func OriginOf(r Request, file string, record backup.Record, v *cluster.Verdict) 
 	return Origin{}
 }
 
-// comparedChanges is how many changes of the cluster are looked up in a backup.
+// comparedChanges is the maximum number of the cluster's changes that are compared with a backup.
 const comparedChanges = 10000
 
-// contradiction describes a revision that two databases have with different content, or returns "". That tells
-// clusters apart which have the same IDs, because they were created with the same peer URLs and token.
+// contradiction describes a revision whose content differs between the two databases, or returns "" if it
+// finds none. This distinguishes clusters that have the same IDs because they were created with the same peer
+// URLs and token.
 func contradiction(ctx context.Context, live, saved *Database) (text string, err error) {
 	type place struct{ revision, position int64 }
 	checksum := func(r census.Revision) uint32 {
@@ -80,7 +82,7 @@ func contradiction(ctx context.Context, live, saved *Database) (text string, err
 	return text, nil
 }
 
-// report adds the origin to the refusals or the advice of an operation.
+// report adds a refusal or advice to the operation if the backup is foreign or of unknown origin.
 func (o Origin) report(u *ops.Undelete, force bool) {
 	switch {
 	case o.Foreign != "" && !force:

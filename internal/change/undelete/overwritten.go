@@ -8,14 +8,15 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 )
 
-// bringsBack reports whether one of the chosen keys is missing in the cluster.
+// bringsBack reports whether any of the chosen keys is missing from the cluster.
 func (c *Choice) bringsBack(live Keys) bool {
 	missing := func(e Entry) bool { return !live.Find(e.Key).Exists() }
 	return slices.ContainsFunc(c.Stages, func(s Stage) bool { return slices.ContainsFunc(s.Entries, missing) })
 }
 
-// adviseOfOverwritten names the keys that exist with another value than before. To their owner, a key
-// that was overwritten looks as lost as one that was deleted. saved has the keys of the backup, if any.
+// adviseOfOverwritten adds advice about keys that still exist but whose value has changed, because to the
+// user an overwritten key looks just as lost as a deleted one. saved holds the keys in the backup, if there
+// is one.
 func (c *Choice) adviseOfOverwritten(r Request, live, saved Keys) {
 	var count int
 	var example string
@@ -43,9 +44,9 @@ func (c *Choice) adviseOfOverwritten(r Request, live, saved Keys) {
 		whereIs(r, live.Find(example), old))
 }
 
-// whereIs says where an earlier value of a key can be read.
+// whereIs returns a sentence that explains where an earlier value of a key can be read.
 func whereIs(r Request, k Key, old Version) string {
-	end := r.Live.Revision // the last revision at which the key had the version
+	end := r.Live.Revision // the last revision at which v was the current version
 	for _, v := range slices.Backward(k.Versions) {
 		if !v.Deleted && v.Resembles(old.StoredValue) && end >= r.Live.Compacted {
 			return fmt.Sprintf("Until the next compaction, this prints the old value: %s get --rev=%d -- %s",
@@ -60,7 +61,9 @@ func whereIs(r Request, k Key, old Version) string {
 	return "The old value is compacted."
 }
 
-// earlierVersion returns the version of a key in the backup, at the requested revision, or else before its last write.
+// earlierVersion returns the version to compare a key's current value with. It comes from the backup if there
+// is one, and is the version at the requested revision if that is set. With neither, it is the version before
+// the key's last write.
 func earlierVersion(r Request, k Key, saved Keys) (v Version, existed bool) {
 	switch {
 	case r.Backup != nil && r.Revision == 0:

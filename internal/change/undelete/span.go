@@ -7,7 +7,8 @@ import (
 	"strings"
 )
 
-// Span names deletions by the revisions at which they began, both included. The zero value names none.
+// Span is an inclusive range of revisions. It selects the deletions that began within that range. The zero
+// value selects none.
 type Span struct{ First, Last int64 }
 
 // ParseSpan parses REVISION or FIRST-LAST.
@@ -25,7 +26,7 @@ func ParseSpan(text string) (Span, error) {
 	return Span{First: first, Last: last}, nil
 }
 
-// String returns what [ParseSpan] accepts.
+// String formats the span in the syntax that [ParseSpan] accepts.
 func (s Span) String() string {
 	if s.First == s.Last {
 		return strconv.FormatInt(s.First, 10)
@@ -33,7 +34,7 @@ func (s Span) String() string {
 	return fmt.Sprintf("%d-%d", s.First, s.Last)
 }
 
-// IsZero reports whether the span names no deletion.
+// IsZero reports whether s is the zero Span, which selects no deletions.
 func (s Span) IsZero() bool { return s == Span{} }
 
 func (s Span) describe() string {

@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// backupEnd returns the revision of the cluster up to which the backup has its history. A foreign backup counts
-// as the state before the cluster's first revision.
+// backupEnd returns the last cluster revision that the backup covers. It returns 0 if there is no backup, and
+// also for a foreign backup, which counts as the state before the cluster's first revision.
 func (r Request) backupEnd() int64 {
 	if r.Backup == nil || r.Origin.Foreign != "" {
 		return 0
@@ -14,12 +14,12 @@ func (r Request) backupEnd() int64 {
 	return r.Backup.Revision
 }
 
-// savedBetween reports whether the backup has the first of two revisions, and not the second.
+// savedBetween reports whether the backup was taken at or after revision first and before revision second.
 func (r Request) savedBetween(first, second int64) bool {
 	return first <= r.backupEnd() && r.backupEnd() < second
 }
 
-// timelineStart returns the earliest revision whose state the timeline has.
+// timelineStart returns the earliest revision whose state is known in the timeline.
 func (r Request) timelineStart() int64 {
 	if r.Origin.Foreign != "" {
 		return 0
@@ -27,7 +27,8 @@ func (r Request) timelineStart() int64 {
 	return r.Source().Compacted
 }
 
-// gap returns the revisions after the end of the backup that the cluster has compacted; zero if there are none.
+// gap returns the revisions after the end of the backup that the cluster has compacted, or the zero Span if
+// there are none.
 func (r Request) gap() Span {
 	s := Span{First: r.backupEnd() + 1, Last: max(r.Live.Compacted, 1)}
 	if r.Backup == nil || s.First > s.Last {
@@ -36,7 +37,8 @@ func (r Request) gap() Span {
 	return s
 }
 
-// hiddenBefore returns the last compacted revisions before this one that the timeline lacks; zero if there are none.
+// hiddenBefore returns the most recent range of compacted revisions before revision that is missing from the
+// timeline, or the zero Span if there is none.
 func (r Request) hiddenBefore(revision int64) Span {
 	if gap := r.gap(); !gap.IsZero() && gap.Last < revision && r.Origin.Foreign == "" {
 		return gap
@@ -47,7 +49,8 @@ func (r Request) hiddenBefore(revision int64) Span {
 	return Span{}
 }
 
-// foreignState returns the keys of a foreign backup at the requested revision, as versions of revision 0.
+// foreignState returns the keys that exist in a foreign backup at the requested revision. Each key gets a
+// single version, renumbered to revision 0.
 func (r Request) foreignState(saved Keys) (state Keys) {
 	for _, k := range saved {
 		if v, existed := k.At(cmp.Or(r.Revision, r.Backup.Revision)); existed {
@@ -58,8 +61,8 @@ func (r Request) foreignState(saved Keys) (state Keys) {
 	return state
 }
 
-// timeline returns the history of the backup, continued by that of the cluster. What has vanished in the gap
-// between them gets a tombstone at its first revision.
+// timeline joins the backup's history with the cluster's later history. A key that vanished in the gap
+// between the two gets a tombstone at the first revision of the gap.
 func (r Request) timeline(saved, live Keys) Keys {
 	if r.Backup == nil {
 		return live
@@ -79,7 +82,8 @@ func (r Request) timeline(saved, live Keys) Keys {
 		versions := slices.Clone(k.Versions)
 		v, exists := now.At(resumes)
 		survived := exists && (v.Created <= end || r.Origin.Foreign != "")
-		// A compaction keeps the tombstones of its own revision, which name keys that are newer than the backup.
+		// Compaction keeps the tombstones at the compaction revision itself. They can reveal deleted keys
+		// that were created after the backup.
 		unsaved := len(versions) == 0 && !gap.IsZero() && now.LastDeletion() == gap.Last
 		if unsaved || (k.Exists() && !survived) {
 			versions = append(versions, Version{Revision: end + 1, Deleted: true})
