@@ -19,23 +19,23 @@ const (
 	HashDenied      ID = "hash_denied"
 )
 
-// unseen lists the findings that follow when members reject or do not answer our requests for their state.
-var unseen = []ID{QuorumUnknown, MembersUnknown, ToleranceUnknown, MemberUnknown}
+// whenStateUnknown lists the findings that follow when members reject or do not answer our requests for their state.
+var whenStateUnknown = []ID{QuorumUnknown, MembersUnknown, ToleranceUnknown, MemberUnknown}
 
 var access = subject{name: Access, detectors: []func(*search){findMissingPermissions}, checks: []Check{
 	{
 		ID: LoginRejected, Meaning: "etcd requires a login, and our credentials are missing or wrong.", Needs: []Source{ClientAPI},
-		Explains: unseen, Steps: logIn,
+		Explains: whenStateUnknown, Steps: logIn,
 		Alert: CatchAll,
 	},
 	{
 		ID: LoginUnanswered, Meaning: "etcd requires a login but has neither accepted nor rejected our credentials.", Needs: []Source{ClientAPI},
-		Explains: unseen, Steps: findOutWhyLoginsWait,
+		Explains: whenStateUnknown, Steps: investigateSlowLogin,
 		Alert: CatchAll,
 	},
 	{
 		ID: StatusDenied, Meaning: "Our user is not permitted to read the status or the member list.", Needs: []Source{ClientAPI},
-		Explains: unseen,
+		Explains: whenStateUnknown,
 		Steps: grantRoot("In this release, only root can read the status or the member list. " +
 			"In 3.5.32, 3.6.12, 3.7.0 and later, any user can. Log in as a user with the root role, upgrade etcd, or grant that role:"),
 		Alert: CatchAll,
@@ -95,8 +95,8 @@ func logIn(s *Situation, _ Finding) []display.Step {
 		"ETCDCTL_USER=root etcdctl user get "+s.user(), "ETCDCTL_USER=root etcdctl user passwd "+s.user())
 }
 
-func findOutWhyLoginsWait(s *Situation, _ Finding) []display.Step {
-	return []display.Step{s.lookAtMember("A login needs a quorum, a disk sync, and CPU time to check the password. "+
+func investigateSlowLogin(s *Situation, _ Finding) []display.Step {
+	return []display.Step{s.inspectMember("A login needs a quorum, a disk sync, and CPU time to check the password. "+
 		"A client certificate needs none of these. On the members' hosts, check which is missing:", showDisk)}
 }
 

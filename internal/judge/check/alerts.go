@@ -14,30 +14,30 @@ const (
 
 // Values of Check.NoAlert that several checks share.
 const (
-	namedByEffects = "This check covers only a few seconds. If the problem persists, the latency, " +
+	coveredByOtherAlerts = "This check covers only a few seconds. If the problem persists, the latency, " +
 		"disk and stall alerts fire and report it as their cause."
-	onlyUnknown = "This is a gap in visibility, not a fault. There is an alert for an unknown quorum state."
+	onlyVisibilityGap = "This is a gap in visibility, not a fault. There is an alert for an unknown quorum state."
 )
 
 // alertKind defines which findings are relevant to the exporter's alerts with a given kind label.
 type alertKind struct {
 	kind string
 	own  []ID // findings that report the same fault as the alert
-	// follows lists the direct causes of the alert. The rules see more history than the checks do, so an
+	// directCauses lists the direct causes of the alert. The rules see more history than the checks do, so an
 	// alert may fire without a matching finding.
-	follows []ID
+	directCauses []ID
 
-	ofMember  bool // the alert has a member label
-	byDetail  bool // there is one alert for each Detail
-	viaLeader bool // a problem on the leader also triggers the alert on other members
-	byProbes  bool // the alert is based on our probes, so our own network can trigger it
+	perMember  bool // the alert has a member label
+	perDetail  bool // there is one alert for each Detail
+	viaLeader  bool // a problem on the leader also triggers the alert on other members
+	fromProbes bool // the alert is based on our probes, so our own network can trigger it
 }
 
 var (
-	strained  = []ID{SlowDisk, ShortOfCPU, LargeReads, WriteFlood, Maintenance}
-	delayed   = slices.Concat(strained, []ID{SlowNetwork, WALFsyncSlow})
-	behind    = slices.Concat(delayed, []ID{PartitionSuspected})
-	notServed = slices.Concat(delayed, []ID{QuorumLost})
+	overloadCauses       = []ID{SlowDisk, ShortOfCPU, LargeReads, WriteFlood, Maintenance}
+	delayCauses          = slices.Concat(overloadCauses, []ID{SlowNetwork, WALFsyncSlow})
+	lagCauses            = slices.Concat(delayCauses, []ID{PartitionSuspected})
+	unavailabilityCauses = slices.Concat(delayCauses, []ID{QuorumLost})
 )
 
 // alertKinds lists the alerts that can be explained. Paging alerts come first, because the number of
@@ -51,40 +51,40 @@ var alertKinds = []alertKind{
 	{kind: "cluster_id_mismatch", own: []ID{ClusterIDMismatch}},
 	{kind: "data_inconsistent", own: []ID{DataInconsistent}},
 	{kind: "revision_went_back", own: []ID{RevisionWentBack}},
-	{kind: "latency_slo_burn", follows: slices.Concat(notServed, []ID{MonitorThrottled}), byProbes: true},
-	{kind: "grpc_error_budget_burn", follows: slices.Concat(notServed, []ID{AlarmActive})},
-	{kind: "member_data_differs", own: []ID{MemberDataDiffers}, ofMember: true},
-	{kind: "alarm_active", own: []ID{AlarmActive}, ofMember: true, byDetail: true},
-	{kind: "network_partition", own: []ID{PartitionSuspected}, ofMember: true},
-	{kind: "database_near_quota", own: []ID{DatabaseNearQuota}, ofMember: true},
-	{kind: "wal_fsync_slow", own: []ID{WALFsyncSlow}, follows: strained, ofMember: true},
-	{kind: "certificate_expiring", own: []ID{CertificateExpired, CertificateExpiring}, byDetail: true},
+	{kind: "latency_slo_burn", directCauses: slices.Concat(unavailabilityCauses, []ID{MonitorThrottled}), fromProbes: true},
+	{kind: "grpc_error_budget_burn", directCauses: slices.Concat(unavailabilityCauses, []ID{AlarmActive})},
+	{kind: "member_data_differs", own: []ID{MemberDataDiffers}, perMember: true},
+	{kind: "alarm_active", own: []ID{AlarmActive}, perMember: true, perDetail: true},
+	{kind: "network_partition", own: []ID{PartitionSuspected}, perMember: true},
+	{kind: "database_near_quota", own: []ID{DatabaseNearQuota}, perMember: true},
+	{kind: "wal_fsync_slow", own: []ID{WALFsyncSlow}, directCauses: overloadCauses, perMember: true},
+	{kind: "certificate_expiring", own: []ID{CertificateExpired, CertificateExpiring}, perDetail: true},
 
-	{kind: "member_down", own: []ID{MemberDown, MemberUnknown}, ofMember: true},
-	{kind: "connections_failing", own: []ID{ConnectionsFailing}, ofMember: true},
+	{kind: "member_down", own: []ID{MemberDown, MemberUnknown}, perMember: true},
+	{kind: "connections_failing", own: []ID{ConnectionsFailing}, perMember: true},
 	{kind: "endpoint_down", own: []ID{EndpointNotMember}},
 	{kind: "member_unstarted", own: []ID{MemberUnstarted}},
 	{kind: "no_fault_tolerance", own: []ID{NoFaultTolerance, TooFewMembers}},
-	{kind: "leader_flapping", follows: []ID{SlowDisk, ShortOfCPU, SlowNetwork}},
-	{kind: "revision_lag", follows: slices.Concat(behind, []ID{MemberDataDiffers}), ofMember: true},
+	{kind: "leader_flapping", directCauses: []ID{SlowDisk, ShortOfCPU, SlowNetwork}},
+	{kind: "revision_lag", directCauses: slices.Concat(lagCauses, []ID{MemberDataDiffers}), perMember: true},
 
-	{kind: "database_too_large", own: []ID{DatabaseTooLarge}, ofMember: true},
-	{kind: "database_filling_up", own: []ID{DatabaseFillingUp}, follows: []ID{CompactionStopped}, ofMember: true},
+	{kind: "database_too_large", own: []ID{DatabaseTooLarge}, perMember: true},
+	{kind: "database_filling_up", own: []ID{DatabaseFillingUp}, directCauses: []ID{CompactionStopped}, perMember: true},
 	{kind: "compaction_stalled", own: []ID{CompactionStopped}},
-	{kind: "snapshot_never_taken", own: []ID{SnapshotNeverTaken}, follows: []ID{BackupsUnreadable}},
+	{kind: "snapshot_never_taken", own: []ID{SnapshotNeverTaken}, directCauses: []ID{BackupsUnreadable}},
 	{kind: "snapshot_too_old", own: []ID{SnapshotTooOld}},
-	{kind: "slow_watchers", own: []ID{WatchersSlow}, ofMember: true},
+	{kind: "slow_watchers", own: []ID{WatchersSlow}, perMember: true},
 
-	{kind: "latency_high", own: []ID{ReadsSlow}, follows: slices.Concat(delayed, []ID{MonitorThrottled}), ofMember: true, viaLeader: true, byProbes: true},
-	{kind: "writes_slow", own: []ID{WritesSlow}, follows: notServed},
-	{kind: "member_stalling", own: []ID{MemberStallsRepeatedly}, ofMember: true},
-	{kind: "backend_commit_slow", own: []ID{BackendCommitSlow}, follows: strained, ofMember: true},
-	{kind: "peer_round_trip_slow", follows: []ID{SlowNetwork}, ofMember: true},
-	{kind: "proposals_pending", follows: slices.Concat(behind, []ID{QuorumLost}), ofMember: true, viaLeader: true},
-	{kind: "proposals_failing", follows: behind, ofMember: true, viaLeader: true},
-	{kind: "apply_lag", follows: strained, ofMember: true},
-	{kind: "slow_applies", follows: strained, ofMember: true},
-	{kind: "cpu_high", follows: []ID{LargeReads, WriteFlood}, ofMember: true},
+	{kind: "latency_high", own: []ID{ReadsSlow}, directCauses: slices.Concat(delayCauses, []ID{MonitorThrottled}), perMember: true, viaLeader: true, fromProbes: true},
+	{kind: "writes_slow", own: []ID{WritesSlow}, directCauses: unavailabilityCauses},
+	{kind: "member_stalling", own: []ID{MemberStallsRepeatedly}, perMember: true},
+	{kind: "backend_commit_slow", own: []ID{BackendCommitSlow}, directCauses: overloadCauses, perMember: true},
+	{kind: "peer_round_trip_slow", directCauses: []ID{SlowNetwork}, perMember: true},
+	{kind: "proposals_pending", directCauses: slices.Concat(lagCauses, []ID{QuorumLost}), perMember: true, viaLeader: true},
+	{kind: "proposals_failing", directCauses: lagCauses, perMember: true, viaLeader: true},
+	{kind: "apply_lag", directCauses: overloadCauses, perMember: true},
+	{kind: "slow_applies", directCauses: overloadCauses, perMember: true},
+	{kind: "cpu_high", directCauses: []ID{LargeReads, WriteFlood}, perMember: true},
 }
 
 // ExplainedKinds returns the alert kinds that Explain can explain. The value is true if alerts of that kind
@@ -92,34 +92,34 @@ var alertKinds = []alertKind{
 func ExplainedKinds() map[string]bool {
 	kinds := map[string]bool{CatchAllKind: true}
 	for _, k := range alertKinds {
-		kinds[k.kind] = k.ofMember
+		kinds[k.kind] = k.perMember
 	}
 	return kinds
 }
 
-// caught reports whether the finding raises the CatchAll alert if it persists.
-func (f Finding) caught() bool {
-	return f.Severity == cluster.Warning && f.ID.Check().Alert == CatchAll && !f.over()
+// raisesCatchAll reports whether the finding raises the CatchAll alert if it persists.
+func (f Finding) raisesCatchAll() bool {
+	return f.Severity == cluster.Warning && f.ID.Check().Alert == CatchAll && !f.hasEnded()
 }
 
 // HasExplanations reports whether Explain might return anything, so that callers can skip it for a healthy cluster.
 func (h Health) HasExplanations() bool {
 	return slices.ContainsFunc(h.Findings, func(f Finding) bool {
-		return !f.Remark || f.caught() || f.ID.Check().Subject == Backup || f.ID == MonitorThrottled
+		return !f.Remark || f.raisesCatchAll() || f.ID.Check().Subject == Backup || f.ID == MonitorThrottled
 	})
 }
 
-// causes reports whether f is a direct cause of the alert for the given member. An empty member means the
+// isCausedBy reports whether f is a direct cause of the alert for the given member. An empty member means the
 // whole cluster.
-func (k *alertKind) causes(s *Situation, f *Finding, member string) bool {
+func (k *alertKind) isCausedBy(s *Situation, f *Finding, member string) bool {
 	switch {
-	case !slices.Contains(k.follows, f.ID), f.over(), f.Detail == FromMonitor && !k.byProbes:
+	case !slices.Contains(k.directCauses, f.ID), f.hasEnded(), f.Detail == FromMonitor && !k.fromProbes:
 		return false
 	case f.ID == MonitorThrottled:
 		return f.throttlingExplains(s, member)
 	case f.Member == "", f.Member == member, f.ID == AlarmActive:
 		return true
-	case k.ofMember && (!k.viaLeader || f.Detail == FromMonitor):
+	case k.perMember && (!k.viaLeader || f.Detail == FromMonitor):
 		return false
 	}
 

@@ -39,7 +39,7 @@ var backups = subject{name: Backup, detectors: []func(*search){findMissingBackup
 	{
 		ID: SnapshotNeverTaken, Meaning: "The backup location contains no backup of this cluster.",
 		Needs: []Source{BackupFiles}, Alert: "EtcdSnapshotNeverTaken",
-		Steps: fixed("The runbook explains how to take a backup, and why an existing one may not be found:", showRunbook+"EtcdSnapshotNeverTaken"),
+		Steps: fixedStep("The runbook explains how to take a backup, and why an existing one may not be found:", showRunbook+"EtcdSnapshotNeverTaken"),
 	},
 	{
 		ID: SnapshotTooOld, Meaning: "The newest backup is older than the limit.", Needs: []Source{BackupFiles},
@@ -51,7 +51,7 @@ var backups = subject{name: Backup, detectors: []func(*search){findMissingBackup
 		Steps: moveRecords,
 		Alert: CatchAll,
 	},
-	byRule("snapshot_unproven", "EtcdSnapshotUnproven", "No recent backup has passed a test restore."),
+	ruleOnlyCheck("snapshot_unproven", "EtcdSnapshotUnproven", "No recent backup has passed a test restore."),
 }}
 
 func findMissingBackups(s *search) {

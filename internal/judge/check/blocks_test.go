@@ -13,8 +13,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// TestBlocksPassShellcheck has the steps that replace a member, replay its log, and shrink a learner.
-func TestBlocksPassShellcheck(t *testing.T) {
+// TestStepScriptsPassShellcheck has the steps that replace a member, replay its log, and shrink a learner.
+func TestStepScriptsPassShellcheck(t *testing.T) {
 	suite.Rules(t)
 	replays := stored(func(d *host.Stored) {
 		d.Replay = &host.Replay{LastLog: "0.wal", SHA256: "ab", DropsDatabase: true, Snapshots: []string{"1.snap"}, Record: []byte{1}}

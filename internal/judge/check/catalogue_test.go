@@ -33,7 +33,7 @@ func TestPromise(t *testing.T) {
 	promise.Check(t, "checks", ids)
 }
 
-func TestEntriesAreWhole(t *testing.T) {
+func TestCatalogueEntriesAreComplete(t *testing.T) {
 	seen := map[check.ID]bool{}
 	for _, c := range check.All() {
 		switch {
@@ -74,7 +74,7 @@ func expectSection(t *testing.T, runbook string) {
 	}
 }
 
-func TestNothingExplainsItself(t *testing.T) {
+func TestExplainsRelationHasNoCycles(t *testing.T) {
 	var follow func(way []check.ID)
 	follow = func(way []check.ID) {
 		for _, effect := range way[len(way)-1].Check().Explains {
@@ -112,7 +112,7 @@ func TestEveryEntryHasAnExample(t *testing.T) {
 	}
 }
 
-func TestExamples(t *testing.T) {
+func TestExamplesProduceTheirFindings(t *testing.T) {
 	for _, e := range checktest.Examples {
 		all := e.Cluster.Findings()
 		i := slices.IndexFunc(all, func(f check.Finding) bool { return f.ID == e.ID && strings.Contains(f.Text, e.Text) })
@@ -127,7 +127,7 @@ func TestExamples(t *testing.T) {
 	}
 }
 
-func TestNothingIsFoundInAClusterThatWorks(t *testing.T) {
+func TestHealthyClusterHasNoFindings(t *testing.T) {
 	for _, c := range []checktest.Cluster{checktest.Three(), checktest.Of(checktest.Well), checktest.Three().PeerPorts("", "", "")} {
 		if h := c.Judged().Health; len(h.Findings) > 0 || h.Summary() != "There is a quorum, and every member is responding." {
 			t.Errorf("%s\n%s", h.Summary(), outline(h.Findings))
@@ -136,7 +136,7 @@ func TestNothingIsFoundInAClusterThatWorks(t *testing.T) {
 }
 
 // An ID that is compared as a literal escapes the compiler, and the traits that were made for it.
-func TestNoCodeMatchesAnID(t *testing.T) {
+func TestNoCodeComparesIDLiterals(t *testing.T) {
 	files := token.NewFileSet()
 	err := filepath.WalkDir(filepath.Join(root, "internal"), func(path string, _ fs.DirEntry, err error) error {
 		if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") || strings.Contains(path, "testsupport") {

@@ -33,8 +33,8 @@ const FromMonitor = "from_monitor"
 var (
 	// whenBusy lists the findings that an overloaded member can cause.
 	whenBusy = []ID{WALFsyncSlow, BackendCommitSlow, ReadsSlow, WritesSlow, MemberStalled, MemberStallsRepeatedly, MemberUnconfirmed, CauseUnknown}
-	// whenHeldUp lists the findings that a completely stalled member can cause.
-	whenHeldUp = slices.Concat(whenBusy, []ID{MemberDown, PartitionSuspected})
+	// whenStalled lists the findings that a completely stalled member can cause.
+	whenStalled = slices.Concat(whenBusy, []ID{MemberDown, PartitionSuspected})
 
 	inMetricsOrLog = []Source{MemberMetrics, Log}
 )
@@ -42,28 +42,28 @@ var (
 var causes = subject{name: Causes, checks: []Check{
 	{
 		ID: SlowDisk, Meaning: "A member's disk is slow or stalled.", Needs: inMetricsOrLog, Traits: Cause,
-		Runbook: "EtcdWALFsyncSlow", Explains: slices.Concat(whenHeldUp, []ID{QuorumLost}), Steps: lookAtDisk,
-		NoAlert: namedByEffects,
+		Runbook: "EtcdWALFsyncSlow", Explains: slices.Concat(whenStalled, []ID{QuorumLost}), Steps: inspectDisk,
+		NoAlert: coveredByOtherAlerts,
 	},
 	{
 		ID: ShortOfCPU, Meaning: "A member is not getting enough CPU time.", Needs: inMetricsOrLog, Traits: Cause,
-		Runbook: "EtcdCPUHigh", Explains: whenHeldUp,
+		Runbook: "EtcdCPUHigh", Explains: whenStalled,
 		Steps: func(_ *Situation, f Finding) []display.Step {
 			return do(onHost(f.Member)+", check whether other programs (us, sy), other virtual machines (st) or swapping (si) are slowing "+
 				"etcd down. If not, raise its CPU limit or find the clients that are keeping it busy, "+
 				"for example with frequent password logins:", showCPU)
 		},
-		NoAlert: namedByEffects,
+		NoAlert: coveredByOtherAlerts,
 	},
 	{
 		ID: SlowNetwork, Meaning: "The network between members, or to one of them, is slow or broken.", Needs: inMetricsOrLog, Traits: Cause,
 		Runbook: "EtcdPeerRoundTripSlow", Explains: []ID{ReadsSlow, WritesSlow, MemberUnconfirmed, PartitionSuspected, CauseUnknown}, Steps: pingPeers,
-		NoAlert: namedByEffects,
+		NoAlert: coveredByOtherAlerts,
 	},
 	{
 		ID: LargeReads, Meaning: "Large reads by clients are keeping a member busy.", Needs: inMetricsOrLog, Traits: Cause,
-		Runbook: "EtcdSlowApplies", Explains: whenBusy, Steps: findTheReader,
-		NoAlert: namedByEffects,
+		Runbook: "EtcdSlowApplies", Explains: whenBusy, Steps: findLargeReader,
+		NoAlert: coveredByOtherAlerts,
 	},
 	{
 		ID: WriteFlood, Meaning: "Client writes are too frequent or too large for the cluster.", Needs: inMetricsOrLog, Traits: Cause,
@@ -71,21 +71,21 @@ var causes = subject{name: Causes, checks: []Check{
 		Steps: func(s *Situation, _ Finding) []display.Step {
 			return do("While the load lasts, find out which keys are being written and by which program:", s.ctl("census --live=30s"))
 		},
-		NoAlert: namedByEffects,
+		NoAlert: coveredByOtherAlerts,
 	},
 	{
 		ID: Maintenance, Meaning: "A defragmentation, compaction, hash or backup is delaying a member.", Needs: inMetricsOrLog, Traits: Cause,
-		Runbook: "EtcdDefragRunning", Explains: whenHeldUp,
+		Runbook: "EtcdDefragRunning", Explains: whenStalled,
 		Steps: func(s *Situation, _ Finding) []display.Step {
 			return do("Find the job that requests this maintenance and move it to a quiet hour. "+
 				"Compact more often, so that each run is short. Defragment less often, and one member at a time, as in this plan:",
 				s.ctl("defrag --dry-run"))
 		},
-		NoAlert: namedByEffects,
+		NoAlert: coveredByOtherAlerts,
 	},
 	{
 		ID: CauseUnknown, Meaning: "The cluster is slow or has elected a leader, and no finding explains why.", Needs: inMetricsOrLog,
-		Traits: Cause, Runbook: "EtcdLatencySLOBurn", Steps: getOtherEvidence,
+		Traits: Cause, Runbook: "EtcdLatencySLOBurn", Steps: suggestOtherEvidence,
 		NoAlert: "Persistent slowness and repeated elections have their own alerts, and this finding adds nothing to them.",
 	},
 }}
@@ -98,9 +98,9 @@ var causeIDs = map[cause.Kind]ID{
 // OfCause returns the check ID for a kind of cause.
 func OfCause(kind cause.Kind) ID { return causeIDs[kind] }
 
-// causeLasts is how long a detected cause counts as ongoing. Causes are detected again each time the members'
+// maxCauseAge is how long a detected cause counts as ongoing. Causes are detected again each time the members'
 // metrics are read.
-const causeLasts = time.Minute
+const maxCauseAge = time.Minute
 
 // CauseFindings returns a finding for each cause in the verdict.
 func CauseFindings(v *cause.Verdict, now time.Time) []Finding {
@@ -112,7 +112,7 @@ func CauseFindings(v *cause.Verdict, now time.Time) []Finding {
 			f.Text = v.Symptom + " " + c.Text
 			f.symptom = v.Symptom
 		case c.Kind == cause.Network && c.OfRound: // Its text already includes the symptom.
-			f.cutOff = true
+			f.fromLeaderLoss = true
 		case i == 0:
 			f.Figures = slices.Concat([]string{v.Symptom}, c.Figures)
 		}
@@ -121,7 +121,7 @@ func CauseFindings(v *cause.Verdict, now time.Time) []Finding {
 			f.Detail = FromMonitor
 			f.briefs = []string{"The network from etcd-monitor's host is slow."}
 		}
-		if now.Sub(v.At) >= causeLasts || (c.OfRound && now.After(v.At)) {
+		if now.Sub(v.At) >= maxCauseAge || (c.OfRound && now.After(v.At)) {
 			f.Ended = v.At
 		}
 		found[i] = f
@@ -133,7 +133,7 @@ func CauseFindings(v *cause.Verdict, now time.Time) []Finding {
 // affected.
 func pingPeers(s *Situation, f Finding) []display.Step {
 	if f.Detail == NotConnected || f.Detail == NameUnresolved {
-		return reachThePeer(f)
+		return testPeerConnection(f)
 	}
 	if f.ExplainedBy != "" { // A ping also succeeds if the peer port is closed.
 		return nil
@@ -164,7 +164,7 @@ func pingPeers(s *Situation, f Finding) []display.Step {
 	return []display.Step{step}
 }
 
-func findTheReader(s *Situation, f Finding) []display.Step {
+func findLargeReader(s *Situation, f Finding) []display.Step {
 	text := "Find the client and make it paginate, read less often or use a watch."
 	if f.Source == Log {
 		return do(text + " The explain command lists the callers of expensive requests.")
@@ -172,9 +172,9 @@ func findTheReader(s *Situation, f Finding) []display.Step {
 	return s.readLog(text + " " + onHost(f.Member) + ", this lists the keys and their callers:")
 }
 
-// getOtherEvidence suggests reading the log if the finding came from metrics, and collecting metrics if it
+// suggestOtherEvidence suggests reading the log if the finding came from metrics, and collecting metrics if it
 // came from a log.
-func getOtherEvidence(s *Situation, f Finding) []display.Step {
+func suggestOtherEvidence(s *Situation, f Finding) []display.Step {
 	if f.Source != Log {
 		return s.readLog(onHost(f.Member) + ", read the log:")
 	}
@@ -183,5 +183,5 @@ func getOtherEvidence(s *Situation, f Finding) []display.Step {
 	if len(s.Logs.Members) == 1 {
 		text = "Add the other members' logs, if there are any. " + text
 	}
-	return do(text, askMembers)
+	return do(text, diagnoseCommand)
 }

@@ -16,7 +16,7 @@ func CautionFor(h Health, e *Evidence) string {
 	if h.State != cluster.Healthy {
 		return h.Caution()
 	}
-	return cmp.Or(h.Caution(), firstWarning(h.Findings, e.Now), recentTrouble(h.Findings, e.Now), e.recentRestarts(), e.doubtAboutSpeed())
+	return cmp.Or(h.Caution(), firstWarning(h.Findings, e.Now), recentIncident(h.Findings, e.Now), e.recentRestarts(), e.speedCaveat())
 }
 
 // firstWarning returns the text of the first ongoing warning or critical finding, or "". It skips
@@ -24,19 +24,19 @@ func CautionFor(h Health, e *Evidence) string {
 func firstWarning(findings []Finding, now time.Time) string {
 	for _, f := range findings {
 		warns := f.Severity == cluster.Critical || (f.Severity == cluster.Warning && f.ID != KnownDefect)
-		if warns && !f.over() {
+		if warns && !f.hasEnded() {
 			return f.Sentence(now)
 		}
 	}
 	return ""
 }
 
-// recentTrouble describes a recent stall or crash even if it has ended, or returns "". An observation of a
+// recentIncident describes a recent stall or crash even if it has ended, or returns "". An observation of a
 // few seconds can easily fall between two incidents.
-func recentTrouble(findings []Finding, now time.Time) string {
+func recentIncident(findings []Finding, now time.Time) string {
 	for _, f := range findings {
 		disturbed := f.ID.Check().Subject == Causes || f.ID.Has(Stops)
-		if f.ID == DiskWasSlow || (disturbed && now.Sub(f.Ended) < logLasts) {
+		if f.ID == DiskWasSlow || (disturbed && now.Sub(f.Ended) < maxLogAge) {
 			return f.Sentence(now)
 		}
 	}
@@ -55,7 +55,7 @@ func (e *Evidence) recentRestarts() string {
 	var restarted []string
 	for _, m := range v.Members {
 		start, known := e.Digests[m.ID].Value(cluster.DigestStartTime).Get()
-		if known && !m.Learner && e.Now.Sub(time.Unix(int64(start), 0)).Abs() < logLasts {
+		if known && !m.Learner && e.Now.Sub(time.Unix(int64(start), 0)).Abs() < maxLogAge {
 			restarted = append(restarted, m.Label)
 		}
 	}
@@ -67,13 +67,13 @@ func (e *Evidence) recentRestarts() string {
 		"If nobody restarted it on purpose, it may be in a crash loop: run diagnose on its host."
 }
 
-// doubtAboutSpeed explains why the members cannot be assumed to be fast even though no finding reports them
+// speedCaveat explains why the members cannot be assumed to be fast even though no finding reports them
 // as slow. It returns "" if they were measured to be fast.
-func (e *Evidence) doubtAboutSpeed() string {
+func (e *Evidence) speedCaveat() string {
 	var unmeasured []string
 	for i := range e.Verdict.Members {
 		m := &e.Verdict.Members[i]
-		if sign := e.signOfSlowness(m); sign != "" {
+		if sign := e.slownessHint(m); sign != "" {
 			return sign
 		}
 		if _, measured := cluster.RecentLatency(e.Reads[m.ID]).Quantiles[0.5]; !measured && !m.Learner {
@@ -87,11 +87,11 @@ func (e *Evidence) doubtAboutSpeed() string {
 	return "The speed of " + display.List(unmeasured) + " was not measured: too few of our reads were answered."
 }
 
-// signOfSlowness describes a measurement that suggests a slow member but is not enough for a finding. It
+// slownessHint describes a measurement that suggests a slow member but is not enough for a finding. It
 // returns "" if there is none.
-func (e *Evidence) signOfSlowness(m *cluster.Member) string {
+func (e *Evidence) slownessHint(m *cluster.Member) string {
 	if stalls := e.Stalls[m.ID]; len(stalls) > 0 {
-		if last := stalls[len(stalls)-1]; e.Now.Sub(last.Ended) < logLasts {
+		if last := stalls[len(stalls)-1]; e.Now.Sub(last.Ended) < maxLogAge {
 			return fmt.Sprintf("Member %s recently stalled for about %.1f s. %s", m.Label, last.Length.Seconds(), last.Why())
 		}
 	}

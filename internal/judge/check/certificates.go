@@ -23,43 +23,43 @@ const (
 	CertificateOtherCA    ID = "certificate_other_ca"
 )
 
-const rejectedCertificates = "tasks#members-reject-certificates"
+const rejectedCertsRunbook = "tasks#members-reject-certificates"
 
 var (
-	// whenRejected lists the findings that failed TLS handshakes can cause.
-	whenRejected = []ID{
+	// whenHandshakeFails lists the findings that failed TLS handshakes can cause.
+	whenHandshakeFails = []ID{
 		Unreachable, QuorumLost, QuorumUnknown, PartitionSuspected, MemberDown, MemberUnconfirmed, MemberUnstarted, MemberUnknown,
 		MemberWaitsForPeers, ConnectionsFailing,
 	}
-	// whenOursAreRejected lists the findings that can follow when only client handshakes fail.
-	whenOursAreRejected = []ID{Unreachable, QuorumUnknown, MemberUnknown, ConnectionsFailing}
+	// whenClientTLSFails lists the findings that can follow when only client handshakes fail.
+	whenClientTLSFails = []ID{Unreachable, QuorumUnknown, MemberUnknown, ConnectionsFailing}
 )
 
 var certificates = subject{name: Certificates, detectors: []func(*search){findExpiry, findMismatches}, checks: []Check{
 	{
 		ID: CertificateExpired, Meaning: "A certificate has expired.", Needs: []Source{Handshakes, Log},
-		Traits: DecidesHealth, Alert: "EtcdCertificateExpiring", Explains: whenRejected, Steps: renew,
+		Traits: DecidesHealth, Alert: "EtcdCertificateExpiring", Explains: whenHandshakeFails, Steps: renewCertificate,
 	},
 	{
 		ID: CertificateExpiring, Meaning: "A certificate expires soon.", Needs: []Source{Handshakes}, Traits: DecidesHealth,
-		Thresholds: []string{config.ThresholdCertificateWarning, config.ThresholdCertificateCritical}, Alert: "EtcdCertificateExpiring", Steps: renew,
+		Thresholds: []string{config.ThresholdCertificateWarning, config.ThresholdCertificateCritical}, Alert: "EtcdCertificateExpiring", Steps: renewCertificate,
 	},
 	{
 		ID: CertificateWrongName, Meaning: "A member's certificate does not cover its address.", Needs: []Source{Handshakes, Log},
-		Runbook: rejectedCertificates, Explains: whenRejected, Steps: mendNames,
+		Runbook: rejectedCertsRunbook, Explains: whenHandshakeFails, Steps: fixCertificateNames,
 		Traits: Steady, Alert: CatchAll,
 	},
 	{
 		ID: CertificateWrongUsage, Meaning: "A member's certificate does not allow both server and client authentication.",
-		Needs: []Source{Handshakes, Log}, Runbook: rejectedCertificates, Explains: whenRejected,
-		Steps: fixed("Reissue that certificate for both server and client authentication. This shows which usages it allows:",
+		Needs: []Source{Handshakes, Log}, Runbook: rejectedCertsRunbook, Explains: whenHandshakeFails,
+		Steps: fixedStep("Reissue that certificate for both server and client authentication. This shows which usages it allows:",
 			"openssl x509 -noout -ext extendedKeyUsage -in FILE"),
 		Traits: Steady, Alert: CatchAll,
 	},
 	{
 		ID: CertificateOtherCA, Meaning: "A member's certificate is from a different CA than its peers use, or than we trust.",
-		Needs: []Source{Handshakes, Log}, Runbook: rejectedCertificates, Explains: whenRejected,
-		Steps: oursFirst(trustItsCA, "Compare the --trusted-ca-file and --peer-trusted-ca-file files on all hosts. "+
+		Needs: []Source{Handshakes, Log}, Runbook: rejectedCertsRunbook, Explains: whenHandshakeFails,
+		Steps: ownSettingsFirst(fixCACertText, "Compare the --trusted-ca-file and --peer-trusted-ca-file files on all hosts. "+
 			"During a CA rotation, each file must contain both CAs. "+
 			"A host with a separate CA needs the cluster's CA first, then new certificates:",
 			"openssl x509 -noout -fingerprint -sha256 -in FILE"),
@@ -69,16 +69,16 @@ var certificates = subject{name: Certificates, detectors: []func(*search){findEx
 
 // These steps change etcd-monitor's settings rather than etcd's.
 const (
-	expectItsName = "In --endpoints, use a name or address that the certificate covers, " +
+	fixServerNameText = "In --endpoints, use a name or address that the certificate covers, " +
 		"or set --tls-server-name to a name that all members' certificates share."
-	trustItsCA = "Set --cacert to the certificate of the CA that issued the members' certificates."
+	fixCACertText = "Set --cacert to the certificate of the CA that issued the members' certificates."
 )
 
 const showNames = "openssl x509 -noout -subject -ext subjectAltName -in FILE"
 
-// mendNames returns the steps for CertificateWrongName. It suggests NAT as a cause only if no handshake has
+// fixCertificateNames returns the steps for CertificateWrongName. It suggests NAT as a cause only if no handshake has
 // shown that the certificate lacks the address in the member's own URL.
-func mendNames(s *Situation, f Finding) []display.Step {
+func fixCertificateNames(s *Situation, f Finding) []display.Step {
 	const reissue = "Issue a new certificate for that host's addresses from the cluster's CA; renewing would keep the wrong addresses. " +
 		"On that host, this lists the names in the certificate:"
 
@@ -86,8 +86,8 @@ func mendNames(s *Situation, f Finding) []display.Step {
 	if f.forClients && slices.Contains(s.membersWith(ConnectionsFailing), f.presenter) {
 		return do(reissue, showNames)
 	}
-	if f.Source == Handshakes || s.peersPresent(f) {
-		return oursFirst(expectItsName, reissue, showNames)(s, f)
+	if f.Source == Handshakes || s.peerCertHasSameFault(f) {
+		return ownSettingsFirst(fixServerNameText, reissue, showNames)(s, f)
 	}
 
 	return []display.Step{
@@ -99,23 +99,23 @@ func mendNames(s *Situation, f Finding) []display.Step {
 	}
 }
 
-// peersPresent reports whether a handshake showed the same fault as f in a peer certificate. If f's member is
+// peerCertHasSameFault reports whether a handshake showed the same fault as f in a peer certificate. If f's member is
 // known, the certificate must belong to that member.
-func (s *Situation) peersPresent(f Finding) bool {
+func (s *Situation) peerCertHasSameFault(f Finding) bool {
 	return slices.ContainsFunc(s.findings, func(other Finding) bool {
 		return other.ID == f.ID && other.Source == Handshakes && !other.forClients && (f.presenter == "" || f.presenter == other.presenter)
 	})
 }
 
-// oursFirst returns the steps for a certificate that fails verification. If etcd-monitor is the side that
+// ownSettingsFirst returns the steps for a certificate that fails verification. If etcd-monitor is the side that
 // rejects it, other clients may well accept it, so changing our settings comes before changing etcd.
-func oursFirst(ours, ofEtcd string, commands ...string) func(*Situation, Finding) []display.Step {
+func ownSettingsFirst(ours, ofEtcd string, commands ...string) func(*Situation, Finding) []display.Step {
 	second := "Only if other clients are failing too: " + strings.ToLower(ofEtcd[:1]) + ofEtcd[1:]
 	return func(s *Situation, f Finding) []display.Step {
 		switch {
 		case !f.forClients:
 			return do(ofEtcd, commands...)
-		case s.peersPresent(f): // Its peers reject it too.
+		case s.peerCertHasSameFault(f): // Its peers reject it too.
 			return []display.Step{display.Do(ours), display.Do(ofEtcd, commands...)}
 		}
 		return []display.Step{display.Do(ours), display.Do(second, commands...)}
@@ -151,7 +151,7 @@ func findExpiry(s *search) {
 		}
 		f.Detail, f.presenter, f.forClients = c.Subject+" of "+where, s.presenterOf(c), c.Kind == "server"
 		f.briefs = expiryBriefs(f.ID, c)
-		f.sparesPeers = s.sparesPeers(c)
+		f.peersUnaffected = s.peersUnaffected(c)
 		f.onlyPeers = strings.HasPrefix(c.Kind, "peer")
 	}
 }
@@ -170,10 +170,10 @@ func expiryBriefs(id ID, c cluster.Certificate) []string {
 	return []string{which + " " + cmp.Or(c.File, c.Subject) + state, which + state}
 }
 
-// sparesPeers reports whether a fault in the certificate is known not to affect peer connections. A member
+// peersUnaffected reports whether a fault in the certificate is known not to affect peer connections. A member
 // may use its server certificate for peers too, unless we have seen its peer certificate, which is then
 // checked separately.
-func (e *Evidence) sparesPeers(c cluster.Certificate) bool {
+func (e *Evidence) peersUnaffected(c cluster.Certificate) bool {
 	forItsPeers := func(other cluster.Certificate) bool {
 		return other.Kind == "peer" && e.presenterOf(other) == e.presenterOf(c)
 	}
@@ -207,19 +207,19 @@ func findMismatches(s *search) {
 		}
 		if peer && c.NotForClients {
 			f := addMismatch(s, CertificateWrongUsage, c, "does not allow client authentication, which a peer needs unless it has --peer-client-cert-file.")
-			if !s.mayConnectWith(c) {
-				f.Severity, f.mend = cluster.Info, do("If the member has --peer-client-cert-file, no action is needed. "+
+			if !s.mayUseAsClientCert(c) {
+				f.Severity, f.fixSteps = cluster.Info, do("If the member has --peer-client-cert-file, no action is needed. "+
 					"Otherwise, reissue that certificate for both server and client authentication.")
 			}
 		}
 		if server && c.Foreign {
-			addMismatch(s, CertificateOtherCA, c, notOurCA(c, s.Certificates))
+			addMismatch(s, CertificateOtherCA, c, describeUntrustedIssuer(c, s.Certificates))
 		}
 		if peer {
 			ofPeers = append(ofPeers, c)
 		}
 	}
-	findOddIssuers(s, ofPeers)
+	findMinorityIssuers(s, ofPeers)
 }
 
 // rejectsName reports whether one of our connections failed because of a name mismatch in the server
@@ -230,10 +230,10 @@ func (e *Evidence) rejectsName(c cluster.Certificate) bool {
 	})
 }
 
-// mayConnectWith reports whether there is evidence that a member uses a server-only certificate as its client
+// mayUseAsClientCert reports whether there is evidence that a member uses a server-only certificate as its client
 // certificate for peer connections. We cannot see --peer-client-cert-file, but if any member works with a
 // server-only certificate, that flag must be in use.
-func (e *Evidence) mayConnectWith(c cluster.Certificate) bool {
+func (e *Evidence) mayUseAsClientCert(c cluster.Certificate) bool {
 	var own *cluster.Member
 	running, othersWork := 0, false
 	for _, other := range e.Certificates {
@@ -260,7 +260,7 @@ func (e *Evidence) mayConnectWith(c cluster.Certificate) bool {
 // peers reject can cut off either side.
 func addMismatch(s *search, id ID, c cluster.Certificate, what string) *Finding {
 	f := s.add(id, cluster.Warning, "", "The %s certificate %s at %s %s", c.Kind, c.Subject, cluster.SafeEndpoint(c.Endpoint), what)
-	f.presenter, f.forClients, f.sparesPeers = s.presenterOf(c), c.Kind == "server", s.sparesPeers(c)
+	f.presenter, f.forClients, f.peersUnaffected = s.presenterOf(c), c.Kind == "server", s.peersUnaffected(c)
 	f.onlyPeers = c.Kind == "peer"
 
 	which := "The " + c.Kind + " certificate "
@@ -297,20 +297,20 @@ func (e *Evidence) presenterOf(c cluster.Certificate) string {
 	return labels[0]
 }
 
-// notOurCA describes a certificate that none of our CAs has issued.
-func notOurCA(c cluster.Certificate, all []cluster.Certificate) string {
-	issuer := authority(c.Issuer, c.IssuerKeyID)
+// describeUntrustedIssuer describes a certificate that none of our CAs has issued.
+func describeUntrustedIssuer(c cluster.Certificate, all []cluster.Certificate) string {
+	issuer := describeCA(c.Issuer, c.IssuerKeyID)
 	for _, ca := range all {
 		if ca.Kind == "ca" && ca.Subject == c.Issuer {
-			return fmt.Sprintf("was issued by %s, not by %s in %s: these are two CAs with the same name.", issuer, authority(ca.Subject, ca.KeyID), ca.File)
+			return fmt.Sprintf("was issued by %s, not by %s in %s: these are two CAs with the same name.", issuer, describeCA(ca.Subject, ca.KeyID), ca.File)
 		}
 	}
 	return "was issued by " + issuer + ", which is not among the CAs that we trust."
 }
 
-// findOddIssuers reports peer certificates that were not issued by the most common CA. Peers may use a
+// findMinorityIssuers reports peer certificates that were not issued by the most common CA. Peers may use a
 // different CA from clients, so the certificates are compared with each other rather than with our CA.
-func findOddIssuers(s *search, ofPeers []cluster.Certificate) {
+func findMinorityIssuers(s *search, ofPeers []cluster.Certificate) {
 	if len(ofPeers) == 0 {
 		return
 	}
@@ -335,7 +335,7 @@ func findOddIssuers(s *search, ofPeers []cluster.Certificate) {
 			consequence = "these are two CAs with the same name"
 		}
 		addMismatch(s, CertificateOtherCA, c, fmt.Sprintf("was issued by %s, but the one at %s by %s: %s.",
-			authority(c.Issuer, c.IssuerKeyID), cluster.SafeEndpoint(usual.Endpoint), authority(usual.Issuer, usual.IssuerKeyID), consequence))
+			describeCA(c.Issuer, c.IssuerKeyID), cluster.SafeEndpoint(usual.Endpoint), describeCA(usual.Issuer, usual.IssuerKeyID), consequence))
 	}
 }
 
@@ -347,15 +347,15 @@ func sameIssuer(a, b cluster.Certificate) bool {
 	return a.Issuer == b.Issuer && (a.IssuerKeyID == b.IssuerKeyID || a.IssuerKeyID == "" || b.IssuerKeyID == "")
 }
 
-func authority(name, keyID string) string {
+func describeCA(name, keyID string) string {
 	if keyID == "" {
 		return name
 	}
 	return name + " (key ID " + strings.ToUpper(keyID) + ")"
 }
 
-// renew returns a single step for all certificates, based on the certificate that expires first.
-func renew(s *Situation, f Finding) []display.Step {
+// renewCertificate returns a single step for all certificates, based on the certificate that expires first.
+func renewCertificate(s *Situation, f Finding) []display.Step {
 	if f.Source == Log || len(s.Certificates) == 0 {
 		return do("Check the dates of the certificates on both sides, and the clocks:", "openssl x509 -noout -dates -in FILE")
 	}
@@ -373,8 +373,8 @@ func renew(s *Situation, f Finding) []display.Step {
 		showCertificate(c.Endpoint))
 }
 
-// mendHandshakes returns one step for each distinct reason why our TLS handshakes are failing.
-func mendHandshakes(s *Situation, failed []cluster.EndpointFailure) (steps []display.Step) {
+// fixHandshakes returns one step for each distinct reason why our TLS handshakes are failing.
+func fixHandshakes(s *Situation, failed []cluster.EndpointFailure) (steps []display.Step) {
 	done := map[cluster.Reason]bool{}
 	for _, f := range failed {
 		r := f.Failure.Reason
@@ -386,11 +386,11 @@ func mendHandshakes(s *Situation, failed []cluster.EndpointFailure) (steps []dis
 		own := s.Config.TLS.CertFile
 		switch {
 		case r == cluster.ReasonTLSUnknownCA:
-			steps = append(steps, display.Do(trustItsCA))
+			steps = append(steps, display.Do(fixCACertText))
 		case r == cluster.ReasonTLSNameMismatch && s.has(CertificateWrongName): // That finding already lists the certificate's names.
-			steps = append(steps, display.Do(expectItsName))
+			steps = append(steps, display.Do(fixServerNameText))
 		case r == cluster.ReasonTLSNameMismatch:
-			steps = append(steps, display.Do(expectItsName+" This lists the names in the certificate:", showCertificate(f.Endpoint)))
+			steps = append(steps, display.Do(fixServerNameText+" This lists the names in the certificate:", showCertificate(f.Endpoint)))
 		case r == cluster.ReasonTLS:
 			steps = append(steps, display.Do("Try "+otherScheme(f.Endpoint)+" in --endpoints, in case only one side uses TLS. "+
 				"Otherwise, check the certificate that the member presents:", showCertificate(f.Endpoint)))

@@ -186,8 +186,8 @@ func RunbookURL(runbook string) string {
 	return docs.URL + page
 }
 
-// fixed returns a Steps function that gives the same step in every situation.
-func fixed(text string, commands ...string) func(*Situation, Finding) []display.Step {
+// fixedStep returns a Steps function that gives the same step in every situation.
+func fixedStep(text string, commands ...string) func(*Situation, Finding) []display.Step {
 	return func(*Situation, Finding) []display.Step { return do(text, commands...) }
 }
 
@@ -196,8 +196,8 @@ func do(text string, commands ...string) []display.Step {
 	return []display.Step{display.Do(text, commands...)}
 }
 
-// byRule returns a check that only the alerting rules can detect, because it needs history. Its ID is the
+// ruleOnlyCheck returns a check that only the alerting rules can detect, because it needs history. Its ID is the
 // kind label of its alert, and its steps are in the runbook.
-func byRule(id ID, alert, meaning string) Check {
+func ruleOnlyCheck(id ID, alert, meaning string) Check {
 	return Check{ID: id, Meaning: meaning, Needs: []Source{Rules}, Alert: alert}
 }

@@ -17,8 +17,8 @@ const (
 	MayLosePeers       = "may_lose_peers"
 )
 
-// claimWords maps each claim to the phrase that expresses it in a finding's text.
-var claimWords = map[string]string{
+// claimPhrases maps each claim to the phrase that expresses it in a finding's text.
+var claimPhrases = map[string]string{
 	NothingListens: " Nothing is listening at its address.",
 	StillLeads:     " It is running, since the others follow it as leader, but we cannot reach its client port.",
 

@@ -19,9 +19,9 @@ const (
 )
 
 const (
-	// busyMember is the load, in requests per second or watchers, that the busiest member must have before an
+	// minBusyLoad is the load, in requests per second or watchers, that the busiest member must have before an
 	// imbalance is reported.
-	busyMember = 50
+	minBusyLoad = 50
 	// idleFraction is the fraction of the busiest member's load below which another member counts as idle.
 	idleFraction = 0.05
 )
@@ -34,18 +34,18 @@ var clients = subject{name: Clients, detectors: []func(*search){eachMember(findS
 	{
 		ID: MembersIdle, Meaning: "Some voting members are carrying nearly all the client load.", Needs: []Source{MemberMetrics},
 		Limits: fmt.Sprintf("One member has at least %d watchers or requests per second, and another has less than %.0f %% of that.",
-			busyMember, 100*idleFraction),
+			minBusyLoad, 100*idleFraction),
 		Steps: spreadClients,
 	},
 	{
 		ID: StreamsExhausted, Meaning: "A member has nearly as many watch streams as its release allows on one TLS connection.",
 		Needs: []Source{MemberMetrics}, Limits: fmt.Sprintf("Reported at 90 %% of %d streams.", StreamLimit), Steps: upgrade,
 	},
-	byRule("watcher_explosion", "EtcdWatcherExplosion", "The number of watchers has doubled within a day, or has been growing for days."),
-	byRule("lease_explosion", "EtcdLeaseExplosion", "There are too many leases."),
-	byRule("grpc_error_budget_burn", "EtcdGRPCErrorBudgetBurn", "Many requests are failing."),
-	byRule("grpc_errors_slow_burn", "EtcdGRPCErrorsSlowBurn", "Too many requests have failed over several hours."),
-	byRule("apiserver_writes_failing", "EtcdAPIServerWritesFailing", "The API server's writes are failing."),
+	ruleOnlyCheck("watcher_explosion", "EtcdWatcherExplosion", "The number of watchers has doubled within a day, or has been growing for days."),
+	ruleOnlyCheck("lease_explosion", "EtcdLeaseExplosion", "There are too many leases."),
+	ruleOnlyCheck("grpc_error_budget_burn", "EtcdGRPCErrorBudgetBurn", "Many requests are failing."),
+	ruleOnlyCheck("grpc_errors_slow_burn", "EtcdGRPCErrorsSlowBurn", "Too many requests have failed over several hours."),
+	ruleOnlyCheck("apiserver_writes_failing", "EtcdAPIServerWritesFailing", "The API server's writes are failing."),
 }}
 
 func findSlowWatchers(s *search, m *cluster.Member) {
@@ -60,7 +60,7 @@ func findIdleMembers(s *search) {
 	for i := range s.Verdict.Members {
 		most = max(most, s.clientLoad(&s.Verdict.Members[i]).Or(0))
 	}
-	if most < busyMember {
+	if most < minBusyLoad {
 		return
 	}
 

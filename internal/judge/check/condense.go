@@ -18,13 +18,13 @@ type restatement struct {
 // restatements are applied in order, so the first matching entry decides where a finding is merged.
 var restatements = []restatement{
 	{PartitionSuspected, []ID{SlowNetwork}, func(partition, network *Finding) bool {
-		return network.cutOff && network.canReach(partition.Member)
+		return network.fromLeaderLoss && network.canAffect(partition.Member)
 	}},
 	{MemberStopped, []ID{MemberDown}, func(stopped, down *Finding) bool {
 		return stopped.Member == down.Member && down.notRunning
 	}},
 	{Unreachable, []ID{MemberDown, MemberUnknown}, func(_, member *Finding) bool {
-		return member.ExplainedBy == Unreachable && !member.runs
+		return member.ExplainedBy == Unreachable && !member.mayBeRunning
 	}},
 	{ClientsLockedOut, []ID{ConnectionsFailing}, func(all, one *Finding) bool { return explains(one, all) }},
 	{AlarmActive, []ID{DatabaseNearQuota}, func(alarm, _ *Finding) bool {
@@ -104,7 +104,7 @@ func (r restatement) targetsOf(f *Finding, findings []Finding) (targets []int) {
 	}
 
 	for i := range findings {
-		if shown := &findings[i]; shown.ID == r.shown && !shown.over() && r.applies(shown, f) {
+		if shown := &findings[i]; shown.ID == r.shown && !shown.hasEnded() && r.applies(shown, f) {
 			targets = append(targets, i)
 		}
 	}
@@ -116,7 +116,7 @@ func (f *Finding) absorb(other Finding) {
 	if f.ExplainedBy == other.ID {
 		f.ExplainedBy = other.ExplainedBy
 	}
-	if !other.over() && other.Severity.Compare(f.Severity) < 0 {
+	if !other.hasEnded() && other.Severity.Compare(f.Severity) < 0 {
 		f.Severity = other.Severity
 	}
 	f.Remark = f.Remark && other.Remark
@@ -186,7 +186,7 @@ func Folded(findings []Finding) []Finding {
 	var folded []Finding
 	likewise := map[int][]string{} // the other members, keyed by index in folded
 	for _, f := range findings {
-		i := slices.IndexFunc(folded, f.saysTheSameAs)
+		i := slices.IndexFunc(folded, f.differsOnlyInMember)
 		if i < 0 {
 			folded = append(folded, f)
 			continue
@@ -201,8 +201,8 @@ func Folded(findings []Finding) []Finding {
 	return folded
 }
 
-func (f Finding) saysTheSameAs(other Finding) bool {
-	if f.ID != other.ID || f.Severity != other.Severity || f.over() != other.over() || f.ExplainedBy != other.ExplainedBy {
+func (f Finding) differsOnlyInMember(other Finding) bool {
+	if f.ID != other.ID || f.Severity != other.Severity || f.hasEnded() != other.hasEnded() || f.ExplainedBy != other.ExplainedBy {
 		return false
 	}
 

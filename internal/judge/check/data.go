@@ -19,34 +19,34 @@ const (
 	MemberDataDiffers   ID = "member_data_differs"
 )
 
-var data = subject{name: Data, detectors: []func(*search){findInconsistency, findLowerRevision, eachMember(findOtherData)}, checks: []Check{
+var data = subject{name: Data, detectors: []func(*search){findInconsistency, findLowerRevision, eachMember(findDivergedMember)}, checks: []Check{
 	{
 		ID: DataInconsistent, Meaning: "Members have different hashes at the same revision.", Needs: []Source{ClientAPI, Log},
-		Traits: DecidesHealth | Consistency, Alert: "EtcdDataInconsistent", Steps: findTheMinority,
+		Traits: DecidesHealth | Consistency, Alert: "EtcdDataInconsistent", Steps: repairInconsistentData,
 	},
 	{
 		ID: DataNotCompared, Meaning: "A requested data comparison is incomplete.", Needs: []Source{ClientAPI},
 		Traits: DecidesHealth, Runbook: "EtcdDataInconsistent",
-		Steps: fixed("Repeat the comparison when all members are responding. If authentication is enabled, the comparison requires the root role."),
+		Steps: fixedStep("Repeat the comparison when all members are responding. If authentication is enabled, the comparison requires the root role."),
 	},
 	{
 		ID: RevisionUnconfirmed, Meaning: "A member returned a lower revision than the cluster had reached, but did not answer the read that would confirm it.",
-		Needs: []Source{ClientAPI}, Traits: DecidesHealth, Alert: "EtcdRevisionWentBack", Steps: fixed(compareRevisions, showRevisions),
+		Needs: []Source{ClientAPI}, Traits: DecidesHealth, Alert: "EtcdRevisionWentBack", Steps: fixedStep(compareRevisions, showRevisions),
 		AlertDiffers: "Because the alert pages, it waits until the lower revision is confirmed.",
 	},
 	{
 		ID: RevisionWentBack, Meaning: "The whole cluster's revision went backwards.", Needs: []Source{ClientAPI},
-		Traits: DecidesHealth | Consistency, Alert: "EtcdRevisionWentBack", Limits: lastsAnHour, Steps: restartWatchers,
+		Traits: DecidesHealth | Consistency, Alert: "EtcdRevisionWentBack", Limits: revisionTTLNote, Steps: restartWatchers,
 	},
 	{
 		ID: MemberDataDiffers, Meaning: "A member's revision is inconsistent with the others.", Needs: []Source{ClientAPI},
-		Traits: DecidesHealth | Consistency, Alert: "EtcdMemberDataDiffers", Limits: lastsAnHour,
-		Explains: []ID{DataInconsistent}, Steps: replaceTheOddMember,
+		Traits: DecidesHealth | Consistency, Alert: "EtcdMemberDataDiffers", Limits: revisionTTLNote,
+		Explains: []ID{DataInconsistent}, Steps: replaceDivergedMember,
 	},
-	byRule("keys_fell", "EtcdKeysFell", "The number of keys dropped sharply."),
+	ruleOnlyCheck("keys_fell", "EtcdKeysFell", "The number of keys dropped sharply."),
 }}
 
-var lastsAnHour = "Reported for " + display.Duration(cluster.RevisionFindingTTL) + " after it was last confirmed."
+var revisionTTLNote = "Reported for " + display.Duration(cluster.RevisionFindingTTL) + " after it was last confirmed."
 
 const (
 	compareRevisions = "Compare the members' revisions. At the same applied index they must be equal:"
@@ -81,19 +81,19 @@ func findLowerRevision(s *search) {
 	}
 }
 
-func findOtherData(s *search, m *cluster.Member) {
+func findDivergedMember(s *search, m *cluster.Member) {
 	if other, found := s.Mark.At(s.Now).Finding(m.ID); found && m.ID != 0 {
 		s.add(MemberDataDiffers, cluster.Critical, m.Label, "%s.", other.Describe(m.Label)).Since = other.First
 	}
 }
 
-// findTheMinority returns the steps for inconsistent data. They defer to `ctl repair corrupt`, which compares
+// repairInconsistentData returns the steps for inconsistent data. They defer to `ctl repair corrupt`, which compares
 // the hashes itself, so that no step has to guess which member is corrupt.
-func findTheMinority(s *Situation, _ Finding) []display.Step {
+func repairInconsistentData(s *Situation, _ Finding) []display.Step {
 	if s.LogAlone {
 		return diagnoseFirst("Do not disarm an alarm with etcdctl, and do not assume that the member named in the log is the faulty one.")
 	}
-	if s.alarm(cluster.Corrupt) {
+	if s.hasAlarm(cluster.Corrupt) {
 		return do("Do not disarm the alarm with etcdctl, and do not assume that the member it names is the faulty one. "+
 			"This command compares the members' data. It prints how to replace a member that differs from the majority, "+
 			"and offers to disarm the alarm if none does:", s.ctl("repair corrupt"))
@@ -103,9 +103,9 @@ func findTheMinority(s *Situation, _ Finding) []display.Step {
 		s.ctl("repair corrupt"))
 }
 
-// alarm reports whether an alarm of the given type is active for any member.
-func (s *Situation) alarm(kind string) bool {
-	return slices.ContainsFunc(s.findings, func(f Finding) bool { return f.ID == AlarmActive && f.Detail == kind && !f.over() })
+// hasAlarm reports whether an alarm of the given type is active for any member.
+func (s *Situation) hasAlarm(kind string) bool {
+	return slices.ContainsFunc(s.findings, func(f Finding) bool { return f.ID == AlarmActive && f.Detail == kind && !f.hasEnded() })
 }
 
 func restartWatchers(*Situation, Finding) []display.Step {
@@ -116,7 +116,7 @@ func restartWatchers(*Situation, Finding) []display.Step {
 	}
 }
 
-func replaceTheOddMember(s *Situation, f Finding) []display.Step {
+func replaceDivergedMember(s *Situation, f Finding) []display.Step {
 	return []display.Step{
 		display.Do(compareRevisions, showRevisions),
 		display.Do("Keep clients away from "+f.Member+"; a restart will not repair it. This command checks it against the majority, "+

@@ -8,7 +8,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-func TestDefectsBeginAndEnd(t *testing.T) {
+func TestFixedInMatchesAffectedReleases(t *testing.T) {
 	for _, c := range []struct {
 		text             string
 		affected, spared []cluster.Release

@@ -37,7 +37,7 @@ func expect(t *testing.T, subject check.Subject, rows []found) {
 
 type values = map[string]float64
 
-func TestSpace(t *testing.T) {
+func TestDatabaseSizeAndCompactionFindings(t *testing.T) {
 	history := func(revision int64, metrics values) Cluster {
 		return Of(Reports(func(s *cluster.Status) { s.Revision = cluster.Known(revision) })).Metrics(1, metrics)
 	}
@@ -72,7 +72,7 @@ func syncs(fast int, lengths ...float64) cluster.DigestIncrease {
 	return i
 }
 
-func TestSpeed(t *testing.T) {
+func TestStallAndLatencyFindings(t *testing.T) {
 	few := func(s cluster.Syncs) Cluster {
 		return Three().With(func(v *View) { v.FewSyncs = map[cluster.ID]cluster.Syncs{1: s} })
 	}
@@ -102,7 +102,7 @@ func TestSpeed(t *testing.T) {
 	})
 }
 
-func TestAddresses(t *testing.T) {
+func TestClientAndPeerURLFindings(t *testing.T) {
 	apart := func(n int) Member {
 		return Listed(fmt.Sprintf("http://m%d:2379", n), fmt.Sprintf("http://10.9.0.%d:2380", n))
 	}
@@ -120,7 +120,7 @@ func TestAddresses(t *testing.T) {
 	})
 }
 
-func TestClients(t *testing.T) {
+func TestIdleMemberAndStreamLimitFindings(t *testing.T) {
 	streams := func(version string, n float64) Cluster {
 		return Of(Runs(version)).Metrics(1, values{cluster.DigestWatchStreams: n})
 	}
@@ -135,14 +135,14 @@ func TestClients(t *testing.T) {
 }
 
 // Another program may share the cluster with Kubernetes.
-func TestANewerLibraryIsNotTakenForTheAPIServers(t *testing.T) {
+func TestTooOldForKubernetesUsesOldestClient(t *testing.T) {
 	all := ForKubernetes(Of(Runs("3.5.23")), "3.5", "3.6").Findings()
 	if slices.ContainsFunc(all, func(f check.Finding) bool { return f.ID == check.TooOldForKubernetes }) {
 		t.Error(outline(all))
 	}
 }
 
-func TestCertificates(t *testing.T) {
+func TestCertificateExpiryAndMismatchFindings(t *testing.T) {
 	type certificate = cluster.Certificate
 	ours := certificate{Kind: "ca", File: "ca.crt", Subject: "CN=ca", KeyID: "01"}
 	foreign := certificate{Kind: "server", Issuer: "CN=ca", Foreign: true}
@@ -172,7 +172,7 @@ func TestCertificates(t *testing.T) {
 }
 
 // Nobody is told to grant the role root for a comparison that failed for another reason.
-func TestAccessToHashes(t *testing.T) {
+func TestHashDeniedOnlyForAuthErrors(t *testing.T) {
 	failed := func(why cluster.Reason) Cluster {
 		return Three().With(func(v *View) { v.BlindSpots = []cluster.BlindSpot{{Subject: cluster.SubjectHash, Reason: why}} })
 	}

@@ -20,11 +20,11 @@ const (
 var disturbances = subject{name: Disturbances, checks: []Check{
 	{
 		ID: PeerDown, Meaning: "A peer is refusing a member's connections.", Needs: inLog, Runbook: "EtcdMemberDown",
-		Steps: findOutWhoRefuses,
+		Steps: investigateRefusingPeer,
 	},
 	{
 		ID: PeerSchemeDiffers, Meaning: "A member and its peer cannot connect because only one of them uses TLS.", Needs: inLog,
-		Runbook: "tasks#turn-on-tls", Explains: whenRejected,
+		Runbook: "tasks#turn-on-tls", Explains: whenHandshakeFails,
 		Steps: func(_ *Situation, f Finding) []display.Step {
 			if f.ExplainedBy != "" {
 				return nil
@@ -36,39 +36,39 @@ var disturbances = subject{name: Disturbances, checks: []Check{
 	{
 		ID: ClockDrift, Meaning: "The clocks of two members differ by more than a second, or a probe between them took that long.", Needs: inLog,
 		Runbook: "EtcdPeerRoundTripSlow",
-		Steps: fixed("On each host, check whether the clock is synchronised. "+
+		Steps: fixedStep("On each host, check whether the clock is synchronised. "+
 			"If it is, one of the members or the link between them is overloaded:", "timedatectl"),
 	},
 	{
 		ID: AuthRevisionOld, Meaning: "A member is rejecting writes that predate its latest user or role change. " +
 			"Other members may have applied them.", Needs: inLog,
 		Runbook: "EtcdMemberDataDiffers", Explains: []ID{MemberDataDiffers, DataInconsistent},
-		Steps: fixed("Check whether any member has a different revision:", askMembers),
+		Steps: fixedStep("Check whether any member has a different revision:", diagnoseCommand),
 	},
 	{
 		ID: FileDescriptorsExhausted, Meaning: "A member has run out of file descriptors.", Needs: inLog,
 		Runbook: "EtcdFileDescriptorsNearLimit", Explains: []ID{MemberDown, Unreachable},
-		Steps: fixed("Raise the member's open file limit. If the number of connections keeps growing, find the client that is leaking them."),
+		Steps: fixedStep("Raise the member's open file limit. If the number of connections keeps growing, find the client that is leaking them."),
 	},
 	{
 		ID: CertificateNotAllowed, Meaning: "A member is rejecting a certificate whose name is not on its allowlist.", Needs: inLog,
-		Runbook: rejectedCertificates, Explains: whenRejected,
-		Steps: fixed("Compare the certificate's names with --peer-cert-allowed-cn, "+
+		Runbook: rejectedCertsRunbook, Explains: whenHandshakeFails,
+		Steps: fixedStep("Compare the certificate's names with --peer-cert-allowed-cn, "+
 			"--peer-cert-allowed-hostname and --client-cert-allowed-hostname:",
 			showNames),
 	},
 	{
 		ID: CertificateRejected, Meaning: "A member's connections are failing because a certificate is missing or rejected.", Needs: inLog,
-		Runbook: rejectedCertificates, Explains: whenRejected,
+		Runbook: rejectedCertsRunbook, Explains: whenHandshakeFails,
 		Steps: func(*Situation, Finding) []display.Step {
 			return []display.Step{
 				display.Do("The side that rejects the certificate logs the reason, so run explain on that log too."),
-				display.Do("Or compare the certificates of all members:", askMembers),
+				display.Do("Or compare the certificates of all members:", diagnoseCommand),
 			}
 		},
 	},
 	{
 		ID: ErrorSurvived, Meaning: "A member kept running after an error that can stop etcd.", Needs: inLog, Runbook: "EtcdMemberDown",
-		Steps: fixed("Fix the problem reported in that line before the member restarts."),
+		Steps: fixedStep("Fix the problem reported in that line before the member restarts."),
 	},
 }}

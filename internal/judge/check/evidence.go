@@ -96,7 +96,7 @@ func (s *search) add(id ID, severity cluster.Severity, member, format string, ar
 func (s *search) has(ids ...ID) bool { return has(s.found, ids...) }
 
 func has(findings []Finding, ids ...ID) bool {
-	return slices.ContainsFunc(findings, func(f Finding) bool { return slices.Contains(ids, f.ID) && !f.over() })
+	return slices.ContainsFunc(findings, func(f Finding) bool { return slices.Contains(ids, f.ID) && !f.hasEnded() })
 }
 
 // eachMember returns a detector that looks at one member at a time.

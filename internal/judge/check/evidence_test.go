@@ -13,7 +13,7 @@ import (
 	. "github.com/etcd-monitor/etcd-monitor/internal/testsupport/checktest"
 )
 
-func TestHealthyStandsAloneOnlyIfFast(t *testing.T) {
+func TestCautionForFlagsSlowOrRestartedMembers(t *testing.T) {
 	reads := func(count int, seconds float64) Cluster {
 		return Three().Limit(config.ThresholdMaxLatency, 0.1).With(ReadsTake(count, seconds, "m1", "m2", "m3"))
 	}
@@ -55,7 +55,7 @@ func TestHealthyStandsAloneOnlyIfFast(t *testing.T) {
 	}
 }
 
-func TestTheHostNamesTheSetting(t *testing.T) {
+func TestFindingsNameRelevantHostSetting(t *testing.T) {
 	const loopback = "https://localhost:2379"
 	advertises := all(flags("--advertise-client-urls="+loopback), running, answers(Listed(loopback, peerURL)),
 		func(s *scene) { s.cluster.Configured = []string{loopback} })
@@ -88,7 +88,7 @@ func TestTheHostNamesTheSetting(t *testing.T) {
 	}
 }
 
-func TestOurOwnHostsRefusalSaysNothingOfAPeer(t *testing.T) {
+func TestLocalRefusalDoesNotMarkRemoteMemberDown(t *testing.T) {
 	const client = "http://127.0.0.1:2479"
 	for peerURL, down := range map[string]bool{"http://127.0.0.1:2480": true, "http://m3:2380": false} {
 		o := Observed(Well, Well, func(a *cluster.Answer, l *cluster.ListedMember) {

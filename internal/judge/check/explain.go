@@ -30,7 +30,7 @@ func Explain(findings []Finding, s Situation) []Explanation {
 	}
 	for _, n := range nodes {
 		same := func(e Explanation) bool { return e.Subject == string(n.ID) && e.Member == n.Member }
-		if n.caught() && !slices.ContainsFunc(all, same) {
+		if n.raisesCatchAll() && !slices.ContainsFunc(all, same) {
 			all = append(all, explainAlert(Explanation{Kind: CatchAllKind, Member: n.Member, Subject: string(n.ID)}, []*node{n}, nil))
 		}
 	}
@@ -43,10 +43,10 @@ func (k *alertKind) explain(s *Situation, nodes []*node) (all []Explanation) {
 	own := map[Explanation][]*node{}
 	add := func(member, detail string, found ...*node) {
 		alert := Explanation{Kind: k.kind}
-		if k.ofMember {
+		if k.perMember {
 			alert.Member = member
 		}
-		if k.byDetail {
+		if k.perDetail {
 			alert.Subject = detail
 		}
 		if _, known := own[alert]; !known {
@@ -56,11 +56,11 @@ func (k *alertKind) explain(s *Situation, nodes []*node) (all []Explanation) {
 	}
 
 	for _, n := range nodes {
-		if slices.Contains(k.own, n.ID) && !n.over() {
+		if slices.Contains(k.own, n.ID) && !n.hasEnded() {
 			add(n.Member, n.Detail, n)
 		}
 	}
-	if s.has(k.follows...) {
+	if s.has(k.directCauses...) {
 		add("", "")
 		for i := range s.Verdict.Members {
 			if m := &s.Verdict.Members[i]; m.Started && !cluster.IsFalse(m.Up) {
@@ -70,8 +70,8 @@ func (k *alertKind) explain(s *Situation, nodes []*node) (all []Explanation) {
 	}
 
 	for _, alert := range alerts {
-		direct := slices.DeleteFunc(slices.Clone(nodes), func(n *node) bool { return !k.causes(s, &n.Finding, alert.Member) })
-		if len(own[alert]) > 0 || len(direct) > 0 && k.ofMember == (alert.Member != "") {
+		direct := slices.DeleteFunc(slices.Clone(nodes), func(n *node) bool { return !k.isCausedBy(s, &n.Finding, alert.Member) })
+		if len(own[alert]) > 0 || len(direct) > 0 && k.perMember == (alert.Member != "") {
 			all = append(all, explainAlert(alert, own[alert], direct))
 		}
 	}
@@ -82,10 +82,10 @@ func (k *alertKind) explain(s *Situation, nodes []*node) (all []Explanation) {
 func explainAlert(e Explanation, own, direct []*node) Explanation {
 	var roots []*node
 	for _, n := range own {
-		roots = append(roots, n.deepestCauses(n.Member)...)
+		roots = append(roots, n.rootCauses(n.Member)...)
 	}
 	for _, n := range direct {
-		roots = append(roots, n.orDeeper(n.Member)...)
+		roots = append(roots, n.rootCausesOrSelf(n.Member)...)
 	}
 	e.Deeper = len(roots) > 0
 	if !e.Deeper {
@@ -94,7 +94,7 @@ func explainAlert(e Explanation, own, direct []*node) Explanation {
 
 	// Prefer a finding on the alert's own member. Otherwise, use the same order as diagnose.
 	slices.SortFunc(roots, func(a, b *node) int { return a.index - b.index })
-	first := roots[max(0, slices.IndexFunc(roots, func(n *node) bool { return e.Member != "" && n.Holder() == e.Member && !n.over() }))]
+	first := roots[max(0, slices.IndexFunc(roots, func(n *node) bool { return e.Member != "" && n.Holder() == e.Member && !n.hasEnded() }))]
 
 	// Mention every member that is down, even if its outage has a deeper cause.
 	for _, n := range own {
@@ -113,22 +113,22 @@ func explainAlert(e Explanation, own, direct []*node) Explanation {
 	return e
 }
 
-// deepestCauses returns the root causes of a finding. When it passes through a cluster-wide finding, it skips
+// rootCauses returns the root causes of a finding. When it passes through a cluster-wide finding, it skips
 // causes on members other than the given one.
-func (n *node) deepestCauses(member string) (roots []*node) {
+func (n *node) rootCauses(member string) (roots []*node) {
 	for _, c := range n.causes {
 		switch {
 		case c.ID == Unreachable: // Unreachable only summarises the members, which are linked to its causes directly.
-		case c.canReach(member):
-			roots = append(roots, c.orDeeper(cmp.Or(member, c.Member))...)
+		case c.canAffect(member):
+			roots = append(roots, c.rootCausesOrSelf(cmp.Or(member, c.Member))...)
 		}
 	}
 	return roots
 }
 
-// orDeeper returns the root causes of a finding, or the finding itself if it has none.
-func (n *node) orDeeper(member string) []*node {
-	if roots := n.deepestCauses(member); len(roots) > 0 {
+// rootCausesOrSelf returns the root causes of a finding, or the finding itself if it has none.
+func (n *node) rootCausesOrSelf(member string) []*node {
+	if roots := n.rootCauses(member); len(roots) > 0 {
 		return roots
 	}
 	return []*node{n}
@@ -141,7 +141,7 @@ func (f Finding) heading(deeper bool) string {
 		return "Found"
 	case f.ID == MonitorThrottled:
 		return "Possible cause"
-	case f.over():
+	case f.hasEnded():
 		return "Probable cause, no longer seen"
 	case f.ID.Has(Cause | Slowness):
 		return "Probable cause"

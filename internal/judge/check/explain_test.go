@@ -27,7 +27,7 @@ func forServers(member int) cluster.Certificate {
 	return c
 }
 
-func TestAlertsGetTheCauseOfTheirOwnFault(t *testing.T) {
+func TestExplainMatchesCausesToAlerts(t *testing.T) {
 	misnamed := cluster.Certificate{Kind: "server", Endpoint: "http://m2:2379", Subject: "CN=x", MissingName: "m2", Names: "x"}
 	rejected, hangs := Fails(cluster.ReasonTLSNameMismatch), Fails(cluster.ReasonTimeout)
 	twoFaults := Of(Well, rejected, hangs, Well, Well).Presents(misnamed)
@@ -138,7 +138,7 @@ func TestMeaningsFitALabel(t *testing.T) {
 	}
 }
 
-func TestGraveFindingsHaveAnAlertOrAReason(t *testing.T) {
+func TestSeriousFindingsSetAlertOrNoAlert(t *testing.T) {
 	for _, e := range Examples {
 		for _, f := range e.Cluster.Findings() {
 			c, grave := f.ID.Check(), f.Severity == cluster.Warning || f.Severity == cluster.Critical

@@ -50,45 +50,45 @@ type Finding struct {
 	briefs []string
 
 	// These fields rule out cause-and-effect links that Check.Explains would allow.
-	notRunning bool // no process is listening, and only the member's log can show why
-	runs       bool // the process exists, so the member may be voting even though it does not respond to us
-	silent     bool // we cannot connect to the member's host, so no TLS handshake takes place
-	learner    bool // the member is a learner
-	byOutage   bool // the members that are down are enough to explain the finding
+	notRunning      bool // no process is listening, and only the member's log can show why
+	mayBeRunning    bool // the process exists, so the member may be voting even though it does not respond to us
+	hostUnreachable bool // we cannot connect to the member's host, so no TLS handshake takes place
+	learner         bool // the member is a learner
+	dueToOutage     bool // the members that are down are enough to explain the finding
 
 	// These fields add cause-and-effect links for failed connections in a log, if the live evidence agrees.
-	cutsOff     bool     // the failed connections separate members that are running
-	silentPeers []string // the labels of the peers that we cannot reach either
+	partitionsMembers bool     // the failed connections separate members that are running
+	unreachablePeers  []string // the labels of the peers that we cannot reach either
 
 	// Condense uses these to recognise and merge findings that restate each other.
-	measurement string // the part of the text that remains as a figure after a merge
-	symptom     string // the sentence with which the text of an unknown cause begins
-	cutOff      bool   // the network is blamed only because a member has lost its leader
-	diskStall   bool   // the finding is about a stall that the member's disk caused
-	mergedIDs   []ID
+	measurement    string // the part of the text that remains as a figure after a merge
+	symptom        string // the sentence with which the text of an unknown cause begins
+	fromLeaderLoss bool   // the network is blamed only because a member has lost its leader
+	diskStall      bool   // the finding is about a stall that the member's disk caused
+	mergedIDs      []ID
 
-	harms bool // the member works now, but may fail at its next restart or connection
+	latentFailure bool // the member works now, but may fail at its next restart or connection
 
-	slowAnyway []string // the members whose slow probes our own throttling does not explain
+	slowRegardless []string // the members whose slow probes our own throttling does not explain
 
-	presenter   string // the member that presents the certificate, if known
-	forClients  bool   // the certificate was seen at a client URL, which peers do not use
-	sparesPeers bool   // peer connections use a different certificate
-	onlyPeers   bool   // the certificate was seen at a peer URL, which clients do not use
+	presenter       string // the member that presents the certificate, if known
+	forClients      bool   // the certificate was seen at a client URL, which peers do not use
+	peersUnaffected bool   // peer connections use a different certificate
+	onlyPeers       bool   // the certificate was seen at a peer URL, which clients do not use
 
-	mayCause []ID           // the findings that a known defect can cause
-	mend     []display.Step // host-specific steps that replace the check's steps
-	site     platform.Site  // how the member is installed, if it is on this host
-	missed   *host.Member   // a stopped member of another cluster, which the user may have meant
-	caveat   string         // a note about the platform, if the steps depend on it
+	mayCause         []ID           // the findings that a known defect can cause
+	fixSteps         []display.Step // host-specific steps that replace the check's steps
+	site             platform.Site  // how the member is installed, if it is on this host
+	stoppedCandidate *host.Member   // a stopped member of another cluster, which the user may have meant
+	caveat           string         // a note about the platform, if the steps depend on it
 }
 
 // decidesHealth reports whether the finding affects the cluster's health state. Findings from a log never do,
 // because a log describes the past.
 func (f Finding) decidesHealth() bool { return f.ID.Has(DecidesHealth) && f.Source != Log }
 
-// over reports whether the finding has ended.
-func (f Finding) over() bool { return !f.Ended.IsZero() }
+// hasEnded reports whether the finding has ended.
+func (f Finding) hasEnded() bool { return !f.Ended.IsZero() }
 
 // showsWhyItStopped reports whether the finding comes from a log or the host and explains why its member is
 // not running. Slowness does not count as an explanation.
@@ -96,25 +96,25 @@ func (f Finding) showsWhyItStopped() bool {
 	if f.Source == Host {
 		return f.ID == MemberStopped || f.Severity == cluster.Critical
 	}
-	return f.Source == Log && !f.over() && (f.ID.Has(Stops) || f.Severity == cluster.Critical && !f.ID.Has(Cause))
+	return f.Source == Log && !f.hasEnded() && (f.ID.Has(Stops) || f.Severity == cluster.Critical && !f.ID.Has(Cause))
 }
 
-// hurtsClients reports whether the finding affects clients, now or after the next restart, even though it
+// affectsClients reports whether the finding affects clients, now or after the next restart, even though it
 // does not affect the health state.
-func (f Finding) hurtsClients() bool {
+func (f Finding) affectsClients() bool {
 	switch subject := f.ID.Check().Subject; {
-	case f.over(), f.decidesHealth(), f.Severity == cluster.Info, f.Severity == cluster.SeverityUnknown, subject == Versions:
+	case f.hasEnded(), f.decidesHealth(), f.Severity == cluster.Info, f.Severity == cluster.SeverityUnknown, subject == Versions:
 		return false
 	case f.Source == Host:
-		return f.harms || f.Severity == cluster.Critical || f.ID == RootCertificateSet
+		return f.latentFailure || f.Severity == cluster.Critical || f.ID == RootCertificateSet
 	case f.Source == Log:
 		return f.Severity == cluster.Critical || f.Detail == OfClients || subject == Certificates || f.ID == ErrorSurvived
 	}
-	return f.harms
+	return f.latentFailure
 }
 
-// canReach reports whether the finding can affect the given member. An empty member means the whole cluster.
-func (f Finding) canReach(member string) bool {
+// canAffect reports whether the finding can affect the given member. An empty member means the whole cluster.
+func (f Finding) canAffect(member string) bool {
 	own := f.Member
 	if f.forClients {
 		own = f.presenter
@@ -137,7 +137,7 @@ func (f Finding) Sentence(now time.Time) string {
 	if f.ExplainedBy != "" {
 		text = "As a result: " + text
 	}
-	if f.over() {
+	if f.hasEnded() {
 		text = "Last seen " + display.Duration(now.Sub(f.Ended)) + " ago: " + text
 	}
 	return text

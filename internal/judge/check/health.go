@@ -59,7 +59,7 @@ func (h Health) Summary() string {
 		return reasons[0].Text
 	}
 
-	if deepest := Folded(h.Findings)[0]; !deepest.over() && deepest.ID != reasons[0].ID {
+	if deepest := Folded(h.Findings)[0]; !deepest.hasEnded() && deepest.ID != reasons[0].ID {
 		return deepest.Text + " " + reasons[0].Text
 	}
 	return reasons[0].Text
@@ -68,7 +68,7 @@ func (h Health) Summary() string {
 // Caution describes a problem that affects clients, now or at the next restart, but is not reflected in the
 // cluster's state. It returns "" if there is none, or if the cluster is unhealthy anyway.
 func (h Health) Caution() string {
-	i := slices.IndexFunc(h.Findings, Finding.hurtsClients)
+	i := slices.IndexFunc(h.Findings, Finding.affectsClients)
 	if i < 0 || h.State == cluster.Unhealthy {
 		return ""
 	}
@@ -80,16 +80,16 @@ func (h Health) Caution() string {
 func Tolerance(h Health, v *cluster.Verdict) cluster.Opt[int] {
 	oneQuorum := cluster.IsTrue(v.HasQuorum) && !has(h.Findings, SplitBrain)
 	unsafeRestart := slices.ContainsFunc(h.Findings, func(f Finding) bool { return f.ID.Has(StrikesAtStart) })
-	if !oneQuorum || unsafeRestart || h.mayHaveMoreVotes() {
+	if !oneQuorum || unsafeRestart || h.mayHaveUnseenVoters() {
 		return cluster.Opt[int]{}
 	}
 	return v.FailureTolerance
 }
 
-// mayHaveMoreVotes reports whether the cluster appears to have no fault tolerance, but a member that is not
+// mayHaveUnseenVoters reports whether the cluster appears to have no fault tolerance, but a member that is not
 // responding to us may still be voting.
-func (h Health) mayHaveMoreVotes() bool {
-	return slices.ContainsFunc(h.Findings, func(f Finding) bool { return f.ID == NoFaultTolerance && f.runs })
+func (h Health) mayHaveUnseenVoters() bool {
+	return slices.ContainsFunc(h.Findings, func(f Finding) bool { return f.ID == NoFaultTolerance && f.mayBeRunning })
 }
 
 // stateOf returns the state implied by the worst finding that affects health and matches the filter.

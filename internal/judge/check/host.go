@@ -48,25 +48,25 @@ var thisHost = subject{name: ThisHost, checks: slices.Concat([]Check{
 	},
 	{
 		ID: ContainerEnds, Meaning: "An etcd container on this host keeps restarting or has just exited.", Needs: onHostOnly, Traits: Cause,
-		Runbook: "EtcdMemberRestarting", Explains: whenNotRunning, Steps: fixed("Read the end of its log."),
+		Runbook: "EtcdMemberRestarting", Explains: whenNotRunning, Steps: fixedStep("Read the end of its log."),
 	},
 	{
 		ID: NoEtcdHere, Meaning: "The Kubernetes distribution on this host does not store its data in etcd.", Needs: onHostOnly,
-		Traits: DecidesHealth, Runbook: "platforms", Steps: fixed("To check etcd on another host, specify it with --endpoints."),
+		Traits: DecidesHealth, Runbook: "platforms", Steps: fixedStep("To check etcd on another host, specify it with --endpoints."),
 	},
 	{
 		ID: HostDenied, Meaning: "Only root can read a member's files.", Needs: onHostOnly, Traits: DecidesHealth,
-		Steps: fixed("Run this command as root:", "sudo etcd-monitor diagnose"),
+		Steps: fixedStep("Run this command as root:", "sudo etcd-monitor diagnose"),
 	},
 	{
 		ID: NoAcceptedCertificate, Meaning: "A member requires a client certificate but accepts none of those on its host.", Needs: onHostOnly,
 		Traits: DecidesHealth, Runbook: "etcd-permissions#certificate-authentication",
-		Steps: fixed("Specify a client certificate. If the member's CA file does not contain its clients' CA, "+
+		Steps: fixedStep("Specify a client certificate. If the member's CA file does not contain its clients' CA, "+
 			"restore the right file instead and restart the member:", "etcd-monitor diagnose --cert=FILE --key=FILE"),
 	},
 	{
 		ID: OtherMemberHere, Meaning: "This host has a member that does not belong to the cluster in the report.", Needs: onHostOnly,
-		Steps: fixed("To check that member's cluster, specify it with --endpoints."),
+		Steps: fixedStep("To check that member's cluster, specify it with --endpoints."),
 	},
 	{
 		ID: ClusterNotChosen, Meaning: "No endpoint was specified, and the cluster that was found may be the wrong one, " +
@@ -76,24 +76,24 @@ var thisHost = subject{name: ThisHost, checks: slices.Concat([]Check{
 	{
 		ID: CertificateUnusable, Meaning: "A member's certificate is outside its validity period, does not cover the member's address, " +
 			"or is unsuitable for its purpose.", Needs: onHostOnly,
-		Runbook: "tasks#members-reject-certificates", Steps: fixed("Issue a new certificate. etcd reloads it for each connection."),
+		Runbook: "tasks#members-reject-certificates", Steps: fixedStep("Issue a new certificate. etcd reloads it for each connection."),
 		Explains: slices.Concat(whenNotRunning, []ID{CertificateExpired, QuorumUnknown, PartitionSuspected}),
 	},
 	{
 		ID: MemberWaitsForPeers, Meaning: "A member on this host is running but not responding. " +
 			"This happens while it waits for a quorum after starting, or when it is overloaded.", Needs: onHostOnly,
-		Runbook: "EtcdQuorumLost", Explains: []ID{Unreachable, CauseUnknown}, Steps: startThePeers,
+		Runbook: "EtcdQuorumLost", Explains: []ID{Unreachable, CauseUnknown}, Steps: startPeers,
 	},
 	{
 		ID: PeersThroughProxy, Meaning: "A member's environment variables route its peer requests through a proxy.", Needs: onHostOnly,
 		Explains: slices.Concat(whenStopped, []ID{JoinPeersUnreachable, MemberWaitsForPeers, QuorumUnknown, PartitionSuspected}),
-		Steps:    fixed("On each member, add the addresses of all members to NO_PROXY, then restart it."),
+		Steps:    fixedStep("On each member, add the addresses of all members to NO_PROXY, then restart it."),
 	},
 	{
 		ID: InitialClusterIgnored, Meaning: "A member's data belongs to a different cluster from the one in its --initial-cluster.",
 		Needs:   onHostOnly,
 		Runbook: "EtcdClusterIDMismatch",
-		Steps: fixed("If the other members were removed on purpose, for example to recover from a lost quorum, " +
+		Steps: fixedStep("If the other members were removed on purpose, for example to recover from a lost quorum, " +
 			"keep this member's data and add the members you need. Otherwise, keep their data too: a forced start or a separate restore " +
 			"may have split the cluster, and they may have writes that this member lacks. If its data directory has changed, revert that setting. " +
 			"If it should belong to the listed cluster and its own keys are not needed, stop it, move its data aside and start it again. " +
@@ -101,43 +101,43 @@ var thisHost = subject{name: ThisHost, checks: slices.Concat([]Check{
 	},
 	{
 		ID: AdvertisedNotServed, Meaning: "A member advertises a URL at which it is not listening.", Needs: onHostOnly,
-		Explains: slices.Concat(whenNotRunning, []ID{QuorumUnknown, PartitionSuspected}), Steps: fixed("Make the member listen on that " +
+		Explains: slices.Concat(whenNotRunning, []ID{QuorumUnknown, PartitionSuspected}), Steps: fixedStep("Make the member listen on that " +
 			"address, or advertise the address it listens on."),
 	},
 	{
 		ID: SettingIgnored, Meaning: "A setting is ignored by etcd or by the program that starts it.", Needs: onHostOnly,
-		Steps: fixed("Move the setting to where etcd reads it, or remove it."),
+		Steps: fixedStep("Move the setting to where etcd reads it, or remove it."),
 	},
 	{
 		ID: SettingsChanged, Meaning: "A member is running with different settings from those in its files.", Needs: onHostOnly,
-		Steps: fixed("If the change is intended, restart the member while the others are healthy."),
+		Steps: fixedStep("If the change is intended, restart the member while the others are healthy."),
 	},
 	{
 		ID: PeerURLChanged, Meaning: "A member's configured peer URL differs from the one in the member list.", Needs: onHostOnly,
-		Explains: slices.Concat(whenRejected, []ID{PeerSchemeDiffers, PeerPortClosed, SlowNetwork, CauseUnknown}),
-		Runbook:  newAddress, Steps: fixed("If the member has moved, update the member list. etcd reads that flag only at its first start."),
+		Explains: slices.Concat(whenHandshakeFails, []ID{PeerSchemeDiffers, PeerPortClosed, SlowNetwork, CauseUnknown}),
+		Runbook:  newAddressRunbook, Steps: fixedStep("If the member has moved, update the member list. etcd reads that flag only at its first start."),
 	},
 	{
 		ID: DataOnWrongDisk, Meaning: "A member's data is stored in memory or on a network file system.", Needs: onHostOnly,
-		Runbook: "platforms#data-directories", Steps: fixed("Move the data directory to a local disk while the member is stopped."),
+		Runbook: "platforms#data-directories", Steps: fixedStep("Move the data directory to a local disk while the member is stopped."),
 	},
-}, stopping(0, "EtcdMemberDown", []Check{
+}, fatalChecks(0, "EtcdMemberDown", []Check{
 	{
 		ID: DefinitionInvalid, Meaning: "systemd or the kubelet cannot start a member from its unit or manifest.",
-		Steps: fixed("Fix what systemd reports after the status code: for EXEC, the ExecStart= program or its permissions; " +
+		Steps: fixedStep("Fix what systemd reports after the status code: for EXEC, the ExecStart= program or its permissions; " +
 			"for USER, the user; for CHDIR, WorkingDirectory=."),
 	},
 	{
 		ID: SecondManifest, Meaning: "Two files in the kubelet's manifest directory define the same member's pod.", Needs: onHostOnly,
-		Steps: fixed("Move the copy out of that directory."),
+		Steps: fixedStep("Move the copy out of that directory."),
 	},
 	{
 		ID: PathNotMounted, Meaning: "A path in a static pod's settings is outside the pod's volumes.", Needs: onHostOnly,
-		Steps: fixed("Use a path inside one of the pod's volumes, or mount that host directory."),
+		Steps: fixedStep("Use a path inside one of the pod's volumes, or mount that host directory."),
 	},
 	{
 		ID: DataDiskMissing, Meaning: "A member's data disk is listed in /etc/fstab but is not mounted.", Needs: onHostOnly,
-		Steps: fixed("Mount the disk while the member is stopped."),
+		Steps: fixedStep("Mount the disk while the member is stopped."),
 	},
 }))}
 
@@ -151,9 +151,9 @@ var seenOnHost = []ID{
 // startAgain returns the steps that start a stopped member. They belong to the symptom, so a plan lists them
 // after the steps that fix the causes.
 func startAgain(s *Situation, f Finding) []display.Step {
-	site := cmp.Or(f.site, s.where())
+	site := cmp.Or(f.site, s.useSite())
 	needsNewData := slices.ContainsFunc(s.findings, func(cause Finding) bool {
-		return (cause.ID == MemberRemoved || cause.ID == ForcedStartRefused) && cause.Member == f.Member && !cause.over()
+		return (cause.ID == MemberRemoved || cause.ID == ForcedStartRefused) && cause.Member == f.Member && !cause.hasEnded()
 	})
 	switch {
 	case s.hasLostData(f.Member), needsNewData:
@@ -161,7 +161,7 @@ func startAgain(s *Situation, f Finding) []display.Step {
 	case f.ExplainedBy != "":
 		return []display.Step{site.Do("Then start "+f.Member+":", func(site platform.Site) []string { return slices.Concat(site.Reload(), site.Resume()) })}
 	case f.Detail == bySignal:
-		return findTheSender(s, site, f.Since)
+		return findSignalSender(s, site, f.Since)
 	}
 
 	return []display.Step{site.Do("Unless the member was stopped on purpose, fix any error at the end of its log, "+
@@ -169,7 +169,7 @@ func startAgain(s *Situation, f Finding) []display.Step {
 		func(site platform.Site) []string { return slices.Concat(site.Resume(), s.status(site)) })}
 }
 
-func startThePeers(s *Situation, f Finding) []display.Step {
+func startPeers(s *Situation, f Finding) []display.Step {
 	if s.has(ClusterIDMismatch) { // The peers are running, and this data directory may be the wrong one to recover from.
 		return do("Its peers report the ID of another cluster, so it may have started without its data. " + checkPaths)
 	}
@@ -186,7 +186,7 @@ func startThePeers(s *Situation, f Finding) []display.Step {
 
 	busy := display.Do("Check whether the process is busy or suspended. Frequent password logins, for example, can use up its CPU time:",
 		"top -b -n 1 | head -n 15")
-	others := s.lookAtMember("Check whether the other members are running. " +
+	others := s.inspectMember("Check whether the other members are running. " +
 		"Start any that are not, including any that were added but never started, because no member can be removed without a quorum. " +
 		"If they are running, test the network to their peer URLs, including with large packets. On their hosts:")
 	repair := display.Do("If the other members are lost for good, this prints how to continue without them. It changes nothing:",
@@ -211,7 +211,7 @@ func (s *Situation) onThisHost(label string) *host.Member {
 	for _, m := range s.Host.Members {
 		// After a rename, the member list keeps the old name until the member has run with the new name.
 		stored, known := m.Data.Stored.Get()
-		hasItsData := known && live != nil && stored.ID == live.ID && !runs(live)
+		hasItsData := known && live != nil && stored.ID == live.ID && !isUp(live)
 		if (m.Name() == label || hasItsData) && !m.Foreign {
 			return m
 		}

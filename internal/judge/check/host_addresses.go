@@ -44,9 +44,9 @@ func (in *inspection) initialPeers() (names []string, urls []host.URL) {
 }
 
 func (in *inspection) checkProxy() {
-	does := stopsPeers
-	if !in.runs() {
-		does = mayStop
+	does := breaksPeers
+	if !in.isRunning() {
+		does = mayPreventStart
 	}
 
 	_, peers := in.initialPeers()
@@ -67,7 +67,7 @@ func (in *inspection) checkStoredCluster() bool {
 	if len(members) != 1 || len(others) == 0 || in.Forced != nil {
 		return true
 	}
-	in.add(InitialClusterIgnored, stopsNothing, nil,
+	in.add(InitialClusterIgnored, noOutage, nil,
 		"it forms a separate cluster, without %s. %s contains data from an earlier start, so etcd ignores %v",
 		display.List(others), in.Data.OnHost, in.Settings.Get("initial-cluster"))
 	return false
@@ -84,7 +84,7 @@ func (in *inspection) checkSockets() {
 		setting := in.Settings.Get(flag)
 		for _, u := range in.Settings.URLs(flag) {
 			socket, ok := u.Socket()
-			if !ok || !in.reads(setting) {
+			if !ok || !in.readsSetting(setting) {
 				continue
 			}
 
@@ -95,11 +95,11 @@ func (in *inspection) checkSockets() {
 			switch holder, held := in.here.Holder(socket); {
 			case in.lacksAddress(socket.Addr()):
 			case twice >= 0 && in.Settings.Get("socket-reuse-port").Off() && in.Process == nil:
-				in.add(AddressInUse, stopsStart, in.edit(setting,
+				in.add(AddressInUse, preventsStart, in.edit(setting,
 					"Give each URL its own port, and do not combine 0.0.0.0 with another address,"),
 					"%s in %v overlaps %s in %v", socket, setting, earlier[twice].socket, earlier[twice].by)
-			case held && !in.runs() || held && in.Process != nil && holder.PID != 0 && holder.PID != in.Process.PID:
-				in.portIsHeld(setting, socket, holder)
+			case held && !in.isRunning() || held && in.Process != nil && holder.PID != 0 && holder.PID != in.Process.PID:
+				in.addPortInUse(setting, socket, holder)
 			}
 			earlier = append(earlier, opened{socket, setting})
 		}
@@ -114,7 +114,7 @@ func (in *inspection) lacksAddress(address netip.Addr) bool {
 // absentAddresses returns the IP addresses in the given flags that are not assigned to this host.
 func (in *inspection) absentAddresses(flags ...string) (absent []netip.Addr) {
 	for _, flag := range flags {
-		if !in.reads(in.Settings.Get(flag)) {
+		if !in.readsSetting(in.Settings.Get(flag)) {
 			continue
 		}
 
@@ -128,9 +128,9 @@ func (in *inspection) absentAddresses(flags ...string) (absent []netip.Addr) {
 }
 
 func (in *inspection) checkAbsentAddresses() {
-	does := stopsStart
+	does := preventsStart
 	if in.Prepared && in.Site.Unit != "" && !in.Generated { // A command in the unit may add the address before etcd starts.
-		does = mayStop
+		does = mayPreventStart
 	}
 
 	const maxAddresses = 4 // With more absent addresses, the settings were meant for another host.
@@ -138,10 +138,10 @@ func (in *inspection) checkAbsentAddresses() {
 	for _, absent := range all[:min(len(all), maxAddresses)] {
 		mend := do("If "+absent.String()+" is assigned late during boot, start etcd after the network is up. "+
 			"This shows the host's addresses:", "ip -brief address")
-		wrong, _ := in.corrections(replaceHost(absent, anyAddress), addressFlags...)
+		wrong, _ := in.corrections(replaceHost(absent, addressPlaceholder), addressFlags...)
 
-		in.add(AddressNotOfHost, does, append(mend, in.leaveAddress(absent)...), "this host does not have the address %s used in %s; it has %s",
-			absent, listOfSettings(wrong), cmp.Or(display.List(in.addressesLike(absent)), "none in that address family"))
+		in.add(AddressNotOfHost, does, append(mend, in.replaceAbsentAddress(absent)...), "this host does not have the address %s used in %s; it has %s",
+			absent, listOfSettings(wrong), cmp.Or(display.List(in.addressesInFamily(absent)), "none in that address family"))
 	}
 }
 
@@ -157,18 +157,18 @@ func (in *inspection) checkAdvertised() {
 			continue
 		}
 
-		does := stopsNothing
-		if s.effect == stopsPeers && !in.hasMoved() { // Peers use the URL in the member list.
-			does = stopsPeers
+		does := noOutage
+		if s.effect == breaksPeers && !in.hasMoved() { // Peers use the URL in the member list.
+			does = breaksPeers
 		}
 		in.add(AdvertisedNotServed, does, in.serveOrCorrect(s, unserved),
 			"%v contains %s, but %v is %s", advertised, display.List(host.Texts(unserved)), listen, listen.Quoted())
 	}
 }
 
-// checkAdvertisedElsewhere detects a working member that still advertises a former address of its host. NAT
+// checkStaleClientURL detects a working member that still advertises a former address of its host. NAT
 // may forward such an address to this host, so it is reported only if our own connection to it failed too.
-func (in *inspection) checkAdvertisedElsewhere(failed []cluster.EndpointFailure) {
+func (in *inspection) checkStaleClientURL(failed []cluster.EndpointFailure) {
 	works := in.live != nil && cluster.IsTrue(in.live.Confirmed)
 	reported := in.hasMoved() || len(in.absentAddresses(host.ListenFlags...)) > 0
 	if !works || reported {
@@ -183,7 +183,7 @@ func (in *inspection) checkAdvertisedElsewhere(failed []cluster.EndpointFailure)
 		if socket, numeric := u.Socket(); fails && numeric && in.lacksAddress(socket.Addr()) {
 			unlessNAT := do("If other hosts reach this one at " + socket.Addr().String() + " through NAT, change nothing: " +
 				"the next step would cut them off.")
-			in.add(AdvertisedNotServed, stopsNothing, append(unlessNAT, in.leaveAddress(socket.Addr())...),
+			in.add(AdvertisedNotServed, noOutage, append(unlessNAT, in.replaceAbsentAddress(socket.Addr())...),
 				"%v contains %s, but this host does not have that address and gets no response there. "+
 					"Unless NAT leads them here, clients that follow the member list fail", in.Settings.Get(advertisedToClients), u)
 		}
@@ -231,7 +231,7 @@ func (in *inspection) serveOrCorrect(s side, unserved []host.URL) []display.Step
 	}
 
 	flags := []string{s.advertised}
-	if s.effect == stopsPeers {
+	if s.effect == breaksPeers {
 		flags = append(flags, initialCluster)
 	}
 
@@ -255,15 +255,15 @@ func (in *inspection) serveOrCorrect(s side, unserved []host.URL) []display.Step
 	}
 
 	others := in.Settings.Get(s.advertised).String()
-	if s.effect == stopsPeers {
+	if s.effect == breaksPeers {
 		others += ", " + in.Settings.Get(initialCluster).Written + " and the member list"
 	}
-	return in.putIntoEffect(strings.TrimSpace(serve+". Otherwise, correct "+others+". "+in.style().Where()), nil)
+	return in.editAndRestart(strings.TrimSpace(serve+". Otherwise, correct "+others+". "+in.style().Where()), nil)
 }
 
-// addressesLike returns up to four of this host's addresses that other hosts may be able to reach, in the
+// addressesInFamily returns up to four of this host's addresses that other hosts may be able to reach, in the
 // same address family as other.
-func (in *inspection) addressesLike(other netip.Addr) (like []string) {
+func (in *inspection) addressesInFamily(other netip.Addr) (like []string) {
 	for _, a := range in.here.Addresses {
 		if a.Is4() == other.Is4() && !a.IsLoopback() && !a.IsLinkLocalUnicast() && len(like) < 4 {
 			like = append(like, a.String())
@@ -272,7 +272,7 @@ func (in *inspection) addressesLike(other netip.Addr) (like []string) {
 	return like
 }
 
-func (in *inspection) portIsHeld(setting host.Setting, socket netip.AddrPort, holder host.Listener) {
+func (in *inspection) addPortInUse(setting host.Setting, socket netip.AddrPort, holder host.Listener) {
 	if i := slices.IndexFunc(in.flaws, func(f flaw) bool { return f.id == AddressInUse }); i >= 0 {
 		in.flaws[i].clause += fmt.Sprintf("; %s in %v is taken too", socket, setting)
 		return
@@ -284,12 +284,12 @@ func (in *inspection) portIsHeld(setting host.Setting, socket netip.AddrPort, ho
 	}
 	mend := do("Identify that program: it may be another etcd that is serving the clients. If it is not needed, stop and disable it. "+
 		"Otherwise, move one of the two to a different port. The member's advertised URLs and the member list must follow its ports:", look)
-	in.add(AddressInUse, stopsStart, mend, "%s is listening on %s, which the member needs for %v", who, holder.Address, setting)
+	in.add(AddressInUse, preventsStart, mend, "%s is listening on %s, which the member needs for %v", who, holder.Address, setting)
 }
 
-// isOwnList reports whether --initial-cluster is set to something other than its default. etcd treats the
+// hasCustomInitialCluster reports whether --initial-cluster is set to something other than its default. etcd treats the
 // default value as unset, even if it is given explicitly.
-func isOwnList(initial host.Setting) bool {
+func hasCustomInitialCluster(initial host.Setting) bool {
 	return initial.Value.Present() && !initial.Value.Is("default=http://localhost:2380")
 }
 
@@ -297,11 +297,11 @@ func isOwnList(initial host.Setting) bool {
 // server/config/config.go, which runs only for a member without data.
 func (in *inspection) checkInitialCluster() {
 	list, name, own := in.Settings.Get("initial-cluster"), in.Settings.Get("name"), in.Settings.Get("initial-advertise-peer-urls")
-	if !isOwnList(list) || name.Value.Unknown() || own.Value.Unknown() {
+	if !hasCustomInitialCluster(list) || name.Value.Unknown() || own.Value.Unknown() {
 		return
 	}
 	wrong := func(format string, args ...any) {
-		in.add(InitialClusterWrong, stopsStart, in.edit(list, "List this member with its exact name and peer URLs"), format, args...)
+		in.add(InitialClusterWrong, preventsStart, in.edit(list, "List this member with its exact name and peer URLs"), format, args...)
 	}
 
 	var all, its []host.URL

@@ -22,7 +22,7 @@ func (in *inspection) checkChanges() {
 	}
 	switch {
 	case in.Forced != nil:
-		restart = in.unforce()
+		restart = in.removeForceFlag()
 	case moves("data-dir"), moves("wal-dir"):
 		restart = do("Do not just restart the member: it would look for its data in a different directory. Revert the path. " +
 			"If the change is intended, stop the member while the others are healthy, and start it once the right data is in place.")
@@ -31,7 +31,7 @@ func (in *inspection) checkChanges() {
 	}
 
 	// Ignore --force-new-cluster: restarting with it is harmful, and removing it needs no restart.
-	compared := func(name string) bool { return in.knows(name) && name != host.ForceNewCluster }
+	compared := func(name string) bool { return in.hasFlag(name) && name != host.ForceNewCluster }
 
 	var changes []string
 	for _, next := range in.Settings.Used() {
@@ -49,7 +49,7 @@ func (in *inspection) checkChanges() {
 	}
 
 	if len(changes) > 0 {
-		in.add(SettingsChanged, stopsNothing, restart, "%s", strings.Join(changes, "; "))
+		in.add(SettingsChanged, noOutage, restart, "%s", strings.Join(changes, "; "))
 	}
 }
 

@@ -9,31 +9,31 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
-// doubts returns findings which warn that the detected cluster may not be the one that the user meant. They
+// clusterChoiceFindings returns findings which warn that the detected cluster may not be the one that the user meant. They
 // are omitted if the detected cluster has problems of its own, because they would only distract.
-func doubts(here *host.Host, e *Evidence, state cluster.HealthState) (found []Finding) {
+func clusterChoiceFindings(here *host.Host, e *Evidence, state cluster.HealthState) (found []Finding) {
 	for _, d := range here.Doubts() {
-		if state == cluster.Unhealthy || d.Stopped != nil && (state != cluster.Healthy || mayBeWhatAnswers(here, d.Stopped, e)) {
+		if state == cluster.Unhealthy || d.Stopped != nil && (state != cluster.Healthy || mayBeHiddenResponder(here, d.Stopped, e)) {
 			continue
 		}
-		found = append(found, Finding{ID: ClusterNotChosen, Severity: cluster.SeverityUnknown, Source: Host, Text: d.Text, missed: d.Stopped})
+		found = append(found, Finding{ID: ClusterNotChosen, Severity: cluster.SeverityUnknown, Source: Host, Text: d.Text, stoppedCandidate: d.Stopped})
 	}
 	return found
 }
 
-// mayBeWhatAnswers reports whether an apparently stopped member may in fact be the one responding to us, with
+// mayBeHiddenResponder reports whether an apparently stopped member may in fact be the one responding to us, with
 // its process hidden.
-func mayBeWhatAnswers(here *host.Host, m *host.Member, e *Evidence) bool {
+func mayBeHiddenResponder(here *host.Host, m *host.Member, e *Evidence) bool {
 	in := inspect(here, m, e)
 	if len(here.Members) == 0 {
 		knownToSystemd := m.Site.Unit != "" && m.State != ""
-		return in.runs() && m.AtUsualPort() || m.Settings.Partial && !knownToSystemd
+		return in.isRunning() && m.AtUsualPort() || m.Settings.Partial && !knownToSystemd
 	}
-	return in.listed() && in.runs()
+	return in.isListed() && in.isRunning()
 }
 
 func chooseCluster(s *Situation, f Finding) []display.Step {
-	command := askMembers
+	command := diagnoseCommand
 	if len(s.Config.Endpoints) > 0 {
 		command = "etcd-monitor diagnose --endpoints=" + display.ShellQuote(cluster.SafeEndpoint(s.Config.Endpoints[0]))
 	}
@@ -44,8 +44,8 @@ func chooseCluster(s *Situation, f Finding) []display.Step {
 	}
 
 	other := display.Do("If you meant a different cluster, check whether its container or process has exited.")
-	if f.missed != nil {
-		other = f.missed.Site.Do("If "+f.missed.Name()+" is no longer needed, remove its unit or manifest. "+
+	if f.stoppedCandidate != nil {
+		other = f.stoppedCandidate.Site.Do("If "+f.stoppedCandidate.Name()+" is no longer needed, remove its unit or manifest. "+
 			"Otherwise, find out why it is not running:",
 			func(site platform.Site) []string { return slices.Concat(s.status(site), site.Log()) })
 	}

@@ -12,20 +12,20 @@ import (
 )
 
 const (
-	// walSegment is the size in bytes that etcd preallocates for each WAL file (SegmentSizeBytes in
+	// walSegmentSize is the size in bytes that etcd preallocates for each WAL file (SegmentSizeBytes in
 	// server/storage/wal).
-	walSegment = 64_000_000
-	// noRoom is the free space in bytes below which the database cannot grow.
-	noRoom = 256 << 10
+	walSegmentSize = 64_000_000
+	// minFreeBytes is the free space in bytes below which the database cannot grow.
+	minFreeBytes = 256 << 10
 )
 
 func (in *inspection) checkData(v *cluster.Verdict) {
 	d, setting := &in.Data, in.Settings.Get("data-dir")
 	disk, known := d.Disk.Get()
 	dir := display.ShellQuote(d.OnHost)
-	unlessPrepared := stopsStart
+	unlessPrepared := preventsStart
 	if in.Prepared {
-		unlessPrepared = mayStop
+		unlessPrepared = mayPreventStart
 	}
 
 	if d.NotMounted != "" {
@@ -40,52 +40,52 @@ func (in *inspection) checkData(v *cluster.Verdict) {
 
 	switch {
 	case d.OnHost == "" && d.Refused != nil:
-		in.addWithheld(unlessPrepared, "use", setting, d.Path)
+		in.addDeniedUntrustedPath(unlessPrepared, "use", setting, d.Path)
 		return
 	case d.Name == "", d.OnHost == "" && d.Unchecked != "":
 		return
 	case d.OnHost == "":
 		var mend []display.Step
-		if in.runs() {
+		if in.isRunning() {
 			mend = do("Take a backup first: any change to the manifest replaces the container and discards its data. " +
 				"Then mount a volume at that path.")
 		}
-		in.add(PathNotMounted, mayStop, mend, "%s, its %v, is outside the pod's volumes, so each container starts without data", d.Name, setting)
+		in.add(PathNotMounted, mayPreventStart, mend, "%s, its %v, is outside the pod's volumes, so each container starts without data", d.Name, setting)
 	case !d.Missing && d.Unchecked == "" && !d.Mode.IsDir():
-		in.add(DataDirUnusable, stopsStart, in.edit(setting, "Specify the directory that contains member/"),
+		in.add(DataDirUnusable, preventsStart, in.edit(setting, "Specify the directory that contains member/"),
 			"%s, its %v, is not a directory", d.OnHost, setting)
 	case d.ReadOnly:
-		in.add(DataDirUnusable, stopsStart, do("Remove readOnly from that mount in "+in.Definition+"."), "its pod mounts %s, its %v, read-only", d.OnHost, setting)
+		in.add(DataDirUnusable, preventsStart, do("Remove readOnly from that mount in "+in.Definition+"."), "its pod mounts %s, its %v, read-only", d.OnHost, setting)
 	case known && d.ReadOnlyDisk:
-		in.add(DiskError, stopsStart, do("Find out why the kernel made the disk read-only. If the disk is healthy, make it writable:",
+		in.add(DiskError, preventsStart, do("Find out why the kernel made the disk read-only. If the disk is healthy, make it writable:",
 			"dmesg -T", "mount -o remount,rw "+display.ShellQuote(disk.MountPoint)), "%s is on %s, which is mounted read-only", d.OnHost, disk.MountPoint)
 	case d.Refused != nil && d.Refused.Above && !d.Missing:
-		in.add(FileAccessDenied, unlessPrepared, grant(d.Path, ""),
-			"it is not permitted to access %s, its %v: %s", d.OnHost, setting, refused(d.Refused))
+		in.add(FileAccessDenied, unlessPrepared, grantAccess(d.Path, ""),
+			"it is not permitted to access %s, its %v: %s", d.OnHost, setting, describeRefusal(d.Refused))
 	case d.Refused != nil && d.Missing:
 		create := "install -d -m 700 -o " + display.ShellQuote(d.Refused.User.Name) + " " + dir
 		in.add(FileAccessDenied, unlessPrepared, do("If the member had data before, correct the path or mount its disk. "+
 			"Otherwise, create the directory:", create),
-			"%s, its %v, is missing, and the member is not permitted to create it: %s", d.OnHost, setting, refused(d.Refused))
+			"%s, its %v, is missing, and the member is not permitted to create it: %s", d.OnHost, setting, describeRefusal(d.Refused))
 	case d.Refused != nil:
-		in.add(FileAccessDenied, unlessPrepared, in.grantData(setting),
-			"it is not permitted to use its data in %s, its %v: %s", d.OnHost, setting, refused(d.Refused))
-	case d.LockedBy != 0 && (in.Process != nil || !in.runs()): // etcd waits for the lock indefinitely.
+		in.add(FileAccessDenied, unlessPrepared, in.grantDataAccess(setting),
+			"it is not permitted to use its data in %s, its %v: %s", d.OnHost, setting, describeRefusal(d.Refused))
+	case d.LockedBy != 0 && (in.Process != nil || !in.isRunning()): // etcd waits for the lock indefinitely.
 		mend := do("Identify that process. If it is a defragmentation, let it finish. "+
 			"If it is another etcd, stop it only if it is not the one serving the clients:",
 			"ps -o pid,user,unit,args -p "+strconv.Itoa(d.LockedBy))
-		in.add(DataDirLocked, stopsClient, mend, "process %d has locked the database in %s", d.LockedBy, d.OnHost)
+		in.add(DataDirLocked, breaksClients, mend, "process %d has locked the database in %s", d.LockedBy, d.OnHost)
 	}
 
 	in.checkDisk()
-	if stored, known := d.Stored.Get(); known && !in.runs() {
+	if stored, known := d.Stored.Get(); known && !in.isRunning() {
 		in.checkStored(stored, v)
 	}
 }
 
-// grantData returns the steps that give etcd's user ownership of the data directory. The commands change only
+// grantDataAccess returns the steps that give etcd's user ownership of the data directory. The commands change only
 // etcd's own files, because a mistyped path could point to any directory.
-func (in *inspection) grantData(setting host.Setting) []display.Step {
+func (in *inspection) grantDataAccess(setting host.Setting) []display.Step {
 	d := &in.Data
 	if !d.HasMember && !d.Empty {
 		return in.edit(setting, "That directory contains files, but none of them are etcd's. Specify the right directory")
@@ -114,21 +114,21 @@ func (in *inspection) checkDisk() {
 		"df -h "+display.ShellQuote(disk.MountPoint), "df -i "+display.ShellQuote(disk.MountPoint))
 	switch left := display.Bytes(float64(disk.Free)); {
 	case disk.NoInodes:
-		in.add(DiskFull, stopsStart, free, "%s, which holds %s, has no inodes left", disk.MountPoint, dir)
-	case disk.Free < walSegment && !in.Data.HasLog && in.Data.Unchecked == "":
-		in.add(DiskFull, stopsStart, free, "%s, which holds %s, is full: %s left", disk.MountPoint, dir, left)
-	case disk.Free < noRoom: // etcd still starts if its preallocated files have room.
-		in.add(DiskFull, mayStop, free, "%s, which holds %s, is full: %s left", disk.MountPoint, dir, left)
-	case disk.Free < walSegment:
-		in.add(DiskFull, mayStop, free, "%s, which holds %s, has %s left, and the next WAL file needs 64 MB", disk.MountPoint, dir, left)
+		in.add(DiskFull, preventsStart, free, "%s, which holds %s, has no inodes left", disk.MountPoint, dir)
+	case disk.Free < walSegmentSize && !in.Data.HasLog && in.Data.Unchecked == "":
+		in.add(DiskFull, preventsStart, free, "%s, which holds %s, is full: %s left", disk.MountPoint, dir, left)
+	case disk.Free < minFreeBytes: // etcd still starts if its preallocated files have room.
+		in.add(DiskFull, mayPreventStart, free, "%s, which holds %s, is full: %s left", disk.MountPoint, dir, left)
+	case disk.Free < walSegmentSize:
+		in.add(DiskFull, mayPreventStart, free, "%s, which holds %s, has %s left, and the next WAL file needs 64 MB", disk.MountPoint, dir, left)
 	}
 
 	switch disk.Type {
 	case "tmpfs", "ramfs":
-		in.add(DataOnWrongDisk, stopsNothing, nil,
+		in.add(DataOnWrongDisk, noOutage, nil,
 			"%s is in memory (%s on %s), so a reboot will erase the data", dir, disk.Type, disk.MountPoint)
 	case "nfs", "nfs4", "cifs", "smb3", "fuse.glusterfs", "ceph":
-		in.add(DataOnWrongDisk, stopsNothing, nil,
+		in.add(DataOnWrongDisk, noOutage, nil,
 			"%s is on a network file system (%s on %s), so every write waits for the network", dir, disk.Type, disk.MountPoint)
 	}
 }
@@ -145,23 +145,23 @@ func (in *inspection) checkStored(stored host.Stored, v *cluster.Verdict) {
 
 	switch {
 	case stored.Removed, dropped:
-		in.add(MemberRemoved, stopsStart, nil, "the data in %s belongs to member %v, which was removed from the cluster", dir, stored.ID)
+		in.add(MemberRemoved, preventsStart, nil, "the data in %s belongs to member %v, which was removed from the cluster", dir, stored.ID)
 	case stored.DatabaseDamage != "":
-		in.add(CorruptDatabase, stopsStart, nil, "%s/member/snap/db is damaged: %s", dir, stored.DatabaseDamage)
+		in.add(CorruptDatabase, preventsStart, nil, "%s/member/snap/db is damaged: %s", dir, stored.DatabaseDamage)
 	case stored.LogDamage != "":
-		in.add(CorruptWAL, stopsStart, nil, "in %s, %s", dir, stored.LogDamage)
+		in.add(CorruptWAL, preventsStart, nil, "in %s, %s", dir, stored.LogDamage)
 	case knownBinary && knownData && binary.Compare(data.Minor()) < 0 && !in.mayDowngrade(data):
-		in.add(EtcdOlderThanData, stopsStart, nil, "%s contains data from cluster version %d.%d, but %s starts etcd %s",
+		in.add(EtcdOlderThanData, preventsStart, nil, "%s contains data from cluster version %d.%d, but %s starts etcd %s",
 			dir, data[0], data[1], cmp.Or(in.Definition, "it"), in.Version)
 	case onlyDatabaseLost && binary.Compare(cluster.Release{3, 7}) < 0:
 		// Without a .snap file, these versions rebuild the database automatically.
 	case stored.Gap != "":
-		in.add(MissingSnapshot, stopsStart, nil, "in %s, %s", dir, stored.Gap)
+		in.add(MissingSnapshot, preventsStart, nil, "in %s, %s", dir, stored.Gap)
 	}
 }
 
 // mayDowngrade reports whether etcd 3.4 may be configured to accept data of the given version.
 func (in *inspection) mayDowngrade(data cluster.Release) bool {
-	_, told := in.Settings.Lookup(acceptsNextVersion)
+	_, told := in.Settings.Lookup(nextVersionFlag)
 	return (told || in.Settings.Partial) && data.Minor() == cluster.Release{3, 5}
 }

@@ -24,8 +24,8 @@ type side struct {
 }
 
 var sides = []side{
-	{prefix: "peer-", listen: host.ListenFlags[:1], advertised: "initial-advertise-peer-urls", effect: stopsPeers},
-	{prefix: "", listen: host.ListenFlags[1:], advertised: "advertise-client-urls", effect: stopsClient},
+	{prefix: "peer-", listen: host.ListenFlags[:1], advertised: "initial-advertise-peer-urls", effect: breaksPeers},
+	{prefix: "", listen: host.ListenFlags[1:], advertised: "advertise-client-urls", effect: breaksClients},
 }
 
 func (in *inspection) checkFiles() {
@@ -50,15 +50,15 @@ func (in *inspection) checkFiles() {
 	log, setting := in.Files["log-outputs"], in.Settings.Get("log-outputs")
 	switch {
 	case log.Name != "" && log.OnHost == "" && log.Unchecked == "":
-		in.add(PathNotMounted, mayStop, nil, "%s, its %v, is outside the pod's volumes", log.Name, setting)
+		in.add(PathNotMounted, mayPreventStart, nil, "%s, its %v, is outside the pod's volumes", log.Name, setting)
 	case log.OnHost == "" && log.Refused != nil && !in.Prepared:
-		in.addWithheld(stopsStart, "write", setting, log.Path)
+		in.addDeniedUntrustedPath(preventsStart, "write", setting, log.Path)
 	case log.NoDirectory && !in.Prepared && in.Settings.Get("enable-log-rotation").Off():
-		in.add(LoggingInvalid, stopsStart, do("Create that directory and make etcd's user its owner."),
+		in.add(LoggingInvalid, preventsStart, do("Create that directory and make etcd's user its owner."),
 			"the directory of %s, its %v, is missing", log.Name, setting)
 	case log.Refused != nil && !in.Prepared:
-		in.add(FileAccessDenied, stopsStart, grant(log.Path, "rwX"),
-			"it is not permitted to write %s, its %v: %s", log.Name, setting, refused(log.Refused))
+		in.add(FileAccessDenied, preventsStart, grantAccess(log.Path, "rwX"),
+			"it is not permitted to write %s, its %v: %s", log.Name, setting, describeRefusal(log.Refused))
 	}
 }
 
@@ -68,18 +68,18 @@ func (in *inspection) checkWALDir() {
 	switch dir, setting := in.Files["wal-dir"], in.Settings.Get("wal-dir"); {
 	case dir.Name == "", dir.Unchecked != "":
 	case dir.OnHost == "":
-		in.add(PathNotMounted, mayStop, nil, "%s, its %v, is outside the pod's volumes", dir.Name, setting)
+		in.add(PathNotMounted, mayPreventStart, nil, "%s, its %v, is outside the pod's volumes", dir.Name, setting)
 	case dir.Missing && dir.Refused != nil && !in.Prepared:
-		in.add(FileAccessDenied, stopsStart, in.edit(setting, "Mount its disk, or specify a directory whose parent belongs to etcd's user,"),
-			"%s, its %v, is missing, and the member is not permitted to create it: %s", dir.OnHost, setting, refused(dir.Refused))
+		in.add(FileAccessDenied, preventsStart, in.edit(setting, "Mount its disk, or specify a directory whose parent belongs to etcd's user,"),
+			"%s, its %v, is missing, and the member is not permitted to create it: %s", dir.OnHost, setting, describeRefusal(dir.Refused))
 	case !in.Data.HasLog && in.Data.HasMember:
-		in.add(DataDirUnusable, mayStop, in.edit(setting, "Mount its disk, move member/wal there, or correct the path"),
+		in.add(DataDirUnusable, mayPreventStart, in.edit(setting, "Mount its disk, move member/wal there, or correct the path"),
 			"%s, its %v, contains no write-ahead log, although %s contains data", dir.OnHost, setting, in.Data.OnHost)
 	}
 }
 
-// checkNamedFiles reports the problems with TLS files that apply regardless of the other settings.
-func (in *inspection) checkNamedFiles() {
+// checkAllTLSFiles reports the problems with TLS files that apply regardless of the other settings.
+func (in *inspection) checkAllTLSFiles() {
 	for _, s := range sides {
 		in.checkTLSFiles(s)
 	}
@@ -128,7 +128,7 @@ func (in *inspection) addMissingTLSFlags(url host.Setting, missing []string) {
 		mend[0].Text += " Set " + url.Form.Write(other, "") + " too."
 	}
 
-	in.add(CertificateFiles, stopsStart, mend, "%v uses https, but %s is not set%s", url, name, ignored)
+	in.add(CertificateFiles, preventsStart, mend, "%v uses https, but %s is not set%s", url, name, ignored)
 }
 
 func (in *inspection) checkTLSFile(s side, name string) (usable bool) {
@@ -142,7 +142,7 @@ func (in *inspection) checkTLSFile(s side, name string) (usable bool) {
 	// file contains other PEM blocks.
 	does, id := s.effect, CertificateFiles
 	if name == "trusted-ca-file" {
-		does = stopsStart
+		does = preventsStart
 	}
 	if !in.checkFile(id, does, setting, file) {
 		return false
@@ -166,40 +166,40 @@ func (in *inspection) checkTLSFile(s side, name string) (usable bool) {
 func (in *inspection) checkFile(id ID, does effect, setting host.Setting, file host.File) bool {
 	switch {
 	case file.OnHost == "" && file.Refused != nil:
-		in.addWithheld(does, "read", setting, file.Path)
+		in.addDeniedUntrustedPath(does, "read", setting, file.Path)
 	case file.Unchecked != "", file.Name == "":
 	case file.OnHost == "":
 		in.add(PathNotMounted, does, nil, "%s, its %v, is outside the pod's volumes", file.Name, setting)
 	case file.Missing && in.Prepared:
-		in.add(id, mayStop, in.edit(setting, "Restore that file, or correct its path"), "%s, its %v, is missing", file.OnHost, setting)
+		in.add(id, mayPreventStart, in.edit(setting, "Restore that file, or correct its path"), "%s, its %v, is missing", file.OnHost, setting)
 	case file.Missing:
 		in.add(id, does, in.edit(setting, "Restore that file, or correct its path"), "%s, its %v, is missing", file.OnHost, setting)
 	case file.Refused != nil:
-		in.add(FileAccessDenied, does, grant(file.Path, "r"),
-			"it is not permitted to read %s, its %v: %s", file.OnHost, setting, refused(file.Refused))
+		in.add(FileAccessDenied, does, grantAccess(file.Path, "r"),
+			"it is not permitted to read %s, its %v: %s", file.OnHost, setting, describeRefusal(file.Refused))
 	default:
 		return true
 	}
 	return false
 }
 
-// addWithheld records that etcd cannot access a path which a non-root user may control. It suggests no
+// addDeniedUntrustedPath records that etcd cannot access a path which a non-root user may control. It suggests no
 // command, because granting access could expose an arbitrary file to that user.
-func (in *inspection) addWithheld(does effect, verb string, setting host.Setting, p host.Path) {
+func (in *inspection) addDeniedUntrustedPath(does effect, verb string, setting host.Setting, p host.Path) {
 	mend := do("Users other than root can control that path, so first check that it is meant for etcd. " +
 		"If it is, change its owner to " + p.Refused.User.Name + ". Otherwise, correct the path.")
-	in.add(FileAccessDenied, does, mend, "it is not permitted to %s %s, its %v: %s", verb, p.Name, setting, refused(p.Refused))
+	in.add(FileAccessDenied, does, mend, "it is not permitted to %s %s, its %v: %s", verb, p.Name, setting, describeRefusal(p.Refused))
 }
 
-func refused(r *host.Refusal) string {
+func describeRefusal(r *host.Refusal) string {
 	return "it runs as user " + r.User.Name + ", and " + r.Path + " belongs to " + r.Owner + " with mode " + octal(r.Mode)
 }
 
 func octal(mode fs.FileMode) string { return fmt.Sprintf("%04o", mode.Perm()) }
 
-// grant returns the step that gives etcd's user the given permissions on a path. A path that does not contain
+// grantAccess returns the step that gives etcd's user the given permissions on a path. A path that does not contain
 // "etcd" may be used by other programs, so its owner is not changed.
-func grant(p host.Path, permissions string) []display.Step {
+func grantAccess(p host.Path, permissions string) []display.Step {
 	user, at := display.ShellQuote(p.Refused.User.Name), display.ShellQuote(p.Refused.Path)
 	switch own := strings.Contains(p.Refused.Path, "etcd"); {
 	case p.Missing && !p.Refused.Above:
@@ -226,7 +226,7 @@ func (in *inspection) checkCertificate(s side, chain []*x509.Certificate) {
 	eitherFile := do("Either file could be the wrong one, so compare " + authority.OnHost + " with the other members' copies first. " +
 		"If they match, install a certificate from that CA at " + file.OnHost + ", with its key.")
 	alsoForClient := in.Settings.Get(s.prefix + "client-cert-file").Value.Absent()
-	switch peers := s.effect == stopsPeers; {
+	switch peers := s.effect == breaksPeers; {
 	case in.now.After(leaf.NotAfter):
 		if renew := in.Site.Renew(); renew != nil {
 			mend = do("Renew the certificates on each host. Then restart the programs that use them as clients, such as the API server:", renew...)
@@ -242,7 +242,7 @@ func (in *inspection) checkCertificate(s side, chain []*x509.Certificate) {
 		mend = eitherFile
 		unusable("is not signed by %s, its %v", authority.OnHost, in.Settings.Get("peer-trusted-ca-file"))
 	case !peers && len(authority.Certificates) > 0 && authority.Name == in.Settings.Value("peer-trusted-ca-file") && !host.Signed(chain, authority.Certificates):
-		in.add(CertificateUnusable, stopsNothing, eitherFile,
+		in.add(CertificateUnusable, noOutage, eitherFile,
 			"%s is not signed by %s, the CA for its clients and peers. Clients that trust only that CA will reject the certificate",
 			file.OnHost, authority.OnHost)
 	default:

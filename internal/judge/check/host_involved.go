@@ -11,8 +11,8 @@ import (
 // On a member's host, the findings are the same as from elsewhere, but they can also show where the relevant
 // setting is configured.
 
-// involved maps findings from sources other than the host to the etcd flags that are relevant to them.
-var involved = map[ID][]string{
+// relevantFlags maps findings from sources other than the host to the etcd flags that are relevant to them.
+var relevantFlags = map[ID][]string{
 	ClientURLLocal:    {"advertise-client-urls"},
 	PeerURLLocal:      {"initial-advertise-peer-urls"},
 	PeerURLOdd:        {"initial-advertise-peer-urls"},
@@ -26,16 +26,16 @@ var involved = map[ID][]string{
 func (in *inspection) withSettings(findings []Finding) []Finding {
 	findings = slices.Clone(findings)
 	for i, f := range findings {
-		if !in.Quotable() || !f.canReach(in.label()) {
+		if !in.Quotable() || !f.canAffect(in.label()) {
 			continue
 		}
 
 		// Several sources may show the same fault.
-		if slices.ContainsFunc(findings[:i], func(earlier Finding) bool { return earlier.ID == f.ID && earlier.canReach(in.label()) }) {
+		if slices.ContainsFunc(findings[:i], func(earlier Finding) bool { return earlier.ID == f.ID && earlier.canAffect(in.label()) }) {
 			continue
 		}
 
-		for _, flag := range involved[f.ID] {
+		for _, flag := range relevantFlags[f.ID] {
 			if s := settingInUse(in.Member, flag); s.Value.Present() && s.Origin.File != host.Default {
 				findings[i].Figures = append(slices.Clip(findings[i].Figures), fmt.Sprintf("%s: %v is %s.", in.label(), s, s.Quoted()))
 			}
@@ -70,11 +70,11 @@ func (in *inspection) localClientURLs(e *Evidence) []Finding {
 	return s.found
 }
 
-// joinInstead returns a step for an unresponsive member on this host that is configured to bootstrap a new
+// joinExistingCluster returns a step for an unresponsive member on this host that is configured to bootstrap a new
 // cluster instead of joining one. It returns nil for any other member.
-func (s *Situation) joinInstead(label string) []display.Step {
+func (s *Situation) joinExistingCluster(label string) []display.Step {
 	m := s.onThisHost(label)
-	if m == nil || !m.Quotable() || runs(s.member(label)) {
+	if m == nil || !m.Quotable() || isUp(s.member(label)) {
 		return nil
 	}
 

@@ -29,7 +29,7 @@ func failedProbes(ago int, err string) (log string) {
 	return log
 }
 
-func TestTheLogChoosesTheCauseAndTheFirstStep(t *testing.T) {
+func TestLogDeterminesRootCauseAndFirstStep(t *testing.T) {
 	const (
 		dial       = "dial tcp 192.0.2.N:2380: "
 		noRoute    = dial + "connect: no route to host"
@@ -95,7 +95,7 @@ func TestTheLogChoosesTheCauseAndTheFirstStep(t *testing.T) {
 	}
 }
 
-func TestALiveAnswerOverridesTheLog(t *testing.T) {
+func TestLiveResponseOverridesLogFindings(t *testing.T) {
 	log := failedProbes(1, "dial tcp 192.0.2.N:2380: connect: no route to host") +
 		logLine(1, "info", "received signal; shutting down", `,"signal":"terminated"`)
 

@@ -26,8 +26,8 @@ func (in *inspection) memberList() (own cluster.ID, members []cluster.ListedMemb
 	return stored.ID, stored.Members
 }
 
-// asListed returns the member's entry in the member list. The entry has no URLs if it is unknown.
-func (in *inspection) asListed() cluster.ListedMember {
+// memberListEntry returns the member's entry in the member list. The entry has no URLs if it is unknown.
+func (in *inspection) memberListEntry() cluster.ListedMember {
 	own, members := in.memberList()
 	return cluster.FindMember(members, own)
 }
@@ -35,13 +35,13 @@ func (in *inspection) asListed() cluster.ListedMember {
 // hasMoved reports whether the member has data and its configured peer URLs differ from those in the member list.
 func (in *inspection) hasMoved() bool {
 	own, set := in.Settings.Lookup(advertisedToPeers)
-	listed := slices.Sorted(slices.Values(in.asListed().PeerURLs))
+	listed := slices.Sorted(slices.Values(in.memberListEntry().PeerURLs))
 	return in.Data.HasLog && set && !own.Value.Unknown() && len(listed) > 0 && !slices.Equal(listed, host.Texts(in.Settings.URLs(own.Name)))
 }
 
 // checkStoredPeerURLs compares the configured peer URLs with the member list, which is all that peers use to connect.
 func (in *inspection) checkStoredPeerURLs() {
-	listed, moved := in.asListed(), in.hasMoved()
+	listed, moved := in.memberListEntry(), in.hasMoved()
 	own, set := in.Settings.Lookup(advertisedToPeers)
 	_, listens := in.Settings.Lookup(listenForPeers)
 	if len(listed.PeerURLs) == 0 || (!moved && (set || !listens)) { // checkAdvertised covers a URL that is both configured and listed.
@@ -59,7 +59,7 @@ func (in *inspection) checkStoredPeerURLs() {
 
 	if reached(in.Settings) {
 		if moved {
-			in.add(PeerURLChanged, stopsNothing, do("etcd reads that flag only at its first start. "+
+			in.add(PeerURLChanged, noOutage, do("etcd reads that flag only at its first start. "+
 				"If it was changed by mistake, revert it. If the member has moved, update the member list while the cluster has a quorum:",
 				update),
 				"%v is %s, but the member list has %s", own, own.Quoted(), urls)
@@ -67,9 +67,9 @@ func (in *inspection) checkStoredPeerURLs() {
 		return
 	}
 
-	does, listen := stopsPeers, in.Settings.Get(listenForPeers)
+	does, listen := breaksPeers, in.Settings.Get(listenForPeers)
 	if reached(in.InUse()) {
-		does = stopsPeersAtRestart
+		does = breaksPeersAtRestart
 	}
 	mend := do("New settings do not change the member list. If the change is a mistake, revert it. If it is intended, update the list:", update)
 	if in.live == nil {
@@ -89,7 +89,7 @@ func (in *inspection) finishMove() (steps []display.Step) {
 		return nil
 	}
 
-	for _, text := range in.asListed().PeerURLs {
+	for _, text := range in.memberListEntry().PeerURLs {
 		u, _ := host.ParseURL(text) // An invalid URL has no socket.
 		if old, ok := u.Socket(); ok && in.lacksAddress(old.Addr()) {
 			change := replaceHost(old.Addr(), advertised[0].Host)
@@ -127,8 +127,8 @@ func (in *inspection) mayListenAt(s host.Settings, url string, moved bool) bool 
 
 var memberID = regexp.MustCompile(`\b[0-9a-f]{8,16}\b`)
 
-// peersIn returns a figure with the peer URL of each other member whose ID appears in the finding's log line.
-func (in *inspection) peersIn(logged Finding) (figures []string) {
+// peerURLFigures returns a figure with the peer URL of each other member whose ID appears in the finding's log line.
+func (in *inspection) peerURLFigures(logged Finding) (figures []string) {
 	if len(logged.Figures) == 0 {
 		return nil
 	}

@@ -20,8 +20,8 @@ const (
 	listenForClients    = "listen-client-urls"
 	initialCluster      = "initial-cluster"
 
-	// anyAddress is the placeholder for an address that the operator has to choose.
-	anyAddress = "ADDRESS"
+	// addressPlaceholder is the placeholder for an address that the operator has to choose.
+	addressPlaceholder = "ADDRESS"
 )
 
 var addressFlags = slices.Concat(host.ListenFlags, []string{advertisedToClients, advertisedToPeers, initialCluster})
@@ -64,7 +64,7 @@ func (in *inspection) corrections(change urlChange, flags ...string) (wrong []ho
 
 		setting := in.Settings.Get(flag)
 		value, changed := change.apply(in.Settings.Value(flag), prefix)
-		if !changed || !in.reads(setting) {
+		if !changed || !in.readsSetting(setting) {
 			continue
 		}
 
@@ -97,23 +97,23 @@ func (in *inspection) readdress(lead string, change urlChange, flags ...string) 
 		update = in.updateMemberList(change)
 	}
 
-	return in.putIntoEffect(strings.Join(sentences, " "), update)
+	return in.editAndRestart(strings.Join(sentences, " "), update)
 }
 
-// putIntoEffect returns a step that consists of an edit, a restart and an optional update of the member list.
+// editAndRestart returns a step that consists of an edit, a restart and an optional update of the member list.
 // Starting a stopped member is left to the MemberStopped step, unless the update needs the member's vote.
-func (in *inspection) putIntoEffect(edit string, update []string) []display.Step {
+func (in *inspection) editAndRestart(edit string, update []string) []display.Step {
 	verb, start := "start", slices.Concat(in.Site.Reload(), in.Site.Resume())
-	if in.runs() {
+	if in.isRunning() {
 		verb, start = "restart", slices.Concat(in.Site.Reload(), in.Site.Restart())
 	}
 
 	switch {
-	case update == nil && !in.runs():
+	case update == nil && !in.isRunning():
 		return do(edit)
 	case update == nil:
 		return do(edit+" Then restart the member while any others are healthy:", start...)
-	case !in.runs() && in.Voters().Or(0) > 2:
+	case !in.isRunning() && in.Voters().Or(0) > 2:
 		// A member that needs a snapshot does not serve until the leader can connect to it.
 		return do(edit+" Then update the member list, for which the other members need a quorum:", update...)
 	}
@@ -124,23 +124,23 @@ func (in *inspection) putIntoEffect(edit string, update []string) []display.Step
 
 // updateMemberList returns the command that applies a URL change to the member list, or nil if no update is needed.
 func (in *inspection) updateMemberList(change urlChange) []string {
-	listed := in.asListed()
+	listed := in.memberListEntry()
 	urls, changed := change.apply(strings.Join(listed.PeerURLs, ","), "")
 
 	// A member on a cloned disk must not take the place of the original. PeerURLChanged suggests its own command.
-	runsElsewhere := in.Process == nil && runs(in.live)
+	runsElsewhere := in.Process == nil && isUp(in.live)
 	if !changed || runsElsewhere || in.hasMoved() {
 		return nil
 	}
 
-	if strings.Contains(urls, anyAddress) {
+	if strings.Contains(urls, addressPlaceholder) {
 		urls = "URL" // etcd would accept the placeholder as a host name.
 	}
 	return []string{in.updateCommand(urls)}
 }
 
 func (in *inspection) updateCommand(urls string) string {
-	return "etcd-monitor ctl --local member update " + in.asListed().ID.String() + " --peer-urls=" + display.ShellQuote(urls)
+	return "etcd-monitor ctl --local member update " + in.memberListEntry().ID.String() + " --peer-urls=" + display.ShellQuote(urls)
 }
 
 // certificatesToReissue returns a sentence for each certificate that does not cover a new advertised address.
@@ -161,15 +161,15 @@ func (in *inspection) certificatesToReissue(change urlChange, flags []string) (s
 	return slices.Compact(sentences)
 }
 
-// leaveAddress returns the steps that replace an address which is in the member's settings but is not
+// replaceAbsentAddress returns the steps that replace an address which is in the member's settings but is not
 // assigned to its host.
-func (in *inspection) leaveAddress(absent netip.Addr) []display.Step {
+func (in *inspection) replaceAbsentAddress(absent netip.Addr) []display.Step {
 	if in.Generated {
 		return do("If the address has changed, correct it in the configuration of " + in.Site.Title() + ", which generates these settings.")
 	}
 
-	current := onlyAddress(in.addressesLike(absent))
-	if served, found := in.servedURL(listenForPeers); found && slices.Contains(in.addressesLike(absent), served.Host) {
+	current := soleAddressOrPlaceholder(in.addressesInFamily(absent))
+	if served, found := in.servedURL(listenForPeers); found && slices.Contains(in.addressesInFamily(absent), served.Host) {
 		current = served.Host // The operator has already chosen this address in --listen-peer-urls.
 	}
 	change := replaceHost(absent, current)
@@ -185,10 +185,10 @@ func (in *inspection) leaveAddress(absent netip.Addr) []display.Step {
 	return steps
 }
 
-// onlyAddress returns the address if there is exactly one, and otherwise a placeholder.
-func onlyAddress(addresses []string) string {
+// soleAddressOrPlaceholder returns the address if there is exactly one, and otherwise a placeholder.
+func soleAddressOrPlaceholder(addresses []string) string {
 	if len(addresses) != 1 {
-		return anyAddress
+		return addressPlaceholder
 	}
 	return addresses[0]
 }
@@ -202,7 +202,7 @@ func (in *inspection) networkAddress() string {
 			}
 		}
 	}
-	return onlyAddress(in.addressesLike(netip.IPv4Unspecified()))
+	return soleAddressOrPlaceholder(in.addressesInFamily(netip.IPv4Unspecified()))
 }
 
 // servedURL returns a URL at which the member is listening for other hosts.
@@ -221,8 +221,8 @@ func (in *inspection) servedURL(listenFlag string) (_ host.URL, found bool) {
 	return host.URL{}, false
 }
 
-// leaveLoopback returns the steps that make the member's client or peer URLs reachable from other hosts.
-func (in *inspection) leaveLoopback(lead, listenFlag string, flags ...string) []display.Step {
+// replaceLoopback returns the steps that make the member's client or peer URLs reachable from other hosts.
+func (in *inspection) replaceLoopback(lead, listenFlag string, flags ...string) []display.Step {
 	served, listens := in.servedURL(listenFlag)
 	if !listens {
 		flags = append([]string{listenFlag}, flags...)
@@ -257,12 +257,12 @@ func (s *Situation) correctURLs(f Finding) []display.Step {
 
 	switch {
 	case f.ID == ClientURLLocal:
-		return in.leaveLoopback("Set", listenForClients, advertisedToClients)
+		return in.replaceLoopback("Set", listenForClients, advertisedToClients)
 	case f.ID == PeerURLLocal:
-		return in.leaveLoopback("Before you add a member on another host, set", listenForPeers, advertisedToPeers, initialCluster)
+		return in.replaceLoopback("Before you add a member on another host, set", listenForPeers, advertisedToPeers, initialCluster)
 	case f.ID == PeerPortClosed && !in.hasMoved() && !s.has(AdvertisedNotServed):
 		if absent := in.absentAddresses(advertisedToPeers); len(absent) > 0 {
-			return append(openPeerPort(s, f), in.leaveAddress(absent[0])...)
+			return append(openPeerPort(s, f), in.replaceAbsentAddress(absent[0])...)
 		}
 	}
 	return nil

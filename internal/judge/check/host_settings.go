@@ -25,14 +25,14 @@ func (in *inspection) checkDefinition() {
 		}
 
 		if f.Fatal {
-			in.add(DefinitionInvalid, stopsStart, mend, "%s", clause)
+			in.add(DefinitionInvalid, preventsStart, mend, "%s", clause)
 		} else {
-			in.add(SettingIgnored, stopsNothing, mend, "%s", clause)
+			in.add(SettingIgnored, noOutage, mend, "%s", clause)
 		}
 	}
 
 	for _, twin := range in.Twins {
-		in.add(SecondManifest, mayStop, do("Move the copy out of the kubelet's directory:", "mv "+display.ShellQuote(twin)+" "+platform.Parked),
+		in.add(SecondManifest, mayPreventStart, do("Move the copy out of the kubelet's directory:", "mv "+display.ShellQuote(twin)+" "+platform.Parked),
 			"%s defines the same pod as %s, and the kubelet may use either file, regardless of its extension", twin, in.Definition)
 	}
 }
@@ -56,7 +56,7 @@ func (in *inspection) reject(id ID, s host.Setting, mend, format string, args ..
 	if in.Process != nil && (s.Form != host.Key || !in.Process.FileChanged) && slices.ContainsFunc(in.Process.Settings.All, same) {
 		return
 	}
-	in.add(id, stopsStart, in.edit(s, mend), format, args...)
+	in.add(id, preventsStart, in.edit(s, mend), format, args...)
 }
 
 // checkSettings validates the member's settings. It returns false if they are unknown or too broken for the
@@ -70,10 +70,10 @@ func (in *inspection) checkSettings() (known bool) {
 	rejected := in.checkCommandLine()
 
 	if setting, ok := in.Settings.ConfigFile(); ok {
-		if file := in.Files["config-file"]; !in.checkFile(ConfigFileUnreadable, stopsStart, setting, file) {
+		if file := in.Files["config-file"]; !in.checkFile(ConfigFileUnreadable, preventsStart, setting, file) {
 			return false
 		} else if file.Invalid != "" {
-			in.add(ConfigFileUnreadable, stopsStart, do("Correct the file at that position. Indent with spaces only."), "%s", file.Invalid)
+			in.add(ConfigFileUnreadable, preventsStart, do("Correct the file at that position. Indent with spaces only."), "%s", file.Invalid)
 			return false
 		}
 	}
@@ -82,8 +82,8 @@ func (in *inspection) checkSettings() (known bool) {
 	rejected = append(rejected, in.checkValues(rejected)...)
 
 	// A running member must not be told to restart with settings that etcd rejects.
-	if slices.ContainsFunc(rejected, in.misleads) || len(rejected) > 0 && in.Process != nil {
-		in.checkNamedFiles()
+	if slices.ContainsFunc(rejected, in.wouldMisleadChecks) || len(rejected) > 0 && in.Process != nil {
+		in.checkAllTLSFiles()
 		in.checkAbsentAddresses()
 		return false
 	}
@@ -96,14 +96,14 @@ func (in *inspection) checkSettings() (known bool) {
 // checkValues returns the settings whose values etcd rejects, apart from those that are already reported.
 func (in *inspection) checkValues(reported []host.Setting) (rejected []host.Setting) {
 	for _, s := range in.Settings.Used() {
-		if !in.reads(s) || s.Value.Unknown() || slices.Contains(reported, s) {
+		if !in.readsSetting(s) || s.Value.Unknown() || slices.Contains(reported, s) {
 			continue
 		}
 
 		before := len(in.flaws)
 		text, _ := s.Value.Text()
 		in.checkValue(s, text)
-		if slices.ContainsFunc(in.flaws[before:], func(f flaw) bool { return f.effect == stopsStart }) {
+		if slices.ContainsFunc(in.flaws[before:], func(f flaw) bool { return f.effect == preventsStart }) {
 			rejected = append(rejected, s)
 		}
 	}
@@ -113,8 +113,8 @@ func (in *inspection) checkValues(reported []host.Setting) (rejected []host.Sett
 // interdependent matches the flags that other checks compare with each other or use to locate files and data.
 var interdependent = regexp.MustCompile(`^name$|-(urls|dir|file|auth)$|tls|^initial-cluster$|^(discovery|heartbeat|election|auto-compaction-mode)`)
 
-// misleads reports whether the other checks would draw wrong conclusions from a rejected setting.
-func (in *inspection) misleads(s host.Setting) bool {
+// wouldMisleadChecks reports whether the other checks would draw wrong conclusions from a rejected setting.
+func (in *inspection) wouldMisleadChecks(s host.Setting) bool {
 	meant := s.Name
 	if host.KindOf(meant) == "" {
 		meant = config.Nearest(strings.ToLower(s.Name), host.FlagsOf(in.minor()))
@@ -135,31 +135,31 @@ func (in *inspection) newerThan(minor string) bool {
 	return slices.Index(host.Minors, in.minor()) > slices.Index(host.Minors, minor)
 }
 
-func (in *inspection) knows(flag string) bool {
+func (in *inspection) hasFlag(flag string) bool {
 	minors := host.MinorsWith(flag)
 	return len(minors) > 0 && (in.minor() == "" || slices.Contains(minors, in.minor()))
 }
 
-const acceptsNextVersion = "next-cluster-version-compatible"
+const nextVersionFlag = "next-cluster-version-compatible"
 
 // onlyIn34 lists the flags of etcd 3.4.45 that appear neither in 3.5 nor in the 3.4 help text behind our flag
 // table. Their values are not checked.
-var onlyIn34 = []string{"log-output", acceptsNextVersion}
+var onlyIn34 = []string{"log-output", nextVersionFlag}
 
-// lacks reports whether the member's version certainly does not support a flag. Our flag table is based on an
+// lacksFlag reports whether the member's version certainly does not support a flag. Our flag table is based on an
 // early 3.4 release, and later 3.4 releases gained flags from 3.5.
-func (in *inspection) lacks(flag string) bool {
+func (in *inspection) lacksFlag(flag string) bool {
 	if slices.Contains(onlyIn34, flag) {
 		return in.newerThan("3.4")
 	}
 
 	newer := in.Version != "" && in.minor() == ""
-	return !in.knows(flag) && !newer && (in.minor() != "3.4" || !slices.Contains(host.MinorsWith(flag), "3.5"))
+	return !in.hasFlag(flag) && !newer && (in.minor() != "3.4" || !slices.Contains(host.MinorsWith(flag), "3.5"))
 }
 
-// reads reports whether the member's version certainly uses a setting. etcd rejects an unknown flag, but
+// readsSetting reports whether the member's version certainly uses a setting. etcd rejects an unknown flag, but
 // ignores an unknown environment variable or configuration key.
-func (in *inspection) reads(s host.Setting) bool {
+func (in *inspection) readsSetting(s host.Setting) bool {
 	switch minors := host.MinorsReading(s); {
 	case in.minor() != "":
 		return slices.Contains(minors, in.minor())
@@ -177,7 +177,7 @@ func (in *inspection) hint(s host.Setting) string {
 
 	stable, minors := strings.TrimPrefix(s.Name, "experimental-"), host.MinorsWith(s.Name)
 	switch near := config.Nearest(strings.ToLower(s.Name), host.FlagsOf(in.minor())); {
-	case stable != s.Name && in.knows(stable):
+	case stable != s.Name && in.hasFlag(stable):
 		return "; it is now called " + spell(stable)
 	case len(minors) > 0 && stable != s.Name && in.newerThan(minors[0]):
 		return "; only " + display.List(minors) + " had it, and " + spell("feature-gates") + " has replaced most such switches"
@@ -189,7 +189,7 @@ func (in *inspection) hint(s host.Setting) string {
 	return ""
 }
 
-func (in *inspection) etcd() string { return strings.TrimSpace("etcd " + in.minor()) }
+func (in *inspection) versionLabel() string { return strings.TrimSpace("etcd " + in.minor()) }
 
 // directive matches the start of a directive or a section header in a systemd unit.
 var directive = regexp.MustCompile(`^[A-Z][a-z]\w+=|^\[[A-Z]\w+\]$`)
@@ -207,22 +207,22 @@ func (in *inspection) checkCommandLine() (rejected []host.Setting) {
 		case s.Form == host.Operand && len(rejected) == 0 && directive.MatchString(text):
 			in.reject(FlagUnknown, s, "Remove the backslash from the end of the preceding line",
 				"the line before %v ends with a backslash, so %s has become an argument to etcd", s.Origin, directive.FindString(text))
-		case s.Form == host.Operand && host.KindOf(previous.Name) == host.Switch && wrongType(s, text, host.Switch) == "":
+		case s.Form == host.Operand && host.KindOf(previous.Name) == host.Switch && typeProblem(s, text, host.Switch) == "":
 			in.reject(FlagUnknown, s, "Join them with =",
 				"the value of %v follows a space, but a boolean flag accepts a value only after =", previous)
 		case s.Form == host.Operand && len(rejected) == 0:
-			in.reject(FlagUnknown, s, "Remove that argument, or write it as --name=value", "an argument in %v is not a flag%s", s.Origin, shown(s, previous))
+			in.reject(FlagUnknown, s, "Remove that argument, or write it as --name=value", "an argument in %v is not a flag%s", s.Origin, quoteUnlessSecret(s, previous))
 		case s.Form != host.Flag:
-		case in.lacks(s.Name):
+		case in.lacksFlag(s.Name):
 			written := s.Written
 			if i := strings.IndexAny(written, " \t"); i >= 0 { // The argument includes a value, which may be a secret.
 				in.reject(FlagUnknown, s, "Join the flag and its value with =", "%s (%v) has a space before its value", written[:i], s.Origin)
 				break
 			}
-			in.reject(FlagUnknown, s, "Correct or remove "+written, "%s has no flag %v%s", in.etcd(), s, in.hint(s))
-		case s.NoValue && in.knows(s.Name):
+			in.reject(FlagUnknown, s, "Correct or remove "+written, "%s has no flag %v%s", in.versionLabel(), s, in.hint(s))
+		case s.NoValue && in.hasFlag(s.Name):
 			in.reject(SettingInvalid, s, "Give "+s.Written+" a value", "%v has no value", s)
-		case variableToo && !fromFile && !v.Value.Unknown() && in.reads(v):
+		case variableToo && !fromFile && !v.Value.Unknown() && in.readsSetting(v):
 			in.reject(VariableConflicts, s, "Remove either "+v.String()+" or "+s.Written, "it has both %v and %v, which etcd rejects", s, v)
 		}
 
@@ -234,8 +234,8 @@ func (in *inspection) checkCommandLine() (rejected []host.Setting) {
 	return rejected
 }
 
-// shown formats a stray argument for a message, or returns "" if the argument may be a secret.
-func shown(s, previous host.Setting) string {
+// quoteUnlessSecret formats a stray argument for a message, or returns "" if the argument may be a secret.
+func quoteUnlessSecret(s, previous host.Setting) string {
 	text := s.Value.String()
 	if previous.Quoted() == host.Hidden || strings.Contains(text, "password") || strings.Contains(text, "token") {
 		return ""
@@ -258,14 +258,14 @@ func (in *inspection) checkIgnored() {
 		used, inFile := in.Settings.Lookup(s.Name)
 		switch {
 		case s.Name == "config-file", s.Form == host.Operand, s.Form == host.Variable && (s.Name == "version" || !s.Value.Present()):
-		case s.Form == host.Variable && !in.knows(s.Name) && in.hint(s) == "": // Platforms and images define such variables for their own scripts.
+		case s.Form == host.Variable && !in.hasFlag(s.Name) && in.hint(s) == "": // Platforms and images define such variables for their own scripts.
 		case s.Shape == host.Misplaced:
-			in.add(SettingIgnored, stopsNothing, in.edit(s, "Move or rename it"), "etcd ignores %v in that position. "+
+			in.add(SettingIgnored, noOutage, in.edit(s, "Move or rename it"), "etcd ignores %v in that position. "+
 				"TLS keys, and only TLS keys, belong under client-transport-security and peer-transport-security, without the peer- prefix", s)
-		case s.Form != host.Flag && in.lacks(s.Name) && !in.InContainer:
-			in.add(SettingIgnored, stopsNothing, in.mindingData(in.edit(s, "Correct or remove "+s.Written), s),
-				"%s ignores %v, which it does not recognise%s", in.etcd(), s, in.hint(s))
-		case fromFile && s.Form != host.Key && in.knows(s.Name) && (!inFile || used.Value.Differs(s.Value)):
+		case s.Form != host.Flag && in.lacksFlag(s.Name) && !in.InContainer:
+			in.add(SettingIgnored, noOutage, in.withDataDirWarning(in.edit(s, "Correct or remove "+s.Written), s),
+				"%s ignores %v, which it does not recognise%s", in.versionLabel(), s, in.hint(s))
+		case fromFile && s.Form != host.Key && in.hasFlag(s.Name) && (!inFile || used.Value.Differs(s.Value)):
 			beside = append(beside, s)
 		}
 	}
@@ -275,14 +275,14 @@ func (in *inspection) checkIgnored() {
 		if slices.ContainsFunc(beside, func(s host.Setting) bool { return s.Name == host.ForceNewCluster }) {
 			step += " Do not write " + host.ForceNewCluster + " there: it removes all other members."
 		}
-		in.add(SettingIgnored, stopsNothing, in.mindingData(do(step), beside...),
+		in.add(SettingIgnored, noOutage, in.withDataDirWarning(do(step), beside...),
 			"etcd ignores %s because it reads all settings from its configuration file %s", listOfSettings(beside), file.Value)
 	}
 }
 
-// mindingData adds a warning to a step that activates ignored settings, if those settings could change the
+// withDataDirWarning adds a warning to a step that activates ignored settings, if those settings could change the
 // data directory.
-func (in *inspection) mindingData(mend []display.Step, ignored ...host.Setting) []display.Step {
+func (in *inspection) withDataDirWarning(mend []display.Step, ignored ...host.Setting) []display.Step {
 	byName := in.Settings.Get("data-dir").Origin.File == host.Default
 	namesPath := func(s host.Setting) bool {
 		return strings.HasSuffix(strings.ToLower(s.Name), "dir") || (byName && s.Name == "name")

@@ -42,7 +42,7 @@ const (
 	secret = "hunter2"
 )
 
-func TestHost(t *testing.T) {
+func TestHostChecksDetectTheirFaults(t *testing.T) {
 	for _, entry := range check.All() {
 		for _, c := range hostCasesOf(entry.ID) {
 			t.Run(string(entry.ID)+"/"+c.name, func(t *testing.T) { c.run(t, entry.ID) })

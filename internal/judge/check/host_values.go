@@ -31,7 +31,7 @@ func (in *inspection) checkValue(s host.Setting, value string) {
 	if strings.HasSuffix(s.Name, "-urls") { // In the configuration file, a list of URLs is a single string.
 		kind = host.URLs
 	}
-	if why := wrongType(s, value, kind); why != "" {
+	if why := typeProblem(s, value, kind); why != "" {
 		invalid(SettingInvalid, why)
 		return
 	}
@@ -40,7 +40,7 @@ func (in *inspection) checkValue(s host.Setting, value string) {
 	case value == "" && (s.Form == host.Key || kind != host.URLs):
 	case kind == host.URLs && s.Name != "cors":
 		for text := range strings.SplitSeq(value, ",") {
-			if why := wrongURL(s.Name, text); why != "" && value != "" {
+			if why := urlProblem(s.Name, text); why != "" && value != "" {
 				in.reject(URLInvalid, s, "Correct "+s.Written, "%s in %v %s", config.Quote(text), s, why)
 			}
 		}
@@ -75,7 +75,7 @@ func (in *inspection) checkGates(s host.Setting, list string) {
 		if _, err := strconv.ParseBool(strings.TrimSpace(value)); err != nil {
 			in.reject(SettingInvalid, s, "Correct "+s.Written, "%v contains %s without =true or =false", s, config.Quote(entry))
 		} else if !slices.Contains(gates, strings.TrimSpace(gate)) && in.Process == nil {
-			in.add(FlagUnknown, mayStop, in.edit(s, "Correct "+s.Written),
+			in.add(FlagUnknown, mayPreventStart, in.edit(s, "Correct "+s.Written),
 				"%v contains %s, which etcd 3.7 does not recognise", s, config.Quote(gate))
 		}
 	}
@@ -90,10 +90,10 @@ func isOutdatedChoice(value string) bool {
 	return value == "capnslog" || value == "warning" || value == "dpanic"
 }
 
-// wrongType explains why a value does not match its flag's type, or returns "" if it matches. etcd parses the
+// typeProblem explains why a value does not match its flag's type, or returns "" if it matches. etcd parses the
 // configuration file through JSON, so a duration must be a number and strings are not converted to other
 // types.
-func wrongType(s host.Setting, value string, kind host.Kind) string {
+func typeProblem(s host.Setting, value string, kind host.Kind) string {
 	_, notSwitch := strconv.ParseBool(value)
 	_, notInteger := strconv.ParseInt(value, 0, 64)
 	_, notUnsigned := strconv.ParseUint(value, 0, 64)
@@ -129,7 +129,7 @@ func wrongType(s host.Setting, value string, kind host.Kind) string {
 	return ""
 }
 
-func wrongURL(flag, text string) string {
+func urlProblem(flag, text string) string {
 	u, err := host.ParseURL(text)
 	if err != nil {
 		return err.Error()
@@ -174,7 +174,7 @@ func (in *inspection) checkCombinations() {
 
 	initial := settings.Get("initial-cluster")
 	for _, name := range []string{"discovery", "discovery-srv", "discovery-endpoints"} {
-		if other := settings.Get(name); isOwnList(initial) && other.Value.Present() && in.reads(other) {
+		if other := settings.Get(name); hasCustomInitialCluster(initial) && other.Value.Present() && in.readsSetting(other) {
 			in.reject(SettingsConflict, other, "Remove one of them", "it has both %v and %v, which are mutually exclusive", initial, other)
 		}
 	}
@@ -190,7 +190,7 @@ func (in *inspection) checkCombinations() {
 	}
 
 	ciphers, oldest := settings.Get("cipher-suites"), settings.Get("tls-min-version")
-	onlyNewest := oldest.Value.Is("TLS1.3") && in.reads(oldest)
+	onlyNewest := oldest.Value.Is("TLS1.3") && in.readsSetting(oldest)
 	if onlyNewest && ciphers.Value.Present() {
 		in.reject(TLSSettingsInvalid, ciphers, "Remove "+ciphers.Written, "%v applies only to TLS1.2, which %v rules out", ciphers, oldest)
 	}
@@ -208,7 +208,7 @@ func (in *inspection) checkTiming() {
 	}
 
 	if beat == 0 || timeout < 5*beat || timeout > 50_000 {
-		in.add(TimingInvalid, stopsStart, nil, "%v is %d and %v is %d, but the timeout must be at least five times the interval, and at most 50000",
+		in.add(TimingInvalid, preventsStart, nil, "%v is %d and %v is %d, but the timeout must be at least five times the interval, and at most 50000",
 			heartbeat, beat, election, timeout)
 	}
 }

@@ -16,12 +16,12 @@ import (
 type effect int
 
 const (
-	stopsStart  effect = iota // the member certainly cannot start
-	mayStop                   // the member may fail to start; ranked after certain causes and causes from the log
-	stopsClient               // clients fail immediately, because etcd reads certificates for each connection
-	stopsPeers                // peer connections fail immediately, for the same reason
-	stopsPeersAtRestart
-	stopsNothing
+	preventsStart   effect = iota // the member certainly cannot start
+	mayPreventStart               // the member may fail to start; ranked after certain causes and causes from the log
+	breaksClients                 // clients fail immediately, because etcd reads certificates for each connection
+	breaksPeers                   // peer connections fail immediately, for the same reason
+	breaksPeersAtRestart
+	noOutage
 )
 
 // inspection collects the flaws of one member.
@@ -36,17 +36,17 @@ type inspection struct {
 }
 
 type flaw struct {
-	id     ID
-	effect effect
-	clause string
-	mend   []display.Step // nil to use the check's default steps
+	id       ID
+	effect   effect
+	clause   string
+	fixSteps []display.Step // nil to use the check's default steps
 }
 
 func (in *inspection) add(id ID, does effect, mend []display.Step, format string, args ...any) {
-	if in.Outdated && does == stopsStart && id.Check().Subject == Settings {
-		does, format = mayStop, "at its last start, "+format
+	if in.Outdated && does == preventsStart && id.Check().Subject == Settings {
+		does, format = mayPreventStart, "at its last start, "+format
 	}
-	in.flaws = append(in.flaws, flaw{id: id, effect: does, clause: fmt.Sprintf(format, args...), mend: mend})
+	in.flaws = append(in.flaws, flaw{id: id, effect: does, clause: fmt.Sprintf(format, args...), fixSteps: mend})
 }
 
 // inspect checks a member for flaws, in the order in which etcd would encounter them.
@@ -64,18 +64,18 @@ func inspect(here *host.Host, m *host.Member, e *Evidence) *inspection {
 		in.checkFiles()
 		in.checkWALDir()
 		in.checkAddresses()
-		in.checkAdvertisedElsewhere(e.Verdict.Failed)
+		in.checkStaleClientURL(e.Verdict.Failed)
 		in.checkData(&e.Verdict)
 		in.checkChanges()
 	}
 	return in
 }
 
-// runs reports whether the member is running. A response also counts as proof, because the process may be
+// isRunning reports whether the member is running. A response also counts as proof, because the process may be
 // hidden from us.
-func (in *inspection) runs() bool {
+func (in *inspection) isRunning() bool {
 	socket, _ := in.endpoint().Socket()
-	return in.Process != nil || runs(in.live) && in.here.MemberAt(socket) == nil
+	return in.Process != nil || isUp(in.live) && in.here.MemberAt(socket) == nil
 }
 
 func (in *inspection) endpoint() host.URL {
@@ -87,7 +87,7 @@ func (in *inspection) endpoint() host.URL {
 // starting. It returns "" if the member is running or there is no such problem.
 func StopsOnHost(here *host.Host, m *host.Member, now time.Time) ID {
 	for _, f := range inspect(here, m, &Evidence{Now: now}).flaws {
-		if m.Process == nil && (f.effect == stopsStart || f.effect != mayStop && f.id.Has(Stops)) {
+		if m.Process == nil && (f.effect == preventsStart || f.effect != mayPreventStart && f.id.Has(Stops)) {
 			return f.id
 		}
 	}
@@ -106,32 +106,32 @@ func (h Health) OnHost(here *host.Host, e *Evidence, logged []Finding, voters cl
 		size := in.clusterSize(voters)
 		certain, rest := in.findings(e, size)
 		rest, logged = in.withSignal(rest, logged)
-		certain, rest, logged = in.besideLog(certain, rest, logged)
+		certain, rest, logged = in.mergeLogFindings(certain, rest, logged)
 		if len(certain) == 0 {
-			rest = append(rest, in.waitsForPeers(e, size)...)
+			rest = append(rest, in.waitingFindings(e, size)...)
 		}
 
-		first, last = append(first, certain...), slices.Concat(last, rest, in.stopBeforeUnforcing(in.leftovers(), logged))
+		first, last = append(first, certain...), slices.Concat(last, rest, in.stopBeforeRemovingFlag(in.leftovers(), logged))
 		if len(certain) == 0 {
-			blind = cmp.Or(blind, in.whyNotAsked(e))
+			blind = cmp.Or(blind, in.whyCannotQuery(e))
 		}
 	}
 	for _, m := range here.Others {
 		in := inspect(here, m, e)
-		if in.listed() {
+		if in.isListed() {
 			last = append(last, in.leftovers()...)
 		}
 
 		// Skip a container that is really the listed member, reached through a published port.
 		if m.Process == nil || !m.OwnNetwork || in.live == nil {
-			last = append(last, otherMember(here, m, e.Now))
+			last = append(last, otherMemberFinding(here, m, e.Now))
 		}
 	}
 
 	switch {
 	case len(here.Members) > 0:
 	case len(here.Denied) > 0:
-		blind = denied(here.Denied[0])
+		blind = hostDeniedFinding(here.Denied[0])
 	case here.NoEtcd != "":
 		blind = &Finding{ID: NoEtcdHere, Severity: cluster.SeverityUnknown, Source: Host, Text: here.NoEtcd}
 	}
@@ -141,7 +141,7 @@ func (h Health) OnHost(here *host.Host, e *Evidence, logged []Finding, voters cl
 		h.Findings = []Finding{*blind}
 	}
 	if blind == nil {
-		last = append(last, endedContainers(here)...)
+		last = append(last, exitedContainers(here)...)
 	}
 	h.Findings = slices.Concat(first, logged, last, h.Findings)
 	for _, in := range inspected {
@@ -153,15 +153,15 @@ func (h Health) OnHost(here *host.Host, e *Evidence, logged []Finding, voters cl
 
 	hintAtForcedStart(h.Findings, &e.Verdict)
 	for i, f := range h.Findings { // On a member's host, we see the peer ports as that member does.
-		h.Findings[i].harms = f.harms || (f.ID == PeerPortClosed && len(here.Members) > 0 && len(e.Verdict.List) > 1 && !here.Members[0].OwnNetwork)
+		h.Findings[i].latentFailure = f.latentFailure || (f.ID == PeerPortClosed && len(here.Members) > 0 && len(e.Verdict.List) > 1 && !here.Members[0].OwnNetwork)
 	}
-	return h.With(doubts(here, e, h.With().State)...)
+	return h.With(clusterChoiceFindings(here, e, h.With().State)...)
 }
 
-// besideLog merges the host findings about a member with the findings from its log.
-func (in *inspection) besideLog(certain, rest, logged []Finding) (_, _, _ []Finding) {
+// mergeLogFindings merges the host findings about a member with the findings from its log.
+func (in *inspection) mergeLogFindings(certain, rest, logged []Finding) (_, _, _ []Finding) {
 	logged = slices.Clone(logged)
-	if !in.runs() { // systemd's exit messages and the member's earlier remarks would only obscure the cause.
+	if !in.isRunning() { // systemd's exit messages and the member's earlier remarks would only obscure the cause.
 		logged = slices.DeleteFunc(logged, func(f Finding) bool { return f.ID.Check().Subject == ClientErrors || f.Severity == cluster.Info })
 	}
 
@@ -171,7 +171,7 @@ func (in *inspection) besideLog(certain, rest, logged []Finding) (_, _, _ []Find
 		}
 
 		if l.Member == in.label() || l.Member == "" {
-			logged[i].Figures = slices.Concat(logged[i].Figures, in.peersIn(l))
+			logged[i].Figures = slices.Concat(logged[i].Figures, in.peerURLFigures(l))
 		}
 
 		// A possible cause becomes certain if the log confirms it.
@@ -181,7 +181,7 @@ func (in *inspection) besideLog(certain, rest, logged []Finding) (_, _, _ []Find
 		}
 	}
 
-	certain, logged = withoutRepeats(certain, logged)
+	certain, logged = mergeDuplicates(certain, logged)
 	return certain, rest, logged
 }
 
@@ -195,14 +195,14 @@ func (in *inspection) clusterSize(logged cluster.Opt[int]) int {
 	return cmp.Or(in.Voters(), logged).Or(len(others) + 1)
 }
 
-// waits reports whether a member of a multi-member cluster accepts connections but does not respond. etcd
+// isWaitingForPeers reports whether a member of a multi-member cluster accepts connections but does not respond. etcd
 // opens its ports at start-up, but serves requests only after it has published itself through Raft.
-func (in *inspection) waits(e *Evidence, size int) bool {
+func (in *inspection) isWaitingForPeers(e *Evidence, size int) bool {
 	return in.Process != nil && !in.Foreign && size > 1 && !e.Verdict.Up && allFailWith(e.Verdict.Failed, cluster.ReasonTimeout)
 }
 
-func (in *inspection) waitsForPeers(e *Evidence, size int) []Finding {
-	if !in.waits(e, size) {
+func (in *inspection) waitingFindings(e *Evidence, size int) []Finding {
+	if !in.isWaitingForPeers(e, size) {
 		return nil
 	}
 
@@ -217,13 +217,13 @@ func (in *inspection) waitsForPeers(e *Evidence, size int) []Finding {
 	return []Finding{f}
 }
 
-// endedContainers returns a finding for each exited or restarting container that belongs to a missing member.
-func endedContainers(here *host.Host) (found []Finding) {
+// exitedContainers returns a finding for each exited or restarting container that belongs to a missing member.
+func exitedContainers(here *host.Host) (found []Finding) {
 	for _, c := range here.Containers {
 		if c.Member != "" {
 			found = append(found, Finding{
 				ID: ContainerEnds, Severity: cluster.Critical, Source: Host, Member: c.Member, Text: "The container " + c.Name + " " + c.State + ".",
-				mend: do("Read the end of the container's log:", c.ShowLog),
+				fixSteps: do("Read the end of the container's log:", c.ShowLog),
 			})
 		}
 	}
@@ -235,13 +235,13 @@ func (e *Evidence) noMemberResponded() bool {
 	return !e.Verdict.Up || e.Verdict.QuorumUnknown == cluster.UnknownTLS
 }
 
-func denied(path string) *Finding {
+func hostDeniedFinding(path string) *Finding {
 	return &Finding{ID: HostDenied, Severity: cluster.SeverityUnknown, Source: Host, Text: "This user cannot read " + path + ": use sudo."}
 }
 
-// whyNotAsked returns a finding that explains why we cannot query a member that may be healthy, or nil if
+// whyCannotQuery returns a finding that explains why we cannot query a member that may be healthy, or nil if
 // nothing prevents that.
-func (in *inspection) whyNotAsked(e *Evidence) *Finding {
+func (in *inspection) whyCannotQuery(e *Evidence) *Finding {
 	denials := slices.DeleteFunc([]string{in.Connection.Denied}, func(path string) bool { return path == "" })
 	if file := in.Files["config-file"]; file.Denied {
 		denials = append(denials, file.OnHost)
@@ -252,7 +252,7 @@ func (in *inspection) whyNotAsked(e *Evidence) *Finding {
 	switch {
 	case in.Process == nil:
 	case len(denials) > 0:
-		return denied(denials[0])
+		return hostDeniedFinding(denials[0])
 	case in.Connection.NoCertificate && rejected:
 		authority := "its CA"
 		if file := in.InUse().Get("trusted-ca-file"); in.Quotable() && file.Value.Present() {
@@ -278,7 +278,7 @@ func (in *inspection) label() string {
 // findings converts the flaws to findings, and separates those that certainly prevent the member from working
 // now from the rest.
 func (in *inspection) findings(e *Evidence, size int) (certain, rest []Finding) {
-	stopped, answers := !in.runs(), runs(in.live)
+	stopped, answers := !in.isRunning(), isUp(in.live)
 	cutOff := answers && len(in.list) > 1 && cluster.IsFalse(in.live.Confirmed)
 
 	// A locked database causes timeouts, whereas a bad certificate causes a handshake error.
@@ -287,41 +287,41 @@ func (in *inspection) findings(e *Evidence, size int) (certain, rest []Finding) 
 	for _, flaw := range in.flaws {
 		f := Finding{ID: flaw.id, Severity: cluster.Warning, Source: Host, Member: in.label(), Text: "Member " + in.label()}
 		if !in.Foreign {
-			f.mend = flaw.mend
+			f.fixSteps = flaw.fixSteps
 		}
 
-		if flaw.id == PeerURLChanged && flaw.effect == stopsPeers && !stopped {
+		if flaw.id == PeerURLChanged && flaw.effect == breaksPeers && !stopped {
 			f.Detail = notListening
 		}
 
 		switch does := flaw.effect; {
 		case flaw.id == DataOnWrongDisk: // This is often intentional in test setups.
 			f.Severity = cluster.Info
-		case stopped && does == stopsNothing, does == mayStop && !stopped:
-		case stopped && does == mayStop:
+		case stopped && does == noOutage, does == mayPreventStart && !stopped:
+		case stopped && does == mayPreventStart:
 			f.Severity, f.Claim = cluster.Critical, MayNotStart
 		case stopped:
-			if does == stopsStart || flaw.id.Has(Stops) {
+			if does == preventsStart || flaw.id.Has(Stops) {
 				f.Severity, f.Claim = cluster.Critical, CannotStart
 			}
-		case does == stopsClient && !answers && e.noMemberResponded() && (!silent || flaw.id == DataDirLocked):
+		case does == breaksClients && !answers && e.noMemberResponded() && (!silent || flaw.id == DataDirLocked):
 			f.Severity, f.Claim = cluster.Critical, CannotServeClients
-		case does == stopsPeers && (cutOff || in.waits(e, size)):
+		case does == breaksPeers && (cutOff || in.isWaitingForPeers(e, size)):
 			f.Severity, f.Claim = cluster.Critical, CannotReachPeers
-		case does == stopsStart, flaw.id.Has(Stops):
-			f.Claim, f.harms = WillNotRestart, true
-		case does == stopsClient:
-			f.Claim, f.harms = MayFailClients, true
-		case (does == stopsPeers || does == stopsPeersAtRestart) && size > 1 && flaw.id != PeersThroughProxy:
-			f.Claim, f.harms = MayLosePeers, true
+		case does == preventsStart, flaw.id.Has(Stops):
+			f.Claim, f.latentFailure = WillNotRestart, true
+		case does == breaksClients:
+			f.Claim, f.latentFailure = MayFailClients, true
+		case (does == breaksPeers || does == breaksPeersAtRestart) && size > 1 && flaw.id != PeersThroughProxy:
+			f.Claim, f.latentFailure = MayLosePeers, true
 		}
 
 		if flaw.id == DataDiskMissing { // etcd starts with whatever data is in the unmounted directory.
 			f.Claim = MayUseWrongData
 		}
 
-		f.Text += claimWords[f.Claim] + ": " + flaw.clause + "."
-		if f.Severity == cluster.Critical && flaw.effect != mayStop {
+		f.Text += claimPhrases[f.Claim] + ": " + flaw.clause + "."
+		if f.Severity == cluster.Critical && flaw.effect != mayPreventStart {
 			certain = append(certain, f)
 		} else {
 			rest = append(rest, f)
@@ -329,14 +329,14 @@ func (in *inspection) findings(e *Evidence, size int) (certain, rest []Finding) 
 	}
 
 	if stopped {
-		rest = append(rest, in.stopped(e))
+		rest = append(rest, in.stoppedFinding(e))
 	}
 	return certain, rest
 }
 
-// stopped returns the MemberStopped finding. Like MemberDown, it is only a warning if the other members still
+// stoppedFinding returns the MemberStopped finding. Like MemberDown, it is only a warning if the other members still
 // have a quorum.
-func (in *inspection) stopped(e *Evidence) Finding {
+func (in *inspection) stoppedFinding(e *Evidence) Finding {
 	f := Finding{ID: MemberStopped, Severity: cluster.Critical, Source: Host, Member: in.label(), site: in.Site}
 	f.Text = "Member " + in.label() + " is not running."
 	if in.live != nil && cluster.IsTrue(e.Verdict.HasQuorum) {
@@ -348,10 +348,10 @@ func (in *inspection) stopped(e *Evidence) Finding {
 	return f
 }
 
-// withoutRepeats merges log findings into the matching host findings, whose text is kept because it names the
+// mergeDuplicates merges log findings into the matching host findings, whose text is kept because it names the
 // file and line. The flaw that actually stopped etcd comes first. If a host flaw stops the member, other
 // fatal log findings are dropped as consequences or as outdated.
-func withoutRepeats(certain, logged []Finding) (_, rest []Finding) {
+func mergeDuplicates(certain, logged []Finding) (_, rest []Finding) {
 	for _, l := range logged {
 		if len(certain) == 0 || l.Member != certain[0].Member || !l.showsWhyItStopped() {
 			rest = append(rest, l)
@@ -369,7 +369,7 @@ func withoutRepeats(certain, logged []Finding) (_, rest []Finding) {
 	return certain, rest
 }
 
-func otherMember(here *host.Host, m *host.Member, now time.Time) Finding {
+func otherMemberFinding(here *host.Host, m *host.Member, now time.Time) Finding {
 	f := Finding{ID: OtherMemberHere, Severity: cluster.Info, Source: Host, Text: "This host also has member " + m.Describe()}
 	switch {
 	case m.Process != nil && m.Connection.Endpoint != "":
@@ -384,8 +384,8 @@ func otherMember(here *host.Host, m *host.Member, now time.Time) Finding {
 	everybody.Members = slices.Concat(here.Members, here.Others)
 	f.Text += ", which is not running."
 	for _, flaw := range inspect(&everybody, m, &Evidence{Now: now}).flaws {
-		if flaw.effect == stopsStart && m.Wanted {
-			f.Severity, f.Text, f.mend = cluster.Warning, strings.TrimSuffix(f.Text, ".")+": "+flaw.clause+".", flaw.mend
+		if flaw.effect == preventsStart && m.Wanted {
+			f.Severity, f.Text, f.fixSteps = cluster.Warning, strings.TrimSuffix(f.Text, ".")+": "+flaw.clause+".", flaw.fixSteps
 			break
 		}
 	}

@@ -131,7 +131,7 @@ func TestHealthOnHost(t *testing.T) {
 }
 
 // Each cause is reported once, and that at which etcd has stopped comes first.
-func TestHostBesideItsLog(t *testing.T) {
+func TestOnHostMergesHostAndLogFindings(t *testing.T) {
 	for _, c := range []struct {
 		name  string
 		given hostChange
@@ -160,7 +160,7 @@ func TestHostBesideItsLog(t *testing.T) {
 }
 
 // Connections to old addresses time out, as they do if the network fails.
-func TestNewAddressesExplainTheTimeouts(t *testing.T) {
+func TestChangedPeerURLExplainsPeerTimeouts(t *testing.T) {
 	s := newScene(t, all(waiting, storedPeerURLs("https://192.0.2.9:2380")))
 	s.logged = []check.Finding{{ID: check.SlowNetwork, Severity: warning, Source: check.Log, Detail: check.NotConnected}}
 

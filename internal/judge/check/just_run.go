@@ -11,10 +11,10 @@ import (
 // Many steps suggest running diagnose. This file stops diagnose from suggesting the command that the user has
 // just run.
 
-// withoutJustRun removes the step that queries the members if diagnose has just done so. Client errors keep
+// withoutDiagnoseStep removes the step that queries the members if diagnose has just done so. Client errors keep
 // the step, because the client may reach the members by a different route.
-func (s *Situation) withoutJustRun(steps []display.Step, c *Check) []display.Step {
-	asks := func(step display.Step) bool { return slices.Contains(step.Commands, askMembers) }
+func (s *Situation) withoutDiagnoseStep(steps []display.Step, c *Check) []display.Step {
+	asks := func(step display.Step) bool { return slices.Contains(step.Commands, diagnoseCommand) }
 	if !s.InDiagnose || c.Subject == ClientErrors || !slices.ContainsFunc(steps, asks) {
 		return steps
 	}
@@ -51,9 +51,9 @@ func (s *Situation) allOnThisHost() bool {
 	})
 }
 
-// diagnoseThere returns a step that runs diagnose on a member's host. If all members are on this host, it
+// diagnoseOnMemberHost returns a step that runs diagnose on a member's host. If all members are on this host, it
 // returns a step with the text instead.
-func (s *Situation) diagnoseThere(text, instead string) display.Step {
+func (s *Situation) diagnoseOnMemberHost(text, instead string) display.Step {
 	if s.allOnThisHost() {
 		return display.Do(instead)
 	}

@@ -12,8 +12,8 @@ import (
 	. "github.com/etcd-monitor/etcd-monitor/internal/testsupport/checktest"
 )
 
-// TestNoStepIsTheCommandThatWasJustRun tries every entry, from every source, on a host that has all members.
-func TestNoStepIsTheCommandThatWasJustRun(t *testing.T) {
+// TestDiagnoseDoesNotSuggestItself tries every entry, from every source, on a host that has all members.
+func TestDiagnoseDoesNotSuggestItself(t *testing.T) {
 	here := &host.Host{Addresses: []netip.Addr{netip.MustParseAddr("192.0.2.1")}}
 	clusters := []Cluster{Of(Killed), Of(Well, Well, Killed), Of(Leaderless, Killed, Killed)}
 	for _, e := range Examples {
@@ -56,7 +56,7 @@ func expectNoCircle(t *testing.T, advised []check.Finding) {
 	}
 }
 
-func TestCaution(t *testing.T) {
+func TestCautionReportsProblemsAffectingClients(t *testing.T) {
 	rejected := check.Finding{ID: check.CertificateOtherCA, Severity: warning, Source: check.Log, Text: "It rejects.", Detail: check.OfClients}
 	ended := rejected
 	ended.Ended = Now

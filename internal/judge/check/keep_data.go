@@ -9,18 +9,18 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
-// hideData lists the faults that prevent etcd from using data that still exists.
-var hideData = []ID{DataDiskMissing, PathNotMounted, DataDirUnusable, FileAccessDenied, EtcdOlderThanData}
+// faultsHidingData lists the faults that prevent etcd from using data that still exists.
+var faultsHidingData = []ID{DataDiskMissing, PathNotMounted, DataDirUnusable, FileAccessDenied, EtcdOlderThanData}
 
 const checkPaths = "Check that --data-dir and --wal-dir have not changed and that their volumes are mounted. " +
 	"Without --data-dir, the path depends on --name. If any of these has changed, revert it; this loses no data."
 
-// leastLoss wraps steps that discard a member's data, so that repairs which keep the data come first. If such
+// preferKeepingData wraps steps that discard a member's data, so that repairs which keep the data come first. If such
 // a repair is known to exist, the destructive steps are omitted, because people tend to paste every command.
-func leastLoss(giveUp func(*Situation, Finding) []display.Step) func(*Situation, Finding) []display.Step {
+func preferKeepingData(giveUp func(*Situation, Finding) []display.Step) func(*Situation, Finding) []display.Step {
 	return func(s *Situation, f Finding) []display.Step {
 		m := s.onThisHost(f.Member)
-		if steps := s.keepData(m, f); steps != nil {
+		if steps := s.dataPreservingSteps(m, f); steps != nil {
 			return steps
 		}
 
@@ -35,7 +35,7 @@ func leastLoss(giveUp func(*Situation, Finding) []display.Step) func(*Situation,
 			if m == nil {
 				const replay = "etcd can often replay its write-ahead log without data loss once you move a .snap file or a damaged " +
 					"database aside. Do not delete anything. "
-				return slices.Insert(steps, 0, s.diagnoseThere(
+				return slices.Insert(steps, 0, s.diagnoseOnMemberHost(
 					replay+"On the member's host, this command checks the files and settings and prints the repair steps. "+
 						"Continue only if it finds no such repair:",
 					replay+"The member's files were not found here. Try this repair on a copy of them, and continue only if it fails."))
@@ -49,8 +49,8 @@ func leastLoss(giveUp func(*Situation, Finding) []display.Step) func(*Situation,
 	}
 }
 
-// keepData returns the steps that recover the existing data of a member on this host, or nil if none are known.
-func (s *Situation) keepData(m *host.Member, f Finding) []display.Step {
+// dataPreservingSteps returns the steps that recover the existing data of a member on this host, or nil if none are known.
+func (s *Situation) dataPreservingSteps(m *host.Member, f Finding) []display.Step {
 	if m == nil {
 		return nil
 	}
@@ -58,13 +58,13 @@ func (s *Situation) keepData(m *host.Member, f Finding) []display.Step {
 		func(site platform.Site) []string { return slices.Concat(site.Reload(), site.Restart()) })
 
 	for _, cause := range s.findings {
-		if cause.Source != Host || cause.Member != f.Member || !slices.Contains(hideData, cause.ID) {
+		if cause.Source != Host || cause.Member != f.Member || !slices.Contains(faultsHidingData, cause.ID) {
 			continue
 		}
-		if cause.mend == nil {
+		if cause.fixSteps == nil {
 			return append(cause.ID.Check().Steps(s, cause), start)
 		}
-		return append(slices.Clip(cause.mend), start)
+		return append(slices.Clip(cause.fixSteps), start)
 	}
 
 	if dirs := m.Data.Elsewhere; len(dirs) > 0 && (f.ID == AlreadyBootstrapped || f.ID == LostLog || f.ID == MissingSnapshot && m.Site.WALDir != "") {

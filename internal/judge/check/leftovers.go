@@ -26,7 +26,7 @@ var leftovers = subject{name: Leftovers, checks: []Check{
 	{
 		ID: ForceNewClusterSet, Meaning: "A member's next start will use --force-new-cluster, which removes all other members.",
 		Needs: onHostOnly, Traits: Cause | StrikesAtStart, Runbook: "diagnose#after-a-recovery", Explains: []ID{NewClusterForced},
-		Steps: fixed("Remove the setting before the member starts again."),
+		Steps: fixedStep("Remove the setting before the member starts again."),
 	},
 	{
 		ID: NewClusterForced, Meaning: "A member was started with --force-new-cluster.", Needs: inLog, Traits: Cause,
@@ -36,26 +36,26 @@ var leftovers = subject{name: Leftovers, checks: []Check{
 	{
 		ID: ClusterResetSet, Meaning: "The k3s or RKE2 configuration contains cluster-reset or the path of a backup to reset from.",
 		Needs: onHostOnly, Traits: Cause | StrikesAtStart, Runbook: "diagnose#after-a-recovery", Explains: whenStopped,
-		Steps: fixed("Remove the setting before the server starts again."),
+		Steps: fixedStep("Remove the setting before the server starts again."),
 	},
 	{
 		ID: ManifestParked, Meaning: "A control plane manifest was moved away, for example during a restore, and has not been moved back.",
-		Needs: onHostOnly, Traits: Cause, Runbook: "diagnose#after-a-recovery", Steps: fixed("When all members are restored, " +
+		Needs: onHostOnly, Traits: Cause, Runbook: "diagnose#after-a-recovery", Steps: fixedStep("When all members are restored, " +
 			"move the manifest back."),
 	},
 	{
 		ID: RootCertificateSet, Meaning: "A member still uses the certificate that was created to reset the root password.",
 		Needs: onHostOnly, Traits: Cause, Runbook: "tasks#the-root-password-is-lost",
-		Steps: fixed("Restore the member's previous TLS settings and --listen-client-urls, restart it and delete that certificate's key."),
+		Steps: fixedStep("Restore the member's previous TLS settings and --listen-client-urls, restart it and delete that certificate's key."),
 	},
 }}
 
 func afterForcedStart(s *Situation, f Finding) (steps []display.Step) {
-	past := f.Severity == cluster.Info || f.over()
+	past := f.Severity == cluster.Info || f.hasEnded()
 	if past || s.onThisHost(f.Member) == nil {
 		remove := "Remove " + s.style(f.Member).Mention(host.ForceNewCluster, "") +
 			" from that member's settings, or its next start will remove the other members again."
-		steps = append(steps, s.diagnoseThere(remove+" On its host, this shows whether the flag is still set:", remove))
+		steps = append(steps, s.diagnoseOnMemberHost(remove+" On its host, this shows whether the flag is still set:", remove))
 	}
 	if past {
 		return steps
@@ -70,16 +70,16 @@ func afterForcedStart(s *Situation, f Finding) (steps []display.Step) {
 // if the other settings are invalid.
 func (in *inspection) leftovers() (found []Finding) {
 	add := func(id ID, severity cluster.Severity, text string, mend []display.Step) {
-		found = append(found, Finding{ID: id, Severity: severity, Source: Host, Member: in.label(), Text: text, mend: mend})
+		found = append(found, Finding{ID: id, Severity: severity, Source: Host, Member: in.label(), Text: text, fixSteps: mend})
 	}
 	member := "Member " + in.label()
 
 	if in.Forced != nil {
-		severity, text := in.forced()
-		add(ForceNewClusterSet, severity, member+text, in.unforce())
+		severity, text := in.describeForceFlag()
+		add(ForceNewClusterSet, severity, member+text, in.removeForceFlag())
 	}
 	if len(in.Resets) > 0 {
-		severity, text := in.resets()
+		severity, text := in.describeReset()
 		add(ClusterResetSet, severity, member+text, in.remove(in.Resets...))
 	}
 
@@ -95,8 +95,8 @@ func (in *inspection) leftovers() (found []Finding) {
 	return found
 }
 
-// forced returns the severity of the ForceNewClusterSet finding and the text that follows the member's name.
-func (in *inspection) forced() (cluster.Severity, string) {
+// describeForceFlag returns the severity of the ForceNewClusterSet finding and the text that follows the member's name.
+func (in *inspection) describeForceFlag() (cluster.Severity, string) {
 	setting := "--" + host.ForceNewCluster
 	if in.Quotable() {
 		setting = in.Forced.String()
@@ -113,7 +113,7 @@ func (in *inspection) forced() (cluster.Severity, string) {
 	return cluster.Critical, " still has " + setting + ": its next start will remove all other members or split the cluster."
 }
 
-func (in *inspection) unforce() []display.Step {
+func (in *inspection) removeForceFlag() []display.Step {
 	switch keeper := in.Forced.Keeper; {
 	case keeper == host.KeptByManager:
 		return do("Before the member starts again, remove the variable:", "systemctl unset-environment "+in.Forced.Written)
@@ -144,9 +144,9 @@ func listOfSettings(settings []host.Setting) string {
 	return display.List(all)
 }
 
-// resets returns the severity and text of the ClusterResetSet finding. It mirrors start in k3s's
+// describeReset returns the severity and text of the ClusterResetSet finding. It mirrors start in k3s's
 // pkg/cluster/managed.go, which resets the cluster instead of starting it.
-func (in *inspection) resets() (cluster.Severity, string) {
+func (in *inspection) describeReset() (cluster.Severity, string) {
 	does := "removes all other members and exits, or refuses to start if it has just done so"
 	switch {
 	case len(in.Resets) > 1:
@@ -156,7 +156,7 @@ func (in *inspection) resets() (cluster.Severity, string) {
 	}
 
 	text := " still has " + listOfSettings(in.Resets) + ", with which " + in.Site.Title() + " " + does + "."
-	if in.runs() {
+	if in.isRunning() {
 		return cluster.Warning, text
 	}
 	return cluster.Critical, text
@@ -170,9 +170,9 @@ func (in *inspection) hasRootCertificate() bool {
 		own[0].Subject.CommonName == "root" && own[0].NotAfter.Sub(own[0].NotBefore) <= 24*time.Hour
 }
 
-// listed reports whether the member's name or ID, and its peer URL, are in the member list. This identifies a
+// isListed reports whether the member's name or ID, and its peer URL, are in the member list. This identifies a
 // member that was assumed to belong to another cluster.
-func (in *inspection) listed() bool {
+func (in *inspection) isListed() bool {
 	own := host.Texts(in.InUse().URLs("initial-advertise-peer-urls"))
 	return in.live != nil && len(own) > 0 && slices.Contains(cluster.FindMember(in.list, in.live.ID).PeerURLs, own[0])
 }
@@ -181,7 +181,7 @@ func (in *inspection) listed() bool {
 // left. The removed member's own host cannot reveal that cause.
 func hintAtForcedStart(findings []Finding, v *cluster.Verdict) {
 	for i, f := range findings {
-		if f.ID == MemberRemoved && !f.over() && len(v.List) == 1 && !has(findings, NewClusterForced) {
+		if f.ID == MemberRemoved && !f.hasEnded() && len(v.List) == 1 && !has(findings, NewClusterForced) {
 			findings[i].Figures = append(slices.Clip(f.Figures),
 				"Only one member is left. If that is unintended, run this command on its host first: it may have --force-new-cluster.")
 		}
@@ -195,7 +195,7 @@ func (h Health) NextFailure(v *cluster.Verdict) string {
 	if has(h.Findings, SplitBrain) { // The verdict may cover only one of the parts.
 		return "The effect of one more failure is unknown."
 	}
-	if h.mayHaveMoreVotes() {
+	if h.mayHaveUnseenVoters() {
 		return "One more failure may cost the quorum."
 	}
 

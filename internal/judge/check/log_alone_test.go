@@ -23,8 +23,8 @@ func destroys(command string) bool {
 	return destructive.MatchString(command) || (client.MatchString(command) && !onlyReads.MatchString(command))
 }
 
-// TestALogAloneDestroysNothing goes through all steps that explain can print, on each platform.
-func TestALogAloneDestroysNothing(t *testing.T) {
+// TestLogOnlyStepsAreNotDestructive goes through all steps that explain can print, on each platform.
+func TestLogOnlyStepsAreNotDestructive(t *testing.T) {
 	harmless := map[string]bool{} // Most commands recur, and matching them is slow.
 	for _, c := range check.All() {
 		if !slices.Contains(c.Needs, check.Log) {

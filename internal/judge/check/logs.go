@@ -36,9 +36,9 @@ type LoggedMember struct {
 	SignalledAt time.Time // when the signal arrived, or zero if unknown
 }
 
-// mayBe reports whether two logs could come from the same member. Names take precedence over IDs, because a
+// mayBeSameAs reports whether two logs could come from the same member. Names take precedence over IDs, because a
 // replaced member gets a new ID.
-func (w LoggedMember) mayBe(other LoggedMember) bool {
+func (w LoggedMember) mayBeSameAs(other LoggedMember) bool {
 	if w.Name != "" && other.Name != "" {
 		return w.Name == other.Name
 	}
@@ -83,7 +83,7 @@ func (l Logs) ShowWhyItStopped(member string) bool {
 // to be running, or "" if there is none.
 func (l Logs) MemberThatIsDown(v *cluster.Verdict) string {
 	for _, w := range l.Members {
-		if m := l.live(v, w.Label); m != nil && !runs(m) {
+		if m := l.liveMember(v, w.Label); m != nil && !isUp(m) {
 			return m.Label
 		}
 	}
@@ -110,7 +110,7 @@ func (id ID) FollowsProbes() bool {
 func (l Logs) WithRepeated(concluded []Finding) []Finding {
 	i := slices.IndexFunc(concluded, func(f Finding) bool {
 		symptom := f.ID.Has(Connection|Slowness) || slices.Contains([]ID{CauseUnknown, MemberWaitsForPeers, MemberStopped, ContainerEnds}, f.ID)
-		return symptom && !f.over() && (f.ExplainedBy == "" || f.ID == CauseUnknown)
+		return symptom && !f.hasEnded() && (f.ExplainedBy == "" || f.ID == CauseUnknown)
 	})
 	if i < 0 {
 		return concluded
@@ -125,8 +125,8 @@ func (l Logs) WithRepeated(concluded []Finding) []Finding {
 
 var inLog = []Source{Log}
 
-// logLasts is how long a logged problem counts as ongoing, unless the live evidence shows otherwise.
-const logLasts = 10 * time.Minute
+// maxLogAge is how long a logged problem counts as ongoing, unless the live evidence shows otherwise.
+const maxLogAge = 10 * time.Minute
 
 // Beside reconciles the log findings with live evidence from the cluster. It returns the updated findings,
 // and notes for the user.
@@ -144,54 +144,54 @@ func (l Logs) Beside(e *Evidence) (findings []Finding, notes []string) {
 		if i < len(l.LastSeen) && !l.LastSeen[i].IsZero() && l.LastSeen[i].Before(last) {
 			last = l.LastSeen[i]
 		}
-		m, foreign := l.live(v, f.Member), l.writer(f.Member).foreignTo(v) && f.ID != ClusterIDMismatch
-		if !f.over() && (foreign || e.showsOver(f, m, last)) {
+		m, foreign := l.liveMember(v, f.Member), l.loggedMember(f.Member).foreignTo(v) && f.ID != ClusterIDMismatch
+		if !f.hasEnded() && (foreign || e.showsResolved(f, m, last)) {
 			f.Ended = last
 		}
 
-		if f.ID == MemberRemoved && !f.over() && l.stillListed(v, f.Member) {
+		if f.ID == MemberRemoved && !f.hasEnded() && l.stillListed(v, f.Member) {
 			f.Text = "Member " + m.Label + " has logged that it was removed, but its ID is in the member list."
-			f.mend = do("Keep its data. Unless it has since been added again, " + proxyRejects + " Then start the member.")
+			f.fixSteps = do("Keep its data. Unless it has since been added again, " + proxyForbiddenText + " Then start the member.")
 		}
 
 		if m != nil {
 			f.Member = m.Label
-		} else if !l.writer(f.Member).onThisHost {
+		} else if !l.loggedMember(f.Member).onThisHost {
 			f.Member = ""
 		}
-		if !f.over() {
+		if !f.hasEnded() {
 			f = e.withLivePeers(f)
 		}
 		findings = append(findings, f)
 	}
-	return slices.Concat(findings, l.signals(e), l.otherReleases(e)), slices.Concat(l.notesOnWriters(v), l.Notes)
+	return slices.Concat(findings, l.signals(e), l.loggedOnlyReleases(e)), slices.Concat(l.identityNotes(v), l.Notes)
 }
 
 // stillListed reports whether the log's member ID is in a member list that a quorum has confirmed.
 func (l Logs) stillListed(v *cluster.Verdict, label string) bool {
-	m := l.live(v, label)
-	return m != nil && m.ID == parseID(l.writer(label).ID) && cluster.IsFalse(v.MembershipStale) && cluster.FindMember(v.List, m.ID).PeerURLs != nil
+	m := l.liveMember(v, label)
+	return m != nil && m.ID == parseID(l.loggedMember(label).ID) && cluster.IsFalse(v.MembershipStale) && cluster.FindMember(v.List, m.ID).PeerURLs != nil
 }
 
-// showsOver reports whether a problem from a log has ended, judging by its age and the live evidence. m is
+// showsResolved reports whether a problem from a log has ended, judging by its age and the live evidence. m is
 // nil if the finding's member was not identified.
-func (e *Evidence) showsOver(f Finding, m *cluster.Member, last time.Time) bool {
+func (e *Evidence) showsResolved(f Finding, m *cluster.Member, last time.Time) bool {
 	v := &e.Verdict
-	old := e.Now.Sub(last) > logLasts
-	allRun := len(v.Members) > 0 && !slices.ContainsFunc(v.Members, func(m cluster.Member) bool { return !runs(&m) })
+	old := e.Now.Sub(last) > maxLogAge
+	allRun := len(v.Members) > 0 && !slices.ContainsFunc(v.Members, func(m cluster.Member) bool { return !isUp(&m) })
 
 	switch {
 	case f.ID == AlarmActive:
 		return slices.ContainsFunc(v.Members, func(m cluster.Member) bool { return m.Alarms != nil })
 	case f.ID == NewClusterForced:
-		return len(v.List) > 1 && runs(m) && !cluster.IsTrue(v.SplitBrain.Leaders)
+		return len(v.List) > 1 && isUp(m) && !cluster.IsTrue(v.SplitBrain.Leaders)
 	case f.ID == DataInconsistent:
 		return cluster.IsFalse(e.Diverged) // Inconsistent data does not heal over time.
-	case f.aboutPeerConnections() && (len(f.Peers) == 0 || e.allTakePart()):
+	case f.aboutPeerConnections() && (len(f.Peers) == 0 || e.allInQuorum()):
 		return true
-	case f.ID == PeerDown && runs(m):
+	case f.ID == PeerDown && isUp(m):
 		return old || !e.refusesPeers(m)
-	case f.ID.Has(Stops) && runs(m):
+	case f.ID.Has(Stops) && isUp(m):
 		return true
 	case m == nil && f.dataIsLost() && allRun:
 		return true
@@ -200,10 +200,10 @@ func (e *Evidence) showsOver(f Finding, m *cluster.Member, last time.Time) bool 
 	}
 
 	// While a member is down, its last log lines still explain why, however old they are.
-	return old && (runs(m) || m == nil && allRun)
+	return old && (isUp(m) || m == nil && allRun)
 }
 
-func runs(m *cluster.Member) bool { return m != nil && cluster.IsTrue(m.Up) }
+func isUp(m *cluster.Member) bool { return m != nil && cluster.IsTrue(m.Up) }
 
 func alarmIsActive(v *cluster.Verdict, kind string) bool {
 	for alarm := range v.ActiveAlarms {
@@ -214,8 +214,8 @@ func alarmIsActive(v *cluster.Verdict, kind string) bool {
 	return false
 }
 
-// writer returns the logged member with the given label. Any other label is treated as a peer's ID, and may be empty.
-func (l Logs) writer(label string) LoggedMember {
+// loggedMember returns the logged member with the given label. Any other label is treated as a peer's ID, and may be empty.
+func (l Logs) loggedMember(label string) LoggedMember {
 	for _, w := range l.Members {
 		if w.Label == label {
 			return w
@@ -229,12 +229,12 @@ func (l Logs) versionOf(label string) string {
 	if label == "" && len(l.Members) == 1 {
 		return l.Members[0].Version
 	}
-	return l.writer(label).Version
+	return l.loggedMember(label).Version
 }
 
-// live returns the live member that corresponds to a label in the logs, or nil if there is none.
-func (l Logs) live(v *cluster.Verdict, label string) *cluster.Member {
-	w := l.writer(label)
+// liveMember returns the live member that corresponds to a label in the logs, or nil if there is none.
+func (l Logs) liveMember(v *cluster.Verdict, label string) *cluster.Member {
+	w := l.loggedMember(label)
 	if label == "" || w.foreignTo(v) {
 		return nil
 	}
@@ -256,11 +256,11 @@ func (l Logs) live(v *cluster.Verdict, label string) *cluster.Member {
 // mayBeVoterThatIsDown reports whether, given the live evidence, the log could come from a voting member that
 // is down.
 func (l Logs) mayBeVoterThatIsDown(v *cluster.Verdict, label string) bool {
-	if m := l.live(v, label); m != nil {
-		return !runs(m) && !m.Learner
+	if m := l.liveMember(v, label); m != nil {
+		return !isUp(m) && !m.Learner
 	}
 
-	w := l.writer(label)
+	w := l.loggedMember(label)
 	notListed := len(v.List) > 0 && (w.ID != "" || w.Name != "")
 	return !notListed && !w.foreignTo(v)
 }
@@ -279,14 +279,14 @@ func parseID(hex string) cluster.ID {
 	return cluster.ID(id)
 }
 
-// otherReleases returns the version findings for releases that appear in the logs but that no live member
+// loggedOnlyReleases returns the version findings for releases that appear in the logs but that no live member
 // reports, such as the release of a crashed member.
-func (l Logs) otherReleases(e *Evidence) []Finding {
+func (l Logs) loggedOnlyReleases(e *Evidence) []Finding {
 	var logged []LoggedMember
 	for _, w := range l.Members {
-		m := l.live(&e.Verdict, w.Label)
-		reported := slices.ContainsFunc(e.running(), func(r Running) bool { return r.Version == w.Version })
-		if reported || runs(m) || w.foreignTo(&e.Verdict) {
+		m := l.liveMember(&e.Verdict, w.Label)
+		reported := slices.ContainsFunc(e.runningVersions(), func(r Running) bool { return r.Version == w.Version })
+		if reported || isUp(m) || w.foreignTo(&e.Verdict) {
 			continue
 		}
 
@@ -306,7 +306,7 @@ func OfLoggedReleases(writers []LoggedMember) []Finding {
 		r := Running{Member: w.Label, Version: w.Version}
 		all = append(all, r)
 
-		endsLater := func(other LoggedMember) bool { return other.LastLine.Sub(w.LastLine) > logLasts }
+		endsLater := func(other LoggedMember) bool { return other.LastLine.Sub(w.LastLine) > maxLogAge }
 		if w.LastLine.IsZero() || !slices.ContainsFunc(writers, endsLater) {
 			latest = append(latest, r)
 		}
@@ -317,11 +317,11 @@ func OfLoggedReleases(writers []LoggedMember) []Finding {
 	return append(skew, rest...)
 }
 
-// notesOnWriters returns a note for each log whose label does not directly match a member of the cluster.
-func (l Logs) notesOnWriters(v *cluster.Verdict) (notes []string) {
+// identityNotes returns a note for each log whose label does not directly match a member of the cluster.
+func (l Logs) identityNotes(v *cluster.Verdict) (notes []string) {
 	for _, w := range l.Members {
 		note := ""
-		switch m := l.live(v, w.Label); {
+		switch m := l.liveMember(v, w.Label); {
 		case w.foreignTo(v):
 			note = "is from another cluster, with ID " + w.ClusterID + ", so its findings are only listed as past events"
 		case w.onThisHost, m != nil && m.Label == w.Label:

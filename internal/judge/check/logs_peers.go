@@ -25,33 +25,33 @@ func (f Finding) aboutPeerConnections() bool {
 func (e *Evidence) withLivePeers(f Finding) Finding {
 	// Our requests to a member that is waiting for its peers time out, so its log is the only evidence about
 	// those peers.
-	f.cutsOff = len(f.Peers) > 0 && len(e.Verdict.Members) == 0 && allFailWith(e.Verdict.Failed, cluster.ReasonTimeout)
+	f.partitionsMembers = len(f.Peers) > 0 && len(e.Verdict.Members) == 0 && allFailWith(e.Verdict.Failed, cluster.ReasonTimeout)
 
 	for id := range f.Peers {
 		switch peer := e.Verdict.Member(parseID(id)); {
 		case peer == nil:
 		case f.ID == PeerDown: // A peer that is down causes refused connections, not the reverse.
-			f.cutsOff = f.cutsOff || runs(peer) && peer.Label == f.Member
-		case e.hostIsSilent(peer):
-			f.cutsOff = true
-			f.silentPeers = append(f.silentPeers, peer.Label)
-		case runs(peer):
-			f.cutsOff = true
+			f.partitionsMembers = f.partitionsMembers || isUp(peer) && peer.Label == f.Member
+		case e.hostIsUnreachable(peer):
+			f.partitionsMembers = true
+			f.unreachablePeers = append(f.unreachablePeers, peer.Label)
+		case isUp(peer):
+			f.partitionsMembers = true
 		}
 	}
 	return f
 }
 
-// cutsOffFrom reports whether the logged connection failures in f explain the given finding.
-func (f Finding) cutsOffFrom(effect *Finding) bool {
+// explainsByPartition reports whether the logged connection failures in f explain the given finding.
+func (f Finding) explainsByPartition(effect *Finding) bool {
 	if slices.Contains([]ID{MemberDown, MemberUnknown, MemberUnstarted}, effect.ID) {
-		return slices.Contains(f.silentPeers, effect.Member)
+		return slices.Contains(f.unreachablePeers, effect.Member)
 	}
-	return f.cutsOff && slices.Contains(whenCutOff, effect.ID) && !effect.byOutage
+	return f.partitionsMembers && slices.Contains(whenCutOff, effect.ID) && !effect.dueToOutage
 }
 
-// allTakePart reports whether every member is confirmed to be in contact with the quorum.
-func (e *Evidence) allTakePart() bool {
+// allInQuorum reports whether every member is confirmed to be in contact with the quorum.
+func (e *Evidence) allInQuorum() bool {
 	apart := func(m cluster.Member) bool { return !cluster.IsTrue(m.Confirmed) }
 	return len(e.Verdict.Members) > 0 && !slices.ContainsFunc(e.Verdict.Members, apart)
 }
@@ -62,9 +62,9 @@ func (e *Evidence) refusesPeers(m *cluster.Member) bool {
 	return closed && port.Failure.Reason == cluster.ReasonRefused
 }
 
-// reachThePeer returns the steps for a peer that cannot be connected to. They test the port, because a
+// testPeerConnection returns the steps for a peer that cannot be connected to. They test the port, because a
 // firewall that blocks it often allows ping.
-func reachThePeer(f Finding) []display.Step {
+func testPeerConnection(f Finding) []display.Step {
 	switch {
 	case f.ExplainedBy != "":
 		return nil
@@ -76,11 +76,11 @@ func reachThePeer(f Finding) []display.Step {
 		"Test the port from the host that logged the error:", testPeers(f, testPort+"HOST PORT")...)
 }
 
-func findOutWhoRefuses(s *Situation, f Finding) []display.Step {
+func investigateRefusingPeer(s *Situation, f Finding) []display.Step {
 	switch {
 	case f.ExplainedBy != "":
 		return nil
-	case f.cutsOff:
+	case f.partitionsMembers:
 		return do("Check that each peer is running and listening on its peer URL, and that no firewall is rejecting connections to it. "+
 			"Test the port from the host that logged the error:", testPeers(f, testPort+"HOST PORT")...)
 	}

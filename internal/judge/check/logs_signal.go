@@ -25,8 +25,8 @@ func (l Logs) signals(e *Evidence) (found []Finding) {
 		}
 
 		f := Finding{ID: Killed, Severity: cluster.Warning, Source: Log, Detail: bySignal, Since: w.SignalledAt}
-		switch m := l.live(v, w.Label); {
-		case m != nil && (runs(m) || e.peerPortOpen(m)):
+		switch m := l.liveMember(v, w.Label); {
+		case m != nil && (isUp(m) || e.peerPortOpen(m)):
 			continue
 		case m != nil:
 			f.Member = m.Label
@@ -61,9 +61,9 @@ func (in *inspection) withSignal(ofHost, logged []Finding) (_, _ []Finding) {
 	return ofHost, slices.DeleteFunc(slices.Clone(logged), isSignal)
 }
 
-// findTheSender returns the steps for finding out what sent a member its shutdown signal, which etcd itself
+// findSignalSender returns the steps for finding out what sent a member its shutdown signal, which etcd itself
 // cannot log.
-func findTheSender(s *Situation, site platform.Site, at time.Time) []display.Step {
+func findSignalSender(s *Situation, site platform.Site, at time.Time) []display.Step {
 	suspects := "a user, a package upgrade, a reboot, or its supervisor after a failed health check."
 	if site.Manifest != "" {
 		suspects = "the kubelet stops a static pod if its liveness probe fails, its manifest changes or its sandbox is recreated. " +

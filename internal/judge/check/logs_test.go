@@ -8,7 +8,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-func TestLogsBesideLiveEvidence(t *testing.T) {
+func TestReconcileMatchesLogsToLiveMembers(t *testing.T) {
 	now := time.Date(2026, 3, 4, 11, 12, 0, 0, time.UTC)
 	e := &Evidence{Now: now, Verdict: cluster.Verdict{
 		ClusterIDs: []cluster.ID{0xc1},
@@ -42,7 +42,7 @@ func TestLogsBesideLiveEvidence(t *testing.T) {
 		l := Logs{Findings: []Finding{f}, LastSeen: []time.Time{now.Add(-c.age)}, Members: []LoggedMember{c.writer}}
 
 		found, notes := l.Beside(e)
-		if len(found) != 1 || found[0].Member != c.member || found[0].over() != c.over || !strings.Contains(strings.Join(notes, " "), c.note) {
+		if len(found) != 1 || found[0].Member != c.member || found[0].hasEnded() != c.over || !strings.Contains(strings.Join(notes, " "), c.note) {
 			t.Errorf("%s: got %+v, %q", name, found, notes)
 		}
 		if state := (Health{}).With(found...).State; state != cluster.Healthy {
@@ -52,7 +52,7 @@ func TestLogsBesideLiveEvidence(t *testing.T) {
 }
 
 // etcd also logs that it was removed if a proxy rejects its requests.
-func TestRemovalIsHeldAgainstTheList(t *testing.T) {
+func TestLoggedRemovalIsCheckedAgainstMemberList(t *testing.T) {
 	for name, c := range map[string]struct {
 		id    string
 		stale bool

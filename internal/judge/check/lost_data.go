@@ -24,12 +24,12 @@ const (
 	MemberRemoved       ID = "member_removed"
 )
 
-const replaceAMember = "EtcdMemberDown#replace-a-member"
+const replaceMemberRunbook = "EtcdMemberDown#replace-a-member"
 
-var lostData = subject{name: LostData, checks: stopping(LosesData, replaceAMember, []Check{
+var lostData = subject{name: LostData, checks: fatalChecks(LosesData, replaceMemberRunbook, []Check{
 	{
 		ID: MissingSnapshot, Meaning: "A member's database is missing or older than its last raft snapshot.",
-		Steps: leastLoss(func(s *Situation, f Finding) []display.Step {
+		Steps: preferKeepingData(func(s *Situation, f Finding) []display.Step {
 			if s.LogAlone {
 				return append(recoverData(s, f), display.Do("If this happens during a restore, the old data is to blame, not the backup."))
 			}
@@ -38,38 +38,38 @@ var lostData = subject{name: LostData, checks: stopping(LosesData, replaceAMembe
 	},
 	{
 		ID: CorruptWAL, Meaning: "A member's write-ahead log or one of its snapshot files is damaged or incomplete.",
-		Steps: leastLoss(recoverData),
+		Steps: preferKeepingData(recoverData),
 	},
-	{ID: LostLog, Meaning: "A member is missing raft entries that it had acknowledged.", Steps: leastLoss(recoverData)},
-	{ID: CorruptDatabase, Meaning: "A member's database file is damaged.", Steps: leastLoss(recoverData)},
-	{ID: MembershipDamaged, Meaning: "The member list stored in a member's data is damaged or inconsistent.", Steps: leastLoss(recoverData)},
+	{ID: LostLog, Meaning: "A member is missing raft entries that it had acknowledged.", Steps: preferKeepingData(recoverData)},
+	{ID: CorruptDatabase, Meaning: "A member's database file is damaged.", Steps: preferKeepingData(recoverData)},
+	{ID: MembershipDamaged, Meaning: "The member list stored in a member's data is damaged or inconsistent.", Steps: preferKeepingData(recoverData)},
 	{
 		ID: AlreadyBootstrapped, Meaning: "A member that has run before was started with an empty data directory.",
-		Steps: leastLoss(recoverData),
+		Steps: preferKeepingData(recoverData),
 	},
 	{
 		ID: MemberRemoved, Meaning: "A member was removed from the cluster.", Runbook: "EtcdMemberDown#add-a-removed-member-again",
-		Steps: addAgain,
+		Steps: readdMember,
 	},
 })}
 
-// proxyRejects describes a false removal: checkPostResponse in etcd's rafthttp treats any 403 response as a
+// proxyForbiddenText describes a false removal: checkPostResponse in etcd's rafthttp treats any 403 response as a
 // sign that the member was removed.
-const proxyRejects = "a proxy returned 403 Forbidden in place of its peers. Add their addresses to the member's NO_PROXY."
+const proxyForbiddenText = "a proxy returned 403 Forbidden in place of its peers. Add their addresses to the member's NO_PROXY."
 
-func addAgain(s *Situation, f Finding) []display.Step {
+func readdMember(s *Situation, f Finding) []display.Step {
 	if s.LogAlone {
-		return diagnoseFirst("Keep its data. If the member list still has its ID, " + proxyRejects)
+		return diagnoseFirst("Keep its data. If the member list still has its ID, " + proxyForbiddenText)
 	}
 
-	step, platformReplaces := s.where().Replace()
+	step, platformReplaces := s.useSite().Replace()
 	if !platformReplaces {
 		step = display.Do("If it should be a member, stop it, move its data aside, and add it again. Otherwise, prevent it from starting:",
-			s.setAside(f.Member, s.addCommand(f.Member))...)
+			s.moveDataAside(f.Member, s.addCommand(f.Member))...)
 	}
 
 	if f.Source == Log && !cluster.IsFalse(s.Verdict.MembershipStale) {
-		step.Text = "Continue only if its ID is not in the member list. Otherwise, " + proxyRejects + " " + step.Text
+		step.Text = "Continue only if its ID is not in the member list. Otherwise, " + proxyForbiddenText + " " + step.Text
 	}
 	return []display.Step{step}
 }
@@ -81,7 +81,7 @@ func recoverData(s *Situation, f Finding) []display.Step {
 		return diagnoseFirst("Keep every member's data directory.")
 	}
 
-	lost := s.withoutData()
+	lost := s.countWithoutData()
 	voters, known := s.voters().Get()
 	replace := s.replaceCommand(f.Member)
 	own, platformReplaces := s.site.Replace()
@@ -91,7 +91,7 @@ func recoverData(s *Situation, f Finding) []display.Step {
 		s.usedSite = true
 		return do("The other members have a quorum. "+own.Text, own.Commands...)
 	case cluster.IsTrue(s.Verdict.HasQuorum):
-		return do("The other members have a quorum. Stop this one, move its data aside, and replace it:", s.setAside(f.Member, replace)...)
+		return do("The other members have a quorum. Stop this one, move its data aside, and replace it:", s.moveDataAside(f.Member, replace)...)
 	case s.tooManyWithoutData() && lost == 1 && !s.Verdict.Voters.OK: // The member may have stopped before reading the whole member list.
 		return s.recoverCluster("The log shows only " + display.Count(voters, "voting member") + ". If the cluster has more, and they have a quorum, " +
 			"replace this one as the runbook describes. Otherwise no quorum is left.")
@@ -142,16 +142,16 @@ func (s *Situation) repairQuorum() (text, command string) {
 	}
 }
 
-// withoutData returns a lower bound on the number of members with unusable data. Two logs may come from the
+// countWithoutData returns a lower bound on the number of members with unusable data. Two logs may come from the
 // same member, so they count separately only if their members are known to differ.
-func (s *Situation) withoutData() int {
+func (s *Situation) countWithoutData() int {
 	var counted []LoggedMember
 	count := func(w LoggedMember, live *cluster.Member) {
 		if live != nil && live.ID != 0 {
 			w.ID = live.ID.String()
 			w.Name = cmp.Or(cluster.FindMember(s.Verdict.List, live.ID).Name, w.Name)
 		}
-		if !slices.ContainsFunc(counted, w.mayBe) {
+		if !slices.ContainsFunc(counted, w.mayBeSameAs) {
 			counted = append(counted, w)
 		}
 	}
@@ -163,7 +163,7 @@ func (s *Situation) withoutData() int {
 	}
 	for _, f := range s.Logs.Findings {
 		if f.dataIsLost() && s.Logs.mayBeVoterThatIsDown(&s.Verdict, f.Member) {
-			count(s.Logs.writer(f.Member), s.Logs.live(&s.Verdict, f.Member))
+			count(s.Logs.loggedMember(f.Member), s.Logs.liveMember(&s.Verdict, f.Member))
 		}
 	}
 	return len(counted)
@@ -172,7 +172,7 @@ func (s *Situation) withoutData() int {
 // tooManyWithoutData reports whether too few members have usable data to form a quorum.
 func (s *Situation) tooManyWithoutData() bool {
 	voters, known := s.voters().Get()
-	return known && 2*s.withoutData() >= voters
+	return known && 2*s.countWithoutData() >= voters
 }
 
 func (s *Situation) voters() cluster.Opt[int] {
@@ -183,9 +183,9 @@ func (s *Situation) voters() cluster.Opt[int] {
 	return cmp.Or(s.Verdict.Voters, stored, s.Logs.Voters)
 }
 
-// setAside returns the commands that stop a member on this host, move its data aside and then run add. If the
+// moveDataAside returns the commands that stop a member on this host, move its data aside and then run add. If the
 // member's installation is not known, it returns only add.
-func (s *Situation) setAside(label, add string) []string {
+func (s *Situation) moveDataAside(label, add string) []string {
 	m := s.onThisHost(label)
 	if m == nil || !m.Site.Known() || m.Site.DataDir == "" {
 		return []string{add}
@@ -213,7 +213,7 @@ func (s *Situation) setAside(label, add string) []string {
 
 // hasLostData reports whether the member's data is unusable, so that restarting it would not help.
 func (s *Situation) hasLostData(member string) bool {
-	return slices.ContainsFunc(s.findings, func(f Finding) bool { return f.Member == member && f.dataIsLost() && !f.over() })
+	return slices.ContainsFunc(s.findings, func(f Finding) bool { return f.Member == member && f.dataIsLost() && !f.hasEnded() })
 }
 
 // dataIsLost reports whether the finding shows that a member's data is unusable. It excludes removed members,

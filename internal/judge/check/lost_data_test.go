@@ -21,7 +21,7 @@ func logsOf(id check.ID, writers ...check.LoggedMember) (l check.Logs) {
 	return l
 }
 
-func TestPlanFitsTheLogsAndTheMembers(t *testing.T) {
+func TestPlanChoosesReplacementOrQuorumRepair(t *testing.T) {
 	m2, m3 := check.LoggedMember{ID: "2"}, check.LoggedMember{ID: "3"}
 	foreign, removed := check.LoggedMember{ID: "3", ClusterID: "c2"}, check.LoggedMember{ID: "f"}
 	noQuorum := Of(Leaderless, Killed, Killed)
@@ -63,7 +63,7 @@ func TestOneLogDoesNotProveALostQuorum(t *testing.T) {
 	}
 }
 
-func TestReplacementNamesTheListedMember(t *testing.T) {
+func TestReplaceCommandUsesNameFromMemberList(t *testing.T) {
 	renamed := flags("--name=new", "--initial-cluster=new="+peerURL+twoPeers)
 	withoutID := stored(func(d *host.Stored) { d.ID, d.Members = 0, nil })
 
@@ -79,7 +79,7 @@ func TestReplacementNamesTheListedMember(t *testing.T) {
 	}
 }
 
-func TestReplacementAsksTheOtherMembers(t *testing.T) {
+func TestReplaceCommandUsesOtherEndpoints(t *testing.T) {
 	const local = "etcd-monitor ctl --local"
 	advertised := stored(func(d *host.Stored) {
 		for i, m := range d.Members {

@@ -12,14 +12,14 @@ import (
 
 // addCommand returns the command that adds a removed member again.
 func (s *Situation) addCommand(label string) string {
-	name, peerURLs := s.joinsAs(label)
+	name, peerURLs := s.nameAndPeerURLs(label)
 	return s.ctlWithout(label) + " member add " + name + " --peer-urls=" + peerURLs + " --promote"
 }
 
 // replaceCommand returns the command that replaces a member with an empty one.
 func (s *Situation) replaceCommand(label string) string {
-	name, peerURLs := s.joinsAs(label)
-	listed := s.listedAs(label)
+	name, peerURLs := s.nameAndPeerURLs(label)
+	listed := s.memberListEntry(label)
 	isNamesake := func(other cluster.ListedMember) bool { return other.Name == listed.Name && other.ID != listed.ID }
 
 	var old string
@@ -34,23 +34,23 @@ func (s *Situation) replaceCommand(label string) string {
 	return s.ctlWithout(label) + " member replace " + old + " " + name + " --peer-urls=" + peerURLs
 }
 
-// joinsAs returns the shell-quoted name and peer URLs that a member will use at its next start, with
+// nameAndPeerURLs returns the shell-quoted name and peer URLs that a member will use at its next start, with
 // placeholders for unknown values.
-func (s *Situation) joinsAs(label string) (name, peerURLs string) {
+func (s *Situation) nameAndPeerURLs(label string) (name, peerURLs string) {
 	if m := s.onThisHost(label); m != nil {
 		name, peerURLs = m.Settings.Value("name"), m.Settings.Value(advertisedToPeers)
 	}
 
-	listed := s.listedAs(label)
-	name = cmp.Or(name, listed.Name, s.Logs.writer(label).Name, "NAME")
+	listed := s.memberListEntry(label)
+	name = cmp.Or(name, listed.Name, s.Logs.loggedMember(label).Name, "NAME")
 	peerURLs = cmp.Or(peerURLs, strings.Join(listed.PeerURLs, ","), "URL")
 	return display.ShellQuote(name), display.ShellQuote(peerURLs)
 }
 
-// listedAs returns a member's entry in the member list, or the zero value. It does not match by name, because
+// memberListEntry returns a member's entry in the member list, or the zero value. It does not match by name, because
 // a log's label may be a host or file name, and the configured name may have changed since the member last
 // ran.
-func (s *Situation) listedAs(label string) cluster.ListedMember {
+func (s *Situation) memberListEntry(label string) cluster.ListedMember {
 	if live := s.member(label); live != nil {
 		return cluster.FindMember(s.Verdict.List, live.ID)
 	}
@@ -66,7 +66,7 @@ func (s *Situation) listedAs(label string) cluster.ListedMember {
 	// Skip listed members that are responding: this member's settings may have been copied from one of them.
 	for _, url := range host.Texts(m.Settings.URLs(advertisedToPeers)) {
 		for _, listed := range s.Verdict.List {
-			if slices.Contains(listed.PeerURLs, url) && !runs(s.Verdict.Member(listed.ID)) {
+			if slices.Contains(listed.PeerURLs, url) && !isUp(s.Verdict.Member(listed.ID)) {
 				return listed
 			}
 		}
@@ -102,7 +102,7 @@ func (s *Situation) otherVoters(label string) []string {
 	}
 
 	var running, advertised []string
-	own := s.listedAs(label).ID
+	own := s.memberListEntry(label).ID
 	for _, listed := range list {
 		if listed.ID == own || listed.IsLearner {
 			continue
@@ -113,7 +113,7 @@ func (s *Situation) otherVoters(label string) []string {
 		if answeredAt := s.Endpoints[listed.ID]; answeredAt != "" {
 			endpoint = []string{cluster.SafeEndpoint(answeredAt)}
 		}
-		if runs(s.Verdict.Member(listed.ID)) {
+		if isUp(s.Verdict.Member(listed.ID)) {
 			running = append(running, endpoint...)
 		}
 	}

@@ -22,50 +22,50 @@ const (
 )
 
 var (
-	// withoutAVote lists the findings that can follow when a voting member is not participating.
-	withoutAVote = []ID{QuorumLost, NoFaultTolerance, TooFewMembers}
-	// aboutVotes lists the findings that only a voting member can cause, never a learner.
-	aboutVotes = slices.Concat(withoutAVote, []ID{QuorumUnknown, ToleranceUnknown, ClientsLockedOut})
+	// whenVoterMissing lists the findings that can follow when a voting member is not participating.
+	whenVoterMissing = []ID{QuorumLost, NoFaultTolerance, TooFewMembers}
+	// voterOnlyEffects lists the findings that only a voting member can cause, never a learner.
+	voterOnlyEffects = slices.Concat(whenVoterMissing, []ID{QuorumUnknown, ToleranceUnknown, ClientsLockedOut})
 )
 
 var members = subject{name: Members, detectors: []func(*search){eachMember(findMemberState), eachMember(findLearner)}, checks: []Check{
 	{
 		ID: MemberUnstarted, Meaning: "A member was added but has never joined.", Needs: []Source{ClientAPI},
 		Traits: DecidesHealth | Outage | Connection | Steady, Alert: "EtcdMemberUnstarted",
-		Explains: slices.Concat(withoutAVote, []ID{QuorumUnknown, CauseUnknown}), Steps: startOrRemove,
+		Explains: slices.Concat(whenVoterMissing, []ID{QuorumUnknown, CauseUnknown}), Steps: startOrRemove,
 	},
 	{
 		ID: MemberDown, Meaning: "A member that should be reachable, or that a peer has lost too, is not responding.", Needs: []Source{ClientAPI},
 		Traits: DecidesHealth | Outage | Connection | Steady, Alert: "EtcdMemberDown",
-		Explains: slices.Concat(withoutAVote, []ID{CauseUnknown, PeerDown}), Steps: findOutWhyItIsDown,
+		Explains: slices.Concat(whenVoterMissing, []ID{CauseUnknown, PeerDown}), Steps: investigateMemberDown,
 	},
 	{
 		ID: PartitionSuspected, Meaning: "A member is responding but is not part of the quorum.", Needs: []Source{ClientAPI},
 		Traits: DecidesHealth | Connection | Steady, Alert: "EtcdNetworkPartition", Kinds: []string{"network_partition"},
-		Explains: slices.Concat(withoutAVote, []ID{CauseUnknown}),
-		Steps: fixed("Check which leader the member follows, then test the connections between the peers (port 2380) in both directions:",
+		Explains: slices.Concat(whenVoterMissing, []ID{CauseUnknown}),
+		Steps: fixedStep("Check which leader the member follows, then test the connections between the peers (port 2380) in both directions:",
 			showStatus),
 	},
 	{
 		ID: MemberUnknown, Meaning: "A member is not returning its status, but there is no proof that it is down.", Needs: []Source{ClientAPI},
 		Traits: DecidesHealth | Outage | Connection | Steady, Explains: []ID{QuorumUnknown, ToleranceUnknown}, Steps: reachAllMembers,
-		NoAlert: onlyUnknown,
+		NoAlert: onlyVisibilityGap,
 	},
 	{
 		ID: MemberUnconfirmed, Meaning: "A member is responding and has a leader but cannot serve linearizable reads.",
 		Needs:  []Source{ClientAPI},
 		Traits: DecidesHealth | Connection | Steady, Explains: []ID{NoFaultTolerance, ToleranceUnknown},
-		Steps: fixed("Check which leader the member follows:", showStatus),
+		Steps: fixedStep("Check which leader the member follows:", showStatus),
 		Alert: CatchAll,
 	},
 	{
 		ID: Learner, Meaning: "A member is a learner.", Needs: []Source{ClientAPI}, Alert: "EtcdLearnerStuck", Kinds: []string{"learner_stuck"},
 		Limits: fmt.Sprintf("A learner has caught up if it is at most %d raft entries behind.", cluster.MaxCaughtUpLag), Steps: promoteIfCaughtUp,
 	},
-	byRule("member_restarting", "EtcdMemberRestarting", "A member keeps restarting."),
-	byRule("membership_changed", "EtcdMembershipChanged", "A member was added, removed or promoted."),
-	byRule("revision_lag", "EtcdRevisionLag", "A member is falling behind the others."),
-	byRule("file_descriptors_near_limit", "EtcdFileDescriptorsNearLimit", "A member is running out of file descriptors."),
+	ruleOnlyCheck("member_restarting", "EtcdMemberRestarting", "A member keeps restarting."),
+	ruleOnlyCheck("membership_changed", "EtcdMembershipChanged", "A member was added, removed or promoted."),
+	ruleOnlyCheck("revision_lag", "EtcdRevisionLag", "A member is falling behind the others."),
+	ruleOnlyCheck("file_descriptors_near_limit", "EtcdFileDescriptorsNearLimit", "A member is running out of file descriptors."),
 }}
 
 func findMemberState(s *search, m *cluster.Member) {
@@ -74,7 +74,7 @@ func findMemberState(s *search, m *cluster.Member) {
 	case !m.Started && s.peerPortOpen(m):
 		f := s.add(MemberUnstarted, cluster.Warning, m.Label,
 			"Member %s was added but has not finished joining. Its peer port accepts connections.", m.Label)
-		f.Figures, f.runs = s.peerPortFigures(m), true
+		f.Figures, f.mayBeRunning = s.peerPortFigures(m), true
 		f.briefs = []string{"A new member has not finished joining, although its peer port is open."}
 	case !m.Started:
 		s.add(MemberUnstarted, cluster.Warning, m.Label,
@@ -105,14 +105,14 @@ func findMemberState(s *search, m *cluster.Member) {
 	}
 
 	if len(s.found) > before {
-		s.found[before].learner, s.found[before].silent = m.Learner, s.hostIsSilent(m)
+		s.found[before].learner, s.found[before].hostUnreachable = m.Learner, s.hostIsUnreachable(m)
 	}
 }
 
 // whyUnknown explains why a member's state is unknown, based on how our requests failed.
 func (e *Evidence) whyUnknown(m *cluster.Member) string {
 	switch failed := e.failedAt(m); {
-	case e.displaced(m):
+	case e.addressTakenOver(m):
 		return "another cluster is responding at its address"
 	case allFailWith(failed, cluster.ReasonWrongMember):
 		return "another member is responding at its address"
@@ -122,14 +122,14 @@ func (e *Evidence) whyUnknown(m *cluster.Member) string {
 	return "no working endpoint was found"
 }
 
-// displaced reports whether another cluster answers at the address of a member.
-func (e *Evidence) displaced(m *cluster.Member) bool {
+// addressTakenOver reports whether another cluster answers at the address of a member.
+func (e *Evidence) addressTakenOver(m *cluster.Member) bool {
 	return slices.ContainsFunc(cluster.Responders(&e.Verdict), func(r cluster.Responder) bool { return r.InPlaceOf == m.ID })
 }
 
-// hostIsSilent reports whether a member's host is completely unresponsive, on both its peer port and its
+// hostIsUnreachable reports whether a member's host is completely unresponsive, on both its peer port and its
 // client endpoints.
-func (e *Evidence) hostIsSilent(m *cluster.Member) bool {
+func (e *Evidence) hostIsUnreachable(m *cluster.Member) bool {
 	silence := []cluster.Reason{cluster.ReasonTimeout, cluster.ReasonUnreachable, cluster.ReasonDNS}
 	answered := func(f cluster.EndpointFailure) bool { return !slices.Contains(silence, f.Failure.Reason) }
 
@@ -163,11 +163,11 @@ func addDown(s *search, m *cluster.Member) {
 		briefs = slices.Insert(briefs, 0, "Our requests are timing out.")
 	}
 
-	f := s.add(MemberDown, cluster.Warning, m.Label, "Member %s is not responding.%s", m.Label, claimWords[claim]+seen)
+	f := s.add(MemberDown, cluster.Warning, m.Label, "Member %s is not responding.%s", m.Label, claimPhrases[claim]+seen)
 	f.Claim = claim
 	f.briefs = briefs
 	f.notRunning = claim == NothingListens
-	f.runs = peerPortOpen || leads
+	f.mayBeRunning = peerPortOpen || leads
 	if s.Verdict.Up { // Otherwise, the finding about the whole cluster has the same figures.
 		f.Figures = slices.Concat(failures(failed), s.peerPortFigures(m))
 	}
@@ -188,15 +188,15 @@ func findLearner(s *search, m *cluster.Member) {
 	}
 }
 
-// findOutWhyItIsDown returns the same steps for all members that are down, so that a plan lists them once. It
+// investigateMemberDown returns the same steps for all members that are down, so that a plan lists them once. It
 // returns nil if the cause is known.
-func findOutWhyItIsDown(s *Situation, f Finding) []display.Step {
-	down := slices.DeleteFunc(s.membersWith(MemberDown), s.logShowsWhy)
+func investigateMemberDown(s *Situation, f Finding) []display.Step {
+	down := slices.DeleteFunc(s.membersWith(MemberDown), s.stopCauseKnown)
 	switch {
 	case !slices.Contains(down, f.Member):
 		return nil
 	case s.has(Unreachable):
-		return findOutWhatIsDown(s, f)
+		return investigateUnreachable(s, f)
 	}
 
 	caution, hosts := "While "+down[0]+" is down and has not been removed, etcd may refuse new members.", "its host"
@@ -206,10 +206,10 @@ func findOutWhyItIsDown(s *Situation, f Finding) []display.Step {
 	if s.has(QuorumLost) {
 		caution = "Do not remove members. Bring back " + display.List(down) + "."
 	}
-	steps := []display.Step{s.lookAtMember(caution+" On "+hosts+", check whether the process has stopped, and why:", "df -h")}
+	steps := []display.Step{s.inspectMember(caution+" On "+hosts+", check whether the process has stopped, and why:", "df -h")}
 
 	// This step comes second because a proxy, such as Docker's, also keeps the peer port of a stopped member open.
-	if f.runs && allFailWith(s.failedAt(s.member(f.Member)), cluster.ReasonRefused) {
+	if f.mayBeRunning && allFailWith(s.failedAt(s.member(f.Member)), cluster.ReasonRefused) {
 		steps = append(steps, display.Do("If it is running, compare its listen addresses (--listen-client-urls) with the endpoint, "+
 			"and check the firewall:", "ss -ltnp"))
 	}
@@ -231,8 +231,8 @@ func startOrRemove(s *Situation, f Finding) []display.Step {
 	}
 
 	switch {
-	case f.runs: // A proxy, such as Docker's, keeps the port open without a member behind it.
-		steps := []display.Step{s.lookAtMember("If the member is running, it will join once it has received the data. " +
+	case f.mayBeRunning: // A proxy, such as Docker's, keeps the port open without a member behind it.
+		steps := []display.Step{s.inspectMember("If the member is running, it will join once it has received the data. " +
 			"If it never joins, read its log and check that large packets can pass between the members (MTU). On its host:")}
 		if cluster.IsTrue(s.Verdict.HasQuorum) {
 			steps = append(steps, display.Do("If you do not need it, remove it:", remove))
@@ -254,14 +254,14 @@ func startOrRemove(s *Situation, f Finding) []display.Step {
 // reachAllMembers suggests fixing TLS and configuring an endpoint for each member. A lack of response from an
 // address that is not configured proves nothing, because the address may be on another network.
 func reachAllMembers(s *Situation, f Finding) []display.Step {
-	steps := mendHandshakes(s, s.Verdict.Failed)
+	steps := fixHandshakes(s, s.Verdict.Failed)
 	if m := s.member(f.Member); m != nil && cluster.IsTrue(m.Up) {
-		return append(steps, s.lookAtMember(onHost(f.Member)+", find out what is blocking its database, "+
+		return append(steps, s.inspectMember(onHost(f.Member)+", find out what is blocking its database, "+
 			"such as a slow disk or a defragmentation:", showDisk))
 	}
 
 	// Another endpoint would only lead to the other cluster again.
-	displaced := slices.ContainsFunc(s.Verdict.Members, func(m cluster.Member) bool { return f.canReach(m.Label) && s.displaced(&m) })
+	displaced := slices.ContainsFunc(s.Verdict.Members, func(m cluster.Member) bool { return f.canAffect(m.Label) && s.addressTakenOver(&m) })
 	if len(s.Configured) >= len(s.Verdict.List) || displaced {
 		return steps
 	}
@@ -289,7 +289,7 @@ func promoteIfCaughtUp(s *Situation, f Finding) []display.Step {
 	return do("Member "+m.Label+" has caught up. Unless it is meant to stay a learner, promote it:", promote)
 }
 
-// logShowsWhy reports whether a finding from a log or the host explains why the member is not running.
-func (s *Situation) logShowsWhy(member string) bool {
+// stopCauseKnown reports whether a finding from a log or the host explains why the member is not running.
+func (s *Situation) stopCauseKnown(member string) bool {
 	return slices.ContainsFunc(s.findings, func(f Finding) bool { return f.Member == member && f.showsWhyItStopped() })
 }

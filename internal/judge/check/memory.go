@@ -17,8 +17,8 @@ const MemoryBeyondDatabase ID = "memory_beyond_database"
 // and a key index of a similar size. Go's garbage collector doubles the live heap, and an idle member needs a
 // few tens of MiB.
 const (
-	memoryForAnyMember = 128 << 20
-	memoryPerDatabase  = 5
+	baselineMemory        = 128 << 20
+	memoryPerDatabaseByte = 5
 )
 
 var memory = subject{name: Memory, detectors: []func(*search){eachMember(findUnexplainedMemory)}, checks: []Check{
@@ -26,17 +26,17 @@ var memory = subject{name: Memory, detectors: []func(*search){eachMember(findUne
 		ID: MemoryBeyondDatabase, Meaning: "A member is using far more memory than its database size accounts for.",
 		Needs: []Source{MemberMetrics},
 		Limits: fmt.Sprintf("Reported when memory use is %s above %d times the database size.",
-			display.Bytes(memoryForAnyMember), memoryPerDatabase),
-		Runbook: "EtcdMemoryHigh", Steps: keepLessInMemory,
+			display.Bytes(baselineMemory), memoryPerDatabaseByte),
+		Runbook: "EtcdMemoryHigh", Steps: reduceMemoryUse,
 	},
-	byRule("memory_high", "EtcdMemoryHigh", "A member is using more memory than the configured limit."),
+	ruleOnlyCheck("memory_high", "EtcdMemoryHigh", "A member is using more memory than the configured limit."),
 }}
 
 func findUnexplainedMemory(s *search, m *cluster.Member) {
 	digest := s.Digests[m.ID]
 	resident, measured := digest.Value(cluster.DigestResidentMemory).Get()
 	database, reported := m.DBSize().Get()
-	if !measured || !reported || int64(resident) <= memoryForAnyMember+memoryPerDatabase*database {
+	if !measured || !reported || int64(resident) <= baselineMemory+memoryPerDatabaseByte*database {
 		return
 	}
 
@@ -51,10 +51,10 @@ func findUnexplainedMemory(s *search, m *cluster.Member) {
 	}
 }
 
-// keepLessInMemory returns the steps that reduce a member's memory use. Up to 3.5, etcd truncates the
+// reduceMemoryUse returns the steps that reduce a member's memory use. Up to 3.5, etcd truncates the
 // in-memory Raft log only when it writes a snapshot to disk. From 3.6, it does so every 100 entries
 // (server/etcdserver/server.go).
-func keepLessInMemory(s *Situation, f Finding) []display.Step {
+func reduceMemoryUse(s *Situation, f Finding) []display.Step {
 	raftLog := "The member keeps up to 100,000 writes in memory, and never fewer than the last 5,000. " +
 		"Start it with --snapshot-count=10000 or lower."
 	if m := s.member(f.Member); m != nil && m.Status != nil {

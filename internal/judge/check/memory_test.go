@@ -15,7 +15,7 @@ func resident(m Member, bytes float64) Cluster {
 	return Of(m).Metrics(1, values{cluster.DigestResidentMemory: bytes})
 }
 
-func TestMemory(t *testing.T) {
+func TestMemoryBeyondDatabaseThreshold(t *testing.T) {
 	noSize := Reports(func(s *cluster.Status) { s.DBSize = cluster.Opt[int64]{} })
 	expect(t, check.Memory, []found{
 		{"at the limit", resident(Holds(100*mib), 628*mib), ""},
@@ -26,7 +26,7 @@ func TestMemory(t *testing.T) {
 	})
 }
 
-func TestMemoryNamesTheFlagOfTheVersion(t *testing.T) {
+func TestMemoryStepNamesVersionSpecificFlag(t *testing.T) {
 	for version, flag := range map[string]string{
 		"3.4.45": "--snapshot-count=", "3.5.35": "--snapshot-count=", "3.6.0": "--snapshot-catchup-entries", "3.7.3": "--snapshot-catchup-entries",
 	} {

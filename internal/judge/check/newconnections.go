@@ -20,14 +20,14 @@ var newConnections = subject{name: Connections, detectors: []func(*search){findL
 	{
 		ID: ClientsLockedOut, Meaning: "No voting member is accepting new connections from us, although an existing connection works.",
 		Needs: []Source{ClientAPI}, Traits: DecidesHealth | Steady, Alert: "EtcdNewConnectionsFailing",
-		Steps: fixed("Do not restart clients that are still working. On another client's host, check whether the fault affects only etcd-monitor:",
+		Steps: fixedStep("Do not restart clients that are still working. On another client's host, check whether the fault affects only etcd-monitor:",
 			"etcdctl endpoint health"),
 	},
 	{
 		ID: ConnectionsFailing, Meaning: "New connections to a member are failing, although an earlier one worked.",
 		Needs: []Source{ClientAPI}, Traits: DecidesHealth | Connection | Steady, Alert: "EtcdNewConnectionsFailing",
 		Limits:   "The exporter connects once a minute and retries a failed attempt after 10 seconds.",
-		Explains: []ID{ClientsLockedOut}, Steps: findOutWhyConnectionsFail,
+		Explains: []ID{ClientsLockedOut}, Steps: investigateConnections,
 	},
 }}
 
@@ -46,7 +46,7 @@ func findFailingConnections(s *search, m *cluster.Member) {
 	f := s.add(ConnectionsFailing, cluster.Warning, m.Label, "New connections to member %s are failing.", m.Label)
 	f.Figures = failures([]cluster.EndpointFailure{*failed})
 	f.briefs = withReasons("Connection attempts failed", *failed)
-	f.silent = !failed.Failure.Reason.TLS()
+	f.hostUnreachable = !failed.Failure.Reason.TLS()
 	f.learner = m.Learner
 }
 
@@ -61,7 +61,7 @@ func (e *Evidence) failedEndpoints() []cluster.EndpointFailure {
 	return all
 }
 
-func findOutWhyConnectionsFail(s *Situation, f Finding) []display.Step {
+func investigateConnections(s *Situation, f Finding) []display.Step {
 	var failed cluster.EndpointFailure
 	if m := s.member(f.Member); m != nil && s.NewConnections[m.ID] != nil {
 		failed = *s.NewConnections[m.ID]
@@ -73,7 +73,7 @@ func findOutWhyConnectionsFail(s *Situation, f Finding) []display.Step {
 	case reason == cluster.ReasonTLS: // The scheme must be right, because an earlier connection worked.
 		return s.readLog("Check that the member can read its certificate and its key, and that they match. Its log shows the error:")
 	case reason.TLS():
-		return mendHandshakes(s, []cluster.EndpointFailure{failed})
+		return fixHandshakes(s, []cluster.EndpointFailure{failed})
 	}
 	return s.readLog("Check the firewalls and proxies on the way to the member, and whether it has run out of file descriptors:")
 }

@@ -22,81 +22,81 @@ const (
 	HandshakeEnded        ID = "handshake_ended"
 )
 
-var notices = subject{name: Notices, checks: logged([]Check{
+var notices = subject{name: Notices, checks: logOnlyChecks([]Check{
 	{
 		ID:      ClosedBeforeRequest,
 		Meaning: "A client closed its connection before its first request, as port checks and clients that give up do.",
-		Steps:   fixed("No action is needed unless a client cannot connect. In that case, check the scheme (http:// or https://)."),
+		Steps:   fixedStep("No action is needed unless a client cannot connect. In that case, check the scheme (http:// or https://)."),
 	},
 	{
 		ID: StreamEnded,
 		Meaning: "A client ended a stream, or its connection was closed. " +
 			"etcd counts that as Unavailable, which trips some alerts in the etcd mixin.",
-		Steps: fixed("No action is needed unless that client reports errors."),
+		Steps: fixedStep("No action is needed unless that client reports errors."),
 	},
 	{
 		ID:      NoClientCertificate,
 		Meaning: "A client connected without a certificate. This is harmless if it was a port check, such as the one that diagnose makes.",
-		Steps: fixed("Give the client at that address a certificate only if it is failing. " +
+		Steps: fixedStep("Give the client at that address a certificate only if it is failing. " +
 			"A probe that cannot present one should use the --listen-metrics-urls port."),
 	},
 	{
 		ID:      WALStillNeeded,
 		Meaning: "An old WAL file is still needed and will be deleted after the next snapshot.",
-		Steps:   fixed("No action is needed unless the disk fills up."),
+		Steps:   fixedStep("No action is needed unless the disk fills up."),
 	},
 	{
 		ID: StorageVersionPending, Runbook: "EtcdVersionSkew",
 		Meaning: "The member could not record its storage version yet and will retry.",
-		Steps:   fixed("No action is needed unless this continues for minutes."),
+		Steps:   fixedStep("No action is needed unless this continues for minutes."),
 	},
 	{
 		ID:      SimpleTokens,
 		Meaning: "etcd is using its default token type.",
-		Steps:   fixed("If authentication is enabled, consider --auth-token=jwt."),
+		Steps:   fixedStep("If authentication is enabled, consider --auth-token=jwt."),
 	},
 	{
 		ID:      SharedPort,
 		Meaning: "HTTP and gRPC share a port, which is the default.",
-		Steps:   fixed("Under heavy load, consider --listen-client-http-urls. Health checks, scrapes and gateway clients must then use that port."),
+		Steps:   fixedStep("Under heavy load, consider --listen-client-http-urls. Health checks, scrapes and gateway clients must then use that port."),
 	},
 	{
 		ID: DefaultDataDir,
 		Meaning: "The member is using the default data directory, under its working directory. " +
 			"It starts without its data if that directory or its name changes, or if its container is recreated without a volume there.",
-		Steps: fixed("If the data must persist, stop the member, move that directory, and set --data-dir to it. " +
+		Steps: fixedStep("If the data must persist, stop the member, move that directory, and set --data-dir to it. " +
 			"If you only change the setting, the member starts empty."),
 	},
 	{
 		ID:      ConfigFileOverrides,
 		Meaning: "etcd is using a configuration file, so it ignores all other flags and environment variables.",
-		Steps:   fixed("If a setting has no effect, put it into the file."),
+		Steps:   fixedStep("If a setting has no effect, put it into the file."),
 	},
 	{
 		ID:      DefaultName,
 		Meaning: "The member is using the default name.",
-		Steps:   fixed("In a cluster, set --name. Without --data-dir, that also changes the directory in which etcd looks for its data."),
+		Steps:   fixedStep("In a cluster, set --name. Without --data-dir, that also changes the directory in which etcd looks for its data."),
 	},
 	{
 		ID:      DataDirOpen,
 		Meaning: "Other users can access the data directory.",
-		Steps:   fixed("If etcd's user owns the directory, set its mode to 700."),
+		Steps:   fixedStep("If etcd's user owns the directory, set its mode to 700."),
 	},
 	{
 		ID: SlowLine, Runbook: "EtcdSlowApplies",
 		Meaning: "The member was slow. A single line does not show why.",
-		Steps:   fixed("Run explain on the members' complete logs."),
+		Steps:   fixedStep("Run explain on the members' complete logs."),
 	},
 	{
 		ID:      PortChecked,
 		Meaning: "A connection was closed before a TLS handshake was complete, which is typical of port checks and load balancers.",
-		Steps:   fixed("No action is needed unless a client at that address cannot connect."),
+		Steps:   fixedStep("No action is needed unless a client at that address cannot connect."),
 	},
 	{
 		ID: HandshakeEnded,
 		Meaning: "The client closed the connection during the TLS handshake, after sending a server name. " +
 			"Probes do that, and so do clients that give up or do not accept etcd's certificate.",
-		Steps: fixed("This is harmless to etcd. " +
+		Steps: fixedStep("This is harmless to etcd. " +
 			"Find the client at that address (127.0.0.1 means the same host or pod) and check whether it reports errors."),
 	},
 })}

@@ -20,33 +20,33 @@ const (
 	ClientURLLocal ID = "client_url_local"
 )
 
-const newAddress = "tasks#a-member-has-a-new-address"
+const newAddressRunbook = "tasks#a-member-has-a-new-address"
 
 var peers = subject{name: Peers, detectors: []func(*search){eachMember(findClosedPeerPort), eachMember(findLocalURLs), findOddPeerURL}, checks: []Check{
 	{
 		ID: PeerPortClosed, Meaning: "A member is not down, but connections to its peer URL are failing.", Needs: []Source{PeerPorts},
 		Limits: "Firewalls often block clients from all peer ports, " +
 			"so a member is reported only if it has a problem or another member's peer port is open.",
-		Explains: []ID{MemberUnstarted, PartitionSuspected, MemberUnconfirmed, SlowNetwork, PeerDown}, Runbook: newAddress, Steps: openPeerPort,
+		Explains: []ID{MemberUnstarted, PartitionSuspected, MemberUnconfirmed, SlowNetwork, PeerDown}, Runbook: newAddressRunbook, Steps: openPeerPort,
 		Traits: Steady, Alert: CatchAll,
 	},
 	{
 		ID: PeerURLLocal, Meaning: "A member serves clients on the network, but its peer URL is reachable only from its own host.",
 		Needs:  []Source{ClientAPI},
-		Traits: Steady, Explains: []ID{PeerPortClosed}, Runbook: newAddress, Steps: updatePeerURL("Before you add a member on another host"),
+		Traits: Steady, Explains: []ID{PeerPortClosed}, Runbook: newAddressRunbook, Steps: updatePeerURL("Before you add a member on another host"),
 	},
 	{
 		ID: PeerURLOdd, Meaning: "Only one member has its peer URL on a different host from its client URLs.", Needs: []Source{ClientAPI},
-		Traits: Steady, Explains: []ID{PeerPortClosed}, Runbook: newAddress, Steps: updatePeerURL("If it has moved"),
+		Traits: Steady, Explains: []ID{PeerPortClosed}, Runbook: newAddressRunbook, Steps: updatePeerURL("If it has moved"),
 	},
 	{
 		ID: ClientURLLocal, Meaning: "A member that serves clients on the network advertises only addresses that point to each client's own host.",
-		Needs: []Source{ClientAPI}, Steps: fixed("Set --advertise-client-urls to an address that clients can reach, " +
+		Needs: []Source{ClientAPI}, Steps: fixedStep("Set --advertise-client-urls to an address that clients can reach, " +
 			"make sure that --listen-client-urls covers it, and restart the member."),
 	},
-	byRule("peer_round_trip_slow", "EtcdPeerRoundTripSlow", "Round trips between two members are slow."),
-	byRule("heartbeat_send_failures", "EtcdServerHeartbeatSendFailures", "The leader is sending heartbeats late."),
-	byRule("snapshot_send_failing", "EtcdServerSnapshotSendFailing", "The leader cannot send a snapshot to a member."),
+	ruleOnlyCheck("peer_round_trip_slow", "EtcdPeerRoundTripSlow", "Round trips between two members are slow."),
+	ruleOnlyCheck("heartbeat_send_failures", "EtcdServerHeartbeatSendFailures", "The leader is sending heartbeats late."),
+	ruleOnlyCheck("snapshot_send_failing", "EtcdServerSnapshotSendFailing", "The leader cannot send a snapshot to a member."),
 }}
 
 // peerPortOpen reports whether one of the member's peer URLs accepts our connections.
@@ -79,7 +79,7 @@ func (e *Evidence) peerPortFigures(m *cluster.Member) (figures []string) {
 	return figures
 }
 
-var whyClosed = map[cluster.Reason]string{
+var peerPortFailureTexts = map[cluster.Reason]string{
 	cluster.ReasonRefused:     "nothing is listening at its peer URL",
 	cluster.ReasonUnreachable: "there is no route to its peer URL",
 	cluster.ReasonDNS:         "the host name does not resolve in its peer URL",
@@ -112,7 +112,7 @@ func findClosedPeerPort(s *search, m *cluster.Member) {
 		state = "has not joined, and"
 	}
 	f := s.add(PeerPortClosed, cluster.Warning, m.Label, "Member %s %s %s %s, as seen from here.",
-		m.Label, state, cmp.Or(whyClosed[port.Failure.Reason], "nothing is responding at its peer URL"), cluster.SafeEndpoint(port.URL))
+		m.Label, state, cmp.Or(peerPortFailureTexts[port.Failure.Reason], "nothing is responding at its peer URL"), cluster.SafeEndpoint(port.URL))
 	f.Figures, f.Detail = []string{cluster.SafeEndpoint(port.Failure.Text)}, string(port.Failure.Reason)
 	f.briefs = withReasons("We cannot connect to the peer URL", cluster.EndpointFailure{Failure: *port.Failure})
 }
@@ -153,7 +153,7 @@ func findOddPeerURL(s *search) {
 	for _, m := range s.Verdict.List {
 		switch {
 		case len(m.ClientURLs) == 0 || len(m.PeerURLs) == 0: // An unstarted member is no evidence either way.
-		case hasOneHost(m):
+		case usesSameHostForBoth(m):
 			usual = true
 		case !slices.ContainsFunc(m.ClientURLs, cluster.IsLocal) && !cluster.AllLocal(m.PeerURLs):
 			odd = append(odd, m)
@@ -169,8 +169,8 @@ func findOddPeerURL(s *search) {
 	}
 }
 
-// hasOneHost reports whether a member serves its clients and its peers at the same host.
-func hasOneHost(m cluster.ListedMember) bool {
+// usesSameHostForBoth reports whether a member serves its clients and its peers at the same host.
+func usesSameHostForBoth(m cluster.ListedMember) bool {
 	return slices.ContainsFunc(m.ClientURLs, func(client string) bool {
 		return slices.ContainsFunc(m.PeerURLs, func(peer string) bool { return hostOf(peer) == hostOf(client) })
 	})
@@ -193,7 +193,7 @@ func openPeerPort(s *Situation, f Finding) []display.Step {
 		return do(onHost(f.Member)+", check that the host has this address and that no firewall there or on the way is blocking the peer port:",
 			"ip -brief address", "nft list ruleset")
 	case m != nil && !m.Started:
-		return []display.Step{s.lookAtMember(onHost(f.Member) + ", check whether etcd is running and whether --listen-peer-urls " +
+		return []display.Step{s.inspectMember(onHost(f.Member) + ", check whether etcd is running and whether --listen-peer-urls " +
 			"includes this address:")}
 	}
 	return do(onHost(f.Member)+", compare etcd's listen addresses with its peer URL. If they match, a firewall is rejecting our connections:",

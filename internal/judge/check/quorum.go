@@ -35,13 +35,13 @@ const (
 var quorum = subject{name: Quorum, detectors: []func(*search){findSplit, findQuorum, findStrayEndpoints, findTolerance, findEvenVoters}, checks: []Check{
 	{
 		ID: NotObserved, Meaning: "The first round of requests has not finished.", Needs: []Source{ClientAPI}, Traits: DecidesHealth,
-		Steps:   fixed("Wait a few seconds."),
-		NoAlert: onlyUnknown,
+		Steps:   fixedStep("Wait a few seconds."),
+		NoAlert: onlyVisibilityGap,
 	},
 	{
 		ID: SplitBrain, Meaning: "Two or more leaders are serving linearizable reads simultaneously.", Needs: []Source{ClientAPI},
 		Traits: DecidesHealth | Consistency | Steady, Alert: "EtcdSplitBrain", Explains: []ID{DataInconsistent, MemberDataDiffers},
-		Steps: fixed("Stop all writes to every part of the cluster, then check which leader each member follows:", showStatus),
+		Steps: fixedStep("Stop all writes to every part of the cluster, then check which leader each member follows:", showStatus),
 	},
 	{
 		ID: ClusterIDMismatch, Meaning: "Endpoints or peers of one cluster have different cluster IDs.", Needs: []Source{ClientAPI, Log},
@@ -51,21 +51,21 @@ var quorum = subject{name: Quorum, detectors: []func(*search){findSplit, findQuo
 			find := display.Do("Find the member that was started as a new cluster, or restored on its own. "+checkPaths+
 				" This prints the ClusterID of each endpoint:",
 				s.ctl("endpoint status -w fields"))
-			return append(s.joinInstead(f.Member), find)
+			return append(s.joinExistingCluster(f.Member), find)
 		},
 	},
 	{
 		ID: NotEtcd, Meaning: "The server only emulates etcd, as kine does.", Needs: []Source{ClientAPI}, Traits: DecidesHealth,
-		Runbook: "platforms#k3s-and-rke2", Steps: fixed("Monitor the database behind that server instead."),
+		Runbook: "platforms#k3s-and-rke2", Steps: fixedStep("Monitor the database behind that server instead."),
 	},
 	{
 		ID: Unreachable, Meaning: "No endpoint is responding.", Needs: []Source{ClientAPI}, Traits: DecidesHealth | Connection | Steady,
 		Alert: "EtcdClusterUnreachable", Kinds: []string{"cluster_unreachable"},
-		Explains: []ID{MemberDown, MemberUnknown, CauseUnknown}, Steps: findOutWhatIsDown,
+		Explains: []ID{MemberDown, MemberUnknown, CauseUnknown}, Steps: investigateUnreachable,
 	},
 	{
 		ID: QuorumUnknown, Meaning: "The responses do not show whether the cluster has a quorum.", Needs: []Source{ClientAPI},
-		Traits: DecidesHealth | Outage | Connection | Steady, Runbook: "EtcdMonitorScrapeErrors", Steps: findOutAboutQuorum,
+		Traits: DecidesHealth | Outage | Connection | Steady, Runbook: "EtcdMonitorScrapeErrors", Steps: investigateQuorum,
 	},
 	{
 		ID: QuorumLost, Meaning: "Members are responding, but no voting member can serve a linearizable read.", Needs: []Source{ClientAPI},
@@ -74,38 +74,38 @@ var quorum = subject{name: Quorum, detectors: []func(*search){findSplit, findQuo
 	},
 	{
 		ID: EndpointNotMember, Meaning: "In a cluster of one or two members, a configured endpoint belongs to no member and is not responding.",
-		Needs: []Source{ClientAPI}, Traits: DecidesHealth | Steady, Alert: "EtcdMemberDown", Explains: []ID{NoFaultTolerance}, Steps: addOrForget,
+		Needs: []Source{ClientAPI}, Traits: DecidesHealth | Steady, Alert: "EtcdMemberDown", Explains: []ID{NoFaultTolerance}, Steps: addMemberOrDropEndpoint,
 	},
 	{
 		ID: MembersUnknown, Meaning: "There is a quorum, but no member is returning the member list.",
 		Needs: []Source{ClientAPI}, Traits: DecidesHealth,
-		Steps:   fixed("Check that the endpoints point directly to the members and that our user is permitted to read this list:", showMembers),
-		NoAlert: onlyUnknown,
+		Steps:   fixedStep("Check that the endpoints point directly to the members and that our user is permitted to read this list:", showMembers),
+		NoAlert: onlyVisibilityGap,
 	},
 	{
 		ID: ToleranceUnknown, Meaning: "There is a quorum, but the state of some voting members is unknown.", Needs: []Source{ClientAPI},
 		Traits: DecidesHealth, Steps: reachAllMembers,
-		NoAlert: onlyUnknown,
+		NoAlert: onlyVisibilityGap,
 	},
 	{
 		ID: NoFaultTolerance, Meaning: "The quorum will be lost if one more member fails.", Needs: []Source{ClientAPI},
-		Traits: DecidesHealth, Alert: "EtcdNoFaultTolerance", Steps: spareTheRest,
+		Traits: DecidesHealth, Alert: "EtcdNoFaultTolerance", Steps: protectRemainingMembers,
 		AlertDiffers: "The alert excludes two-member clusters, where it would never resolve.",
 	},
 	{
 		ID: TooFewMembers, Meaning: "Fewer voting members are responding than the configuration requires.", Needs: []Source{ClientAPI},
-		Traits: DecidesHealth, Thresholds: []string{config.ThresholdMinAvailableNodes}, Alert: "EtcdNoFaultTolerance", Steps: spareTheRest,
+		Traits: DecidesHealth, Thresholds: []string{config.ThresholdMinAvailableNodes}, Alert: "EtcdNoFaultTolerance", Steps: protectRemainingMembers,
 	},
 	{
 		ID: StrayEndpoint, Meaning: "In a larger cluster, a configured endpoint belongs to no member and is not responding.",
-		Needs: []Source{ClientAPI}, Alert: "EtcdMemberDown", Kinds: []string{"endpoint_down"}, Steps: addOrForget,
+		Needs: []Source{ClientAPI}, Alert: "EtcdMemberDown", Kinds: []string{"endpoint_down"}, Steps: addMemberOrDropEndpoint,
 	},
 	{
 		ID: EvenVoters, Meaning: "The number of voting members is even.", Needs: []Source{ClientAPI},
-		Steps: fixed("Run three or five voting members."),
+		Steps: fixedStep("Run three or five voting members."),
 	},
-	byRule("leader_flapping", "EtcdLeaderFlapping", "The leader keeps changing."),
-	byRule("exporters_disagree", "EtcdNetworkPartition", "Two exporters disagree on whether there is a quorum."),
+	ruleOnlyCheck("leader_flapping", "EtcdLeaderFlapping", "The leader keeps changing."),
+	ruleOnlyCheck("exporters_disagree", "EtcdNetworkPartition", "Two exporters disagree on whether there is a quorum."),
 }}
 
 const (
@@ -135,8 +135,8 @@ func findQuorum(s *search) {
 			f.Text += " This host may be the one that is cut off."
 		}
 		voters, known := v.Voters.Get()
-		f.byOutage = known && 2*len(votersDown(v)) >= voters
-		if !f.byOutage {
+		f.dueToOutage = known && 2*len(votersDown(v)) >= voters
+		if !f.dueToOutage {
 			f.Figures = s.longSyncFigures()
 		}
 	}
@@ -247,10 +247,10 @@ func findTolerance(s *search) {
 	case !toleranceKnown:
 		s.add(ToleranceUnknown, cluster.SeverityUnknown, "", "The cluster has a quorum, but it is not known how many members it can lose: "+
 			"the state of some of the %d voting members is unknown.", voters)
-	case tolerance < 1 && voters > 1 && s.hasUnseenVotes():
+	case tolerance < 1 && voters > 1 && s.mayHaveUnseenVoters():
 		f := s.add(NoFaultTolerance, cluster.Warning, "", "The cluster has a quorum, but it may not survive the loss of another member: "+
 			"it is not known which of the unresponsive members are still voting.")
-		f.runs = true
+		f.mayBeRunning = true
 	case tolerance < 1 && voters > 1:
 		s.add(NoFaultTolerance, cluster.Warning, "", "The cluster has a quorum, but cannot afford to lose another member.")
 	case upKnown && up < min(required, voters):
@@ -259,9 +259,9 @@ func findTolerance(s *search) {
 	}
 }
 
-// hasUnseenVotes reports whether members that are not responding to us may still be part of the quorum. That
+// mayHaveUnseenVoters reports whether members that are not responding to us may still be part of the quorum. That
 // is certain if the responding members are too few to form one.
-func (e *Evidence) hasUnseenVotes() bool {
+func (e *Evidence) mayHaveUnseenVoters() bool {
 	v := &e.Verdict
 	return v.VotersConfirmed.Or(0) < v.QuorumSize.Or(0) || slices.ContainsFunc(v.Members, func(m cluster.Member) bool {
 		return cluster.IsFalse(m.Up) && !m.Learner && (e.peerPortOpen(&m) || m.ID == v.Leader.Leader)
@@ -274,12 +274,12 @@ func findEvenVoters(s *search) {
 	}
 }
 
-func findOutWhatIsDown(s *Situation, _ Finding) []display.Step {
+func investigateUnreachable(s *Situation, _ Finding) []display.Step {
 	if s.Host != nil && len(s.Configured) == 1 && slices.ContainsFunc(s.findings, func(f Finding) bool { return f.Source == Host && f.showsWhyItStopped() }) {
 		return nil
 	}
 
-	steps, failed := mendHandshakes(s, s.Verdict.Failed), s.Verdict.Failed
+	steps, failed := fixHandshakes(s, s.Verdict.Failed), s.Verdict.Failed
 	foreign := func(f cluster.EndpointFailure) bool {
 		return f.Failure.Reason == cluster.ReasonInvalid || f.Failure.Reason == cluster.ReasonUnimplemented
 	}
@@ -290,7 +290,7 @@ func findOutWhatIsDown(s *Situation, _ Finding) []display.Step {
 			"port 2380 is for peers, and 2381 often serves only metrics."))
 	}
 	if (len(failed) == 0 || slices.ContainsFunc(failed, silent)) && !s.logsShowWhyAllStopped() {
-		steps = append(steps, s.lookAtMember("Find out whether the network or etcd is down. On the members' hosts:"))
+		steps = append(steps, s.inspectMember("Find out whether the network or etcd is down. On the members' hosts:"))
 	}
 	if slices.ContainsFunc(failed, func(f cluster.EndpointFailure) bool { return f.Failure.Reason == cluster.ReasonDNS }) {
 		steps = append(steps, display.Do("A host name does not resolve here. Correct it in --endpoints, or use an IP address."))
@@ -298,9 +298,9 @@ func findOutWhatIsDown(s *Situation, _ Finding) []display.Step {
 	return steps
 }
 
-// findOutAboutQuorum returns the steps for QuorumUnknown. They include each member's own view, which is not
+// investigateQuorum returns the steps for QuorumUnknown. They include each member's own view, which is not
 // proof but is the only information available.
-func findOutAboutQuorum(s *Situation, f Finding) (steps []display.Step) {
+func investigateQuorum(s *Situation, f Finding) (steps []display.Step) {
 	if s.Verdict.QuorumUnknown == cluster.UnknownStuck {
 		return []display.Step{display.Do("Restart etcd-monitor.")}
 	}
@@ -351,7 +351,7 @@ func regainQuorum(s *Situation, _ Finding) []display.Step {
 		what = "Bring back the missing members (" + display.List(down) + "): check their hosts and the network, " +
 			"and start any stopped members with their existing data."
 	}
-	start := s.where().Do(what+" A leader is elected as soon as enough of them are back. Do not remove members, and do not use --force-new-cluster.",
+	start := s.useSite().Do(what+" A leader is elected as soon as enough of them are back. Do not remove members, and do not use --force-new-cluster.",
 		platform.Site.Resume)
 	return []display.Step{start, look, repair}
 }
@@ -373,15 +373,15 @@ func votersDown(v *cluster.Verdict) (labels []string) {
 	return labels
 }
 
-func addOrForget(s *Situation, _ Finding) []display.Step {
+func addMemberOrDropEndpoint(s *Situation, _ Finding) []display.Step {
 	return []display.Step{
-		s.lookAtMember("If a member should be running at that endpoint, check on its host why it is not:"),
+		s.inspectMember("If a member should be running at that endpoint, check on its host why it is not:"),
 		display.Do("Then add it to the cluster, as the runbook describes. " +
 			"If no member should be there, remove the endpoint from the configuration."),
 	}
 }
 
-func spareTheRest(s *Situation, _ Finding) []display.Step {
+func protectRemainingMembers(s *Situation, _ Finding) []display.Step {
 	if s.Verdict.Voters == cluster.Known(2) && s.Verdict.VotersConfirmed == cluster.Known(2) {
 		return do("Add a third voting member. Until then, restarting either member interrupts all clients.")
 	}
@@ -396,7 +396,7 @@ func (s *Situation) logsShowWhyAllStopped() bool {
 		stopped[label] = true
 	}
 	for _, f := range s.Logs.Findings {
-		if f.ID.Has(Stops) && f.Severity == cluster.Critical && !f.over() {
+		if f.ID.Has(Stops) && f.Severity == cluster.Critical && !f.hasEnded() {
 			stopped[f.Member] = true
 		}
 	}

@@ -10,13 +10,13 @@ import (
 
 // When a finding has no known cause, the functions in this file quote the raw evidence instead.
 
-// WithLastWords adds fatal log lines and other programs' errors, as figures, to the first finding about a
+// WithFatalLines adds fatal log lines and other programs' errors, as figures, to the first finding about a
 // member that stopped serving for no known reason. The lines are not reported as findings, because they may
 // be outdated or mere consequences.
-func WithLastWords(concluded []Finding, l Logs) []Finding {
+func WithFatalLines(concluded []Finding, l Logs) []Finding {
 	i := slices.IndexFunc(concluded, func(f Finding) bool {
 		stopped := slices.Contains([]ID{Crashed, Killed, MemberStopped, ContainerEnds, MemberWaitsForPeers, Unreachable}, f.ID)
-		return stopped && !f.over() && f.ExplainedBy == ""
+		return stopped && !f.hasEnded() && f.ExplainedBy == ""
 	})
 	if i < 0 {
 		return concluded
@@ -41,8 +41,8 @@ func WithLastWords(concluded []Finding, l Logs) []Finding {
 	return concluded
 }
 
-// whoAnswered returns one line for each cluster ID, listing the endpoints that responded with that ID.
-func whoAnswered(v *cluster.Verdict) (figures []string) {
+// respondersByCluster returns one line for each cluster ID, listing the endpoints that responded with that ID.
+func respondersByCluster(v *cluster.Verdict) (figures []string) {
 	for _, id := range v.ClusterIDs {
 		var endpoints []string
 		for _, r := range cluster.Responders(v) {

@@ -18,10 +18,10 @@ const (
 )
 
 const (
-	// slowWriteShare is the fraction of slow writes above which the finding is a warning, as in the bundled rules.
-	slowWriteShare = 0.1
-	// slowRequestsLast is how long the finding counts as ongoing after the last slow request.
-	slowRequestsLast = time.Minute
+	// maxSlowWriteFraction is the fraction of slow writes above which the finding is a warning, as in the bundled rules.
+	maxSlowWriteFraction = 0.1
+	// maxSlowRequestAge is how long the finding counts as ongoing after the last slow request.
+	maxSlowRequestAge = time.Minute
 )
 
 var requests = subject{name: Requests, detectors: []func(*search){eachMember(findSlowWrites), eachMember(findSlowClientReads)}, checks: []Check{
@@ -29,7 +29,7 @@ var requests = subject{name: Requests, detectors: []func(*search){eachMember(fin
 		ID: WritesSlow, Meaning: "Clients' writes or transactions are taking more than a second.", Needs: []Source{MemberMetrics},
 		Traits: Cause | Slowness, Alert: "EtcdWritesSlow",
 		Limits: fmt.Sprintf("A warning if more than %.0f %% of them are slow, and otherwise a remark. "+
-			"It requires etcd 3.7 or `--metrics=extensive`.", 100*slowWriteShare),
+			"It requires etcd 3.7 or `--metrics=extensive`.", 100*maxSlowWriteFraction),
 		AlertDiffers: "The alert waits for ten minutes, because elections and maintenance also delay writes.",
 		Steps: func(s *Situation, _ Finding) []display.Step {
 			return do("A write waits for the disks of a majority and for the network between the members, and large values take longest. "+
@@ -38,7 +38,7 @@ var requests = subject{name: Requests, detectors: []func(*search){eachMember(fin
 	},
 	{
 		ID: ClientReadsSlow, Meaning: "Some reads are taking more than a second, which is normal for large lists.", Needs: []Source{MemberMetrics},
-		Limits: "It requires etcd 3.6 or `--metrics=extensive`.", Runbook: "EtcdSlowApplies", Steps: findTheReader,
+		Limits: "It requires etcd 3.6 or `--metrics=extensive`.", Runbook: "EtcdSlowApplies", Steps: findLargeReader,
 	},
 }}
 
@@ -55,13 +55,13 @@ func SetRequestLatencies(e *Evidence, member cluster.ID, latencies []cluster.Req
 func findSlowWrites(s *search, m *cluster.Member) {
 	var worst cluster.RequestLatency
 	for _, l := range s.requests[m.ID] {
-		if l.Op != cluster.RequestRead && slowShare(l) > slowShare(worst) {
+		if l.Op != cluster.RequestRead && slowFraction(l) > slowFraction(worst) {
 			worst = l
 		}
 	}
 
-	switch share := slowShare(worst); {
-	case share > slowWriteShare:
+	switch share := slowFraction(worst); {
+	case share > maxSlowWriteFraction:
 		s.addSlowRequests(WritesSlow, cluster.Warning, m, worst)
 	case share > 0:
 		s.addSlowRequests(WritesSlow, cluster.Info, m, worst)
@@ -79,14 +79,14 @@ func findSlowClientReads(s *search, m *cluster.Member) {
 	}
 }
 
-func slowShare(l cluster.RequestLatency) float64 {
+func slowFraction(l cluster.RequestLatency) float64 {
 	return float64(l.Slow()) / float64(max(l.Durations.Count, 1))
 }
 
 func (s *search) addSlowRequests(id ID, severity cluster.Severity, m *cluster.Member, l cluster.RequestLatency) {
 	f := s.add(id, severity, m.Label, "Member %s took more than a second for %d of %s in the last %s. The slowest took about %s.",
 		m.Label, l.Slow(), display.Count(int(l.Durations.Count), l.Op), display.Duration(l.Period), display.Seconds(l.Durations.Longest()))
-	if l.SinceSlow > slowRequestsLast {
+	if l.SinceSlow > maxSlowRequestAge {
 		f.Ended = s.Now.Add(-l.SinceSlow)
 	}
 }

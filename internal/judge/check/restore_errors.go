@@ -16,7 +16,7 @@ const (
 )
 
 const (
-	restoreByHand = "EtcdQuorumLost#restore-without-etcd-monitor"
+	manualRestoreRunbook = "EtcdQuorumLost#restore-without-etcd-monitor"
 
 	// etcdutl copies the backup into the target before it checks the hash, and does not clean up.
 	useNewTarget = "Restore into a new directory. A failed restore can leave a partial database behind: do not start etcd on it."
@@ -24,7 +24,7 @@ const (
 
 var restoreErrors = []Check{
 	{
-		ID: RestoreBackupUnusable, Runbook: restoreByHand,
+		ID: RestoreBackupUnusable, Runbook: manualRestoreRunbook,
 		Meaning: "A restore failed because the backup is damaged, incomplete or not a plain etcd snapshot.",
 		Steps: func(s *Situation, _ Finding) []display.Step {
 			verify := display.Do("Keep the members' data, and check the backup. Decompress it if it is compressed. "+
@@ -35,21 +35,21 @@ var restoreErrors = []Check{
 		},
 	},
 	{
-		ID: RestoreTargetExists, Runbook: restoreByHand,
+		ID: RestoreTargetExists, Runbook: manualRestoreRunbook,
 		Meaning: "A restore was refused because its data directory is not empty or cannot be read, or its WAL directory exists. Nothing was changed.",
-		Steps: fixed("Restore into a new directory, or stop the member and move the old one aside. " +
+		Steps: fixedStep("Restore into a new directory, or stop the member and move the old one aside. " +
 			"Do not delete it: it may hold the only copy of the writes since the backup."),
 	},
 	{
-		ID: RestoreFlagsInvalid, Runbook: restoreByHand,
+		ID: RestoreFlagsInvalid, Runbook: manualRestoreRunbook,
 		Meaning: "A restore was refused because of its arguments.",
-		Steps: fixed("Correct the command. Give every member's restore the same list of all members, with its own name and peer URL from that list. " +
+		Steps: fixedStep("Correct the command. Give every member's restore the same list of all members, with its own name and peer URL from that list. " +
 			"Do not omit the list to get past the error: each member would become a separate cluster."),
 	},
 	{
-		ID: RestoreFileError, Runbook: restoreByHand,
+		ID: RestoreFileError, Runbook: manualRestoreRunbook,
 		Meaning: "A restore could not read the backup or write to its target.",
-		Steps: fixed("Check the path in the error, its permissions and the free space. In a container, check that the path is mounted. " +
+		Steps: fixedStep("Check the path in the error, its permissions and the free space. In a container, check that the path is mounted. " +
 			"Do not delete a member's data to make room. " + useNewTarget),
 	},
 }
@@ -72,14 +72,14 @@ func restoreFromDatabase(s *Situation, f Finding) []display.Step {
 	return do(keep+" Remove --force-new-cluster first. This prints the steps and changes nothing:", s.ctl("repair quorum --data-dir="+dir))
 }
 
-// stopBeforeUnforcing adds a step that stops the member before --force-new-cluster is removed, if etcd
+// stopBeforeRemovingFlag adds a step that stops the member before --force-new-cluster is removed, if etcd
 // refused the forced start. Only that flag prevents the member from running with its incomplete WAL, so it
 // must not restart automatically once the flag is gone.
-func (in *inspection) stopBeforeUnforcing(leftovers, logged []Finding) []Finding {
-	refused := slices.ContainsFunc(logged, func(f Finding) bool { return f.ID == ForcedStartRefused && f.Member == in.label() && !f.over() })
+func (in *inspection) stopBeforeRemovingFlag(leftovers, logged []Finding) []Finding {
+	refused := slices.ContainsFunc(logged, func(f Finding) bool { return f.ID == ForcedStartRefused && f.Member == in.label() && !f.hasEnded() })
 	for i, f := range leftovers {
 		if refused && f.ID == ForceNewClusterSet && !in.Foreign {
-			leftovers[i].mend = append(do("Keep the member from restarting automatically:", in.Site.Stop()...), f.mend...)
+			leftovers[i].fixSteps = append(do("Keep the member from restarting automatically:", in.Site.Stop()...), f.fixSteps...)
 		}
 	}
 	return leftovers

@@ -9,7 +9,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
 
-func TestARefusedMemberIsStoppedBeforeItsFlagIsRemoved(t *testing.T) {
+func TestPlanStopsMemberAfterRefusedForcedStart(t *testing.T) {
 	s := newScene(t, flags("--force-new-cluster"))
 	s.Forced = &host.Leftover{Setting: s.Settings.Get(host.ForceNewCluster)}
 	s.logged = []check.Finding{{ID: check.ForcedStartRefused, Severity: critical, Source: check.Log, Member: "m1"}}

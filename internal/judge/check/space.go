@@ -25,22 +25,22 @@ const (
 )
 
 const (
-	// fillingWithin is the forecast horizon: a database is reported if it will reach its quota within this time.
-	fillingWithin = 4 * time.Hour
-	// fillingFrom is the fraction of the quota below which growth is not a fault, because it is typical of a
+	// forecastHorizon is the forecast horizon: a database is reported if it will reach its quota within this time.
+	forecastHorizon = 4 * time.Hour
+	// minFillingFraction is the fraction of the quota below which growth is not a fault, because it is typical of a
 	// new cluster being loaded with data.
-	fillingFrom = 0.3
-	// forecastReach limits a forecast to this multiple of the observation period. The five seconds that
+	minFillingFraction = 0.3
+	// maxForecastFactor limits a forecast to this multiple of the observation period. The five seconds that
 	// diagnose observes allow a forecast of about ten minutes.
-	forecastReach = 150
-	// longHistory is the revision at which a cluster that has never been compacted is reported.
-	longHistory = 10_000
+	maxForecastFactor = 150
+	// minUncompactedRevisions is the revision at which a cluster that has never been compacted is reported.
+	minUncompactedRevisions = 10_000
 )
 
 var spaces = subject{name: Space, detectors: []func(*search){findAlarms, eachMember(findLargeDatabase), findStoppedCompaction, findLongHistory}, checks: []Check{
 	{
 		ID: AlarmActive, Meaning: "An alarm is active. With NOSPACE or CORRUPT, the cluster rejects writes.", Needs: []Source{ClientAPI, Log},
-		Traits: DecidesHealth | Steady, Alert: "EtcdAlarmActive", Steps: endAlarm,
+		Traits: DecidesHealth | Steady, Alert: "EtcdAlarmActive", Steps: clearAlarms,
 	},
 	{
 		ID: DatabaseTooLarge, Meaning: "A database is larger than the configured limit.", Needs: []Source{ClientAPI},
@@ -55,13 +55,13 @@ var spaces = subject{name: Space, detectors: []func(*search){findAlarms, eachMem
 		ID: DatabaseFillingUp, Meaning: "The database is growing quickly towards its quota.",
 		Needs: []Source{ClientAPI}, Traits: DecidesHealth,
 		Limits: fmt.Sprintf("Reported if the quota would be reached within %s and at least %.0f %% of it is already used. "+
-			"A single burst does not count.", display.Duration(fillingWithin), 100*fillingFrom),
+			"A single burst does not count.", display.Duration(forecastHorizon), 100*minFillingFraction),
 		Alert: "EtcdDatabaseFillingUp", Kinds: []string{"apiserver_database_filling_up"}, Steps: freeSpace,
 		AlertDiffers: "The alert looks a day ahead because it has six hours of history, whereas this check may have only minutes.",
 	},
 	{
 		ID: DatabaseGrowing, Meaning: "A database is growing fast, but it is still small or was observed only briefly.", Needs: []Source{ClientAPI},
-		Limits:  "Reported if the database would reach its quota within " + display.Duration(fillingWithin) + ".",
+		Limits:  "Reported if the database would reach its quota within " + display.Duration(forecastHorizon) + ".",
 		Runbook: "EtcdDatabaseFillingUp",
 		Steps: func(s *Situation, _ Finding) []display.Step {
 			return do("If you did not expect this, find out which keys are being written:", s.ctl("census --live=30s"))
@@ -73,7 +73,7 @@ var spaces = subject{name: Space, detectors: []func(*search){findAlarms, eachMem
 		Alert: "EtcdCompactionStalled", Kinds: []string{"compaction_stalled"},
 		AlertDiffers: "The alert waits two hours because it applies to all clusters and does not know how often they are compacted.",
 		Explains:     []ID{DatabaseFillingUp},
-		Steps: fixed("Find out whether the API servers are still compacting etcd: "+
+		Steps: fixedStep("Find out whether the API servers are still compacting etcd: "+
 			"the flag must be unset or non-zero, and the log must show no compaction errors. "+
 			"If the flag is 0 on purpose, the members need --auto-compaction-retention.",
 			"kubectl -n kube-system get pods -l component=kube-apiserver -o yaml | grep etcd-compaction-interval",
@@ -81,14 +81,14 @@ var spaces = subject{name: Space, detectors: []func(*search){findAlarms, eachMem
 	},
 	{
 		ID: NeverCompacted, Meaning: "A cluster that Kubernetes does not use has never been compacted.", Needs: []Source{MemberMetrics},
-		Limits: "Reported once there are " + display.Count(longHistory, "revision") + ".", Runbook: "EtcdCompactionStalled",
+		Limits: "Reported once there are " + display.Count(minUncompactedRevisions, "revision") + ".", Runbook: "EtcdCompactionStalled",
 		Steps: startCompacting,
 	},
-	byRule("database_fragmented", "EtcdDatabaseFragmented", "More than half of a database is free space."),
-	byRule("database_resource_large", "EtcdDatabaseResourceLarge", "A census shows that one prefix or resource is filling the database."),
-	byRule("keys_growth", "EtcdServerKeysGrowth", "The number of keys has doubled within a day."),
-	byRule("apiserver_resource_large", "EtcdAPIServerResourceLarge", "The API server reports that one resource is filling the database."),
-	byRule("apiserver_resource_growing", "EtcdAPIServerResourceGrowing", "The object count of one resource has more than doubled within a day."),
+	ruleOnlyCheck("database_fragmented", "EtcdDatabaseFragmented", "More than half of a database is free space."),
+	ruleOnlyCheck("database_resource_large", "EtcdDatabaseResourceLarge", "A census shows that one prefix or resource is filling the database."),
+	ruleOnlyCheck("keys_growth", "EtcdServerKeysGrowth", "The number of keys has doubled within a day."),
+	ruleOnlyCheck("apiserver_resource_large", "EtcdAPIServerResourceLarge", "The API server reports that one resource is filling the database."),
+	ruleOnlyCheck("apiserver_resource_growing", "EtcdAPIServerResourceGrowing", "The object count of one resource has more than doubled within a day."),
 }}
 
 func findAlarms(s *search) {
@@ -184,12 +184,12 @@ func contentBriefs(m *cluster.Member, allocated int64) []string {
 func findGrowth(s *search, m *cluster.Member, size int64, quota float64) {
 	growth, known := s.Growth[m.ID]
 	left := cluster.SecondsToQuota(size, quota, growth)
-	if !known || growth.Burst || left >= fillingWithin.Seconds() {
+	if !known || growth.Burst || left >= forecastHorizon.Seconds() {
 		return
 	}
 
-	observedEnough := left < forecastReach*growth.Over.Seconds()
-	if observedEnough && float64(size) > fillingFrom*quota {
+	observedEnough := left < maxForecastFactor*growth.Over.Seconds()
+	if observedEnough && float64(size) > minFillingFraction*quota {
 		s.add(DatabaseFillingUp, cluster.Warning, m.Label,
 			"The database of member %s will reach its quota in %s at the current growth rate.", m.Label, display.Seconds(left))
 		return
@@ -220,7 +220,7 @@ func findStoppedCompaction(s *search) {
 // clusters, because the API server compacts them.
 func findLongHistory(s *search) {
 	compacted, known := s.compactedAt().Get()
-	if revision := s.revision(); known && compacted <= 0 && revision >= longHistory && !cluster.IsTrue(s.Kubernetes) {
+	if revision := s.revision(); known && compacted <= 0 && revision >= minUncompactedRevisions && !cluster.IsTrue(s.Kubernetes) {
 		s.add(NeverCompacted, cluster.Info, "", "None of the %d revisions has been compacted. "+
 			"Without compaction, the database grows with every write until it is full. "+
 			"This is expected if auto-compaction is configured and its first retention period has not passed yet.", revision)

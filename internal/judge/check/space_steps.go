@@ -10,15 +10,15 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/space"
 )
 
-// endAlarm returns the steps for all active alarms. CORRUPT comes first, whichever member it names:
+// clearAlarms returns the steps for all active alarms. CORRUPT comes first, whichever member it names:
 // etcd rejects a compaction while it is active, and `alarm disarm` would clear it too.
-func endAlarm(s *Situation, f Finding) []display.Step {
+func clearAlarms(s *Situation, f Finding) []display.Step {
 	switch {
-	case s.alarm(cluster.Corrupt):
-		return findTheMinority(s, f)
-	case s.alarm(cluster.NoSpace):
+	case s.hasAlarm(cluster.Corrupt):
+		return repairInconsistentData(s, f)
+	case s.hasAlarm(cluster.NoSpace):
 		return freeSpace(s, f)
-	case f.over():
+	case f.hasEnded():
 		return nil
 	case s.LogAlone:
 		return diagnoseFirst("Do not disarm the alarm yet.")
@@ -32,10 +32,10 @@ func endAlarm(s *Situation, f Finding) []display.Step {
 // they defer to `ctl repair nospace`, which checks the cluster before each step.
 func freeSpace(s *Situation, f Finding) []display.Step {
 	v := &s.Verdict
-	raised, voters := s.alarm(cluster.NoSpace), servingVoters(s)
+	raised, voters := s.hasAlarm(cluster.NoSpace), servingVoters(s)
 	switch {
-	case s.alarm(cluster.Corrupt):
-		return findTheMinority(s, f) // etcd rejects compaction during a CORRUPT alarm.
+	case s.hasAlarm(cluster.Corrupt):
+		return repairInconsistentData(s, f) // etcd rejects compaction during a CORRUPT alarm.
 	case s.LogAlone:
 		return diagnoseFirst("Do not compact or delete anything yet.")
 	case v.QuorumUnknown == cluster.UnknownLearnerOnly:
@@ -47,11 +47,11 @@ func freeSpace(s *Situation, f Finding) []display.Step {
 				"If it refuses or cannot finish, it prints what to run next:",
 			Commands: []string{s.ctl("repair nospace" + space.QuotaFlag(s.Quotas))},
 		}
-		return slices.Concat([]display.Step{repair}, asRoot(s), preventRefill(s))
+		return slices.Concat([]display.Step{repair}, rootRoleNote(s), preventRefill(s))
 	case !cluster.IsTrue(v.HasQuorum) || len(voters) == 0:
 		return do("Space can only be freed with a quorum, so restore the quorum first.")
 	}
-	return append(asRoot(s), shrinkBeforeAlarm(s, space.Of(v, s.Quotas), voters)...)
+	return append(rootRoleNote(s), shrinkBeforeAlarm(s, space.Of(v, s.Quotas), voters)...)
 }
 
 // shrinkBeforeAlarm returns the steps for databases that still accept writes. It skips members with ample
@@ -71,9 +71,9 @@ func shrinkBeforeAlarm(s *Situation, survey space.Survey, voters []cluster.ID) [
 		case d.Ample() && !bySize:
 			toDefragment = slices.DeleteFunc(toDefragment, func(id cluster.ID) bool { return id == d.ID })
 		case d.Quota > 0 && d.Quota < survey.Largest().Quota && !d.Ample():
-			own = append(own, survey.RaiseQuota(d, s.where(), s.style("")))
+			own = append(own, survey.RaiseQuota(d, s.useSite(), s.style("")))
 		case d.Learner:
-			own = append(own, space.ShrinkLearner(d, s.where()))
+			own = append(own, space.ShrinkLearner(d, s.useSite()))
 		}
 	}
 
@@ -88,7 +88,7 @@ func shrinkBeforeAlarm(s *Situation, survey space.Survey, voters []cluster.ID) [
 	if known && !bySize && data <= survey.Largest().Quota/2 {
 		return steps // Only a member with a smaller quota is short of space.
 	}
-	return slices.Concat(steps, []display.Step{whatFills(s)}, preventRefill(s))
+	return slices.Concat(steps, []display.Step{inspectLargestPrefixes(s)}, preventRefill(s))
 }
 
 func (s *Situation) compactors() space.Compactors {
@@ -147,9 +147,9 @@ func (s *Situation) etcdctlAt(member cluster.ID, words string) string {
 	return variables + " etcdctl " + words
 }
 
-// asRoot returns a note that the monitoring user may lack the root role, unless separate credentials are
+// rootRoleNote returns a note that the monitoring user may lack the root role, unless separate credentials are
 // configured for operations.
-func asRoot(s *Situation) []display.Step {
+func rootRoleNote(s *Situation) []display.Step {
 	user := s.Config.Auth.Username
 	if user == "" || user == "root" || s.Config.Operations.Enabled {
 		return nil
@@ -216,9 +216,9 @@ func defragmentation(s *Situation, voters []cluster.ID) []display.Step {
 	return []display.Step{step}
 }
 
-// whatFills returns the step that lists the largest prefixes and saves a backup. It avoids census, which
+// inspectLargestPrefixes returns the step that lists the largest prefixes and saves a backup. It avoids census, which
 // refuses to take a snapshot of a nearly full database that still accepts writes.
-func whatFills(s *Situation) display.Step {
+func inspectLargestPrefixes(s *Situation) display.Step {
 	remedy := "it is full of current keys: delete the ones you do not need,"
 	if cluster.IsTrue(s.Kubernetes) { // Kubernetes keeps recent history, and deleting keys directly bypasses finalizers.
 		remedy = "it is full of objects or writes from the last few minutes: delete unneeded objects with kubectl, or stop the writer,"

@@ -28,9 +28,9 @@ const (
 	// seconds. Fewer are therefore accepted if they are conclusive: either fewSamples slow samples that make
 	// up at least half of the total, or manySamples slow samples.
 	fewSamples, manySamples = 3, 10
-	// farAbove is the factor by which the median read latency must exceed the limit, which is meant for the
+	// slowReadFactor is the factor by which the median read latency must exceed the limit, which is meant for the
 	// 99th percentile.
-	farAbove = 2
+	slowReadFactor = 2
 
 	// repeatedStalls is the number of stalls within cluster.StallWindow that counts as repeated. The alert
 	// uses the same number.
@@ -47,21 +47,21 @@ var speed = subject{name: Speed, detectors: []func(*search){eachMember(findSlowS
 	{
 		ID: WALFsyncSlow, Meaning: "The 99th percentile of a member's WAL fsyncs is above the limit.", Needs: []Source{MemberMetrics},
 		Traits: DecidesHealth | Slowness, Thresholds: []string{config.ThresholdWALFsyncWarning, config.ThresholdWALFsyncCritical},
-		Limits: fewSyncsLimit, Alert: "EtcdWALFsyncSlow", Explains: []ID{ReadsSlow, WritesSlow, CauseUnknown}, Steps: lookAtSyncs,
+		Limits: fewSyncsLimit, Alert: "EtcdWALFsyncSlow", Explains: []ID{ReadsSlow, WritesSlow, CauseUnknown}, Steps: inspectSlowSyncs,
 	},
 	{
 		ID: BackendCommitSlow, Meaning: "The 99th percentile of a member's backend commits is above the limit.", Needs: []Source{MemberMetrics},
 		Traits: DecidesHealth | Slowness, Thresholds: []string{config.ThresholdBackendCommit},
-		Limits: fewSyncsLimit, Alert: "EtcdBackendCommitSlow", Explains: []ID{ReadsSlow, WritesSlow, CauseUnknown}, Steps: lookAtSyncs,
+		Limits: fewSyncsLimit, Alert: "EtcdBackendCommitSlow", Explains: []ID{ReadsSlow, WritesSlow, CauseUnknown}, Steps: inspectSlowSyncs,
 	},
 	{
 		ID: MemberStallsRepeatedly, Meaning: "A member keeps stalling for seconds at a time.", Needs: []Source{ClientAPI, MemberMetrics},
 		Traits: DecidesHealth | Slowness, Limits: fmt.Sprintf("Reported after %d stalls in %s.", repeatedStalls, display.Duration(cluster.StallWindow)),
-		Alert: "EtcdMemberStalling", Kinds: []string{"member_stalling"}, Steps: lookAtDiskAndCPU,
+		Alert: "EtcdMemberStalling", Kinds: []string{"member_stalling"}, Steps: inspectDiskAndCPU,
 	},
 	{
 		ID: MemberStalled, Meaning: "A member recently stalled long enough for clients to notice.", Needs: []Source{ClientAPI, MemberMetrics},
-		Traits: DecidesHealth | Slowness, Alert: "EtcdMemberStalling", Steps: lookAtDiskAndCPU,
+		Traits: DecidesHealth | Slowness, Alert: "EtcdMemberStalling", Steps: inspectDiskAndCPU,
 		Limits: "A disk stall must last 2 seconds, and any other stall 4 seconds. " +
 			"The finding is reported for " + display.Duration(degradedAfterStall) + ".",
 		AlertDiffers: "A single stall raises no alert because it is over before anybody could act.",
@@ -77,17 +77,17 @@ var speed = subject{name: Speed, detectors: []func(*search){eachMember(findSlowS
 	},
 	{
 		ID: DiskWasSlow, Meaning: "There are too few writes to assess a disk now, but it has been slow since the member started.",
-		Needs: []Source{MemberMetrics}, Thresholds: []string{config.ThresholdWALFsyncWarning}, Runbook: "EtcdWALFsyncSlow", Steps: lookAtDisk,
+		Needs: []Source{MemberMetrics}, Thresholds: []string{config.ThresholdWALFsyncWarning}, Runbook: "EtcdWALFsyncSlow", Steps: inspectDisk,
 	},
-	byRule("latency_slo_burn", "EtcdLatencySLOBurn", "Many of our probes are slow or failing."),
-	byRule("slow_applies", "EtcdSlowApplies", "A member is slow to apply requests."),
-	byRule("slow_read_index", "EtcdServerSlowReadIndex", "Linearizable reads are waiting a long time for the leader."),
-	byRule("apply_lag", "EtcdApplyLag", "A member cannot apply writes fast enough."),
-	byRule("proposals_pending", "EtcdProposalsPending", "Writes are queuing up."),
-	byRule("proposals_failing", "EtcdProposalsFailing", "Writes through a member are failing."),
-	byRule("cpu_high", "EtcdCPUHigh", "A member is using nearly all the CPU cores available to it."),
-	byRule("defrag_running", "EtcdDefragRunning", "A member is being defragmented."),
-	byRule("apiserver_requests_slow", "EtcdAPIServerRequestsSlow", "The API server is waiting a long time for etcd."),
+	ruleOnlyCheck("latency_slo_burn", "EtcdLatencySLOBurn", "Many of our probes are slow or failing."),
+	ruleOnlyCheck("slow_applies", "EtcdSlowApplies", "A member is slow to apply requests."),
+	ruleOnlyCheck("slow_read_index", "EtcdServerSlowReadIndex", "Linearizable reads are waiting a long time for the leader."),
+	ruleOnlyCheck("apply_lag", "EtcdApplyLag", "A member cannot apply writes fast enough."),
+	ruleOnlyCheck("proposals_pending", "EtcdProposalsPending", "Writes are queuing up."),
+	ruleOnlyCheck("proposals_failing", "EtcdProposalsFailing", "Writes through a member are failing."),
+	ruleOnlyCheck("cpu_high", "EtcdCPUHigh", "A member is using nearly all the CPU cores available to it."),
+	ruleOnlyCheck("defrag_running", "EtcdDefragRunning", "A member is being defragmented."),
+	ruleOnlyCheck("apiserver_requests_slow", "EtcdAPIServerRequestsSlow", "The API server is waiting a long time for etcd."),
 }}
 
 const (
@@ -117,8 +117,8 @@ func findSlowSyncs(s *search, m *cluster.Member) {
 		return true
 	}
 
-	fsync := p99AtLeast(disk.WALFsync, disk.WALFsyncFloor, disk.WALFsyncMean)
-	commit := p99AtLeast(disk.BackendCommit, disk.BackendCommitFloor, disk.BackendCommitMean)
+	fsync := p99LowerBound(disk.WALFsync, disk.WALFsyncFloor, disk.WALFsyncMean)
+	commit := p99LowerBound(disk.BackendCommit, disk.BackendCommitFloor, disk.BackendCommitMean)
 
 	fsyncsSlow := slow(WALFsyncSlow, cluster.Critical, config.ThresholdWALFsyncCritical, "WAL fsyncs", fsync, few.Fsyncs) ||
 		slow(WALFsyncSlow, cluster.Warning, config.ThresholdWALFsyncWarning, "WAL fsyncs", fsync, few.Fsyncs)
@@ -135,9 +135,9 @@ func findSlowSyncs(s *search, m *cluster.Member) {
 	}
 }
 
-// p99AtLeast returns the lower bound on the 99th percentile that the alerting rules also use, or 0 if there
+// p99LowerBound returns the lower bound on the 99th percentile that the alerting rules also use, or 0 if there
 // are too few syncs for a percentile.
-func p99AtLeast(interpolated, floor cluster.Opt[float64], mean float64) float64 {
+func p99LowerBound(interpolated, floor cluster.Opt[float64], mean float64) float64 {
 	p99, known := interpolated.Get()
 	if !known {
 		return 0
@@ -154,7 +154,7 @@ func findStalls(s *search, m *cluster.Member) {
 		if age < cluster.StallWindow && !stall.Continues {
 			all = append(all, stall)
 		}
-		if age < degradedAfterStall && noticed(stall) {
+		if age < degradedAfterStall && clientsWouldNotice(stall) {
 			recent = &stall
 		}
 	}
@@ -174,9 +174,9 @@ func findStalls(s *search, m *cluster.Member) {
 	}
 }
 
-// noticed reports whether a single stall is long enough for clients with Kubernetes' timeouts to notice.
+// clientsWouldNotice reports whether a single stall is long enough for clients with Kubernetes' timeouts to notice.
 // Shorter stalls are only recorded as events.
-func noticed(s cluster.Stall) bool {
+func clientsWouldNotice(s cluster.Stall) bool {
 	if s.Cause == cluster.StallDisk {
 		return s.Length >= 2*time.Second || s.Fsyncs.Or(0) > 1 || s.Continues
 	}
@@ -216,27 +216,27 @@ func (s *search) slowReads(member cluster.ID, limit float64) (typical float64, s
 // for a median, it uses the minimum instead.
 func typicalIfSlow(l cluster.Latency, limit float64) (typical float64, slow bool) {
 	if median, ok := l.Quantiles[0.5]; ok {
-		return median, limit > 0 && median > farAbove*limit
+		return median, limit > 0 && median > slowReadFactor*limit
 	}
 
 	enough := l.Count >= manySamples/2 || l.Count >= fewSamples && l.Min > 5*limit
-	return l.Min, limit > 0 && enough && l.Min > farAbove*limit
+	return l.Min, limit > 0 && enough && l.Min > slowReadFactor*limit
 }
 
-func lookAtDisk(_ *Situation, f Finding) []display.Step {
+func inspectDisk(_ *Situation, f Finding) []display.Step {
 	return do(onHost(f.Member)+", check whether other programs are keeping the disk busy or the disk itself is slow:", showDisk)
 }
 
-// lookAtSyncs suggests checking the disk and, while the cause is unknown, the CPU. A member that is waiting
+// inspectSlowSyncs suggests checking the disk and, while the cause is unknown, the CPU. A member that is waiting
 // for CPU time also measures slow syncs.
-func lookAtSyncs(s *Situation, f Finding) []display.Step {
+func inspectSlowSyncs(s *Situation, f Finding) []display.Step {
 	if f.ExplainedBy != "" {
-		return lookAtDisk(s, f)
+		return inspectDisk(s, f)
 	}
-	return append(lookAtDisk(s, f), display.Do("If the disk is fast, check whether the member is waiting for CPU time:", showCPU))
+	return append(inspectDisk(s, f), display.Do("If the disk is fast, check whether the member is waiting for CPU time:", showCPU))
 }
 
-func lookAtDiskAndCPU(_ *Situation, f Finding) []display.Step {
+func inspectDiskAndCPU(_ *Situation, f Finding) []display.Step {
 	return do(onHost(f.Member)+", find out what caused the stall:", showDisk, showCPU)
 }
 

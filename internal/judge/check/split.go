@@ -18,17 +18,17 @@ type splitPart struct {
 func findSplit(s *search) {
 	v := &s.Verdict
 	if cluster.IsTrue(v.SplitBrain.Leaders) {
-		s.found = append(s.found, splitInto(s.observedParts()))
+		s.found = append(s.found, splitBrainFinding(s.observedParts()))
 	}
 	if cluster.IsTrue(v.SplitBrain.ClusterID) {
 		f := s.add(ClusterIDMismatch, cluster.Critical, "", "The endpoints belong to %d different clusters.", len(v.ClusterIDs))
-		f.Figures = whoAnswered(v)
+		f.Figures = respondersByCluster(v)
 	}
 }
 
-// splitInto returns the SplitBrain finding for the given parts. It includes their revisions, because the
+// splitBrainFinding returns the SplitBrain finding for the given parts. It includes their revisions, because the
 // operator has to choose which part to keep.
-func splitInto(parts []splitPart) Finding {
+func splitBrainFinding(parts []splitPart) Finding {
 	count, noun, outcome := "Two", "half", "in two, and the halves are diverging"
 	if n := len(parts); n > 2 {
 		count, noun, outcome = fmt.Sprint(n), "part", fmt.Sprintf("into %d parts, which are diverging", n)
@@ -94,7 +94,7 @@ func WithUnlistedPeers(h Health, e *Evidence, peers []cluster.UnlistedPeer) Heal
 			continue
 		}
 
-		if doubt := doubtAboutPeer(v, p); doubt != "" {
+		if doubt := whySplitUnproven(v, p); doubt != "" {
 			doubts = append(doubts, fmt.Sprintf("%s is in --initial-cluster but not in the member list. A server responds at %s, but %s.",
 				cluster.SafeLabel(p.Name), cluster.SafeEndpoint(p.Endpoint), doubt))
 		} else {
@@ -106,7 +106,7 @@ func WithUnlistedPeers(h Health, e *Evidence, peers []cluster.UnlistedPeer) Heal
 	case split:
 		return h.withSplit(parts, doubts)
 	case len(doubts) > 0:
-		return h.withDoubtsAboutPeers(doubts)
+		return h.withUnconfirmedPeers(doubts)
 	}
 	return h
 }
@@ -122,8 +122,8 @@ func handshakeFailed(p cluster.UnlistedPeer) bool {
 	return p.StatusFailure != nil && p.StatusFailure.Reason.TLS()
 }
 
-// doubtAboutPeer explains why the peer is not proven to be a split-off part of our cluster, or returns "" if it is.
-func doubtAboutPeer(v *cluster.Verdict, p cluster.UnlistedPeer) string {
+// whySplitUnproven explains why the peer is not proven to be a split-off part of our cluster, or returns "" if it is.
+func whySplitUnproven(v *cluster.Verdict, p cluster.UnlistedPeer) string {
 	name := cluster.FindMember(p.List.Members, p.Identity().Member).Name
 	claim, confirmed := p.Claim()
 
@@ -163,18 +163,18 @@ func withPeer(parts []splitPart, p cluster.UnlistedPeer) []splitPart {
 // withSplit adds a SplitBrain finding for all parts, and removes the findings that saw only some of them. It
 // omits the usual status command, which would query only this host's part.
 func (h Health) withSplit(parts []splitPart, doubts []string) Health {
-	f := splitInto(parts)
+	f := splitBrainFinding(parts)
 	f.Figures = append(f.Figures, doubts...)
-	f.mend = do("Stop all writes to every part of the cluster. Keep the data of each part: it may have writes that the others lack.")
+	f.fixSteps = do("Stop all writes to every part of the cluster. Keep the data of each part: it may have writes that the others lack.")
 
 	superseded := func(f Finding) bool { return f.ID == SplitBrain || f.ID == InitialClusterIgnored }
 	h.Findings = slices.DeleteFunc(slices.Clone(h.Findings), superseded)
 	return h.With(f)
 }
 
-// withDoubtsAboutPeers reports unlisted peers without changing the health state, because an old address may
+// withUnconfirmedPeers reports unlisted peers without changing the health state, because an old address may
 // have been reassigned to an unrelated server.
-func (h Health) withDoubtsAboutPeers(doubts []string) Health {
+func (h Health) withUnconfirmedPeers(doubts []string) Health {
 	if i := slices.IndexFunc(h.Findings, func(f Finding) bool { return f.ID == InitialClusterIgnored }); i >= 0 {
 		h.Findings = slices.Clone(h.Findings)
 		h.Findings[i].Figures = slices.Concat(h.Findings[i].Figures, doubts)
@@ -183,7 +183,7 @@ func (h Health) withDoubtsAboutPeers(doubts []string) Health {
 
 	return h.With(Finding{
 		ID: InitialClusterIgnored, Severity: cluster.Warning, Source: Host, Text: doubts[0], Figures: doubts[1:],
-		mend: do("Run diagnose on that host, and check that no client of this cluster still uses it. " +
+		fixSteps: do("Run diagnose on that host, and check that no client of this cluster still uses it. " +
 			"If the address now belongs to another cluster, remove it from --initial-cluster."),
 	})
 }

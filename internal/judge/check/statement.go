@@ -42,7 +42,7 @@ func causeText(heading string, first *node, roots []*node) string {
 	names, count := subjectOf(first.ID, roots)
 
 	var otherNames, otherCount string
-	if i := slices.IndexFunc(roots, func(n *node) bool { return n.ID != first.ID && !n.over() }); i >= 0 {
+	if i := slices.IndexFunc(roots, func(n *node) bool { return n.ID != first.ID && !n.hasEnded() }); i >= 0 {
 		otherNames, otherCount = subjectOf(roots[i].ID, roots)
 		otherNames = " Also found: " + otherNames + "."
 		otherCount = " Also found: " + otherCount + "."

@@ -37,13 +37,13 @@ func Advise(findings []Finding, s Situation) []Finding {
 	for i, f := range findings {
 		c := f.ID.Check()
 		f.Runbook = cmp.Or(f.Runbook, RunbookURL(c.Runbook))
-		f.Figures = slices.Concat([]string{}, f.Figures, knownDefects(f, findings))
+		f.Figures = slices.Concat([]string{}, f.Figures, knownDefectFigures(f, findings))
 
 		f.Steps, s.usedSite = []display.Step{}, false
-		if f.mend != nil {
-			f.Steps = append(f.Steps, f.mend...)
+		if f.fixSteps != nil {
+			f.Steps = append(f.Steps, f.fixSteps...)
 		} else if c.Steps != nil {
-			f.Steps = append(f.Steps, s.withoutJustRun(c.Steps(&s, f), c)...)
+			f.Steps = append(f.Steps, s.withoutDiagnoseStep(c.Steps(&s, f), c)...)
 		} else if name := RunbookName(c.Runbook); name != "" {
 			f.Steps = do("Follow the runbook:", showRunbook+name)
 		}
@@ -118,7 +118,7 @@ func (s *Situation) has(ids ...ID) bool { return has(s.findings, ids...) }
 // membersWith returns the labels of the members that have an ongoing finding with the given ID.
 func (s *Situation) membersWith(id ID) (labels []string) {
 	for _, f := range s.findings {
-		if f.ID == id && !f.over() && !slices.Contains(labels, f.Member) {
+		if f.ID == id && !f.hasEnded() && !slices.Contains(labels, f.Member) {
 			labels = append(labels, f.Member)
 		}
 	}
@@ -141,8 +141,8 @@ func (s *Situation) ctl(words string) string { return cmp.Or(s.Ctl, "etcd-monito
 // onHost returns the opening phrase for a step to be run on a member's host.
 func onHost(member string) string { return "On the host of " + cmp.Or(member, "each member") }
 
-// where returns how the members are installed, and records that the current steps depend on it.
-func (s *Situation) where() platform.Site {
+// useSite returns how the members are installed, and records that the current steps depend on it.
+func (s *Situation) useSite() platform.Site {
 	s.usedSite = true
 	return s.site
 }
@@ -153,11 +153,11 @@ func (s *Situation) platform() platform.Site {
 	if s.Host != nil && len(s.Host.Members) > 0 && !s.Host.Members[0].InContainer {
 		return s.Config.Site
 	}
-	return s.Config.SiteOf(s.clues()...)
+	return s.Config.SiteOf(s.platformHints()...)
 }
 
-// clues returns the paths and addresses in the evidence from which the platform may be inferred.
-func (s *Situation) clues() []string {
+// platformHints returns the paths and addresses in the evidence from which the platform may be inferred.
+func (s *Situation) platformHints() []string {
 	clues := slices.Clone(s.Logs.Paths)
 	for _, m := range s.Verdict.List {
 		clues = append(clues, m.PeerURLs...)
@@ -165,9 +165,9 @@ func (s *Situation) clues() []string {
 	return clues
 }
 
-// lookAtMember returns a step that shows whether a member is running, and its latest log lines.
-func (s *Situation) lookAtMember(text string, more ...string) display.Step {
-	return s.where().Do(text, func(site platform.Site) []string {
+// inspectMember returns a step that shows whether a member is running, and its latest log lines.
+func (s *Situation) inspectMember(text string, more ...string) display.Step {
+	return s.useSite().Do(text, func(site platform.Site) []string {
 		if !site.Known() {
 			return s.status(site) // diagnose also reads the log and checks the disk.
 		}
@@ -177,15 +177,15 @@ func (s *Situation) lookAtMember(text string, more ...string) display.Step {
 
 // readLog returns a step that explains the log of a member.
 func (s *Situation) readLog(text string) []display.Step {
-	return []display.Step{s.where().Do(text, platform.Site.Log)}
+	return []display.Step{s.useSite().Do(text, platform.Site.Log)}
 }
 
-// askMembers is the command that queries the cluster's current state, as a follow-up to findings from a log.
-const askMembers = "etcd-monitor diagnose --endpoints=ENDPOINT"
+// diagnoseCommand is the command that queries the cluster's current state, as a follow-up to findings from a log.
+const diagnoseCommand = "etcd-monitor diagnose --endpoints=ENDPOINT"
 
 // diagnoseFirst returns a step that runs diagnose. It replaces steps that would discard data when a log is
 // the only evidence.
 func diagnoseFirst(caution string) []display.Step {
 	return do(caution+" A log does not show the cluster's current state. This command queries the members and prints the appropriate repair:",
-		askMembers+" --log=FILE")
+		diagnoseCommand+" --log=FILE")
 }

@@ -20,7 +20,7 @@ func behind(entries uint64) Member {
 	}
 }
 
-func TestPlan(t *testing.T) {
+func TestPlanListsStepsOnceAndInOrder(t *testing.T) {
 	full := cluster.Alarm{Member: 1, Type: cluster.NoSpace}
 	uneven := Of(Holds(1<<20), Holds(0.99*GiB), Holds(0.99*GiB))
 	otherRevision := func(v *View) { v.Mark.Findings = []cluster.RevisionFinding{{Member: 1, Last: Now}} }
@@ -132,7 +132,7 @@ func TestPlan(t *testing.T) {
 }
 
 // A line of a log has several causes, and the step for one of them must not do harm under another.
-func TestStepsForALog(t *testing.T) {
+func TestLogFindingStepsAreSafeForAnyCause(t *testing.T) {
 	for _, c := range []struct {
 		id          check.ID
 		want, never string

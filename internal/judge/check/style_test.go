@@ -47,7 +47,7 @@ func TestNoStepAdvisesAFlagInPlaceOfAVariable(t *testing.T) {
 	}
 }
 
-func TestAFixIsComplete(t *testing.T) {
+func TestHostFixCoversAllAffectedSettings(t *testing.T) {
 	const loopback, plainPeer = "https://localhost:2379", "http://192.0.2.1:2380"
 	newAddress := func(s *scene) { s.here.Addresses = []netip.Addr{netip.MustParseAddr("192.0.2.7")} }
 	secondAddress := func(s *scene) { s.here.Addresses = append(s.here.Addresses, netip.MustParseAddr("192.0.2.8")) }

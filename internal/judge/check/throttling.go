@@ -28,7 +28,7 @@ var monitorThrottled = Check{
 	Limits: fmt.Sprintf("Throttling must explain slow probes in %d metrics intervals, spread over at least %s.",
 		minThrottledIntervals, display.Duration(minThrottledSpan)),
 	NoAlert: "It does not affect etcd's clients. If a latency alert fires, it reports this finding as a possible cause.",
-	Steps: fixed("Raise or remove etcd-monitor's CPU limit: resources.limits.cpu in Kubernetes, --cpus in Docker, or CPUQuota in systemd. " +
+	Steps: fixedStep("Raise or remove etcd-monitor's CPU limit: resources.limits.cpu in Kubernetes, --cpus in Docker, or CPUQuota in systemd. " +
 		"If the probes are still slow after that, the cause is in etcd or the network."),
 }
 
@@ -67,7 +67,7 @@ func ThrottlingFindings(slow []SlowProbes) []Finding {
 	}
 
 	return []Finding{{
-		ID: MonitorThrottled, Severity: cluster.Warning, slowAnyway: slowAnyway,
+		ID: MonitorThrottled, Severity: cluster.Warning, slowRegardless: slowAnyway,
 		Text:    "etcd-monitor is being throttled by its own CPU limit, so etcd may be faster than the probes suggest.",
 		Figures: []string{fmt.Sprintf("The throttling was long enough to explain %d of the last %d slow probes.", explained, total)},
 	}}
@@ -96,7 +96,7 @@ func slowBeyondThrottling(slow []SlowProbes) (members []string) {
 // it must do so for most members.
 func (f Finding) throttlingExplains(s *Situation, member string) bool {
 	if member == "" {
-		return 2*len(f.slowAnyway) < len(s.Verdict.Members)
+		return 2*len(f.slowRegardless) < len(s.Verdict.Members)
 	}
-	return !slices.Contains(f.slowAnyway, member)
+	return !slices.Contains(f.slowRegardless, member)
 }

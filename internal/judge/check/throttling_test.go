@@ -11,7 +11,7 @@ import (
 	. "github.com/etcd-monitor/etcd-monitor/internal/testsupport/checktest"
 )
 
-func TestThrottlingMustExplainTheSlowProbes(t *testing.T) {
+func TestThrottlingReportedOnlyIfItExplainsProbes(t *testing.T) {
 	explained := SlowProbesAt("m1", time.Second, 0, 10, 30)
 	for _, c := range []struct {
 		name string
@@ -34,7 +34,7 @@ func TestThrottlingMustExplainTheSlowProbes(t *testing.T) {
 	}
 }
 
-func TestThrottlingInAlerts(t *testing.T) {
+func TestExplainNamesThrottlingAsPossibleCause(t *testing.T) {
 	const possible = "Possible cause (monitor_throttled)"
 	for _, c := range []struct {
 		cluster     Cluster
@@ -65,7 +65,7 @@ func TestThrottlingInAlerts(t *testing.T) {
 	}
 }
 
-func TestThrottlingHidesNothing(t *testing.T) {
+func TestThrottlingKeepsHealthAndOtherCauses(t *testing.T) {
 	for _, e := range Examples {
 		before, after := e.Cluster.Judged().Health, e.Cluster.Throttled().Judged().Health
 		if before.State != after.State || before.Summary() != after.Summary() || before.Caution() != after.Caution() {

@@ -12,7 +12,7 @@ type Upgrade struct {
 	Link string
 }
 
-const guide = "https://etcd.io/docs/latest/upgrades/"
+const upgradeGuideURL = "https://etcd.io/docs/latest/upgrades/"
 
 // DowngradeGuide is the URL of etcd's downgrade documentation.
 const DowngradeGuide = "https://etcd.io/docs/latest/downgrades/downgrading-etcd/"
@@ -25,10 +25,10 @@ var minors = []struct {
 	ended      string          // the date on which support ended, or "" if still supported
 	text, link string
 }{
-	{cluster.Release{3, 4}, cluster.Release{3, 4, 0}, "2026-06-01", "", guide + "upgrade_3_4/"},
-	{cluster.Release{3, 5}, cluster.Release{3, 5, 32}, "", "If authentication is enabled, 3.4 and 3.5 members cannot run together: stop all of them first.", guide + "upgrade_3_5/"},
-	{cluster.Release{3, 6}, cluster.Release{3, 6, 11}, "", "If you upgrade from a release before 3.5.26, removed members can reappear, and voting members can become learners. 3.6 does not start with v2 API data, even after the keys are deleted and --enable-v2 is removed. First check each stopped member with etcdutl check v2store from 3.5. For the steps, see https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/tasks.md#v2-api-data", guide + "upgrade_3_6/"},
-	{cluster.Release{3, 7}, cluster.Release{3, 7, 0}, "", "Releases of 3.7 before 3.7.4 can panic on entries that 3.5 left in the log. Replace flags that begin with --experimental-.", guide + "upgrade_3_7/"},
+	{cluster.Release{3, 4}, cluster.Release{3, 4, 0}, "2026-06-01", "", upgradeGuideURL + "upgrade_3_4/"},
+	{cluster.Release{3, 5}, cluster.Release{3, 5, 32}, "", "If authentication is enabled, 3.4 and 3.5 members cannot run together: stop all of them first.", upgradeGuideURL + "upgrade_3_5/"},
+	{cluster.Release{3, 6}, cluster.Release{3, 6, 11}, "", "If you upgrade from a release before 3.5.26, removed members can reappear, and voting members can become learners. 3.6 does not start with v2 API data, even after the keys are deleted and --enable-v2 is removed. First check each stopped member with etcdutl check v2store from 3.5. For the steps, see https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/tasks.md#v2-api-data", upgradeGuideURL + "upgrade_3_6/"},
+	{cluster.Release{3, 7}, cluster.Release{3, 7, 0}, "", "Releases of 3.7 before 3.7.4 can panic on entries that 3.5 left in the log. Replace flags that begin with --experimental-.", upgradeGuideURL + "upgrade_3_7/"},
 }
 
 // SupportEnded returns the date on which the release's minor version stopped receiving fixes, or "" if it has not.
@@ -73,9 +73,9 @@ type Kubernetes struct {
 	Versions string // "1.34 to 1.36"
 }
 
-// LeastForKubernetes is the oldest etcd release that kubeadm accepts in Kubernetes 1.34 and later
+// MinForKubernetes is the oldest etcd release that kubeadm accepts in Kubernetes 1.34 and later
 // (MinExternalEtcdVersion).
-var LeastForKubernetes = cluster.Release{3, 5, 24}
+var MinForKubernetes = cluster.Release{3, 5, 24}
 
 // kubernetes maps etcd minor versions to Kubernetes versions. It comes from SupportedEtcdVersion in kubeadm's
 // constants.go in each Kubernetes release.

@@ -17,7 +17,7 @@ func Conclude(findings []Finding) []Finding {
 		return nil
 	}
 
-	nodes := link(withoutNeedlessUnknown(findings))
+	nodes := link(withoutExplainedUnknowns(findings))
 	for _, n := range nodes {
 		n.rank()
 	}
@@ -42,11 +42,11 @@ func Split(concluded []Finding) (faults, remarks []Finding) {
 // explains reports whether a finding can be the cause of another.
 func explains(cause, effect *Finding) bool {
 	switch {
-	case cause.cutsOffFrom(effect):
+	case cause.explainsByPartition(effect):
 		return true
-	case effect.ID == MemberWaitsForPeers && cause.holdsUp(effect.Member):
+	case effect.ID == MemberWaitsForPeers && cause.stallsMember(effect.Member):
 		return true
-	case !slices.Contains(cause.ID.Check().Explains, effect.ID), effect.over():
+	case !slices.Contains(cause.ID.Check().Explains, effect.ID), effect.hasEnded():
 		return false
 	case cause.Source == Host && cause.ID == PeerURLChanged && (effect.ID == PeerSchemeDiffers || effect.ID == PeerPortClosed):
 		return cause.Detail == notListening && cause.Member == effect.Member
@@ -56,7 +56,7 @@ func explains(cause, effect *Finding) bool {
 		return false
 	case effect.ID == MemberStopped && !cause.showsWhyItStopped():
 		return false
-	case cause.over() && (cause.Source == Log || !effect.ID.Has(Slowness)):
+	case cause.hasEnded() && (cause.Source == Log || !effect.ID.Has(Slowness)):
 		return false
 	case cause.ID == NewClusterForced: // It affects other members, so allow for clock skew.
 		return cause.Severity != cluster.Info && (effect.Since.IsZero() || effect.Since.After(cause.Since.Add(-time.Minute)))
@@ -64,34 +64,34 @@ func explains(cause, effect *Finding) bool {
 		return false // A log covers many incidents, and its detector has already matched them by time.
 	case effect.notRunning && !cause.showsWhyItStopped() && !cause.notRunning:
 		return false // Neither a slow disk nor a wrong certificate closes a port.
-	case cause.Source == Handshakes && (effect.silent || cause.Severity == cluster.Info):
+	case cause.Source == Handshakes && (effect.hostUnreachable || cause.Severity == cluster.Info):
 		return false
-	case cause.sparesPeers && !slices.Contains(whenOursAreRejected, effect.ID):
+	case cause.peersUnaffected && !slices.Contains(whenClientTLSFails, effect.ID):
 		return false
 	case cause.onlyPeers && effect.ID == ConnectionsFailing:
 		return false
-	case cause.learner && slices.Contains(aboutVotes, effect.ID):
+	case cause.learner && slices.Contains(voterOnlyEffects, effect.ID):
 		return false
-	case effect.byOutage && !cause.ID.Has(Outage|Stops):
+	case effect.dueToOutage && !cause.ID.Has(Outage|Stops):
 		return false
 	case cause.Member == "" && cause.ID.Has(Stops):
 		return effect.Member == "" // The log does not identify the member.
 	}
-	return cause.canReach(effect.Member)
+	return cause.canAffect(effect.Member)
 }
 
-// holdsUp reports whether f is an ongoing finding from the member's log that can keep the member from responding.
-func (f Finding) holdsUp(member string) bool {
-	return f.Source == Log && !f.over() && f.Member == member && slices.Contains([]ID{SlowDisk, ShortOfCPU, Maintenance}, f.ID)
+// stallsMember reports whether f is an ongoing finding from the member's log that can keep the member from responding.
+func (f Finding) stallsMember(member string) bool {
+	return f.Source == Log && !f.hasEnded() && f.Member == member && slices.Contains([]ID{SlowDisk, ShortOfCPU, Maintenance}, f.ID)
 }
 
-// observed reports whether the finding is an actual fault, rather than a condition that may lead to one.
-func (f Finding) observed() bool {
-	return f.ID.Has(DecidesHealth|Cause|Stops) || f.cutsOff || f.showsWhyItStopped()
+// isActualFault reports whether the finding is an actual fault, rather than a condition that may lead to one.
+func (f Finding) isActualFault() bool {
+	return f.ID.Has(DecidesHealth|Cause|Stops) || f.partitionsMembers || f.showsWhyItStopped()
 }
 
-// withoutNeedlessUnknown removes each CauseUnknown finding for which another finding offers an explanation.
-func withoutNeedlessUnknown(findings []Finding) []Finding {
+// withoutExplainedUnknowns removes each CauseUnknown finding for which another finding offers an explanation.
+func withoutExplainedUnknowns(findings []Finding) []Finding {
 	return slices.DeleteFunc(slices.Clone(findings), func(unknown Finding) bool {
 		return unknown.ID == CauseUnknown && slices.ContainsFunc(findings, func(fact Finding) bool {
 			explainsOutage := slices.ContainsFunc(findings, func(f Finding) bool { return f.ID.Has(Connection) && explains(&fact, &f) })
@@ -111,10 +111,10 @@ type node struct {
 
 // fault holds the sort keys that a group of linked findings shares.
 type fault struct {
-	remark  bool
-	reasons cluster.Severity // the worst severity among the findings that affect health
-	worst   cluster.Severity // the worst severity among the ongoing findings
-	first   int              // the lowest index among the findings
+	remark          bool
+	healthSeverity  cluster.Severity // the worst severity among the findings that affect health
+	ongoingSeverity cluster.Severity // the worst severity among the ongoing findings
+	firstIndex      int              // the lowest index among the findings
 }
 
 func link(findings []Finding) []*node {
@@ -128,7 +128,7 @@ func link(findings []Finding) []*node {
 	}
 
 	for _, cause := range nodes {
-		if len(cause.ID.Check().Explains) == 0 && !cause.cutsOff {
+		if len(cause.ID.Check().Explains) == 0 && !cause.partitionsMembers {
 			continue // This skips nearly all remarks, of which a healthy cluster may have dozens.
 		}
 		for _, effect := range nodes {
@@ -143,13 +143,13 @@ func link(findings []Finding) []*node {
 // rank assigns the node to a fault, and sets its depth, height, Remark and ExplainedBy.
 func (n *node) rank() {
 	if n.fault == nil {
-		n.join(&fault{remark: true, reasons: cluster.Info, worst: cluster.Info, first: n.index})
+		n.join(&fault{remark: true, healthSeverity: cluster.Info, ongoingSeverity: cluster.Info, firstIndex: n.index})
 	}
 	n.Remark = n.fault.remark
-	n.height = n.longestWay(func(n *node) []*node { return n.effects })
+	n.height = n.longestPath(func(n *node) []*node { return n.effects })
 
 	for _, c := range n.causes {
-		depth := 1 + c.longestWay(func(n *node) []*node { return n.causes })
+		depth := 1 + c.longestPath(func(n *node) []*node { return n.causes })
 		if depth > n.depth || (depth == n.depth && position[c.ID] < position[n.ExplainedBy]) {
 			n.depth, n.ExplainedBy = depth, c.ID
 		}
@@ -163,15 +163,15 @@ func (n *node) join(f *fault) {
 	}
 	n.fault = f
 
-	present := !n.over() && n.Severity != cluster.Info
+	present := !n.hasEnded() && n.Severity != cluster.Info
 	if n.decidesHealth() || present && (n.ID.Has(Cause) || n.Source == Log && n.ID.Check().Subject != Versions) {
 		f.remark = false
 	}
-	if n.decidesHealth() && n.Severity.Compare(f.reasons) < 0 {
-		f.reasons = n.Severity
+	if n.decidesHealth() && n.Severity.Compare(f.healthSeverity) < 0 {
+		f.healthSeverity = n.Severity
 	}
-	if present && n.Severity.Compare(f.worst) < 0 {
-		f.worst = n.Severity
+	if present && n.Severity.Compare(f.ongoingSeverity) < 0 {
+		f.ongoingSeverity = n.Severity
 	}
 
 	for _, other := range slices.Concat(n.causes, n.effects) {
@@ -179,11 +179,11 @@ func (n *node) join(f *fault) {
 	}
 }
 
-// longestWay returns the number of edges on the longest path from the node. Paths are short, because
+// longestPath returns the number of edges on the longest path from the node. Paths are short, because
 // Check.Explains has no cycles.
-func (n *node) longestWay(next func(*node) []*node) (links int) {
+func (n *node) longestPath(next func(*node) []*node) (links int) {
 	for _, other := range next(n) {
-		links = max(links, 1+other.longestWay(next))
+		links = max(links, 1+other.longestPath(next))
 	}
 	return links
 }
@@ -198,16 +198,16 @@ func readingOrder(a, b *node) int {
 
 	return cmp.Or(
 		last(a.fault.remark)-last(b.fault.remark),
-		a.fault.reasons.Compare(b.fault.reasons),
-		a.fault.worst.Compare(b.fault.worst),
-		a.fault.first-b.fault.first,
+		a.fault.healthSeverity.Compare(b.fault.healthSeverity),
+		a.fault.ongoingSeverity.Compare(b.fault.ongoingSeverity),
+		a.fault.firstIndex-b.fault.firstIndex,
 
 		// Within a fault, causes come before symptoms, and an observed cause comes before one that is only possible.
 		a.depth-b.depth,
-		last(a.over())-last(b.over()),
+		last(a.hasEnded())-last(b.hasEnded()),
 		b.height-a.height,
-		last(!a.observed())-last(!b.observed()),
+		last(!a.isActualFault())-last(!b.isActualFault()),
 		a.Severity.Compare(b.Severity),
-		last(!a.cutsOff)-last(!b.cutsOff),
+		last(!a.partitionsMembers)-last(!b.partitionsMembers),
 	)
 }

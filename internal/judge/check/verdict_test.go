@@ -36,7 +36,7 @@ const (
 	unknown                   = "The cause is unknown."
 )
 
-func TestVerdict(t *testing.T) {
+func TestConcludeOrdersCausesBeforeSymptoms(t *testing.T) {
 	copied := cluster.Certificate{Kind: "peer", MissingName: "m3"}
 	expiredForClients := cluster.Certificate{Kind: "server", Endpoint: "http://m3:2379", NotAfter: Now}
 	unstartedLearner := func(a *cluster.Answer, l *cluster.ListedMember) {
@@ -160,7 +160,7 @@ func TestFoldingKeepsTheStepsOfEachMember(t *testing.T) {
 	}
 }
 
-func TestOldFindingsSayTheirAge(t *testing.T) {
+func TestSentenceIncludesAgeOfEndedFinding(t *testing.T) {
 	f := Three().SlowFor(4*time.Minute, cause.Disk, "m2", "The disk is slow.").Findings()[0]
 	if got := f.Sentence(Now); got != "Last seen 4 minutes ago: The disk is slow." {
 		t.Error(got)
@@ -177,7 +177,7 @@ func TestKnownDefectIsNamedWithItsSymptom(t *testing.T) {
 	}
 }
 
-func TestStates(t *testing.T) {
+func TestClusterAndMemberHealthStates(t *testing.T) {
 	for want, c := range map[string]Cluster{
 		"healthy map[m1:healthy m2:healthy]":                          Of(Well, Learner),
 		"degraded map[m1:healthy m2:healthy m3:unhealthy]":            Of(Well, Well, Leaderless),
@@ -201,7 +201,7 @@ func TestStates(t *testing.T) {
 
 // Whatever the members do, no symptom comes before its cause, nothing is lost but a needless
 // "unknown", and a cluster is not healthy while something essential is unknown.
-func TestRandomClusters(t *testing.T) {
+func TestVerdictInvariantsHoldForRandomClusters(t *testing.T) {
 	random := suite.Random(t)
 	states := []Member{
 		Well, Well, Well, Killed, Fails(timeout), Fails(cluster.ReasonAuth), Fails(cluster.ReasonTLS), Leaderless, Waits(time.Second),

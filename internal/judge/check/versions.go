@@ -27,12 +27,12 @@ var versions = subject{name: Versions, detectors: []func(*search){findVersions},
 	{
 		ID: ReleaseLosesData, Meaning: "A member is running a release that etcd's maintainers advise against.",
 		Needs: []Source{ClientAPI}, Traits: DecidesHealth | Steady,
-		Steps: fixed("Upgrade the members one at a time. Then check that all of them have the same data:", "etcdctl endpoint hashkv --cluster -w table"),
+		Steps: fixedStep("Upgrade the members one at a time. Then check that all of them have the same data:", "etcdctl endpoint hashkv --cluster -w table"),
 		Alert: CatchAll,
 	},
 	{
 		ID: VersionSkew, Meaning: "Members are running different versions.", Needs: []Source{ClientAPI, Log}, Alert: "EtcdVersionSkew",
-		Steps:        fixed("Bring all members to the same version, one minor version at a time."),
+		Steps:        fixedStep("Bring all members to the same version, one minor version at a time."),
 		AlertDiffers: "The alert waits a day to allow time to finish.",
 	},
 	{
@@ -54,7 +54,7 @@ var versions = subject{name: Versions, detectors: []func(*search){findVersions},
 	},
 	{
 		ID: KubernetesSkew, Meaning: "Clients are using etcd libraries from different Kubernetes versions.", Needs: []Source{MemberMetrics},
-		Steps: fixed("Compare the API servers' versions. If they differ, bring them to the same version."),
+		Steps: fixedStep("Compare the API servers' versions. If they differ, bring them to the same version."),
 	},
 	{
 		ID: TooOldForKubernetes, Meaning: "The Kubernetes version that uses the cluster requires a newer etcd release.",
@@ -62,19 +62,19 @@ var versions = subject{name: Versions, detectors: []func(*search){findVersions},
 	},
 }}
 
-var upgrade = fixed("Upgrade the members one at a time, first to the newest release of their minor version.")
+var upgrade = fixedStep("Upgrade the members one at a time, first to the newest release of their minor version.")
 
 // Running is a member and the etcd version that it reported or logged.
 type Running struct{ Member, Version string }
 
-// group is a set of members that run the same release.
-type group struct {
+// releaseGroup is a set of members that run the same release.
+type releaseGroup struct {
 	release cluster.Release
 	members []string
 }
 
-// running returns the version of each member that returned its status.
-func (e *Evidence) running() (all []Running) {
+// runningVersions returns the version of each member that returned its status.
+func (e *Evidence) runningVersions() (all []Running) {
 	for i := range e.Verdict.Members {
 		if m := &e.Verdict.Members[i]; m.Status != nil {
 			all = append(all, Running{m.Label, m.Status.Version})
@@ -83,31 +83,31 @@ func (e *Evidence) running() (all []Running) {
 	return all
 }
 
-// releases groups the members by release, oldest release first.
-func releases(running []Running) (all []group) {
+// groupByRelease groups the members by release, oldest release first.
+func groupByRelease(running []Running) (all []releaseGroup) {
 	for _, m := range running {
 		r, ok := cluster.ParseRelease(m.Version)
 		if !ok {
 			continue
 		}
 
-		at := slices.IndexFunc(all, func(g group) bool { return g.release == r })
+		at := slices.IndexFunc(all, func(g releaseGroup) bool { return g.release == r })
 		if at < 0 {
 			at = len(all)
-			all = append(all, group{release: r})
+			all = append(all, releaseGroup{release: r})
 		}
 		all[at].members = append(all[at].members, m.Member)
 	}
 
-	slices.SortFunc(all, func(a, b group) int { return a.release.Compare(b.release) })
+	slices.SortFunc(all, func(a, b releaseGroup) int { return a.release.Compare(b.release) })
 	return all
 }
 
 // OfReleases returns the findings about version skew, unsupported versions and known bugs for the given
 // members, attributed to source.
 func OfReleases(running []Running, source Source) []Finding {
-	all := releases(running)
-	found := slices.Concat(mixed(all), unsupported(all), defects(all))
+	all := groupByRelease(running)
+	found := slices.Concat(skewFindings(all), unsupportedFindings(all), defectFindings(all))
 	for i := range found {
 		found[i].Source = source
 	}
@@ -115,8 +115,8 @@ func OfReleases(running []Running, source Source) []Finding {
 }
 
 func findVersions(s *search) {
-	running := s.running()
-	for _, g := range releases(running) {
+	running := s.runningVersions()
+	for _, g := range groupByRelease(running) {
 		if !slices.ContainsFunc(Defects, func(d Defect) bool { return d.Urgent && d.FixedIn(g.release).OK }) {
 			continue
 		}
@@ -145,15 +145,15 @@ func (e *Evidence) downgrading() (members []string) {
 	return members
 }
 
-// mixed returns a VersionSkew finding if the members run more than one release.
-func mixed(all []group) []Finding {
+// skewFindings returns a VersionSkew finding if the members run more than one release.
+func skewFindings(all []releaseGroup) []Finding {
 	if len(all) < 2 {
 		return nil
 	}
 
 	oldest, newest := all[0].release, all[len(all)-1].release
 	f := Finding{
-		ID: VersionSkew, Severity: cluster.Info, Link: guide + "upgrading-etcd/",
+		ID: VersionSkew, Severity: cluster.Info, Link: upgradeGuideURL + "upgrading-etcd/",
 		Text: fmt.Sprintf("Members are running different versions, from %s to %s.", oldest, newest),
 	}
 	if newest[0] != oldest[0] || newest[1] > oldest[1]+1 {
@@ -168,8 +168,8 @@ func mixed(all []group) []Finding {
 	return []Finding{f}
 }
 
-// unsupported returns a finding for each minor version in use that no longer receives fixes.
-func unsupported(all []group) (found []Finding) {
+// unsupportedFindings returns a finding for each minor version in use that no longer receives fixes.
+func unsupportedFindings(all []releaseGroup) (found []Finding) {
 	for i, g := range all {
 		switch ended := SupportEnded(g.release); {
 		case ended == "":
@@ -185,8 +185,8 @@ func unsupported(all []group) (found []Finding) {
 	return found
 }
 
-// defects returns a finding for each combination of a known bug in the given releases and the release that fixes it.
-func defects(all []group) (found []Finding) {
+// defectFindings returns a finding for each combination of a known bug in the given releases and the release that fixes it.
+func defectFindings(all []releaseGroup) (found []Finding) {
 	for _, d := range Defects {
 		var last cluster.Release
 		for _, g := range all {
@@ -212,9 +212,9 @@ func (d Defect) finding(fixed cluster.Release) Finding {
 	return f
 }
 
-// knownDefects returns a figure for each known bug in the running releases that could cause the finding.
+// knownDefectFigures returns a figure for each known bug in the running releases that could cause the finding.
 // Running an affected release does not prove that the bug occurred, so the bug is not reported as the cause.
-func knownDefects(f Finding, all []Finding) (figures []string) {
+func knownDefectFigures(f Finding, all []Finding) (figures []string) {
 	symptom := f.ID
 	if f.ID == AlarmActive && f.Detail == cluster.Corrupt {
 		symptom = DataInconsistent
@@ -229,9 +229,9 @@ func knownDefects(f Finding, all []Finding) (figures []string) {
 	return figures
 }
 
-// busy is the minimum number of requests per second at which the clients of one library version are assumed
+// minAPIServerRate is the minimum number of requests per second at which the clients of one library version are assumed
 // to be API servers, rather than an occasional backup or etcdctl.
-const busy = 0.5
+const minAPIServerRate = 0.5
 
 // APIServers is a group of Kubernetes API servers that use the same version of etcd's client library.
 type APIServers struct {
@@ -254,7 +254,7 @@ func (e *Evidence) APIServers() []APIServers {
 		m := &e.Verdict.Members[i]
 		for _, r := range e.Clients[m.ID] {
 			k, known := KubernetesOf(r.Name).Get()
-			if !known || r.PerSecond < busy {
+			if !known || r.PerSecond < minAPIServerRate {
 				continue
 			}
 
@@ -293,14 +293,14 @@ func findKubernetesSkew(s *search, running []Running) {
 	}
 
 	var old []string
-	for _, g := range releases(running) {
-		if g.release.Compare(LeastForKubernetes) < 0 {
+	for _, g := range groupByRelease(running) {
+		if g.release.Compare(MinForKubernetes) < 0 {
 			old = append(old, g.members...)
 		}
 	}
 	if len(old) > 0 {
 		f := s.add(TooOldForKubernetes, cluster.Warning, "",
-			"kubeadm in Kubernetes 1.34 and later requires etcd %s or later.", LeastForKubernetes)
+			"kubeadm in Kubernetes 1.34 and later requires etcd %s or later.", MinForKubernetes)
 		f.Members, f.Link = old, "https://github.com/kubernetes/kubernetes/blob/master/cmd/kubeadm/app/constants/constants.go"
 	}
 }
@@ -308,7 +308,7 @@ func findKubernetesSkew(s *search, running []Running) {
 // Upgrades returns the upgrade path from the oldest running release to the newest version. It returns nil
 // during a downgrade.
 func (e *Evidence) Upgrades() []Upgrade {
-	all, servers := releases(e.running()), e.APIServers()
+	all, servers := groupByRelease(e.runningVersions()), e.APIServers()
 	if len(all) == 0 || len(e.downgrading()) > 0 {
 		return nil
 	}

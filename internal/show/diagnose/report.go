@@ -117,7 +117,7 @@ func New(in Input) Report {
 	r.Caution, r.NextFailure = check.CautionFor(health, e), health.NextFailure(&v.Verdict)
 	r.Tolerance = check.Tolerance(health, &v.Verdict).Ptr()
 
-	quoted := in.Logs.WithRepeated(check.WithLastWords(health.Findings, in.Logs))
+	quoted := in.Logs.WithRepeated(check.WithFatalLines(health.Findings, in.Logs))
 	r.Findings = check.Advise(quoted, check.Situation{
 		Evidence: *e, Config: in.Config, Ctl: cmp.Or(in.Ctl, in.Config.Ctl()), Logs: in.Logs, Host: in.Host, InDiagnose: !v.Verdict.Start.IsZero(),
 	})
