@@ -37,8 +37,8 @@ func unreached(id cluster.ID) change {
 	}
 }
 
-// TestCorruptPlans: the hashes decide, although the alarm always names m2, and each refusal has
-// a way on.
+// TestCorruptPlans checks that the hashes decide which member is corrupt, although the alarm always names m2,
+// and that every refusal explains what to do next.
 func TestCorruptPlans(t *testing.T) {
 	again := func(name string) Replace {
 		return Replace{name, AddToCluster{Member: name, PeerURLs: []string{"http://" + name + ":2380"}}}
@@ -123,7 +123,7 @@ func TestCorruptPlans(t *testing.T) {
 	}
 }
 
-// TestUncomparedIsMentioned: a hash that cannot be read blocks nothing, but is not taken for equal.
+// A hash that cannot be read does not block the plan, but causes a warning rather than counting as a match.
 func TestUncomparedIsMentioned(t *testing.T) {
 	f := healthy(3, hashed("aa-"))
 	f.Data.Failed = map[cluster.ID]error{3: errors.New("timeout")}

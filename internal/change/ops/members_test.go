@@ -131,7 +131,7 @@ func TestCheckPeerURLs(t *testing.T) {
 	}
 }
 
-// TestNamed: every member can be called by what people have at hand.
+// A member can be found by its name, its hexadecimal or decimal ID, or its peer URL.
 func TestNamed(t *testing.T) {
 	f := healthy(17, learner(17), unstarted(17))
 	f.AddedNames[17] = "spare"
@@ -289,7 +289,7 @@ func TestAddAgainAtOnce(t *testing.T) {
 	}
 }
 
-// The member is added all the same, but later commands know it only by its ID.
+// The member is still added, but later commands can refer to it only by its ID.
 func TestNameNotStored(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()

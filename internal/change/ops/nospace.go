@@ -13,10 +13,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/space"
 )
 
-// RepairNoSpace repairs a cluster that rejects writes because a member has
-// reached its quota. It compacts the history, defragments the members, and
-// disarms the alarm if there is enough space then. It does not pause between members, because
-// clients cannot write until it is complete.
+// RepairNoSpace repairs a cluster that rejects writes because a member has reached its quota. It compacts the
+// history, defragments the members, and disarms the alarm if that has freed enough space. It does not pause
+// between members, because clients cannot write until the repair is complete.
 type RepairNoSpace struct {
 	Keep   int64 // revisions to keep; 0 is best, as a few large ones may be what fills the quota
 	Outage bool  // see Defragment
@@ -36,7 +35,7 @@ func (r RepairNoSpace) Plan(f Facts) Plan {
 		p.advise("Only learners are responding, and they cannot perform this repair. Add the client URL of a voting member to the endpoints.")
 	}
 
-	// The fewest flags that help come first.
+	// Try the alternatives with the fewest extra flags first.
 	alternatives := []RepairNoSpace{
 		{Keep: r.Keep, Outage: true, Behind: r.Behind},
 		{Keep: r.Keep, Outage: r.Outage, Behind: true},
@@ -94,7 +93,7 @@ func (r RepairNoSpace) free(p *Plan, f *Facts) {
 	Defragment{Outage: r.Outage}.addAll(p, f)
 }
 
-// command returns the command line of this repair, in backticks and with more flags.
+// command returns the command line that repeats this repair, in backticks, with the flags in more appended.
 func (r RepairNoSpace) command(f *Facts, more ...string) string {
 	words := "repair nospace"
 	if r.Keep > 0 {
@@ -111,7 +110,7 @@ func (r RepairNoSpace) command(f *Facts, more ...string) string {
 
 func (f *Facts) survey() space.Survey { return space.Of(&f.Verdict, f.Quotas) }
 
-// forecast returns what the repair will probably not end, as far as that is known beforehand.
+// forecast returns warnings about foreseeable problems that the repair will probably not solve.
 func (f *Facts) forecast() (advice []string) {
 	survey := f.survey()
 	if len(survey.Databases) == 0 {
@@ -148,17 +147,17 @@ func (f *Facts) forecast() (advice []string) {
 	return advice
 }
 
-// finalError is why a step is not allowed, if waiting does not change that.
+// finalError wraps a reason for refusing a step that waiting will not resolve, so the runner stops polling.
 type finalError struct{ error }
 
 func (e finalError) Unwrap() error { return e.error }
 
-// Advises makes the command line print the lines of the error as they are.
+// Advises marks the error as advice, so that the CLI prints its lines verbatim.
 func (finalError) Advises() {}
 
-// checkSpace returns an error if the alarm NOSPACE would soon be raised again after the repair r, or if
-// that is not known. The error says how to go on. A member that is down does not keep the cluster
-// from accepting writes: the plan says what happens when it is back.
+// checkSpace returns an error if the NOSPACE alarm would soon be raised again after the repair r, or if that
+// is unknown. The error explains what to do next. A member that is down does not prevent disarming the alarm;
+// the plan's advice explains what happens when that member returns.
 func (f *Facts) checkSpace(r RepairNoSpace) error {
 	survey := f.survey()
 	var advice []string
@@ -175,7 +174,7 @@ func (f *Facts) checkSpace(r RepairNoSpace) error {
 		if space.QuotaFlag(f.Quotas) != "" {
 			advice = append(advice, "Not all members report their quota: if you raise it, raise --db-quota-bytes too.")
 		}
-		r.Keep = 0 // Deleted keys are history, too.
+		r.Keep = 0 // Deleted keys free no space until their revisions are compacted.
 		return finalError{fmt.Errorf("the NOSPACE alarm stays active. %s Then run %s", strings.Join(advice, " "), r.command(f))}
 	}
 
@@ -201,10 +200,10 @@ func checkQuotasKnown(survey space.Survey) error {
 	return nil
 }
 
-// checkSpaceFreed returns an error unless the files have shrunk so much since the earlier facts that an
-// alarm NOSPACE which was raised in between can be disarmed. The alarm shows that a file was at its
-// quota. So the earlier size stands in for a quota that is unknown, and for that of a member which
-// has raised the alarm, whatever the configuration says.
+// checkSpaceFreed returns an error unless the database files have shrunk enough since the earlier observation
+// to disarm a NOSPACE alarm that was raised in between. The alarm proves that a file had reached its quota.
+// The earlier size is therefore used as the quota of any member whose quota is unknown, and of any member
+// that raised the alarm, regardless of its configured quota.
 func (f *Facts) checkSpaceFreed(earlier *Facts) error {
 	survey := f.survey()
 	if len(survey.Unknown) > 0 {
@@ -212,7 +211,7 @@ func (f *Facts) checkSpaceFreed(earlier *Facts) error {
 	}
 
 	for _, d := range survey.Databases {
-		var was int64 // If it is unknown, no file is smaller.
+		var was int64 // 0 if unknown, so the file does not count as having shrunk
 		if m := earlier.Member(d.ID); m != nil {
 			was = m.DBSize().Or(0)
 		}
@@ -224,7 +223,7 @@ func (f *Facts) checkSpaceFreed(earlier *Facts) error {
 	return nil
 }
 
-// adviceToFree says what frees a database that is still full after the repair r.
+// adviceToFree returns advice on how to free space in a database that is still full after the repair r.
 func (f *Facts) adviceToFree(survey space.Survey, d space.Database, r RepairNoSpace) string {
 	cause := survey.Cause(d)
 	switch {
@@ -248,11 +247,11 @@ func (f *Facts) adviceToFree(survey space.Survey, d space.Database, r RepairNoSp
 		" " + f.adviceToDelete()
 }
 
-// backupElsewhere is the way on if the backup that a deletion depends on cannot be kept here.
+// backupElsewhere is the advice for when the backup that precedes a deletion cannot be stored locally.
 const backupElsewhere = "If the backup's directory is read-only or full, name another one. " +
 	"A backup in a pod is lost with the pod, so replace the directory with - there, and redirect the output to a new file on your machine."
 
-// adviceToDelete says how to delete current keys so that they can be brought back.
+// adviceToDelete returns advice on how to delete live keys after saving a backup from which they can be restored.
 func (f *Facts) adviceToDelete() string {
 	if f.Kubernetes {
 		return "If you cannot raise the quota, see the EtcdAlarmActive runbook. Otherwise, repeat this repair so that writes work again, " +

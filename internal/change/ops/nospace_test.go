@@ -69,7 +69,7 @@ func TestWhyTheAlarmStays(t *testing.T) {
 	}
 }
 
-// TestWayOn: whoever is refused, or has a member skipped, learns how to go on.
+// If a plan is refused or skips a member, its advice explains what to do next.
 func TestWayOn(t *testing.T) {
 	night, err := config.ParseHours("22:00-05:30")
 	if err != nil {

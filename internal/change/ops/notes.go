@@ -15,14 +15,14 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
 )
 
-// Operations keep short texts in the cluster itself: in a key as long as etcd accepts writes.
-// Under the alarms NOSPACE and CORRUPT it accepts none, but every version still allows reads, logins
-// and changes to roles. A text is then in the name of a role that is assigned to no user. So it is
-// near the quota, where a key would raise NOSPACE. Roles are not used all the time, because each
-// change of them makes clients with a JWT log in again.
+// Operations store short texts, called notes, in the cluster itself. A note is normally a key. While the
+// NOSPACE or CORRUPT alarm is active, etcd rejects writes, but every version still allows reads, logins and
+// changes to roles. A note is then encoded in the name of a role that is assigned to no user. A role is also
+// used when the database is near its quota, where writing a key would raise NOSPACE. Roles are not used all
+// the time, because every change to a role forces clients with a JWT to log in again.
 //
-// Under CORRUPT, a key cannot even be deleted. A role with the hash of its text then is its
-// tombstone, until the key can be deleted.
+// While CORRUPT is active, a key cannot even be deleted. A role whose name contains the hash of the key's
+// value then serves as a tombstone until the key can be deleted.
 const tombstoneRole = "etcd-monitor-void "
 
 // tombstone returns the name of the role that marks a key with this text as deleted.
@@ -30,7 +30,7 @@ func tombstone(key, text string) string {
 	return fmt.Sprintf("%s%s %x", tombstoneRole, key, sha256.Sum256([]byte(text)))
 }
 
-// nearQuota reports whether a write may raise the alarm NOSPACE, according to the last observation.
+// nearQuota reports whether a write might raise the NOSPACE alarm, according to the last observation.
 func (c *Cluster) nearQuota() bool {
 	c.mu.Lock()
 	f := c.last
@@ -38,8 +38,8 @@ func (c *Cluster) nearQuota() bool {
 	return f.survey().Tight()
 }
 
-// storeNote stores a note: with put if the cluster has space for a key, otherwise as that role. It
-// reports whether it is the role.
+// storeNote stores a note as a key by calling put. If the cluster is near its quota or an alarm blocks the
+// write, it creates the given role instead. It reports whether it used the role.
 func (c *Cluster) storeNote(ctx context.Context, put func(context.Context, *etcd.Conn) error, role string) (inRole bool, err error) {
 	if !c.nearQuota() {
 		err = c.retry(ctx, put)
@@ -58,7 +58,8 @@ func putKey(key, text string) func(context.Context, *etcd.Conn) error {
 	}
 }
 
-// readNotes returns the texts in a key, and in the names of the roles that begin with role.
+// readNotes returns the notes stored in the given key and in the roles whose names have the prefix role. It
+// ignores a key that has a tombstone.
 func (c *Cluster) readNotes(ctx context.Context, key, role string) (texts []string, err error) {
 	err = c.retryFor(ctx, lockTimeout, func(ctx context.Context, conn *etcd.Conn) error {
 		texts = nil
@@ -82,7 +83,8 @@ func (c *Cluster) readNotes(ctx context.Context, key, role string) (texts []stri
 	return texts, err
 }
 
-// dropKey deletes a key if it has that text, or adds its tombstone if etcd does not allow that.
+// dropKey deletes a key if its value is text. If the CORRUPT alarm prevents the deletion, it adds a tombstone
+// instead.
 func (c *Cluster) dropKey(ctx context.Context, conn *etcd.Conn, key, text string) error {
 	if c.nearQuota() {
 		return dropKeyAtQuota(ctx, conn, key, text)
@@ -90,7 +92,7 @@ func (c *Cluster) dropKey(ctx context.Context, conn *etcd.Conn, key, text string
 
 	same := clientv3.Compare(clientv3.Value(key), "=", text)
 	_, err := conn.Txn(ctx).If(same).Then(clientv3.OpDelete(key)).Commit()
-	if errors.Is(err, rpctypes.ErrNoSpace) { // The quota is lower than we were told.
+	if errors.Is(err, rpctypes.ErrNoSpace) { // The real quota is lower than the configured one.
 		return dropKeyAtQuota(ctx, conn, key, text)
 	}
 	if !errors.Is(err, rpctypes.ErrCorrupt) {
@@ -104,8 +106,8 @@ func (c *Cluster) dropKey(ctx context.Context, conn *etcd.Conn, key, text string
 	return addRole(tombstone(key, text))(ctx, conn)
 }
 
-// dropKeyAtQuota is dropKey without a transaction. Older releases, such as 3.4.16, check the quota
-// for each one, even if it only deletes.
+// dropKeyAtQuota is like dropKey, but avoids a transaction. Older releases, such as 3.4.16, check the quota
+// for every transaction, even one that only deletes.
 func dropKeyAtQuota(ctx context.Context, conn *etcd.Conn, key, text string) error {
 	kv, err := conn.KV.Range(ctx, &pb.RangeRequest{Key: []byte(key)})
 	if err != nil || len(kv.GetKvs()) == 0 || string(kv.GetKvs()[0].GetValue()) != text {
@@ -117,9 +119,10 @@ func dropKeyAtQuota(ctx context.Context, conn *etcd.Conn, key, text string) erro
 	return err
 }
 
-// sweep deletes a key that has a tombstone, and then the tombstones. Under the alarm CORRUPT, both stay.
+// sweep deletes the key if it has a tombstone, and then deletes the key's tombstones. While the CORRUPT alarm
+// is active, a tombstoned key and its tombstones remain.
 func sweep(ctx context.Context, conn *etcd.Conn, key string) error {
-	// The roles are read first, so that none is dropped that belongs to a later key.
+	// Read the roles before the key, so that the tombstone of a key written later is never deleted.
 	roles, err := conn.Auth.RoleList(ctx, &pb.AuthRoleListRequest{})
 	marks := slices.DeleteFunc(roles.GetRoles(), func(name string) bool { return !strings.HasPrefix(name, tombstoneRole+key+" ") })
 	if len(marks) == 0 {
@@ -141,8 +144,8 @@ func sweep(ctx context.Context, conn *etcd.Conn, key string) error {
 	return dropRoles(ctx, conn, func(name string) bool { return slices.Contains(marks, name) })
 }
 
-// addRole returns a call that adds a role. It may have been added by an earlier call whose
-// response was lost.
+// addRole returns a call that adds a role. An existing role is not an error, because an earlier attempt whose
+// response was lost may have added it.
 func addRole(name string) func(context.Context, *etcd.Conn) error {
 	return func(ctx context.Context, conn *etcd.Conn) error {
 		_, err := conn.Auth.RoleAdd(ctx, &pb.AuthRoleAddRequest{Name: name})
@@ -153,7 +156,7 @@ func addRole(name string) func(context.Context, *etcd.Conn) error {
 	}
 }
 
-// dropRoles removes the roles that are ours.
+// dropRoles deletes every role for whose name ours returns true.
 func dropRoles(ctx context.Context, conn *etcd.Conn, ours func(name string) bool) error {
 	roles, err := conn.Auth.RoleList(ctx, &pb.AuthRoleListRequest{})
 	for _, name := range roles.GetRoles() {

@@ -18,9 +18,8 @@ import (
 // clientPort is the port at which members usually serve clients.
 const clientPort = "2379"
 
-// CheckPeerURLs returns an error if etcd would reject one of the peer URLs, or if no
-// member could be reached there. A plan must notice that before it removes the old
-// member.
+// CheckPeerURLs returns an error if etcd would reject one of the peer URLs, or if a URL cannot be used to
+// reach a member. A replacement must detect such a URL before it removes the old member.
 func CheckPeerURLs(urls []string) error {
 	if len(urls) == 0 {
 		return errors.New("a member needs a peer URL, such as https://10.0.0.4:2380")
@@ -71,9 +70,9 @@ func peerURLProblem(s string) string {
 	return ""
 }
 
-// checkNewPeerURLs returns an error if the peer URLs are not fit for a member of this
-// cluster, and advice about what may be wrong. own is the member that has these URLs
-// or is removed first, or 0.
+// checkNewPeerURLs returns an error if the peer URLs are unsuitable for a member of this cluster, and advice
+// about likely mistakes. own is the member that is being updated or that an earlier step removes, or 0. Its
+// current peer URLs may be reused.
 func (f *Facts) checkNewPeerURLs(urls []string, own cluster.ID) (advice []string, err error) {
 	if err := CheckPeerURLs(urls); err != nil {
 		return nil, err
@@ -107,8 +106,8 @@ func (f *Facts) checkNewPeerURLs(urls []string, own cluster.ID) (advice []string
 	return advice, nil
 }
 
-// otherScheme returns a peer URL of the other members if all of them use TLS and this one does
-// not, or the other way round; otherwise "".
+// otherScheme returns one of the other members' peer URLs if they all use TLS and peerURL does not, or vice
+// versa. Otherwise, it returns "".
 func otherScheme(peerURL string, others []cluster.ListedMember) (other string) {
 	for _, l := range others {
 		for _, u := range l.PeerURLs {
@@ -121,7 +120,7 @@ func otherScheme(peerURL string, others []cluster.ListedMember) (other string) {
 	return other
 }
 
-// owner describes the member that has a name or a peer URL already.
+// owner describes the member that already uses a requested name or peer URL.
 func (f *Facts) owner(id cluster.ID) string {
 	if m := f.Member(id); m != nil {
 		return f.describeBlocker(m)
@@ -129,14 +128,13 @@ func (f *Facts) owner(id cluster.ID) string {
 	return id.String()
 }
 
-// allLoopback reports whether all of these peer URLs lead to the member's own machine.
+// allLoopback reports whether urls is not empty and contains only loopback addresses.
 func allLoopback(urls []string) bool {
 	return len(urls) > 0 && !slices.ContainsFunc(urls, func(u string) bool { return !etcd.Loopback(u) })
 }
 
-// checkLoopbackPeers returns an error if the member at these peer URLs could not reach another one,
-// because that one advertises only addresses of its own machine. gone is a member that
-// is removed first, or 0.
+// checkLoopbackPeers returns an error if a new member with the given peer URLs could not reach an existing
+// member that advertises only loopback addresses. gone is a member that an earlier step removes, or 0.
 func (f *Facts) checkLoopbackPeers(urls []string, gone cluster.ID) error {
 	if allLoopback(urls) {
 		return nil

@@ -15,8 +15,8 @@ type Operation interface {
 	// Name returns the name for plans, locks and logs: one or two words, such as
 	// "defragment".
 	Name() string
-	// Plan returns what would be done, or why it must not be done. It makes no
-	// calls.
+	// Plan returns the steps that the operation would take, or the reasons for refusing it. It sends no
+	// requests to the cluster.
 	Plan(Facts) Plan
 }
 
@@ -25,25 +25,25 @@ type Operation interface {
 type Plan struct {
 	Operation string    `json:"operation"`
 	Cluster   string    `json:"cluster"`
-	Time      time.Time `json:"time"` // of the facts that it is based on
+	Time      time.Time `json:"time"` // when the underlying facts were observed
 	Steps     []Step    `json:"steps"`
 	// LeftOut lists the members that are not changed, and why.
 	LeftOut []LeftOut `json:"left_out"`
-	// Refusals lists why the plan must not be carried out. If it is empty, the
-	// plan may be.
+	// Refusals lists the reasons why the plan must not be executed. It is empty if the plan is safe.
 	Refusals []string `json:"refusals"`
-	// Findings are those among the refusals that are about the state of the cluster.
+	// Findings lists the findings behind any refusals that are due to the state of the cluster.
 	Findings []check.Finding `json:"findings,omitempty"`
 	// Advice lists safe alternatives, and what the operator should know
 	// beforehand.
 	Advice []string `json:"advice"`
-	// Settings has a line for each setting of a new member, in the form that this host uses, or as variables if that
-	// is unknown. It is empty if the host uses flags, which are in the advice.
+	// Settings contains one line for each setting of a new member, in the format that this host uses, or as
+	// environment variables if the format is unknown. It is empty if the host uses flags, because Advice
+	// already lists the flags.
 	Settings []string `json:"settings,omitempty"`
-	// Prefixes has the largest key prefixes of the database, largest first. It is
-	// empty for operations that do not need it.
+	// Prefixes lists the largest key prefixes in the database, largest first. It is empty for operations that
+	// do not need them.
 	Prefixes []Prefix `json:"prefixes,omitempty"`
-	// Keys is nil for operations that create none.
+	// Keys describes the keys to create. It is nil for operations that create no keys.
 	Keys *KeyPlan `json:"keys,omitempty"`
 
 	pause time.Duration // between the defragmentations of two members
@@ -52,17 +52,17 @@ type Plan struct {
 // Step is one action, usually on one member.
 type Step struct {
 	Action Action `json:"action"`
-	Member string `json:"member,omitempty"` // label
+	Member string `json:"member,omitempty"` // the member's label
 	ID     string `json:"member_id,omitempty"`
-	Text   string `json:"text"` // for people
+	Text   string `json:"text"` // a human-readable description
 	// Gain is the minimum by which the member's database file will shrink.
 	Gain *int64 `json:"gain_bytes,omitempty"`
 	// Standstill is how long the member will not respond, estimated from earlier
 	// runs or from the size of its data.
 	Standstill *float64 `json:"standstill_seconds,omitempty"`
-	Revision   int64    `json:"revision,omitempty"` // to compact to
+	Revision   int64    `json:"revision,omitempty"` // the revision to compact to
 	PeerURLs   []string `json:"peer_urls,omitempty"`
-	// Keys is nil unless the step creates keys.
+	// Keys counts the step's keys by outcome. It is nil unless the step creates keys.
 	Keys *KeyCounts `json:"keys,omitempty"`
 
 	member      cluster.ID
@@ -70,11 +70,11 @@ type Step struct {
 	hours       config.Hours
 	release     cluster.Release // minor version, for EnableDowngrade
 	minGain     int64           // see config.Defragment; in bytes
-	accepted    bool            // the operator accepted the cost: waiting clients, or watchers that lose events
+	accepted    bool            // the operator accepted an outage (Defrag) or lost watch events (Compact)
 	unreached   bool            // for PromoteMember: no endpoint leads to the learner, which may be dead
-	before      int64           // for Defrag, size of the database file; for Compact, space in use; in bytes
-	repair      RepairNoSpace   // for Disarm, to advise how to repeat it
-	earlier     *Facts          // for Disarm of an alarm that was raised during the operation: the facts before it
+	before      int64           // the earlier file size (Defrag) or space in use (Compact), in bytes
+	repair      RepairNoSpace   // for Disarm: the repair, used to print the command that repeats it
+	earlier     *Facts          // for Disarm: the initial facts, if the alarm was raised mid-operation
 	stablePolls int             // consecutive checks without a change
 	warning     string          // see StepResult.Warning
 	creation    creation        // for CreateKeys
@@ -86,8 +86,8 @@ type LeftOut struct {
 	Why    string `json:"why"`
 }
 
-// newPlan returns a plan without steps. It has a refusal if the cluster must not
-// be changed at all.
+// newPlan returns a plan without steps. The plan is already refused if the state of the cluster rules out the
+// operation.
 func newPlan(o Operation, f *Facts) Plan {
 	p := Plan{
 		Operation: o.Name(), Cluster: f.Cluster, Time: f.Now.UTC().Truncate(time.Second),
@@ -95,14 +95,14 @@ func newPlan(o Operation, f *Facts) Plan {
 	}
 	p.refuse(f.checkFitFor(o))
 
-	// An operation that compares the data says more about a difference.
+	// Operations that compare the members' data report a divergence in more detail themselves.
 	if err := f.checkSameRevisions(); err != nil && !compares(o) {
 		p.advise("Warning: " + err.Error() + ".")
 	}
 	return p
 }
 
-// refuse adds a reason why the plan must not be carried out; nil is none.
+// refuse records a reason why the plan must not be executed. It does nothing if why is nil.
 func (p *Plan) refuse(why error) {
 	if why != nil {
 		p.Refusals = append(p.Refusals, why.Error())

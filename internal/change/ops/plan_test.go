@@ -193,7 +193,7 @@ func TestDisarmRequiresSpace(t *testing.T) {
 	}
 }
 
-// TestStandstill: earlier runs count unless there was far less data then.
+// The estimate uses earlier defragmentations unless the member had far less data then.
 func TestStandstill(t *testing.T) {
 	for sum, want := range map[float64]string{3: "1.5 s, the mean of 2 earlier runs", 0.2: "4.0 s, estimated from its size"} {
 		f := healthy(3)

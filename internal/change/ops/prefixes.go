@@ -25,23 +25,21 @@ const (
 	prefixTimeout = 20 * time.Second
 )
 
-// Prefix summarizes the keys with a common prefix. The size is an estimate from a
-// sample.
+// Prefix summarises the keys that share a prefix. Its size is estimated from a sample.
 type Prefix struct {
 	Prefix string `json:"prefix"` // * for all other keys
 	Keys   int64  `json:"keys"`
-	Bytes  int64  `json:"bytes"` // of the current keys and values
-	// Writes is how often the keys in the sample were written since they were
-	// created, on average. A high number means much history, which a compaction
-	// removes.
+	Bytes  int64  `json:"bytes"` // the size of the current keys and values
+	// Writes is the average number of times that a sampled key has been written since it was created. A high
+	// value indicates a long history, which a compaction can remove.
 	Writes float64 `json:"writes_per_key"`
 	// Resource and Mixed are as in [census.Estimate].
 	Resource string `json:"resource,omitempty"`
 	Mixed    bool   `json:"mixed,omitempty"`
 }
 
-// Prefixes returns the largest key prefixes as a census groups them, largest first. It reads a
-// limited number of keys, whatever the size of the database. With an error, the list is incomplete.
+// Prefixes returns the largest key prefixes, largest first, grouped as in package census. It reads a bounded
+// number of keys, regardless of the database size. If it returns an error, the list is incomplete.
 func (c *Cluster) Prefixes(ctx context.Context) ([]Prefix, error) {
 	ctx, cancel := context.WithTimeout(ctx, prefixTimeout)
 	defer cancel()
@@ -57,7 +55,8 @@ func (c *Cluster) Prefixes(ctx context.Context) ([]Prefix, error) {
 		})
 	}
 
-	// With another --etcd-prefix and no compaction yet, only its objects show that Kubernetes is here.
+	// If Kubernetes uses a custom --etcd-prefix and has not compacted yet, its objects are the only evidence
+	// that it uses this cluster.
 	if slices.ContainsFunc(list, func(p Prefix) bool { return p.Resource != "" }) {
 		c.mu.Lock()
 		c.kubernetes = cluster.Known(true)
@@ -66,7 +65,8 @@ func (c *Cluster) Prefixes(ctx context.Context) ([]Prefix, error) {
 	return list, err
 }
 
-// takeSample reads the keys in order. Once it has read enough of a range, it only counts the rest.
+// takeSample reads keys in order and adds them to sample. Once it has sampled enough keys from a range, it
+// only counts the remaining keys in that range.
 func takeSample(ctx context.Context, read func(context.Context, *pb.RangeRequest) (*pb.RangeResponse, error), sample *census.Sample) error {
 	unbounded := []byte{0}
 	from, limit := unbounded, int64(sampleKeys)

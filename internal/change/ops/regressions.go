@@ -11,23 +11,23 @@ import (
 // beforeAndAfter is the state of the cluster before an operation and after it.
 type beforeAndAfter struct {
 	before, after Facts
-	// steps are those that were begun. Without one, only the notes were written, and they can do
-	// nothing but raise NOSPACE or remain.
+	// steps lists the steps that were started. If there are none, the operation wrote only its notes, so the
+	// only possible regressions are a NOSPACE alarm and leftover notes.
 	steps []StepResult
-	// notes describes those of the operation that remain, unless notesErr says why that is unknown.
+	// notes describes the operation's leftover notes. If they could not be checked, notesErr holds the reason.
 	notes    []string
 	notesErr error
 }
 
 // regression is one way in which a cluster is worse than before.
 type regression struct {
-	text string // with what to do
-	// permanent is true if waiting does not end it, as it ends an election.
+	text string // a description, including what to do
+	// permanent is true if the problem will not resolve by itself, as an election would.
 	permanent bool
 }
 
-// regressions returns how the cluster is worse than before. What was known to be good and is unknown
-// now counts as worse. It makes no calls.
+// regressions returns the ways in which the cluster is worse than before the operation. Anything that was
+// known to be healthy and has become unknown counts as worse. It sends no requests.
 func (a *beforeAndAfter) regressions() []regression {
 	list := a.newAlarms()
 	if len(a.steps) > 0 {
@@ -44,8 +44,8 @@ func (a *beforeAndAfter) regressions() []regression {
 	return list
 }
 
-// lostQuorum covers the quorum, the leader, and a cluster that has split. All of that was in order
-// before, because no step begins otherwise.
+// lostQuorum reports a lost quorum, a missing leader or a split cluster. It checks only the final state,
+// because no step starts while the cluster has any of these problems.
 func (a *beforeAndAfter) lostQuorum() []regression {
 	why := a.after.checkOperable()
 	switch {
@@ -57,8 +57,9 @@ func (a *beforeAndAfter) lostQuorum() []regression {
 	return []regression{{text: why.Error()}}
 }
 
-// newAlarms compares the types of alarms, because one alarm stops the writes of all members. Alarms
-// that are unknown need no word of their own: then no member answers.
+// newAlarms returns a regression for each alarm type that was not active before. It compares types rather
+// than members, because one alarm blocks writes on all members. Unknown alarms need no separate report,
+// because they occur only if no member responds.
 func (a *beforeAndAfter) newAlarms() (list []regression) {
 	var seen []string
 	for alarm := range a.after.ActiveAlarms {
@@ -81,10 +82,11 @@ func (a *beforeAndAfter) newAlarms() (list []regression) {
 	return list
 }
 
-// lostMembers covers the members that were healthy, unless the operation has removed them.
+// lostMembers returns a regression for each previously healthy member that has become unhealthy or has left
+// the cluster, unless the operation removed it.
 func (a *beforeAndAfter) lostMembers() (list []regression) {
 	if !a.after.Up {
-		return nil // lostQuorum has said it for all of them
+		return nil // lostQuorum already reports that no member is responding.
 	}
 
 	for i := range a.before.Members {

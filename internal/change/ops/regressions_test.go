@@ -89,7 +89,8 @@ func TestElectionAtTheEnd(t *testing.T) {
 	}
 }
 
-// TestWorseIsFailed: whatever else has happened, the result and the record of a remedy say so.
+// If the cluster ends up worse than before, both the result and the remedy history report a failure, whatever
+// else happened.
 func TestWorseIsFailed(t *testing.T) {
 	for name, c := range map[string]struct {
 		during func(s *scripted, cancel func())
@@ -132,7 +133,7 @@ func TestWorseIsFailed(t *testing.T) {
 	}
 }
 
-// TestRoomMade: the files had 300 MiB when the alarm was raised.
+// In every case, the database files were 300 MiB when the alarm was raised.
 func TestRoomMade(t *testing.T) {
 	sizes := func(mib ...int64) change {
 		return func(f *Facts) {

@@ -11,22 +11,22 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// Remedy is an operation that runs unattended, or that was only approved. It is recorded in the
-// cluster before its first step and after its last, so that every process knows of it.
+// Remedy is an operation that a policy starts, either unattended or after a user's approval. It is recorded
+// in the cluster before its first step and after its last, so that every process can see it.
 type Remedy struct {
 	Operation
 
 	Policy string
 	By     string // the policy itself, or the user who approved it
-	// Wanted returns an error if the remedy is not necessary or not allowed, given the earlier
-	// ones. It is called under the lock, before anything is changed.
+	// Wanted returns an error if the remedy is unnecessary or not allowed, given the past attempts. It is
+	// called with the lock held, before anything is changed.
 	Wanted func(ctx context.Context, past []Attempt) error
 	// Helped returns an error if the problem still exists afterwards.
 	Helped func(context.Context) error
 }
 
-// carryOut does the steps if they are still wanted, and records the attempt. If it cannot be
-// recorded, nothing is done.
+// carryOut runs the steps if the remedy is still wanted, and records the attempt and its result. If the start
+// of the attempt cannot be recorded, no step is run.
 func (r *Remedy) carryOut(ctx context.Context, c clusterClient, steps func() error) error {
 	past, err := c.attempts(ctx)
 	if err != nil {
@@ -36,7 +36,7 @@ func (r *Remedy) carryOut(ctx context.Context, c clusterClient, steps func() err
 		return err
 	}
 
-	host, _ := os.Hostname() // If it is unknown, the lock has none either.
+	host, _ := os.Hostname() // On error, the host is empty, as it is in the lock.
 	past = WithAttempt(past, Attempt{Policy: r.Policy, Begun: recordTime(), By: r.By, Host: host})
 	if err := c.saveAttempts(ctx, past); err != nil {
 		return fmt.Errorf("record the remedy: %w", err)
@@ -55,8 +55,9 @@ func (r *Remedy) carryOut(ctx context.Context, c clusterClient, steps func() err
 	return err
 }
 
-// retract records a failure of the remedy that has shown only after its lock was released. It leaves
-// the record alone unless its last attempt is this one, which began after started.
+// retract changes a recorded success to a failure that was detected only after the lock was released. It
+// changes the history only if the last attempt belongs to this run, which means that it has the same policy
+// and did not begin before started.
 func (r *Remedy) retract(ctx context.Context, c clusterClient, started time.Time, failure error) error {
 	past, err := c.attempts(ctx)
 	if n := len(past); err == nil && n > 0 {
@@ -73,20 +74,21 @@ func (r *Remedy) retract(ctx context.Context, c clusterClient, started time.Time
 	return nil
 }
 
-// CanLead reports whether a member is a healthy voter, to which the leadership can be moved unless
-// the state of the whole cluster forbids that.
+// CanLead reports whether a member is a healthy voter and so can become the leader. The state of the cluster
+// as a whole may still rule out a transfer.
 func CanLead(m *cluster.Member) bool { return !m.Learner && unhealthyReason(m) == "" }
 
-// recordTime returns the time as the record has it. It is rounded up, so that no pause is too short.
+// recordTime returns the current time as stored in the remedy history. It is rounded up to a millisecond, so
+// that a pause measured from it is never too short.
 func recordTime() time.Time {
 	return time.Now().UTC().Add(time.Millisecond).Truncate(time.Millisecond)
 }
 
-// maxFailure is the length to which the record cuts a failure. Under the alarm NOSPACE, the whole
-// record is the name of a role.
+// maxFailure is the length, in bytes, to which a failure message is truncated in the remedy history. While
+// the NOSPACE alarm is active, the whole history is stored in a role name.
 const maxFailure = 600
 
-// FailureOf returns why a remedy has failed, as the record has it; "" for nil.
+// FailureOf returns the failure message that the remedy history stores for err, or "" if err is nil.
 func FailureOf(err error) string {
 	switch {
 	case err == nil:

@@ -8,12 +8,12 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// Replace replaces one member by a new one. A healthy voting member is removed last. A failed one
-// or a learner is removed first, as it could not vote anyway, and because etcd may reject a new one
-// while it is there. So is one with wrong data, which must not become the leader meanwhile. The
-// plan is refused unless it is certain that etcd then accepts the new one.
+// Replace replaces a member with a new one. A healthy voter is removed last. A failed member or a learner is
+// removed first, because it cannot vote anyway and etcd may reject a new member while it is present. A member
+// with wrong data is also removed first, so that it cannot become the leader in the meantime. A plan that
+// removes the old member first is refused unless etcd is certain to accept the new one.
 type Replace struct {
-	Member string // to remove
+	Member string // the member to remove
 	By     AddToCluster
 }
 
@@ -68,9 +68,9 @@ func (r Replace) Plan(f Facts) Plan {
 	return p
 }
 
-// removedAlready plans the rest of a replacement whose old member is not in the list. Its name may
-// also be a mistake, so that needs a sign: under the alarm CORRUPT, the new member has the same
-// name, or the alarm names the old one.
+// removedAlready plans the rest of a replacement whose old member is not in the member list. The name could
+// simply be a typo, so the plan is refused unless the CORRUPT alarm is active and either the alarm names the
+// old member or the new member has the same name.
 func (r Replace) removedAlready(f Facts, p Plan, missing error) Plan {
 	named := slices.ContainsFunc(f.alarms(cluster.Corrupt), func(a cluster.Alarm) bool { return a.Member.String() == r.Member })
 	if meant := named || f.corrupt() && r.Member == r.By.Member; !meant {

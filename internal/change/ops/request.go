@@ -13,15 +13,15 @@ import (
 type Request struct {
 	Operation string   `json:"operation"` // one of Requests
 	Members   []string `json:"members"`   // names or IDs; for defragment, empty means all
-	// MinGain is in bytes, MinQuotaShare a fraction from 0 to 1. If missing, the
-	// configured value applies.
+	// MinGain is in bytes, and MinQuotaShare is a fraction from 0 to 1. If either is omitted, its configured
+	// value applies.
 	MinGain       *int64   `json:"min_gain_bytes"`
 	MinQuotaShare *float64 `json:"min_quota_share"`
 	Keep          *int64   `json:"keep_revisions"`
 	Outage        bool     `json:"allow_outage"`
 	Behind        bool     `json:"ignore_watchers"`
-	Name          string   `json:"name"`      // of the new member
-	PeerURLs      []string `json:"peer_urls"` // of the new or updated member
+	Name          string   `json:"name"`      // the new member's name
+	PeerURLs      []string `json:"peer_urls"` // the peer URLs of the new or updated member
 }
 
 // Requests lists the operations that can be requested.

@@ -10,15 +10,15 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// Response is what etcdctl prints after a change of the members or of the version, for scripts
-// that were written for it. Its JSON is that of etcdctl.
+// Response mimics what etcdctl prints after a membership change or a downgrade, for scripts that were written
+// for etcdctl. Its JSON encoding matches etcdctl's.
 type Response struct {
 	Header  *pb.ResponseHeader `json:"header,omitempty"`
-	Member  *pb.Member         `json:"member,omitempty"` // the one that was added
+	Member  *pb.Member         `json:"member,omitempty"` // the added member
 	Members []*pb.Member       `json:"members,omitempty"`
-	Version string             `json:"version,omitempty"` // of the cluster, before a downgrade
+	Version string             `json:"version,omitempty"` // the cluster version before a downgrade
 
-	Text    string `json:"-"` // the line for people
+	Text    string `json:"-"` // the human-readable output line
 	message proto.Message
 }
 
@@ -34,18 +34,18 @@ func HasResponse(o Operation) bool {
 	return false
 }
 
-// Response returns the response to an operation that has succeeded, or nil if etcdctl prints
-// none. result is nil if there was nothing to do.
+// Response returns the response to a successful operation, or nil if etcdctl prints none. The result argument
+// is nil if there was nothing to do.
 //
-// It is built from the facts after the last step, because etcd's own response may have been
-// lost, and there is none if no request was needed. A further request could fail although the
-// change was made.
+// The response is built from the facts observed after the last step, because etcd's own response may have
+// been lost, and does not exist if no request was needed. An extra request could fail even though the change
+// succeeded.
 func (c *Cluster) Response(o Operation, p Plan, result *Result) *Response {
 	c.mu.Lock()
 	f := c.last
 	c.mu.Unlock()
 
-	term := f.Term.Or(0) // In etcd's messages, 0 is a field that is not set.
+	term := f.Term.Or(0) // In etcd's protobuf messages, 0 means unset.
 	header := &pb.ResponseHeader{ClusterId: uint64(f.MainCluster), MemberId: uint64(f.Leader.Leader), RaftTerm: term}
 	r := &Response{Header: header}
 	for _, l := range f.List {
@@ -75,7 +75,7 @@ func (c *Cluster) Response(o Operation, p Plan, result *Result) *Response {
 		}
 		r.message = &pb.MemberAddResponse{Header: header, Member: r.Member, Members: r.Members}
 	case AllowDowngrade:
-		to, _ := o.release() // the plan has checked it
+		to, _ := o.release() // already validated by Plan
 		header.Revision, r.Members, r.Version = f.Revision(), nil, minor(cluster.Release{to[0], to[1] + 1})
 		r.Text = "Downgrade enable success, cluster version " + r.Version
 		r.message = &pb.DowngradeResponse{Header: header, Version: r.Version}
@@ -85,8 +85,8 @@ func (c *Cluster) Response(o Operation, p Plan, result *Result) *Response {
 	return r
 }
 
-// subject returns the member that an operation is about. Its name may no longer lead to it
-// after the change, so the last step with a member comes first.
+// subject returns the ID of the member that an operation acted on, or 0 if it is unknown. The name may no
+// longer resolve after the change, so the last step that has a member takes precedence.
 func (f *Facts) subject(name string, p Plan) cluster.ID {
 	for _, s := range slices.Backward(p.Steps) {
 		if s.member != 0 {
@@ -99,8 +99,8 @@ func (f *Facts) subject(name string, p Plan) cluster.ID {
 	return 0
 }
 
-// added returns the new member. It is appended to the list if that came from a member which had
-// not applied the change yet.
+// added returns the newly added member, or nil if it is unknown. If the member list came from a member that
+// had not yet applied the change, the new member is also appended to r.Members.
 func (r *Response) added(f *Facts, o AddToCluster, result *Result) *pb.Member {
 	if i := slices.IndexFunc(f.List, func(l cluster.ListedMember) bool { return f.hasPeerURLs(l.ID, o.PeerURLs) }); i >= 0 {
 		return r.Members[i]

@@ -8,7 +8,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// A finding about the revision lasts an hour, which is when the repairs are made.
+// A revision finding stays active for an hour. Repairs are made during that hour, so the finding must not block them.
 func TestRevisionBlocksNoRepair(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()

@@ -30,12 +30,12 @@ type StepResult struct {
 	State string  `json:"state"`
 	Error string  `json:"error,omitempty"`
 	Took  float64 `json:"took_seconds"`
-	// Warning says what went wrong without making the step fail.
+	// Warning describes a problem that did not cause the step to fail.
 	Warning string `json:"warning,omitempty"`
-	// Gained is how much the member's database file has shrunk.
+	// Gained is the number of bytes by which the member's database file shrank.
 	Gained *int64 `json:"gained_bytes,omitempty"`
-	// OwnClients and OtherClients are the longest waits of a linearizable read
-	// during the step, through this member and through the others.
+	// OwnClients and OtherClients are the longest times that a linearizable read took during the step,
+	// through this member and through any other member respectively.
 	OwnClients   *float64 `json:"own_clients_waited_seconds,omitempty"`
 	OtherClients *float64 `json:"other_clients_waited_seconds,omitempty"`
 }
@@ -65,7 +65,7 @@ var DefaultTimeouts = Timeouts{Check: 30 * time.Second, Settle: 10 * time.Minute
 // pollInterval is the pause between two checks while waiting for the cluster.
 const pollInterval = 200 * time.Millisecond
 
-// Refused is the error if an operation is not safe. Nothing was changed.
+// Refused is the error returned if an operation is not safe to run. It means that nothing was changed.
 type Refused struct{ Plan Plan }
 
 // Error implements error.
@@ -77,15 +77,15 @@ func (r Refused) Error() string {
 type runner struct {
 	client     clusterClient
 	operation  Operation
-	before     Facts // from before the lock, which is the first write
+	before     Facts // observed before taking the lock, which is the first write
 	lock       heldLock
 	timeouts   Timeouts
 	onProgress func(Result) // called after every change; may be nil
 	result     Result
 }
 
-// run carries out a plan. It does only the steps in the plan, and each one only
-// if it is safe at that moment. It returns an error unless all steps were done.
+// run executes a plan. It runs only the planned steps, and each only if it is safe at that moment. It returns
+// an error unless all steps were completed.
 func (r *runner) run(ctx context.Context, o Operation, p Plan) (Result, error) {
 	r.operation = o
 	r.result = Result{Operation: p.Operation, Cluster: p.Cluster, State: Running, Started: time.Now().UTC(), Steps: []StepResult{}}
@@ -146,7 +146,8 @@ func (r *runner) runAndVerify(ctx context.Context, o Operation, p Plan) error {
 	return err
 }
 
-// runLocked takes the lock, plans again from new facts, and carries out the plan unless it is now refused.
+// runLocked takes the lock and plans the operation again from fresh facts. Unless the new plan is refused, it
+// executes the original plan p.
 func (r *runner) runLocked(ctx context.Context, o Operation, p Plan) (err error) {
 	r.lock, err = r.client.lock(ctx, o.Name())
 	if err != nil {
@@ -154,7 +155,7 @@ func (r *runner) runLocked(ctx context.Context, o Operation, p Plan) (err error)
 	}
 	defer func() {
 		if _, blocked := errors.AsType[blockedError](err); blocked {
-			return // keep the lock as long as the member may not respond
+			return // keep the lock while the member may still be blocked
 		}
 		released := r.lock.release(context.WithoutCancel(ctx))
 		err = errors.Join(err, released)
@@ -173,13 +174,15 @@ func (r *runner) runLocked(ctx context.Context, o Operation, p Plan) (err error)
 	}
 
 	if remedy, ok := o.(Remedy); ok {
-		// Others read the record at once, so it must not say for a while that the remedy has helped.
+		// Verify before recording the result. Other processes read the history immediately, so it must not
+		// report success even briefly for a remedy that failed.
 		return remedy.carryOut(ctx, r.client, func() error { return r.verify(ctx, nil, r.runPlan(ctx, p)) })
 	}
 	return r.runPlan(ctx, p)
 }
 
-// runPlan does the steps of a plan, and disarms an alarm NOSPACE that they have made needless.
+// runPlan runs the plan's steps. If a NOSPACE alarm was raised during the operation and the steps have freed
+// enough space, it then disarms the alarm.
 func (r *runner) runPlan(ctx context.Context, p Plan) error {
 	err := r.runSteps(ctx, p)
 	if _, blocked := errors.AsType[blockedError](err); blocked || errors.Is(err, errLockLost) {
@@ -190,9 +193,9 @@ func (r *runner) runPlan(ctx context.Context, p Plan) error {
 	return errors.Join(err, disarmErr)
 }
 
-// runSteps does the steps of a plan in their order.
+// runSteps runs the plan's steps in order and stops at the first error.
 func (r *runner) runSteps(ctx context.Context, p Plan) error {
-	var added Step // that of the new member, whose ID the plan cannot know
+	var added Step // the AddLearner step, which has the ID that the plan could not know
 	for i, s := range p.Steps {
 		if i > 0 && p.Steps[i-1].Action == Defrag && s.Action != Disarm {
 			if !background.Sleep(ctx, p.pause) {
@@ -219,8 +222,8 @@ func (r *runner) runSteps(ctx context.Context, p Plan) error {
 	return nil
 }
 
-// compareAgain repeats the comparison if the data of the members differ. With a new voting member,
-// a majority needs its hash, too.
+// compareAgain repeats the comparison after a promotion if the members' data differs, because the new voter's
+// hash counts towards the majority.
 func (r *runner) compareAgain(ctx context.Context) error {
 	f, err := r.waitFor(ctx, r.timeouts.Check, func(f *Facts) error {
 		return errorIf(f.dataDiffer() && len(f.healthyVoters()) < f.voters(), "not all voting members can be compared")
@@ -229,19 +232,21 @@ func (r *runner) compareAgain(ctx context.Context) error {
 		return err
 	}
 
-	// If a member is still missing, the next step says whether that matters.
+	// A timeout is ignored here. If a voter still cannot be compared, the next step's check decides whether
+	// that matters.
 	if f.dataDiffer() {
 		r.client.compare(ctx, &f)
 	}
 	return nil
 }
 
-// step does one step. Once begun, it is completed even if ctx ends; one with rounds completes its round.
+// step runs one step. Once started, the step is completed even if ctx is cancelled. A step that runs in
+// rounds completes only its current round.
 func (r *runner) step(ctx context.Context, s Step) error {
 	handler := stepHandlers[s.Action]
 	f, err := r.awaitAllowed(ctx, handler, &s)
 	if _, final := errors.AsType[finalError](err); final {
-		return err // It explains itself.
+		return err // The message needs no context.
 	}
 	if err != nil {
 		return fmt.Errorf("%s: %w", s.Text, err)
@@ -289,8 +294,8 @@ func (r *runner) step(ctx context.Context, s Step) error {
 	return nil
 }
 
-// gained returns the bytes that a defragmentation has freed. It is unknown for other steps,
-// and if the size before or after is.
+// gained returns the number of bytes that a defragmentation freed. The result is unknown for other kinds of
+// step, or if the size before or after is unknown.
 func (f *Facts) gained(s *Step) cluster.Opt[int64] {
 	m := f.Member(s.member)
 	if s.Gain == nil || m == nil || s.before == 0 {
@@ -299,8 +304,8 @@ func (f *Facts) gained(s *Step) cluster.Opt[int64] {
 	return cluster.Map(m.DBSize(), func(after int64) int64 { return max(s.before-after, 0) })
 }
 
-// waitFor polls the cluster until it is fit for the operation and done returns no error. After the
-// timeout, it returns the last error.
+// waitFor polls the cluster until its state allows the operation and done returns nil. If the timeout expires
+// first, it returns the last error.
 func (r *runner) waitFor(ctx context.Context, timeout time.Duration, done func(*Facts) error) (f Facts, err error) {
 	for limit := time.Now().Add(timeout); ; background.Sleep(ctx, pollInterval) {
 		f, err = r.client.observe(ctx)
@@ -323,8 +328,8 @@ func (r *runner) waitFor(ctx context.Context, timeout time.Duration, done func(*
 	}
 }
 
-// awaitAllowed waits until the step is allowed, which may take as long as an election.
-// If it is still not allowed then, it returns the reason.
+// awaitAllowed waits until the step's checks pass, allowing enough time for an election. If they still fail
+// after the timeout, it returns the reason.
 func (r *runner) awaitAllowed(ctx context.Context, handler stepHandler, s *Step) (Facts, error) {
 	return r.waitFor(ctx, r.timeouts.Check, func(f *Facts) error {
 		if handler.needless != nil && handler.needless(f, s) {
@@ -336,7 +341,7 @@ func (r *runner) awaitAllowed(ctx context.Context, handler stepHandler, s *Step)
 		if err := r.lock.checkHeld(ctx); err != nil {
 			return err
 		}
-		return ctx.Err() // the step would be completed
+		return ctx.Err() // last chance to cancel, as a started step runs to completion
 	})
 }
 
@@ -356,9 +361,9 @@ func (r *runner) doRounds(ctx context.Context, handler stepHandler, f *Facts, s 
 	}
 }
 
-// do does the step. A leader first hands over the leadership before it is
-// defragmented, if that was not planned: it may have become the leader since, or
-// the other members took longer than expected.
+// do performs the step's action. Before a slow defragmentation of the leader, it transfers leadership even if
+// the plan did not include a transfer. This happens if the member became the leader after planning, or if the
+// other members took longer than expected.
 func (r *runner) do(ctx context.Context, handler stepHandler, f *Facts, s *Step) error {
 	if s.Action != Defrag {
 		return handler.do(ctx, r.client, f, s)
@@ -377,7 +382,7 @@ func (r *runner) do(ctx context.Context, handler stepHandler, f *Facts, s *Step)
 	}
 
 	if m := f.Member(s.member); m != nil {
-		s.before = m.DBSize().Or(0) // With 0, no gain is reported.
+		s.before = m.DBSize().Or(0) // 0 if unknown, in which case no gain is reported
 	}
 	err := handler.do(ctx, r.client, f, s)
 	if err == nil {
@@ -386,8 +391,8 @@ func (r *runner) do(ctx context.Context, handler stepHandler, f *Facts, s *Step)
 	return r.awaitEnd(ctx, s, err)
 }
 
-// standstill returns how long a defragmentation is expected to take, in seconds: as
-// long as planned, or as the longest one of this operation.
+// standstill returns the expected duration of a defragmentation, in seconds. This is the planned estimate or
+// the longest downtime measured so far in this operation, whichever is greater.
 func (r *runner) standstill(s *Step) float64 {
 	var longest float64
 	if s.Standstill != nil {
@@ -401,9 +406,9 @@ func (r *runner) standstill(s *Step) float64 {
 	return longest
 }
 
-// awaitEnd is called if a defragmentation failed or its response was lost. It
-// waits until the member is no longer blocked: it either answers, or nothing is
-// listening there.
+// awaitEnd waits until a member is no longer blocked, after its defragmentation failed or the response was
+// lost. The member counts as unblocked if it responds or refuses connections. awaitEnd then returns cause, or
+// a blockedError if the wait times out.
 func (r *runner) awaitEnd(ctx context.Context, s *Step, cause error) error {
 	limit := time.Now().Add(r.timeouts.Settle)
 	unlock := new(Facts).quoted("unlock")
@@ -420,7 +425,7 @@ func (r *runner) awaitEnd(ctx context.Context, s *Step, cause error) error {
 		} else {
 			unblockedPolls = 0
 		}
-		if unblockedPolls == 5 { // the request may have been waiting in a queue
+		if unblockedPolls == 5 { // poll several times, as the request may still have been queued
 			return cause
 		}
 	}
@@ -434,8 +439,7 @@ type blockedError struct{ error }
 
 func (e blockedError) Unwrap() error { return e.error }
 
-// refusesConnections reports whether the member's process has ended, so that its connections
-// are refused.
+// refusesConnections reports whether connections to the member are refused, which means that its process has exited.
 func (f *Facts) refusesConnections(id cluster.ID) bool {
 	refused := false
 	for _, e := range f.Failed {

@@ -9,11 +9,11 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/space"
 )
 
-// This file has the advice on etcd's own settings, which no operation can change.
+// This file generates advice about etcd's own settings, which no operation can change.
 
 func (f *Facts) style() host.Style { return host.StyleOf(f.Local, f.Connection.SiteOf()) }
 
-// adviseStart says how to start a member that is being added.
+// adviseStart adds instructions for starting the new member to the plan.
 func (f *Facts) adviseStart(p *Plan, a AddToCluster, initialCluster []string) {
 	style := f.style()
 
@@ -35,14 +35,15 @@ func (f *Facts) adviseStart(p *Plan, a AddToCluster, initialCluster []string) {
 		p.Settings = lines
 	}
 
-	// Scripts take the flags from the end of this line, so it has them on every host, and no others.
+	// Scripts parse the flags from the end of this line. The line must therefore end with exactly these
+	// flags, however the host configures etcd.
 	p.advise("Once it has been added, not earlier, start " + a.Member + " with an empty data directory, " +
 		"and with its own address in listen-peer-urls, listen-client-urls and advertise-client-urls. " +
 		"If etcd reads variables or a --config-file, change the settings there: it exits if a flag repeats a variable, " +
 		"and ignores flags if it has a file. Otherwise, give it, beside its usual flags: " + strings.Join(flags, " "))
 }
 
-// settingsAfterUpdate names the settings that must match a member's new peer URLs.
+// settingsAfterUpdate returns advice on the settings that must be changed to match a member's new peer URLs.
 func (f *Facts) settingsAfterUpdate(m *cluster.Member, peerURLs []string) string {
 	style, listed := f.style(), cluster.FindMember(f.List, m.ID)
 	needs := []string{
@@ -50,7 +51,7 @@ func (f *Facts) settingsAfterUpdate(m *cluster.Member, peerURLs []string) string
 		style.Rewrite("matching entries in --listen-peer-urls and --initial-cluster"),
 	}
 
-	to, _ := host.ParseURL(peerURLs[0]) // The plan has checked it.
+	to, _ := host.ParseURL(peerURLs[0]) // Plan has already validated the URL.
 	if to.TLS() {
 		needs = append(needs, "a certificate for "+to.Host+style.Rewrite(" in --peer-cert-file, with its key in --peer-key-file"))
 	}
@@ -74,7 +75,7 @@ func hostsOf(urls []string) (hosts []string) {
 	return hosts
 }
 
-// preventNoSpace says what keeps the database from filling up again.
+// preventNoSpace returns advice on how to keep the database from filling up again.
 func (f *Facts) preventNoSpace() string {
 	compactors := space.Compactors{Now: f.Now, Digests: f.Digests, Local: f.Local}
 	if !f.KubernetesUnknown {

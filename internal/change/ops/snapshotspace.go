@@ -8,20 +8,20 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// maxQuotaFraction is the maximum fraction of its quota that keys and their history may use for a
-// snapshot that is not needed as a backup.
+// maxQuotaFraction is the fraction of the quota in use above which a snapshot is considered too risky, unless
+// it is needed as a backup.
 const maxQuotaFraction = 0.9
 
-// CheckSnapshotSpace returns an error if a snapshot could fill a database. While it is sent, the member
-// reuses no pages that it frees, so that the database grows by everything that is written. That is
-// nothing while the alarm NOSPACE is raised.
+// CheckSnapshotSpace returns an error if taking a snapshot could push a database to its quota. While a member
+// is sending a snapshot, it cannot reuse the pages that it frees, so every write grows the database. There is
+// no such risk while the NOSPACE alarm is active, because writes are rejected.
 func (f *Facts) CheckSnapshotSpace() error {
 	if f.NoSpace() {
 		return nil
 	}
 	for _, m := range f.Members {
 		if m.Status == nil {
-			continue // no snapshot can come from it
+			continue // it cannot serve a snapshot
 		}
 		used, known := m.Status.DBInUse.Get()
 		if !known { // At worst, all of the file is in use.
@@ -32,7 +32,8 @@ func (f *Facts) CheckSnapshotSpace() error {
 		}
 
 		quota, size := f.Quotas[m.ID].Bytes, float64(used)
-		// Before 3.6, only the members' own metrics have the quota, and k3s and RKE2 serve those elsewhere.
+		// Before etcd 3.6, only a member's metrics report its quota, and k3s and RKE2 serve those metrics at
+		// a different address. Assume the default if the quota is unknown.
 		if size <= maxQuotaFraction*cmp.Or(quota, cluster.DefaultQuota) {
 			continue
 		}

@@ -15,12 +15,12 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// swapTimeout is the default for a swap, the same as for etcdctl's commands.
+// swapTimeout is the default timeout for a swap. It matches etcdctl's default command timeout.
 const swapTimeout = 5 * time.Second
 
-// Swap sets a key to a new value on one condition: that the key is absent, that
-// it was last changed at a given revision, or otherwise that it has the old
-// value.
+// Swap describes a compare-and-swap that sets Key to New if one condition holds. If Absent is set, the key
+// must not exist. If Revision is set, the key must have last been modified at that revision. Otherwise, its
+// value must be Old.
 type Swap struct {
 	Key, Old, New string
 	Absent        bool
@@ -35,14 +35,14 @@ type Swapped struct {
 	ModRevision int64 `json:"mod_revision"`
 }
 
-// CompareAndSwap makes a swap through the first endpoint that can be reached.
-// limit is the timeout; 0 means 5 seconds.
+// CompareAndSwap performs a swap through the first endpoint that is a responding voter with a leader. limit
+// is the timeout; 0 means 5 seconds.
 func CompareAndSwap(ctx context.Context, c config.Cluster, s Swap, limit time.Duration) (Swapped, error) {
 	if limit <= 0 {
 		limit = swapTimeout
 	}
 
-	dialer, err := etcd.NewDialer(etcd.Options{Cluster: c}) // no log: errors contain everything
+	dialer, err := etcd.NewDialer(etcd.Options{Cluster: c}) // no logger, as the errors contain all the details
 	if err != nil {
 		return Swapped{}, err
 	}
@@ -63,7 +63,7 @@ func CompareAndSwap(ctx context.Context, c config.Cluster, s Swap, limit time.Du
 	})
 	if err != nil {
 		failure := conn.Failure(err, time.Now())
-		if ctx.Err() != nil || outcomeUnknown(err) { // never retried: the second attempt would fail because of the first
+		if ctx.Err() != nil || outcomeUnknown(err) { // do not retry: if the swap succeeded, a retry would fail
 			return Swapped{}, fmt.Errorf("%s: %s; it is unknown whether %s was swapped", conn.URL, failure.Text, s.Key)
 		}
 		if failure.Reason == cluster.ReasonAuth {
@@ -94,7 +94,7 @@ func outcomeUnknown(err error) bool {
 	return false
 }
 
-// dialVoter returns a connection to the first member that answers and has a leader.
+// dialVoter returns a connection to the first voting member that responds and has a leader.
 func dialVoter(ctx context.Context, dialer *etcd.Dialer, endpoints []string) (*etcd.Conn, error) {
 	var errs []error
 	for _, url := range endpoints {
@@ -116,7 +116,7 @@ func dialVoter(ctx context.Context, dialer *etcd.Dialer, endpoints []string) (*e
 	return nil, errors.Join(errs...)
 }
 
-// txn returns the swap as a transaction of etcd. An existing key keeps its lease.
+// txn builds the etcd transaction for the swap. An existing key keeps its lease.
 func (s Swap) txn(t clientv3.Txn) clientv3.Txn {
 	unchanged := clientv3.Compare(clientv3.Value(s.Key), "=", s.Old)
 	if s.Absent || s.Revision > 0 { // an absent key has revision 0

@@ -6,8 +6,7 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 )
 
-// TestUnclear: after an error that does not rule it out, the user learns that the swap
-// may have happened.
+// Unless the error proves that the swap failed, the user is told that it may have succeeded.
 func TestUnclear(t *testing.T) {
 	for err, want := range map[error]bool{
 		rpctypes.ErrGRPCTimeout: true, rpctypes.ErrGRPCStopped: true,

@@ -16,36 +16,37 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// OwnPrefix is that of the keys which etcd-monitor writes for itself, such as the lock.
+// OwnPrefix is the prefix of the keys that etcd-monitor writes for its own use, such as the lock.
 const OwnPrefix = "/etcd-monitor/"
 
 const undeleteName = "undelete"
 
-// IsLockKey reports whether a key is the lock of operations.
+// IsLockKey reports whether key is the key that stores the cluster lock.
 func IsLockKey(key []byte) bool { return string(key) == lockKey }
 
-// IsUndeleteLock reports whether a value of the lock is that of [Undelete].
+// IsUndeleteLock reports whether a value of the lock key was written by an [Undelete] operation.
 func IsUndeleteLock(value []byte) bool { return holderOf(string(value)).Operation == undeleteName }
 
-// Undelete creates keys that were deleted. It never changes a key that exists. Package undelete
-// chooses the keys.
+// Undelete recreates deleted keys. It never changes an existing key. Package undelete selects the keys.
 type Undelete struct {
-	Stages []KeyStage // in this order
-	// WithoutLease creates a key without its lease if that ends before the key is written.
-	// Otherwise, the key is left out.
+	Stages []KeyStage // executed in order
+	// WithoutLease creates a key without a lease if its lease expires or is revoked before the key is
+	// written. Otherwise, such a key is skipped.
 	WithoutLease bool
 
-	// These are passed on to the plan.
+	// The fields below are copied to the plan.
 	Keys     KeyPlan
 	Refusals []string
 	Advice   []string
 }
 
-// KeyStage is a step of [Undelete]. No transaction has keys of two stages.
+// KeyStage is a group of keys that [Undelete] creates in one step. A transaction never mixes keys from
+// different stages.
 type KeyStage struct {
 	Name string // what the keys are, such as "namespaces"; may be empty
 	Keys []NewKey
-	// Pause is how long to wait after the previous step, if there is one, so that watchers see its keys first.
+	// Pause is how long to wait after the previous stage, so that watchers see that stage's keys first. It is
+	// ignored if there is no previous step.
 	Pause time.Duration
 }
 
@@ -53,21 +54,22 @@ type KeyStage struct {
 type NewKey struct {
 	Key   string
 	Lease int64 // 0 for none
-	Size  int   // of the value, in bytes
+	Size  int   // the size of the value, in bytes
 	Value func() ([]byte, error)
 }
 
-// KeyPlan is the part of a plan that concerns keys. Their names are those of [ShowKey].
+// KeyPlan is the part of a plan that describes keys. All key names in it are formatted by [ShowKey].
 type KeyPlan struct {
-	// Source says where the values come from, for people.
+	// Source is a human-readable description of where the values come from.
 	Source string `json:"source"`
 	// Groups are the deletions in the history, the latest first.
 	Groups []KeyGroup `json:"groups"`
-	// Lists have the keys that are created, and those that are left out or need attention.
+	// Lists contains the keys that will be created, and the keys that are skipped or need attention.
 	Lists []KeyList `json:"lists"`
-	// Command undoes the same deletions, whatever is deleted in the meantime. It is empty if no key is created.
+	// Command is a command line that undoes exactly these deletions, even if more keys are deleted in the
+	// meantime. It is empty if the plan creates no keys.
 	Command string `json:"command,omitempty"`
-	// Choices is empty if it is clear which deletion is meant.
+	// Choices lists the deletions to choose from. It is empty if the intended deletion is unambiguous.
 	Choices []KeyChoice `json:"choices,omitempty"`
 }
 
@@ -79,38 +81,39 @@ type KeyChoice struct {
 
 // KeyGroup describes keys that were deleted together.
 type KeyGroup struct {
-	Revision int64  `json:"revision"` // the first one that deleted any of them
+	Revision int64  `json:"revision"` // the first revision that deleted any of the keys
 	Keys     int    `json:"keys"`
-	Missing  int    `json:"missing_keys"` // those that do not exist now
+	Missing  int    `json:"missing_keys"` // how many of the keys do not currently exist
 	First    string `json:"first_key"`
 	Chosen   bool   `json:"chosen"`
-	// UndatedUntil is not 0 if the keys were deleted at unknown revisions, from Revision to this one.
+	// UndatedUntil is non-zero if the exact revisions of the deletions are unknown. They then lie between
+	// Revision and UndatedUntil.
 	UndatedUntil int64 `json:"undated_until,omitempty"`
 }
 
 // KeyList is a list of keys in a plan.
 type KeyList struct {
-	Name  string   `json:"name"`  // for programs, such as "lease_gone"
-	Title string   `json:"title"` // for people
+	Name  string   `json:"name"`  // a machine-readable name, such as "lease_gone"
+	Title string   `json:"title"` // a human-readable heading
 	Keys  []string `json:"keys"`
 }
 
-// KeyCounts says what has become of the keys of a step so far.
+// KeyCounts counts a step's keys by their outcome so far.
 type KeyCounts struct {
 	Planned int `json:"planned"`
 	Created int `json:"created"`
-	// Verified keys were read back with the same bytes. The others that were created had been
-	// changed or deleted by another client by then.
+	// Verified counts the created keys that were read back unchanged. The remaining created keys had already
+	// been changed or deleted by another client when they were read back.
 	Verified  int `json:"verified"`
-	Existed   int `json:"existed"`    // they have appeared since the plan, and were not changed
-	LeaseGone int `json:"lease_gone"` // their lease has ended since the plan, and they were left out
-	TooLarge  int `json:"too_large"`  // for a request to this cluster
+	Existed   int `json:"existed"`    // skipped because they were created after planning
+	LeaseGone int `json:"lease_gone"` // skipped because their lease ended after planning
+	TooLarge  int `json:"too_large"`  // skipped because they exceed the request size limit
 }
 
-// Handled returns the number of keys that are no longer waiting.
+// Handled returns the number of keys that have been created or skipped.
 func (c KeyCounts) Handled() int { return c.Created + c.Existed + c.LeaseGone + c.TooLarge }
 
-// ShowKey returns a key as it is if it is plain text, otherwise in quotes with the escapes of Go.
+// ShowKey formats a key for display. Plain text is returned unchanged, and anything else as a quoted Go string.
 func ShowKey(key string) string {
 	special := func(r rune) bool { return !strconv.IsPrint(r) || r == ' ' || r == '"' }
 	if key == "" || !utf8.ValidString(key) || strings.ContainsFunc(key, special) {
@@ -174,8 +177,8 @@ func (s KeyStage) describe() string {
 	return text
 }
 
-// spaceOf returns the maximum space that keys take in the database, in bytes. Each has its
-// revisions and a header, and at worst they leave half of every page empty.
+// spaceOf returns an upper bound on the database space that the keys take, in bytes. It allows for each key's
+// revisions and header, and for the worst case in which every page is half empty.
 func spaceOf(keys []NewKey) (space int64) {
 	for _, k := range keys {
 		space += 2 * int64(len(k.Key)+k.Size+64)
@@ -193,15 +196,16 @@ func (f *Facts) checkRoom(space int64) error {
 
 	for _, m := range f.Members {
 		if m.Status == nil {
-			continue // It will store the same as the others.
+			continue // Assume that it stores the same as the other members.
 		}
 		size, known := m.Status.DBSize.Get()
 		if !known {
 			return fmt.Errorf("the database size of %s is unknown", m.Label)
 		}
 
-		// Free pages may be too scattered for large values, so the file must also have room to grow
-		// until the next check. Sizes lag behind the writes, by up to another round.
+		// Free pages may be too fragmented for large values, so the file must also have room to grow until
+		// the next check. Allow for two rounds, because the reported size can lag behind the writes by a
+		// round.
 		needed := max(m.Status.DBInUse.Or(size)+space, size+min(space, 2*roundSpace))
 		quota := f.Quotas[m.ID].Bytes
 		switch {
@@ -221,8 +225,9 @@ func (f *Facts) checkRoom(space int64) error {
 // guardInterval is how often the size of the databases is read during a guarded snapshot.
 const guardInterval = 50 * time.Millisecond
 
-// GuardSnapshot calls take, which takes a snapshot. If that could fill a database (see
-// [Facts.CheckSnapshotSpace]), it is cancelled as soon as one has used half of the room that it had left.
+// GuardSnapshot calls take, which must take a snapshot. If the snapshot could fill a database (see
+// [Facts.CheckSnapshotSpace]), GuardSnapshot cancels it as soon as any database has used half of the space
+// that remained below its quota.
 func (c *Cluster) GuardSnapshot(ctx context.Context, f *Facts, take func(context.Context) error) error {
 	risk := f.CheckSnapshotSpace()
 	if risk == nil {
@@ -258,8 +263,8 @@ func (c *Cluster) GuardSnapshot(ctx context.Context, f *Facts, take func(context
 	return err
 }
 
-// awaitGrowth returns an error when a database is larger than its limit or cannot be measured, and
-// nil when ctx ends.
+// awaitGrowth polls the database sizes. It returns an error as soon as a database reaches its limit or cannot
+// be measured, and nil when ctx ends.
 func (c *Cluster) awaitGrowth(ctx context.Context, limits map[cluster.ID]int64) error {
 	for background.Sleep(ctx, guardInterval) {
 		for id, limit := range limits {

@@ -11,18 +11,18 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
 )
 
-// KeyResult says which keys of the chosen deletions are missing at the end of [Undelete]. Those that were left
-// out for a stated reason do not count.
+// KeyResult lists the keys from the selected deletions that are still missing after [Undelete]. It excludes
+// keys that were skipped for a reported reason.
 type KeyResult struct {
-	// Missing has the names of [ShowKey]. It is null if the cluster could not be read.
+	// Missing lists the keys, formatted by [ShowKey]. It is null if the cluster could not be read.
 	Missing []string `json:"missing"`
-	// Uncounted says why more keys may be missing; empty if all were counted.
+	// Uncounted explains why more keys may be missing than are listed. It is empty if the list is complete.
 	Uncounted string `json:"uncounted,omitempty"`
-	// Advice says where the keys can be had.
+	// Advice explains where the missing keys can be recovered from.
 	Advice []string `json:"advice"`
 }
 
-// MissingKeys returns the names of those keys that do not exist now. It leaves out those whose lease has ended.
+// MissingKeys returns the names of the given keys that do not currently exist, omitting keys whose lease has ended.
 func (c *Cluster) MissingKeys(ctx context.Context, keys []NewKey) ([]string, error) {
 	absent, err := c.absentKeys(ctx, keys)
 	if err != nil {
@@ -45,7 +45,8 @@ func (c *Cluster) MissingKeys(ctx context.Context, keys []NewKey) ([]string, err
 	return missing, nil
 }
 
-// absentKeys asks for each key by its name, because a range from the first to the last can be the whole database.
+// absentKeys returns the keys that do not exist. It looks up each key individually, because a range from the
+// first key to the last could span the whole database.
 func (c *Cluster) absentKeys(ctx context.Context, keys []NewKey) (absent []NewKey, err error) {
 	for size := maxTxnKeys; len(keys) > 0; {
 		batch, txn := keys[:min(size, len(keys))], &pb.TxnRequest{}

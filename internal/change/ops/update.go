@@ -49,8 +49,8 @@ func (u UpdatePeerURLs) Plan(f Facts) Plan {
 	return p
 }
 
-// checkMovable returns an error if the quorum would be lost if the other members cannot
-// reach the member at its new URLs. With two voting members, that cannot be avoided.
+// checkMovable returns an error if the quorum would be lost should the member be unreachable at its new peer
+// URLs. With two voting members this risk is unavoidable, so the change is allowed.
 func (f *Facts) checkMovable(m *cluster.Member) error {
 	if m.Learner || f.voters() < 3 || len(f.healthyVoters(m.ID)) >= f.quorum() {
 		return nil

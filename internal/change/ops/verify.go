@@ -10,11 +10,11 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
 )
 
-// worseError is the error if an operation has left the cluster worse than it was. It does not wrap
-// an earlier error, so that the operation counts as failed even if it was cancelled or refused. Only
-// a blockedError is passed on, because it keeps the lock.
+// worseError is returned if an operation has left the cluster in a worse state than before. It does not wrap
+// the operation's earlier error, so that the operation counts as failed even if it was cancelled or refused.
+// The exception is a blockedError, which is wrapped because it causes the lock to be kept.
 type worseError struct {
-	blocked     error  // nil unless there was one
+	blocked     error  // the earlier blockedError, if there was one
 	earlier     string // why the operation had already failed; "" if it had not
 	regressions string
 }
@@ -29,9 +29,10 @@ func (e worseError) Error() string {
 
 func (e worseError) Unwrap() error { return e.blocked }
 
-// disarmNew disarms an alarm NOSPACE that was raised during the operation, if its steps have made
-// room. Our own notes can raise it in spite of all care: a file may grow after the last observation, or the
-// configured quota may be wrong. If the alarm stays, verify reports it.
+// disarmNew disarms a NOSPACE alarm that was raised during the operation, provided that the steps have freed
+// enough space. Writing our own notes can raise the alarm despite the precautions, because a file may grow
+// after the last observation or the configured quota may be wrong. If the alarm stays active, verify reports
+// it.
 func (r *runner) disarmNew(ctx context.Context) error {
 	defragmented := func(s StepResult) bool { return s.Action == Defrag && s.State == Done }
 	if r.before.NoSpace() || !slices.ContainsFunc(r.result.Steps, defragmented) {
@@ -49,17 +50,17 @@ func (r *runner) disarmNew(ctx context.Context) error {
 	return nil
 }
 
-// verify returns err, the error of the operation so far, unless the cluster is worse than before.
-// It waits as long as an election may take, even if ctx has ended. released is our lock once we
-// have tried to release it, otherwise nil.
+// verify returns a worseError if the cluster is worse than before the operation. Otherwise, it returns err,
+// the operation's error so far. It allows enough time for an election, even if ctx has been cancelled.
+// released is our lock if we have already tried to release it, and nil otherwise.
 func (r *runner) verify(ctx context.Context, released heldLock, err error) error {
 	var worse worseError
 	timeout := r.timeouts.Check
 	if err != nil && !errors.Is(err, context.Canceled) {
-		timeout /= 3 // The failed step has waited already, and the failure must not be reported late.
+		timeout /= 3 // The failed step has already waited, so report the failure promptly.
 	}
 	if blocked, ok := errors.AsType[blockedError](err); ok {
-		worse.blocked, released, timeout = blocked, nil, 0 // The member has been waited for.
+		worse.blocked, released, timeout = blocked, nil, 0 // The step has already waited for the member.
 	}
 
 	previous, verified := errors.AsType[worseError](err)
@@ -79,7 +80,8 @@ func (r *runner) verify(ctx context.Context, released heldLock, err error) error
 	return worse
 }
 
-// regressions describes how the cluster is worse than before after the timeout; "" if it is not.
+// regressions describes the ways in which the cluster is worse than before, or returns "" if there are none.
+// It waits up to timeout for transient problems to resolve.
 func (r *runner) regressions(ctx context.Context, released heldLock, timeout time.Duration) string {
 	for limit := time.Now().Add(timeout); ; background.Sleep(ctx, pollInterval) {
 		a := beforeAndAfter{before: r.before, steps: r.result.Steps}

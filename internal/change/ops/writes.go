@@ -22,27 +22,30 @@ import (
 )
 
 const (
-	// maxWatchLag is how far a watch of all keys may fall behind. To catch up, the member reads the
-	// missing revisions with writes locked out, and reads them again for every thousand that it sends.
+	// maxWatchLag is how far a watch on all keys may fall behind before it is stopped. To let a watcher catch
+	// up, the member reads the missing revisions while blocking writes, and repeats that read for every
+	// thousand revisions that it sends.
 	maxWatchLag = 2 * time.Second
-	// revisionInterval is how often the member is asked for its revision, which shows the lag.
+	// revisionInterval is how often the member's revision is polled to measure the watch's lag.
 	revisionInterval = 200 * time.Millisecond
 )
 
-// ErrBehind is returned by WatchWrites if it gave up.
+// ErrBehind is returned by WatchWrites if it stopped because the watch fell too far behind.
 var ErrBehind = fmt.Errorf("the watch fell more than %s behind and was stopped, because catching up could stall the member", maxWatchLag)
 
-// WriteWatch says how long to watch all keys, and who receives the changes.
+// WriteWatch holds the options of [Cluster.WatchWrites]: how long to watch, and the callbacks that receive
+// the changes.
 type WriteWatch struct {
 	Duration time.Duration
 	// Started is called once, when the member has accepted the watch.
 	Started func(member string)
-	// Count is called for every change, in order. size is that of etcd's record with key, value
-	// and revisions, in bytes.
+	// Count is called for every change, in order. size is the encoded size of etcd's KeyValue record,
+	// including the key, value and revisions, in bytes.
 	Count func(key, value []byte, size int, deleted bool)
 }
 
-// Watched says what a watch has covered. Started is zero if no member accepted it.
+// Watched describes the period and the revisions that a watch covered. Started is zero if no member accepted
+// the watch.
 type Watched struct {
 	Member  string
 	Cluster cluster.ID
@@ -54,8 +57,8 @@ type Watched struct {
 	From, To int64
 }
 
-// WatchWrites delivers the changes of all keys from now on. It uses one watch, and never
-// resumes it. If it ends early, it returns what it has covered together with the error.
+// WatchWrites reports changes to all keys, starting at the current revision. It uses a single watch and never
+// resumes it. If the watch ends early, it returns the range covered so far together with the error.
 func (c *Cluster) WatchWrites(ctx context.Context, f *Facts, o WriteWatch) (Watched, error) {
 	id, err := f.memberToWatch()
 	if err != nil {
@@ -91,8 +94,9 @@ func (c *Cluster) WatchWrites(ctx context.Context, f *Facts, o WriteWatch) (Watc
 	return w.Watched, err
 }
 
-// memberToWatch prefers a follower, because the leader has more work. If no member is healthy,
-// one that answers will do: an overloaded cluster is the reason to look.
+// memberToWatch selects the member that serves the watch. It prefers a healthy follower, because the leader
+// has more work. If no voter is healthy, any responding voter will do, because users inspect the writes
+// precisely when the cluster is overloaded.
 func (f *Facts) memberToWatch() (cluster.ID, error) {
 	if !f.Up || cluster.IsTrue(f.SplitBrain.ClusterID) || cluster.IsFalse(f.HasQuorum) {
 		return 0, f.checkOperable()
@@ -123,11 +127,11 @@ func watchError(member string, err error) error {
 	return fmt.Errorf("watch %s: %w", member, err)
 }
 
-// revisionSample is a revision that the member had reached at a time.
+// revisionSample records the revision that the member had reached at a given time.
 type revisionSample struct {
 	revision int64
 	at       time.Time
-	final    bool // the time is over
+	final    bool // taken after the watch duration elapsed
 }
 
 // writeWatcher is a running watch. Only run changes its fields.
@@ -139,9 +143,9 @@ type writeWatcher struct {
 	samples   chan revisionSample
 	failures  chan error
 
-	pending []revisionSample // not delivered yet, the oldest first
-	latest  int64            // the revision of the last change, which may have more
-	end     revisionSample   // zero until the time is over
+	pending []revisionSample // samples that the watch has not reached yet, oldest first
+	latest  int64            // the last event's revision, of which more events may follow
+	end     revisionSample   // the first final sample; zero until the duration has elapsed
 }
 
 func (w *writeWatcher) receive(ctx context.Context, changes *etcd.Changes) error {
@@ -158,9 +162,9 @@ func (w *writeWatcher) receive(ctx context.Context, changes *etcd.Changes) error
 	}
 }
 
-// sample reads the member's revision again and again. Unlike Status, a read needs no other
-// permission than the watch. The final one is linearizable: a member needs seconds to report that it
-// has lost its leader, and until then its silence would look like a cluster without writes.
+// sample polls the member's revision. It uses a read rather than Status, because a read needs no permission
+// beyond what the watch needs. The final read is linearizable: a member takes seconds to report that it has
+// lost its leader, and until then the lack of events would look like a cluster without writes.
 func (w *writeWatcher) sample(ctx context.Context, conn *etcd.Conn) error {
 	for background.Sleep(ctx, revisionInterval) {
 		final := time.Since(w.Started) >= w.options.Duration
@@ -185,7 +189,8 @@ func (w *writeWatcher) sample(ctx context.Context, conn *etcd.Conn) error {
 	return ctx.Err()
 }
 
-// run delivers changes until the time is over and the revision of that moment has arrived.
+// run delivers changes until the watch duration has elapsed and the watch has reached the revision that was
+// current at that moment.
 func (w *writeWatcher) run(ctx context.Context) error {
 	tick := time.NewTicker(revisionInterval)
 	defer tick.Stop()
@@ -226,7 +231,7 @@ func (w *writeWatcher) run(ctx context.Context) error {
 	return nil
 }
 
-// note records a sample. The first final one determines the last revision.
+// note records a sample. The first final sample sets the revision at which the watch ends.
 func (w *writeWatcher) note(s revisionSample) {
 	if w.end.final {
 		return
@@ -238,12 +243,12 @@ func (w *writeWatcher) note(s revisionSample) {
 	}
 }
 
-// deliver passes on the changes in a response, which may be nil.
+// deliver calls the Count callback for each event in resp, which may be nil.
 func (w *writeWatcher) deliver(resp *pb.WatchResponse) error {
 	for _, e := range resp.GetEvents() {
 		revision := e.GetKv().GetModRevision()
 		switch {
-		case revision <= w.From: // etcd reads the revision of its first header after it has begun to watch
+		case revision <= w.From: // etcd starts the watch before it reads the first header's revision
 			continue
 		case revision > max(w.latest, w.From)+1: // every revision changes a key
 			return fmt.Errorf("%s did not send the watch events for revision %d", w.Member, max(w.latest, w.From)+1)
