@@ -9,13 +9,13 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/kubernetes"
 )
 
-// DirectWrite is the advice for every write to the keys of Kubernetes.
+// DirectWrite is the warning shown whenever Kubernetes objects are written directly to etcd.
 const DirectWrite = "The objects are written directly to etcd. " +
 	"That bypasses the API server's authorization, validation, admission webhooks and policies, resource quotas and audit log. " +
 	"Anything that controllers deleted outside etcd, such as load balancers, DNS records and disks, is not restored"
 
-// Sensitive returns the objects that can revive access which was revoked. Tokens of a ServiceAccount
-// are valid again once it has its old UID.
+// Sensitive returns the objects whose restoration can reinstate revoked access. For example, a
+// ServiceAccount's tokens become valid again once it exists with its old UID.
 func Sensitive(objects []Object) []Object {
 	return filter(objects, func(o Object) bool {
 		return o.Resource == kubernetes.Secrets || o.Resource == accounts ||
@@ -63,7 +63,9 @@ func (p *planner) advice(objects []Object, before int64) []string {
 	return advice
 }
 
-// racesWithDiscovery selects the objects for which no pause between stages is long enough.
+// racesWithDiscovery returns a predicate for the objects that no pause between stages can protect from the
+// garbage collector: custom resources that have both an owner and dependents, and whose CRD is being restored
+// too.
 func (p *planner) racesWithDiscovery() func(Object) bool {
 	isOwner := map[string]bool{}
 	for _, o := range p.missing.byName {
@@ -74,7 +76,8 @@ func (p *planner) racesWithDiscovery() func(Object) bool {
 	return func(o Object) bool { return isOwner[o.Key] && len(o.Owners) > 0 && p.awaitsDefinition(o) }
 }
 
-// allocationAdvice names what the Services had.
+// allocationAdvice warns that restored Services keep their old addresses and node ports, which the API server
+// may reassign.
 func allocationAdvice(objects []Object) []string {
 	found := filter(objects, func(o Object) bool {
 		return o.Resource == services && (len(o.Allocations) > 0 || o.EncryptionKey != "")
@@ -86,8 +89,8 @@ func allocationAdvice(objects []Object) []string {
 		"to another Service until it notices, which takes up to 3 minutes", list(found), cmp.Or(strings.Join(found[0].Allocations, ", "), "encrypted"))}
 }
 
-// encryptedNeighbours returns the encrypted objects that may have been dependents: they existed
-// before the deletion, in a namespace of the group, and are missing now.
+// encryptedNeighbours returns the encrypted objects that may have been dependents of the restored objects:
+// they existed in the same namespace before the deletion, are missing now, and were not selected.
 func (p *planner) encryptedNeighbours(objects []Object, before int64) []Object {
 	inGroup, inNamespace := keysOf(p.members), map[string]bool{}
 	for _, o := range objects {

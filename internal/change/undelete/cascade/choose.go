@@ -8,32 +8,35 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/kubernetes"
 )
 
-// Request asks what to bring back.
+// Request describes which objects to restore and from which history.
 type Request struct {
 	Selector
 	Plane kubernetes.ControlPlane
-	// Cluster is the history of the running cluster. Backup is nil to take the objects from there.
+	// Cluster is the history of the running cluster. If Backup is nil, the objects are restored from Cluster.
 	Cluster, Backup *History
-	// Foreign is true if the revisions of the backup mean nothing in the cluster.
+	// Foreign is true if the backup's revisions are not comparable with the cluster's.
 	Foreign bool
-	// Revision selects the state at that revision. With 0, each object has the state before its deletion.
+	// Revision is the revision whose state is restored. If it is 0, each object is restored to its state
+	// before the deletion.
 	Revision int64
-	// Force overrides what is only likely to go wrong.
+	// Force overrides the refusals for problems that are likely but not certain.
 	Force bool
-	// Ctl is the start of a command line of ctl for the cluster.
+	// Ctl is the prefix of suggested ctl commands for this cluster.
 	Ctl string
 }
 
-// Found has the deletions of the selected objects.
+// Found is the result of [Find]: the deletions that affected the selected objects.
 type Found struct {
-	// Groups are the deletions, the latest first.
+	// Groups lists the deletions, latest first.
 	Groups []Group
-	// State has the selected objects at the requested revision, or else at the end of the backup. If their
-	// deletion had begun by then, they are as they were before it. It is nil if there are none.
+	// State holds the selected objects at the requested revision or, by default, at the end of the backup. If
+	// their deletion had already begun by then, it holds their versions from before the deletion. It is nil
+	// if there are no such objects.
 	State *Group
-	// LastDeletion has for each key the revision at which the cascade began that deleted it last.
+	// LastDeletion maps each key to the starting revision of the cascade that most recently deleted it.
 	LastDeletion map[string]int64
-	// Creations has the revisions that created selected objects, except routine ones, in no order.
+	// Creations lists, in no particular order, the revisions that created selected objects. Routine objects,
+	// such as Pods with a controller, are excluded.
 	Creations []int64
 
 	request   Request
@@ -42,22 +45,23 @@ type Found struct {
 	all       []*deletion
 }
 
-// Choice is what to bring back.
+// Choice describes which objects to restore, in which order, and which to skip.
 type Choice struct {
 	// Stages are to be written in order, with a pause between them.
 	Stages [][]Object
-	// Existing has the chosen objects whose keys exist.
+	// Existing lists the chosen objects whose keys already exist in the cluster.
 	Existing []Object
-	// LeftOut has the objects that cannot come back, and the Pods that their controllers replace.
+	// LeftOut lists the objects that cannot be restored, and the Pods that their controllers will recreate.
 	LeftOut []Object
-	// Sensitive has the Secrets and RBAC objects in Stages.
+	// Sensitive lists the objects in Stages that can reinstate access: Secrets, ServiceAccounts and RBAC objects.
 	Sensitive []Object
-	// Deleted has for each key the revision of its version before the deletion. A backup may have an older one.
+	// Deleted maps each key to the revision of its last version before the deletion. A backup may contain an
+	// older version.
 	Deleted          map[string]int64
 	Advice, Refusals []string
 }
 
-// Find returns the deletions that the cluster and the backup show together.
+// Find returns the deletions of the selected objects in the combined history of the backup and the cluster.
 func Find(r Request) (*Found, error) {
 	h := r.timeline()
 	s, err := r.resolve(h, r.Plane)
@@ -100,11 +104,11 @@ func (f *Found) state() *Group {
 	return &groups[0]
 }
 
-// Replaced reports whether an object stays deleted because its controller creates a new one.
+// Replaced reports whether an object is not restored because its controller will create a new one.
 func (f *Found) Replaced(o Object) bool { return f.selection.replaced(o) }
 
-// Choose returns the objects of the deletions that began between two revisions, both included. Those that
-// were deleted once more afterwards are no part of it.
+// Choose plans the restoration of the objects whose deletion began between the revisions first and last,
+// inclusive. It omits objects that were deleted again after last and are still missing.
 func (f *Found) Choose(first, last int64) Choice {
 	r := f.request
 	groups := slices.DeleteFunc(slices.Clone(f.Groups), func(g Group) bool { return g.Before+1 < first || g.Before >= last })
@@ -133,7 +137,8 @@ func (f *Found) Choose(first, last int64) Choice {
 	return c
 }
 
-// fromBackup returns an object as the backup has it, or unchanged if the backup lacks it.
+// fromBackup returns the backup's version of an object. It returns o unchanged if the backup lacks the object
+// or its version there is terminating.
 func (r Request) fromBackup(o Object) Object {
 	if r.Backup == nil {
 		return o
@@ -144,8 +149,8 @@ func (r Request) fromBackup(o Object) Object {
 	return o
 }
 
-// ReturnedBeforeCompaction reports whether an object of a group came back from the backup, and the cluster was
-// compacted since. Only this command creates an object with its old UID.
+// ReturnedBeforeCompaction reports whether an object in the group was restored from the backup before the
+// cluster's last compaction. A restored object is recognised by its old UID, which only undelete preserves.
 func (f *Found) ReturnedBeforeCompaction(g Group) bool {
 	cluster := f.request.Cluster
 	return slices.ContainsFunc(g.Objects, func(o Object) bool {
@@ -154,8 +159,9 @@ func (f *Found) ReturnedBeforeCompaction(g Group) bool {
 	})
 }
 
-// unreadableCauses refuses namespaces and CRDs that are encrypted. Their last versions always have a
-// deletionTimestamp, and it is unknown which of them is the first.
+// unreadableCauses returns a refusal for each encrypted namespace or CRD that started a chosen cascade. The
+// last versions of such an object always carry a deletionTimestamp, but encryption hides which version was
+// the first to have it.
 func (f *Found) unreadableCauses(members []Object, first int64) []string {
 	isMember := keysOf(members)
 	var refusals []string
@@ -164,7 +170,7 @@ func (f *Found) unreadableCauses(members []Object, first int64) []string {
 			continue
 		}
 		if d.began < first || f.timeline.gap.contains(d.began) {
-			continue // It is not chosen, or the backup is from before it.
+			continue // The deletion was not chosen, or the backup predates it.
 		}
 
 		var earlier []int64

@@ -8,23 +8,27 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/kubernetes"
 )
 
-// never is the revision of what has not happened.
+// never is the revision assigned to an event that has not happened. It is later than every real revision.
 const never = math.MaxInt64
 
-// deletion is the end of one object. A key has several if it was created again.
+// deletion describes the deletion of one object. A key that was recreated can have several deletions.
 type deletion struct {
-	Object // its last version; only the key and the name if that is compacted
+	Object // the last version; only Key and Name are set if that version is compacted
 
-	// These are the revisions of its first version, of the first with a deletionTimestamp or else
-	// of the tombstone, of the tombstone, of the next creation of its key, and of that if it has the same UID.
+	// These fields are revisions, or never if the event has not happened:
+	//   - created: the object's first known version.
+	//   - began: its first version with a deletionTimestamp, or otherwise its tombstone.
+	//   - ended: its tombstone.
+	//   - replaced: the next creation of the same key.
+	//   - returned: the same as replaced, but only if the new object has the same UID.
 	created, began, ended, replaced, returned int64
 
-	// cause is the deletion that has set off the cascade, which can be this one.
+	// cause is the deletion that started the cascade, which may be this deletion itself.
 	cause *deletion
 }
 
-// deletions returns the deletions up to a revision, each with its cause, in the order in which they
-// began. If final is true, what exists at that revision counts as deleted directly after it.
+// deletions returns the deletions up to revision, each with its cause, in the order in which they began. If
+// final is true, objects that still exist at revision are treated as deleted immediately after it.
 func (h *History) deletions(plane kubernetes.ControlPlane, revision int64, final bool) []*deletion {
 	var all []*deletion
 	for key, versions := range h.Keys {
@@ -48,7 +52,7 @@ func (h *History) deletions(plane kubernetes.ControlPlane, revision int64, final
 
 func deletionsOf(o Object, versions []Version, revision int64, final bool) []*deletion {
 	var found []*deletion
-	var d *deletion // of the object that exists
+	var d *deletion // tracks the key's current object; nil while the key is deleted
 	for _, v := range versions {
 		if v.Revision > revision {
 			break
@@ -85,20 +89,20 @@ func (d *deletion) replaceWith(next Version) {
 	}
 }
 
-// takesAlong reports whether the deletion of a parent explains one that began later.
+// takesAlong reports whether d, the deletion of a parent, explains a deletion that began later.
 func (d *deletion) takesAlong(later *deletion) bool {
 	return later.created <= d.ended && later.began < d.replaced && !later.boundToNamesake(d.Object)
 }
 
-// causes has the latest deletion of each object, of those that began so far.
+// causes indexes each object's latest deletion, among the deletions added so far.
 type causes struct {
 	byName     map[kubernetes.Name]*deletion
 	byIdentity map[identity]*deletion
 }
 
-// add sets the cause of the next deletion: the earliest among those of its parents and
-// its last owner. So what the garbage collector was about to delete anyway is no part of the
-// deletion of its namespace.
+// add sets d.cause and adds d to the index. The cause is the earliest cascade that deleted one of the
+// object's parents or the last of its owners. An object that the garbage collector was about to delete anyway
+// therefore does not count as part of its namespace's deletion.
 func (c causes) add(d *deletion) {
 	var parents []*deletion
 	for _, name := range d.parents() {

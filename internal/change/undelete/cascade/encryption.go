@@ -10,19 +10,20 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/kubernetes"
 )
 
-// keyUse is what a cluster shows of the encryption of one resource. The name of a key says nothing
-// about other resources, as each can have its own providers.
+// keyUse records which encryption keys the cluster uses for one resource. Each resource can have its own
+// providers, so a key name seen on one resource proves nothing about another.
 type keyUse struct {
-	live   map[string]bool // the keys of the objects that exist; "" for those that are not encrypted
+	live   map[string]bool // encryption keys of existing objects; "" stands for unencrypted
 	newest Version         // the last value that was written, even if it has been deleted since
 }
 
-// CheckEncryption refuses objects that the API server may be unable to decrypt, since one of them
-// makes every list of its resource fail. With force, it only warns.
+// CheckEncryption refuses objects that the API server may be unable to decrypt, because a single such object
+// makes every list request for its resource fail. With force, it only warns.
 //
-// A key is seen in use if an object of the same resource has it now. If all of those were deleted,
-// it is enough that the last value that was written since the cluster's last compaction has it.
-// An older one may be from before a rotation, and a backup proves nothing.
+// An encryption key counts as in use if an existing object of the same resource is encrypted with it. If all
+// objects of the resource were deleted, it is enough that the last value written used the key, provided that
+// this write came after the cluster's last compaction. An older write may predate a key rotation, and a
+// backup proves nothing about the current configuration.
 func CheckEncryption(cluster *History, plane kubernetes.ControlPlane, objects []Object, force bool) (advice, refusals []string) {
 	uses := keyUses(cluster, plane)
 	byKey := map[string][]Object{}

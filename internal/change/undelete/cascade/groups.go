@@ -7,29 +7,32 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/kubernetes"
 )
 
-// Group is a cascade, or the part of it that was selected.
+// Group is a cascading deletion, or the selected part of one.
 type Group struct {
-	// Cause is the object that was deleted first, or any of them if the group is undated.
+	// Cause is the object that was deleted first. In an undated group, it is an arbitrary one of the deleted objects.
 	Cause    kubernetes.Name
 	CauseKey string
 	// Before is the last revision before the deletion began.
 	Before int64
-	// Objects are sorted by key, and are as they were before. Their Version is zero if that is unknown.
+	// Objects lists the objects as they were before the deletion, sorted by key. An object's Version is zero
+	// if that state is unknown.
 	Objects []Object
-	// UndatedUntil is not 0 for the group of all that vanished after the end of a backup and up to this
-	// revision, which the cluster has compacted.
+	// UndatedUntil is set only for the undated group, which contains all objects that vanished in the
+	// compacted revisions after the end of the backup. It is the last of those revisions.
 	UndatedUntil int64
 	// Compacted is true if the state before the deletion is in neither database.
 	Compacted bool
 	// Container is true if the cause is a namespace or a CRD.
 	Container bool
-	// Total is true if the cascade has the selected namespace, or the CRD of the selected resource.
+	// Total is true if the cascade includes the selected namespace or the CRD of the selected resource.
 	Total bool
-	// Pruned is true if the cause has a controller and was not selected by its resource, like the Job of a CronJob.
+	// Pruned is true if the cause has a controller that may have deleted it, as a CronJob deletes its old
+	// Jobs. It is always false if a resource was selected or the group is undated.
 	Pruned bool
 }
 
-// groups returns the cascades that have a selected object for which counts is true, the latest first.
+// groups returns, latest first, the cascades that include a selected, non-routine object for which counts
+// returns true.
 func (s selection) groups(h *History, all []*deletion, counts func(*deletion) bool) []Group {
 	byBegin := map[int64][]*deletion{}
 	for _, d := range all {
@@ -43,7 +46,7 @@ func (s selection) groups(h *History, all []*deletion, counts func(*deletion) bo
 			g.UndatedUntil = h.gap.last
 		}
 
-		// What controllers created during the deletion was not there before it.
+		// Skip objects that controllers created during the deletion, because they did not exist before it.
 		members = slices.DeleteFunc(members, func(d *deletion) bool {
 			return d.created > max(g.Before, g.UndatedUntil, h.Compacted)
 		})
@@ -67,8 +70,9 @@ func (s selection) groups(h *History, all []*deletion, counts func(*deletion) bo
 	return found
 }
 
-// routine reports whether an object is of those that come and go all the time, which would hide a mistake.
-// Of one whose versions are compacted, only the resource is known.
+// routine reports whether an object is of a kind that is created and deleted all the time, so that its
+// deletions would hide a mistake. If the object's versions are compacted, only its resource can be used to
+// decide. Nothing is routine if a resource was selected.
 func (s selection) routine(o Object) bool {
 	likely := o.Revision == 0 && shortLived(o.Resource)
 	return s.Resource == "" && (o.Leased || o.replaceable() || likely)
@@ -76,7 +80,8 @@ func (s selection) routine(o Object) bool {
 
 func shortLived(r kubernetes.Resource) bool { return r == pods || r == events }
 
-// withDependents returns the selected objects of a cascade, and all of it that depends on them.
+// withDependents returns the selected objects in a cascade, plus the objects in it that depend on them
+// directly or indirectly.
 func (s selection) withDependents(members []*deletion) []Object {
 	var found []Object
 	byParent, byOwner := map[kubernetes.Name][]Object{}, map[identity][]Object{}
@@ -106,12 +111,12 @@ func (s selection) withDependents(members []*deletion) []Object {
 	return slices.CompactFunc(found, func(a, b Object) bool { return a.Key == b.Key })
 }
 
-// rewind gives the objects the versions that they had before the deletion.
+// rewind resets each object to its version from before the deletion.
 func (g *Group) rewind(h *History) {
 	for i, o := range g.Objects {
 		v, existed := h.At(o.Key, g.Before)
 		if !existed {
-			v, existed = h.At(o.Key, g.UndatedUntil) // It is newer than the backup.
+			v, existed = h.At(o.Key, g.UndatedUntil) // The object was created after the backup.
 		}
 		if !existed || v.Terminating || g.Compacted {
 			v = Version{}

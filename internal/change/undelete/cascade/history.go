@@ -1,5 +1,5 @@
-// Package cascade finds out from the history in etcd what the deletion of a Kubernetes object took
-// with it, and in which order that can be written back. It makes no calls and keeps no values.
+// Package cascade uses etcd's history to work out which objects were deleted along with a Kubernetes object,
+// and in which order they can be written back. It makes no network calls and keeps no values in memory.
 package cascade
 
 import (
@@ -9,29 +9,29 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/kubernetes"
 )
 
-// Version is what matters here of one revision of a key.
+// Version holds the metadata of one revision of a key.
 type Version struct {
 	Revision int64
 	Created  int64 // the revision that created the key
-	Deleted  bool  // it is a tombstone
+	Deleted  bool  // true for a tombstone
 	Leased   bool
 	kubernetes.Metadata
 	EncryptionKey string             // empty if the value is not encrypted
-	Allocations   []string           // of a Service
-	Binding       kubernetes.Binding // of a PersistentVolume or a Secret
+	Allocations   []string           // a Service's addresses and node ports
+	Binding       kubernetes.Binding // a PersistentVolume's claim, or a Secret's ServiceAccount
 }
 
-// History is the content of a database.
+// History holds the metadata of every version of the objects in one database.
 type History struct {
-	// Keys has the versions of each key, the oldest first.
+	// Keys maps each key to its versions, oldest first.
 	Keys map[string][]Version
-	// Revision is the latest revision, and Compacted the oldest whose state is complete.
+	// Revision is the latest revision. Compacted is the oldest revision whose state is complete.
 	Revision, Compacted int64
 
-	gap gap // only in a timeline
+	gap gap // set only in the combined history that Request.timeline returns
 }
 
-// Add records a revision of a key. Revisions must be added in their order.
+// Add records a revision of a key. A key's revisions must be added in ascending order.
 func (h *History) Add(key string, value []byte, v Version) {
 	if !v.Deleted {
 		v.Metadata, v.EncryptionKey = kubernetes.ParseMetadata(value), kubernetes.EncryptionKey(value)
@@ -61,14 +61,14 @@ func (h *History) At(key string, revision int64) (v Version, ok bool) {
 	return Version{}, false
 }
 
-// Object is a version of an object.
+// Object is one version of a Kubernetes object, with its etcd key and its name.
 type Object struct {
 	Key string
 	kubernetes.Name
 	Version
 }
 
-// The resources that have rules of their own.
+// Resources that need special handling.
 var (
 	namespaces  = kubernetes.Resource{Name: "namespaces"}
 	pods        = kubernetes.Resource{Name: "pods"}
@@ -82,8 +82,8 @@ var (
 	definitions = kubernetes.Resource{Name: "customresourcedefinitions", Group: "apiextensions.k8s.io"}
 )
 
-// containers returns the namespace and the CRD that an object would be deleted with. The CRD does
-// not exist if the resource is built in, or served by an aggregated API server.
+// containers returns the namespace and the CRD whose deletion would also delete the named object. The
+// returned CRD does not exist if the resource is built in or served by an aggregated API server.
 func containers(n kubernetes.Name) []kubernetes.Name {
 	var found []kubernetes.Name
 	if n.Namespace != "" {
@@ -97,7 +97,8 @@ func containers(n kubernetes.Name) []kubernetes.Name {
 
 func (o Object) isContainer() bool { return o.Resource == namespaces || o.Resource == definitions }
 
-// boundTo returns the object that Kubernetes deletes this one after, although that does not own it.
+// boundTo returns the object whose deletion makes Kubernetes delete o even without an owner reference: the
+// Service of an Endpoints object, the claim of a PersistentVolume, or the ServiceAccount of a token Secret.
 func (o Object) boundTo() (name kubernetes.Name, bound bool) {
 	switch o.Resource {
 	case endpoints:
@@ -110,13 +111,13 @@ func (o Object) boundTo() (name kubernetes.Name, bound bool) {
 	return name, name.Name != ""
 }
 
-// boundToNamesake reports whether the object is bound to one that has the name of another, but not its UID.
+// boundToNamesake reports whether o is bound to an object that has the same name as other but a different UID.
 func (o Object) boundToNamesake(other Object) bool {
 	name, _ := o.boundTo()
 	return name == other.Name && o.Binding.UID != "" && other.UID != "" && o.Binding.UID != other.UID
 }
 
-// parents returns the objects that take this one with them without an owner reference.
+// parents returns the objects whose deletion also deletes o without an owner reference.
 func (o Object) parents() []kubernetes.Name {
 	if name, bound := o.boundTo(); bound {
 		return append(containers(o.Name), name)
@@ -124,8 +125,8 @@ func (o Object) parents() []kubernetes.Name {
 	return containers(o.Name)
 }
 
-// identity is what an owner reference is matched by: the UID, or for an object whose UID cannot be
-// read, because it is encrypted or in an unknown format, its name and the plural of its kind.
+// identity is the key by which owner references are matched. It is normally the UID. If the UID cannot be
+// read, because the object is encrypted or in an unknown format, it is the resource, namespace and name.
 type identity struct{ uid, resource, namespace, name string }
 
 func (o Object) identity() identity {
@@ -135,7 +136,7 @@ func (o Object) identity() identity {
 	return identity{resource: o.Resource.Name, namespace: o.Namespace, name: o.Name.Name}
 }
 
-// owners returns every identity that an owner of the object can have.
+// owners returns all identities that could match one of the object's owner references.
 func (o Object) owners() []identity {
 	var found []identity
 	for _, owner := range o.Owners {
@@ -147,7 +148,7 @@ func (o Object) owners() []identity {
 	return found
 }
 
-// plural returns the usual name of the resource of a kind.
+// plural returns the conventional resource name for a kind, which is its lower-case plural.
 func plural(kind string) string {
 	kind = strings.ToLower(kind)
 	switch {
@@ -159,14 +160,14 @@ func plural(kind string) string {
 	return kind + "s"
 }
 
-// replaceable reports whether the object is a Pod that its controller creates anew.
+// replaceable reports whether the object is a Pod that its controller will recreate.
 func (o Object) replaceable() bool { return o.Resource == pods && o.controlled() }
 
 func (o Object) controlled() bool {
 	return slices.ContainsFunc(o.Owners, func(owner kubernetes.Owner) bool { return owner.Controller })
 }
 
-// state is the objects that exist at one time.
+// state is the set of objects that exist at one point in time.
 type state struct {
 	byName     map[kubernetes.Name]Object
 	byIdentity map[identity]Object
@@ -189,7 +190,7 @@ func (h *History) stateAt(plane kubernetes.ControlPlane, revision int64) state {
 
 func (s state) add(o Object) { s.byName[o.Name], s.byIdentity[o.identity()] = o, o }
 
-// ownersOf returns those owners of an object that are in this state.
+// ownersOf returns the owners of o that exist in this state.
 func (s state) ownersOf(o Object) []Object {
 	var found []Object
 	for _, id := range o.owners() {

@@ -7,33 +7,36 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/kubernetes"
 )
 
-// The phases of writing. What depends on an object is written in its phase or in a later one.
+// The phases in which objects are written. A dependent is written in the same phase as the object it depends
+// on, or in a later phase.
 const (
 	phaseReadable = iota
-	// The owners of encrypted objects are unknown, so they follow all that could be one.
+	// The owners of encrypted objects are unknown, so these objects are written after the readable objects
+	// that could own them.
 	phaseEncrypted
-	// A namespace follows its content. Until it exists, the API server rejects whatever a controller
-	// creates in it, such as a ReplicaSet, the default ServiceAccount or a new password, which would
-	// take the key of the old one. Nothing deletes objects because their namespace is missing.
+	// A namespace is written after its contents. Until it exists, the API server rejects anything that a
+	// controller tries to create in it, such as a ReplicaSet, the default ServiceAccount or a new password,
+	// any of which would occupy the key of the object being restored. Kubernetes does not delete objects
+	// merely because their namespace is missing.
 	phaseNamespace
 )
 
-// place is where an object is in the order.
+// place is an object's position in the write order.
 type place struct {
 	phase, stage int
-	rank         int    // of its first ancestor; a lower one comes first
-	family       string // the key of its first ancestor
+	rank         int    // the rank of its root ancestor; lower ranks are written first
+	family       string // the key of its root ancestor
 	depth        int    // the number of its ancestors
 }
 
-// stages orders the objects so that the garbage collector keeps them.
+// stages groups and orders the objects so that the garbage collector does not delete them again.
 //
-// If it sees an object before its owner, it reads the owner from the API server, and deletes the
-// owner if the owner's own owners are absent. For those it trusts its cache of deleted UIDs, which
-// it never corrects. Since every resource has its own watch, the order of writing alone does not
-// prevent that. So the dependents of an object that has an owner itself come a stage later, and so
-// do those of a custom resource that is not served yet. All others follow their owner directly,
-// before its controller has created them anew.
+// If the garbage collector sees an object before its owner, it reads the owner from the API server, and
+// deletes the owner if the owner's own owners are absent. To decide whether they are absent, it trusts its
+// cache of deleted UIDs, which it never corrects. Every resource has its own watch, so the write order alone
+// cannot prevent this. Dependents are therefore written one stage later if their owner has an owner itself,
+// or is a custom resource that is not served yet. Other dependents are written directly after their owner,
+// before its controller can recreate them.
 func (p *planner) stages(objects []Object) [][]Object {
 	places := map[string]place{}
 	for _, o := range objects {
@@ -73,9 +76,10 @@ func (p *planner) place(o Object, places map[string]place) place {
 	case o.EncryptionKey != "":
 		at.phase = phaseEncrypted
 	}
-	places[o.Key] = at // Owners can form a cycle.
+	places[o.Key] = at // Stored before recursing, because owner references can form a cycle.
 
-	// A volume without its claim would be reclaimed, and a controller creates Endpoints as soon as it sees the Service.
+	// Write a bound object directly after its parent. A volume without its claim would be reclaimed, and a
+	// controller creates Endpoints as soon as it sees the Service.
 	name, _ := o.boundTo()
 	if parent, returns := p.missing.byName[name]; returns {
 		if after := p.place(parent, places); after.phase >= at.phase {
@@ -88,7 +92,7 @@ func (p *planner) place(o Object, places map[string]place) place {
 	for _, owner := range owners {
 		after := p.place(owner, places)
 		after.depth++
-		// With several owners, no place is directly after all of them.
+		// An object with several owners cannot directly follow all of them, so it also moves to the next stage.
 		if len(owner.Owners) > 0 || owner.EncryptionKey != "" || p.awaitsDefinition(owner) || len(owners) > 1 {
 			after.stage++
 		}
@@ -100,7 +104,7 @@ func (p *planner) place(o Object, places map[string]place) place {
 	return at
 }
 
-// awaitsDefinition reports whether the CRD of an object comes back with it.
+// awaitsDefinition reports whether the object's CRD is being restored along with it.
 func (p *planner) awaitsDefinition(o Object) bool {
 	_, ok := p.missing.byName[kubernetes.Name{Resource: definitions, Name: o.Resource.String()}]
 	return ok

@@ -9,17 +9,17 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/kubernetes"
 )
 
-// planner compares the objects of a group with the cluster.
+// planner compares the chosen objects with the cluster's current state to decide which of them can be restored.
 type planner struct {
 	Request
 	selection selection
 	members   []Object
-	live      state // of the cluster
-	missing   state // what will be written
+	live      state // the objects that exist in the cluster
+	missing   state // the objects that will be written
 
-	// allocated has the Service that has each address and node port now.
+	// allocated maps each address and node port to the Service that currently holds it.
 	allocated map[string]kubernetes.Name
-	// leftOut has the objects that cannot come back, by the reason.
+	// leftOut groups the objects that cannot be restored by reason.
 	leftOut map[string][]Object
 }
 
@@ -36,7 +36,7 @@ func newPlanner(r Request, s selection, members []Object) *planner {
 	return p
 }
 
-// plan fills a choice. before is the last revision before the deletion.
+// plan fills in the stages, object lists, advice and refusals of c. before is the last revision before the deletion.
 func (p *planner) plan(c *Choice, before int64) {
 	var objects []Object
 	var replaced int
@@ -65,7 +65,7 @@ func (p *planner) plan(c *Choice, before int64) {
 		reasons = append(reasons, fmt.Sprintf("%s cannot be restored because %s", list(p.leftOut[reason]), reason))
 	}
 
-	// If nothing can come back, the reasons are why the command fails.
+	// If no object can be restored, the reasons become refusals, so that the command fails.
 	if len(objects) == 0 {
 		c.Refusals = append(c.Refusals, firstReasons(reasons)...)
 		return
@@ -84,7 +84,8 @@ func (p *planner) leaveOut(o Object, reason string) {
 	p.leftOut[reason] = append(p.leftOut[reason], o)
 }
 
-// withoutDoomed leaves out what would be deleted again or do harm, and then what depends on that.
+// withoutDoomed drops the objects that would be deleted again or cause harm, and then the objects that depend
+// on those.
 func (p *planner) withoutDoomed(objects []Object) []Object {
 	for count := -1; count != len(objects); {
 		count = len(objects)
@@ -101,7 +102,7 @@ func (p *planner) withoutDoomed(objects []Object) []Object {
 	return objects
 }
 
-// obstacle returns why an object cannot come back, or "".
+// obstacle returns why an object cannot be restored, or "" if it can.
 func (p *planner) obstacle(o Object) string {
 	for _, name := range containers(o.Name) {
 		now, exists := p.live.byName[name]
@@ -119,7 +120,7 @@ func (p *planner) obstacle(o Object) string {
 	return ""
 }
 
-// risk returns an obstacle that --force overrides, or "".
+// risk returns a reason not to restore an object that --force can override, or "" if there is none.
 func (p *planner) risk(o Object) string {
 	if len(o.Owners) > 0 && len(p.live.ownersOf(o))+len(p.missing.ownersOf(o)) == 0 {
 		return fmt.Sprintf("the owner, %s %s, does not exist with its old UID, "+
@@ -140,8 +141,8 @@ func (p *planner) risk(o Object) string {
 	return ""
 }
 
-// isNeeded reports whether a namespace or a CRD must exist. If there is no trace of a CRD, its
-// resource is taken to be built in or aggregated.
+// isNeeded reports whether a namespace or CRD must exist for its objects to be restored. If neither history
+// contains the CRD, the resource is assumed to be built in or aggregated.
 func (p *planner) isNeeded(container kubernetes.Name) bool {
 	if container.Resource == namespaces {
 		return true
@@ -150,8 +151,8 @@ func (p *planner) isNeeded(container kubernetes.Name) bool {
 	return len(p.Cluster.Keys[key]) > 0 || p.Backup != nil && len(p.Backup.Keys[key]) > 0
 }
 
-// terminatingWith returns the reason for an object that is terminating itself, which is that of its
-// namespace or CRD if it is terminating too.
+// terminatingWith returns why an object that is still terminating cannot be restored. If its namespace or CRD
+// is terminating too, the message names that instead.
 func (p *planner) terminatingWith(o Object) string {
 	for _, name := range containers(o.Name) {
 		if p.live.byName[name].Terminating {
@@ -161,8 +162,8 @@ func (p *planner) terminatingWith(o Object) string {
 	return p.terminating(o.Name)
 }
 
-// terminating explains that a deletion must end first. Kubernetes cannot take one back, and this
-// command overwrites nothing.
+// terminating returns a message that asks the user to wait until a deletion has finished. Kubernetes cannot
+// cancel a deletion, and undelete never overwrites a key.
 func (p *planner) terminating(n kubernetes.Name) string {
 	resource, namespace, name := quoted(n)
 	get := fmt.Sprintf("kubectl get %s %s", resource, name)
@@ -177,8 +178,9 @@ func (p *planner) terminating(n kubernetes.Name) string {
 	return text
 }
 
-// stillCollected refuses while dependents of a missing owner exist. The garbage collector has noted
-// that the owner is absent and does not look again, so it would delete them after this command.
+// stillCollected returns a refusal while dependents of an owner that is to be restored still exist. The
+// garbage collector has cached the owner as absent and does not check again, so it would delete them even
+// after the owner is restored.
 func (p *planner) stillCollected() []string {
 	var doomed []Object
 	for _, o := range p.live.byName {
@@ -195,7 +197,7 @@ func (p *planner) stillCollected() []string {
 		"repeat this command when it has finished, or use --force if kube-controller-manager is stopped", list(doomed))}
 }
 
-// list names the first few objects.
+// list formats the names of the first few objects and counts the rest.
 func list(objects []Object) string {
 	const most = 3
 	var names []string
@@ -210,7 +212,8 @@ func list(objects []Object) string {
 	return text
 }
 
-// firstReasons keeps a plan readable if, for example, hundreds of owners were created anew.
+// firstReasons truncates a long list of reasons, so that the plan stays readable if, for example, hundreds of
+// owners were recreated.
 func firstReasons(reasons []string) []string {
 	const most = 10
 	if len(reasons) <= most+1 {

@@ -12,12 +12,12 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/kubernetes"
 )
 
-// Selector has the flags that select objects. An empty field selects all.
+// Selector holds the flags that select objects. An empty field matches everything.
 type Selector struct {
 	Namespace, Resource, Name string
 }
 
-// Check returns an error if the flags cannot select anything.
+// Check returns an error if the flags do not form a valid selection.
 func (s Selector) Check() error {
 	switch {
 	case s.Name != "" && s.Resource == "":
@@ -42,25 +42,27 @@ func flagsFor(n kubernetes.Name) string {
 	return fmt.Sprintf("--namespace=%s --resource=%s --name=%s", namespace, resource, name)
 }
 
-// quoted returns the parts of a name for a shell. Those of RBAC objects can have any character but a slash.
+// quoted returns the parts of a name, quoted for a shell. The names of RBAC objects can contain any character
+// except a slash.
 func quoted(n kubernetes.Name) (resource, namespace, name string) {
 	return display.ShellQuote(n.Resource.String()), display.ShellQuote(n.Namespace), display.ShellQuote(n.Name)
 }
 
-// shortNames has those short names of kubectl that a deletion is likely to have been typed with.
+// shortNames maps the kubectl short names that users are likely to have typed in a delete command to their resources.
 var shortNames = map[string]string{
 	"cm": "configmaps", "crd": "customresourcedefinitions", "crds": "customresourcedefinitions", "deploy": "deployments",
 	"ds": "daemonsets", "ns": "namespaces", "pv": "persistentvolumes", "pvc": "persistentvolumeclaims",
 	"rs": "replicasets", "sa": "serviceaccounts", "sts": "statefulsets", "svc": "services",
 }
 
-// selection is a Selector whose resource was found.
+// selection is a Selector whose resource has been resolved against the history.
 type selection struct {
 	Selector
-	resource kubernetes.Resource // zero if there is none in the selector or in the history
+	resource kubernetes.Resource // zero if no resource was given or the history does not contain it
 }
 
-// resolve finds the resource among those of the keys. As in kubectl, the core group takes precedence.
+// resolve looks up the selector's resource among the keys in the history. As in kubectl, the core group takes
+// precedence.
 func (s Selector) resolve(h *History, plane kubernetes.ControlPlane) (selection, error) {
 	if s.Resource == "" {
 		return selection{Selector: s}, nil

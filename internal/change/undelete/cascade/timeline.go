@@ -5,13 +5,15 @@ import (
 	"slices"
 )
 
-// gap has the revisions after the end of a backup that the cluster has compacted. It is zero if there are none.
+// gap is the range of revisions after the end of a backup that the cluster has compacted. It is zero if there
+// are none.
 type gap struct{ first, last int64 }
 
 func (g gap) contains(revision int64) bool { return g.first <= revision && revision <= g.last }
 
-// timeline returns the history of the backup, continued by that of the cluster. What has vanished in the gap
-// between them gets a tombstone at its first revision. A foreign backup is only followed by such a gap.
+// timeline joins the backup's history with the cluster's later history. An object that vanished in the gap
+// between the two gets a tombstone at the first revision of the gap. A foreign backup is followed only by a
+// one-revision gap, and not by the cluster's history.
 func (r Request) timeline() *History {
 	if r.Backup == nil {
 		return r.Cluster
@@ -42,7 +44,8 @@ func (r Request) timeline() *History {
 	}
 
 	for key, versions := range r.Cluster.Keys {
-		// A compaction keeps the tombstones of its own revision, which name objects that are newer than the backup.
+		// Compaction keeps the tombstones at the compaction revision itself. They can reveal deleted objects
+		// that were created after the backup.
 		v, exists := r.Cluster.At(key, resumes)
 		name, _ := r.Plane.Name(key)
 		unsaved := v.Revision == h.gap.last && len(h.Keys[key]) == 0 && !shortLived(name.Resource)
