@@ -13,11 +13,11 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// DefaultSocket is where config.DefaultEndpoint leads.
+// DefaultSocket is the socket address of config.DefaultEndpoint.
 var DefaultSocket = netip.MustParseAddrPort("127.0.0.1:2379")
 
-// Clusters returns the host once for each cluster that somebody on this machine is likely to mean, with the
-// members of the rest as Others.
+// Clusters returns one copy of the host for each cluster that a user of this machine is likely to mean.
+// Members of the remaining clusters are placed in Others.
 func (h *Host) Clusters() (clusters []*Host) {
 	best := unreachable
 	for _, m := range h.Members {
@@ -32,13 +32,14 @@ func (h *Host) Clusters() (clusters []*Host) {
 		}
 	}
 
-	for i, c := range clusters { // The rest is named once.
+	for i, c := range clusters { // List the remaining members only under the first cluster.
 		c.Others = slices.DeleteFunc(c.Others, func(m *Member) bool { return i > 0 || slices.Contains(taken, m) })
 	}
 	return clusters
 }
 
-// With returns the host with the cluster of one member, or with none for nil.
+// With returns a copy of the host whose Members are those in the same cluster as member. If member is nil,
+// all members are placed in Others.
 func (h *Host) With(member *Member) *Host {
 	chosen := *h
 	chosen.Members, chosen.Others = nil, nil
@@ -52,7 +53,7 @@ func (h *Host) With(member *Member) *Host {
 	return &chosen
 }
 
-// The ranks of members, the most likely first.
+// These ranks order members by how likely the user is to mean them, the most likely first.
 const (
 	ofTheHost = iota
 	inAContainer
@@ -75,7 +76,7 @@ func (h *Host) rank(m *Member) int {
 	return ofTheHost
 }
 
-// displaced reports whether another member of the host serves clients where this one would.
+// displaced reports whether another local member is already listening on one of m's client addresses.
 func (h *Host) displaced(m *Member) bool {
 	return slices.ContainsFunc(m.Settings.URLs("listen-client-urls"), func(u URL) bool {
 		socket, _ := u.Socket()
@@ -84,7 +85,7 @@ func (h *Host) displaced(m *Member) bool {
 	})
 }
 
-// MemberAt returns the member that listens at an address; nil if none does.
+// MemberAt returns the member that is listening on an address, or nil if there is none.
 func (h *Host) MemberAt(socket netip.AddrPort) *Member {
 	holder, held := h.Holder(socket)
 	for _, m := range h.Members {
@@ -100,7 +101,7 @@ func (h *Host) MemberAt(socket netip.AddrPort) *Member {
 	return nil
 }
 
-// ServesPlainly reports whether the member listens at an address without TLS.
+// ServesPlainly reports whether the member serves clients on an address without TLS.
 func (m *Member) ServesPlainly(socket netip.AddrPort) bool {
 	return slices.ContainsFunc(m.InUse().URLs("listen-client-urls"), func(u URL) bool {
 		its, ok := u.Socket()
@@ -108,7 +109,7 @@ func (m *Member) ServesPlainly(socket netip.AddrPort) bool {
 	})
 }
 
-// together reports whether two members are of one cluster, by what they were first started with.
+// together reports whether two members belong to the same cluster, according to their --initial-cluster settings.
 func together(a, b *Member) bool {
 	lists := func(a, b *Member) bool {
 		initial, own := a.InUse().InitialCluster(), Texts(b.InUse().URLs("initial-advertise-peer-urls"))
@@ -117,7 +118,7 @@ func together(a, b *Member) bool {
 	return !a.Foreign && !b.Foreign && a.OwnNetwork == b.OwnNetwork && a.Name() != b.Name() && (lists(a, b) || lists(b, a))
 }
 
-// Running is With, without the members of that cluster that do not run.
+// Running is like With, but moves the cluster's stopped members to Others.
 func (h *Host) Running(member *Member) *Host {
 	chosen := h.With(member)
 	for _, m := range slices.Clone(chosen.Members) {
@@ -128,8 +129,8 @@ func (h *Host) Running(member *Member) *Host {
 	return chosen
 }
 
-// Claim moves those stopped members from Others to Members that the cluster has in its list, and misses. Without that
-// list, they may be left over from an earlier time.
+// Claim moves stopped members from Others to Members if the cluster lists them and they are not up. Without
+// the member list, a stopped member could be a leftover from an earlier cluster.
 func (h *Host) Claim(v *cluster.Verdict) {
 	missed := func(m *Member) bool {
 		own := Texts(m.Settings.URLs("initial-advertise-peer-urls"))
@@ -147,9 +148,9 @@ func (h *Host) Claim(v *cluster.Verdict) {
 	h.Others = slices.DeleteFunc(slices.Clone(h.Others), missed)
 }
 
-// ClientEndpoint returns the first of the URLs that a member advertises which can lead to it from here, or none.
-// A loopback address is the last choice, because it leads to this host. A link-local one is left out, because the
-// metadata service of a cloud has one.
+// ClientEndpoint returns the first advertised URL that is usable from this host, as a slice of at most one
+// element. A loopback address is the last choice, because it always points to this host. Link-local addresses
+// are skipped, because cloud metadata services use them.
 func ClientEndpoint(advertised []string) (endpoint []string) {
 	for _, text := range advertised {
 		u, err := ParseURL(text)
@@ -165,7 +166,8 @@ func ClientEndpoint(advertised []string) (endpoint []string) {
 	return endpoint
 }
 
-// Reach returns a cluster with the way to the members of each host. The first keeps its name.
+// Reach returns, for each host, a copy of base that is configured to connect to that host's members. The
+// first copy keeps the name of base.
 func Reach(hosts []*Host, base config.Cluster) (clusters []config.Cluster) {
 	for i, h := range hosts {
 		c := h.reach(base)
@@ -179,7 +181,7 @@ func Reach(hosts []*Host, base config.Cluster) (clusters []config.Cluster) {
 	return clusters
 }
 
-// reach keeps what the user has set for TLS and metrics.
+// reach configures c to connect to the host's members. TLS and metrics settings from the user take precedence.
 func (h *Host) reach(c config.Cluster) config.Cluster {
 	lead := h.Members[0]
 	var endpoints, metrics []string
@@ -190,7 +192,8 @@ func (h *Host) reach(c config.Cluster) config.Cluster {
 		}
 	}
 	if peers := lead.peers(); lead.Process == nil && len(peers) > 0 {
-		// The others know it by what it advertises. If nothing answers there, it is down, and not just out of reach.
+		// Use the advertised URL, by which the other members know this one. If nothing responds there, the
+		// member is down and not merely unreachable.
 		endpoints = withNew(nil, slices.Concat(Texts(lead.Settings.URLs("advertise-client-urls")), endpoints[min(len(endpoints), 1):], peers)...)
 	}
 
@@ -210,8 +213,8 @@ func (h *Host) reach(c config.Cluster) config.Cluster {
 	return lead.WithTLS(c)
 }
 
-// WithTLS returns the cluster with the member's files for TLS, unless the user has named others, or no connection
-// would use them.
+// WithTLS returns c with the member's TLS files filled in, unless the user has specified other files or no
+// connection would use them.
 func (m *Member) WithTLS(c config.Cluster) config.Cluster {
 	encrypted := func(endpoint string) bool { u, err := ParseURL(endpoint); return err == nil && u.TLS() }
 	used := (c.DiscoverMembers && !m.Foreign) || slices.ContainsFunc(slices.Concat(c.Endpoints, c.MetricsURLs), encrypted)
@@ -223,7 +226,7 @@ func (m *Member) WithTLS(c config.Cluster) config.Cluster {
 	return c
 }
 
-// Summary says in one line what was found, and how the cluster is reached.
+// Summary describes in one line which members were found and how the cluster is reached.
 func (h *Host) Summary(c config.Cluster) string {
 	var found []string
 	for _, m := range h.Members {
@@ -243,7 +246,8 @@ func (h *Host) Summary(c config.Cluster) string {
 	return "Found " + display.List(found) + " on this host; using " + using + "."
 }
 
-// Printable returns a cluster for commands that others run, which cannot open our descriptors.
+// Printable returns a copy of c for use in printed commands. It replaces paths to our own file descriptors,
+// which other processes cannot open, with placeholders.
 func Printable(c config.Cluster) config.Cluster {
 	for placeholder, file := range map[string]*string{"CA": &c.TLS.CAFile, "CERTIFICATE": &c.TLS.CertFile, "KEY": &c.TLS.KeyFile} {
 		if strings.HasPrefix(*file, Pinned) {
@@ -253,8 +257,8 @@ func Printable(c config.Cluster) config.Cluster {
 	return c
 }
 
-// peers returns where the other members of a stopped member serve clients. Whether they have a quorum decides
-// what is to be done. Before its first start, they are taken to use the same scheme and port.
+// peers returns the client endpoints of a stopped member's peers, because the advice depends on whether they
+// have a quorum. If the member has never started, the peers are assumed to use its scheme and port.
 func (m *Member) peers() (endpoints []string) {
 	stored, known := m.Data.Stored.Get()
 	for _, other := range stored.Members {
@@ -263,7 +267,7 @@ func (m *Member) peers() (endpoints []string) {
 		}
 	}
 
-	// On its loopback, it may have another scheme or port than for other hosts.
+	// Prefer the advertised URL, because the member may use a different scheme or port on the loopback interface.
 	own, err := ParseURL(append(ClientEndpoint(Texts(m.Settings.URLs("advertise-client-urls"))), m.Connection.Endpoint)[0])
 	if known && len(stored.Members) > 0 || err != nil {
 		return endpoints

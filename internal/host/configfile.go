@@ -21,23 +21,23 @@ const (
 	List
 	Section
 	Null
-	// Misplaced is a key that has the name of a flag, which etcd does not look for in that place.
+	// Misplaced marks a key that is named after a flag but is in a place where etcd ignores it.
 	Misplaced
 )
 
-// tlsSections has the prefix of the flags for the keys in each section (securityConfig in server/embed/config.go).
+// tlsSections maps each TLS section to the flag prefix for its keys (securityConfig in server/embed/config.go).
 var tlsSections = map[string]string{"client-transport-security": "", "peer-transport-security": "peer-"}
 
 var tlsKeys = []string{"cert-file", "key-file", "client-cert-file", "client-key-file", "client-cert-auth", "trusted-ca-file", "auto-tls"}
 
-// onlyInFile are the keys that have no flag of their name, and that we do not look into.
+// onlyInFile lists the keys that have no flag of the same name. They are not checked.
 var onlyInFile = []string{
 	"socket-options", "discovery-config", "experimental-snapshot-catch-up-entries", "backend-bbolt-freelist-type",
 	"allowed-cn", "allowed-hostname", "skip-client-san-verification",
 }
 
-// onlyFlags are those for which the file has no key in that place, at least in the later versions. We say nothing
-// of such a key, and etcd passes over it.
+// onlyFlags lists the flags that have no top-level key in the configuration file, at least in later versions.
+// etcd ignores such a key, and we do not report it.
 var onlyFlags = strings.Fields(`client-cert-allowed-hostname client-crl-file peer-cert-allowed-cn peer-cert-allowed-hostname peer-crl-file
 	peer-skip-client-san-verification experimental-peer-skip-client-san-verification experimental-snapshot-catchup-entries
 	raft-read-timeout raft-write-timeout socket-reuse-address socket-reuse-port config-file version
@@ -47,8 +47,8 @@ var onlyFlags = strings.Fields(`client-cert-allowed-hostname client-crl-file pee
 	cluster-active-size cluster-remove-delay cluster-sync-interval config force max-result-buffer max-retry-attempts
 	peer-election-timeout peer-heartbeat-interval retry-interval snapshot test.coverprofile test.outputdir v vv`)
 
-// Keys returns the settings in a configuration file of etcd. Its error says why etcd rejects the file, unless it is
-// [ErrUnread].
+// Keys parses the settings in an etcd configuration file. Any error other than [ErrUnsupportedYAML] explains
+// why etcd would reject the file.
 func Keys(file string, text []byte) (keys []Setting, err error) {
 	top, err := ParseYAML(file, text)
 	if err != nil {
@@ -71,7 +71,7 @@ func Keys(file string, text []byte) (keys []Setting, err error) {
 			if slices.Contains(tlsKeys, strings.TrimPrefix(s.Name, "peer-")) {
 				s.Shape = Misplaced
 			}
-			if value.Anchor == "" || KindOf(s.Name) != "" { // Otherwise, the key only holds a value for others.
+			if value.Anchor == "" || KindOf(s.Name) != "" { // Otherwise, the key only defines a YAML anchor for other keys.
 				keys = append(keys, s)
 			}
 			continue
@@ -98,15 +98,16 @@ func Keys(file string, text []byte) (keys []Setting, err error) {
 	return bounded(slices.DeleteFunc(keys, passedOver)), nil
 }
 
-// TakesLines reports whether etcd would see a key in a line after the end of its configuration file. That is not
-// so in JSON, below indented keys, or after the end of the first document.
+// TakesLines reports whether etcd would read a key appended to this configuration file. It would not if the
+// file is JSON, has indented top-level keys, or ends its first document explicitly.
 func TakesLines(text []byte) bool {
 	const value = "in the last line"
 	keys, err := Keys("", slices.Concat(text, []byte("\nname: "+value+"\n")))
 	return err == nil && len(keys) > 0 && keys[len(keys)-1].Value.Is(value)
 }
 
-// keyOf ignores the case of a key, as the package json does, through which etcd reads the file.
+// keyOf converts a YAML key and value to a Setting. The key is case-insensitive, because etcd decodes the
+// file through encoding/json.
 func keyOf(file string, key, value *yaml.Node) Setting {
 	s := Setting{Name: strings.ToLower(key.Value), Written: key.Value, Form: Key, Origin: Origin{File: file, Line: key.Line}}
 	if KindOf(s.Name) == "" {
@@ -118,7 +119,7 @@ func keyOf(file string, key, value *yaml.Node) Setting {
 	case value.Style&yaml.TaggedStyle != 0 && value.Tag != "!!str":
 		return s
 	case s.Shape == Number, s.Shape == Boolean && KindOf(s.Name) == Switch:
-		asJSON, _ := json.Marshal(scalar(value)) // Only infinity fails, which is no whole number either.
+		asJSON, _ := json.Marshal(scalar(value)) // This fails only for infinity, which is not a valid integer anyway.
 		text = string(asJSON)
 	case s.Shape == List:
 		var items []string

@@ -7,13 +7,14 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// Doubt is a reason to think that the user means another cluster than that of Members.
+// Doubt is a reason to suspect that the user means a different cluster from the one in Host.Members.
 type Doubt struct {
 	Text    string
-	Stopped *Member // the one that may be meant; nil if it has left no trace
+	Stopped *Member // the stopped member that the user may mean; nil if none was found
 }
 
-// Doubts returns why the cluster that was found may only stand in for one that is dead.
+// Doubts returns the reasons to suspect that the cluster found is not the intended one, and that the intended
+// one is down.
 func (h *Host) Doubts() (doubts []Doubt) {
 	if h.DefaultSilent && h.onlyInContainers() {
 		doubts = append(doubts, Doubt{
@@ -37,7 +38,8 @@ func (h *Host) onlyInContainers() bool {
 	return len(h.Members) > 0 && !slices.ContainsFunc(h.Members, func(m *Member) bool { return !m.InContainer })
 }
 
-// whyMissed says why somebody may expect a member of another cluster to run; "" if it runs, or is left over.
+// whyMissed explains why a user might expect this member of another cluster to be running. It returns "" if
+// the member is running or is only a leftover.
 func (h *Host) whyMissed(m *Member) string {
 	if m.Process != nil || m.Active || m.Data.LockedBy != 0 || slices.ContainsFunc(h.Members, m.replacedBy) {
 		return ""
@@ -52,15 +54,16 @@ func (h *Host) whyMissed(m *Member) string {
 	return ""
 }
 
-// replacedBy reports whether another member has taken the place of this one: it runs with its data, or is that of
-// Kubernetes at its port. People install the package of etcd on such hosts for etcdctl, and its unit then fails for good.
+// replacedBy reports whether other has replaced m, either by using the same data directory or by being the
+// Kubernetes etcd on the same port. Users often install the etcd package on Kubernetes hosts just for
+// etcdctl, and its unit then fails permanently.
 func (m *Member) replacedBy(other *Member) bool {
 	sameData := !other.InContainer && m.Data.OnHost != "" && m.Data.OnHost == other.Data.OnHost
 	ofKubernetes := func(m *Member) bool { return m.Site.Manifest != "" || m.Generated }
 	return sameData || ofKubernetes(other) && !ofKubernetes(m) && m.AtUsualPort() && other.AtUsualPort()
 }
 
-// AtUsualPort reports whether the member listens for clients at the port of the default endpoint, at any address.
+// AtUsualPort reports whether the member listens for clients on the default port, on any address.
 func (m *Member) AtUsualPort() bool {
 	usual := strconv.Itoa(int(DefaultSocket.Port()))
 	return slices.ContainsFunc(m.InUse().URLs("listen-client-urls"), func(u URL) bool { return u.Port == usual })

@@ -21,13 +21,13 @@ const (
 	Other    Kind = "other"
 )
 
-// flagTable has a line for each flag: its name, its kind, and the minor versions whose last pinned release has it.
-// TestFlags writes it from the answers of real etcd.
+// flagTable has one line per flag, with its name, its kind, and the minor versions whose latest pinned
+// release supports it. TestFlags generates it by querying real etcd binaries.
 //
 //go:embed flags.txt
 var flagTable string
 
-// Minors are the versions of etcd whose flags we know.
+// Minors lists the etcd minor versions whose flags are known.
 var Minors = []string{"3.4", "3.5", "3.6", "3.7"}
 
 var flags = sync.OnceValue(func() map[string][]string {
@@ -40,7 +40,7 @@ var flags = sync.OnceValue(func() map[string][]string {
 	return byName
 })
 
-// KindOf returns the kind of a flag; "" if no version has it.
+// KindOf returns the kind of a flag, or "" if no etcd version supports it.
 func KindOf(flag string) Kind {
 	if row, ok := flags()[flag]; ok {
 		return Kind(row[0])
@@ -48,7 +48,7 @@ func KindOf(flag string) Kind {
 	return ""
 }
 
-// MinorsWith returns the versions that have a flag.
+// MinorsWith returns the minor versions that support a flag.
 func MinorsWith(flag string) []string {
 	if row, ok := flags()[flag]; ok {
 		return row[1:]
@@ -56,21 +56,21 @@ func MinorsWith(flag string) []string {
 	return nil
 }
 
-// MinorsReading returns the versions that look at the value of a setting in the form that it has.
+// MinorsReading returns the minor versions that read a setting in its given form.
 func MinorsReading(s Setting) []string {
-	if s.Form == Variable && s.Name == "version" { // Later ones remove it from their environment.
+	if s.Form == Variable && s.Name == "version" { // Versions after 3.4 unset ETCD_VERSION.
 		return Minors[:1]
 	}
 	return MinorsWith(s.Name)
 }
 
-// FlagsOf returns the flags of a minor version, or those of all for "".
+// FlagsOf returns the flags of a minor version, or of all versions if minor is "".
 func FlagsOf(minor string) []string {
 	all := slices.Sorted(maps.Keys(flags()))
 	return slices.DeleteFunc(all, func(flag string) bool { return minor != "" && !slices.Contains(MinorsWith(flag), minor) })
 }
 
-// Minor returns 3.6 for 3.6.4; "" if the version is unknown.
+// Minor returns the member's minor version, such as 3.6 for 3.6.4, or "" if it is unknown.
 func (m *Member) Minor() string {
 	parts := strings.SplitN(m.Version, ".", 3)
 	return strings.Join(parts[:min(len(parts), 2)], ".")

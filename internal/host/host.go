@@ -1,5 +1,5 @@
-// Package host has what was seen of the etcd members on this machine, as values, and works out their
-// settings as etcd does. It is pure: package local looks, and package check judges.
+// Package host models the etcd members found on this machine and resolves their settings as etcd does. It
+// performs no I/O: package local collects the data, and package check evaluates it.
 package host
 
 import (
@@ -16,98 +16,103 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// Host is what a look at this machine has found.
+// Host is the result of inspecting this machine.
 type Host struct {
 	Members []*Member
-	// Others are members of other clusters than the one that is judged. See [Host.Clusters].
+	// Others are the members that do not belong to the cluster being checked. See [Host.Clusters].
 	Others []*Member
-	// Containers are those of etcd that keep restarting or have just ended, and that no definition describes.
+	// Containers lists the etcd containers that keep restarting or have just exited, and that have no unit or
+	// manifest.
 	Containers []Container
 
-	// NoEtcd is a sentence on a platform that is installed here, and keeps its data elsewhere.
+	// NoEtcd is a sentence explaining that a platform is installed here but does not store its data in a local etcd.
 	NoEtcd string
-	// Denied has the files that may belong to a member, and that our user may not read.
+	// Denied lists the files that may belong to a member but that we lack permission to read.
 	Denied []string
-	// Notes say what else was not looked at, and why.
+	// Notes describe what else was not inspected, and why.
 	Notes []string
 
 	Addresses []netip.Addr // empty if they are unknown
-	// AnyAddress says that the kernel lets programs listen at addresses that the host does not have.
+	// AnyAddress is true if the kernel lets programs bind to addresses that the host does not have.
 	AnyAddress bool
 	Listeners  []Listener
-	// DefaultSilent says that no etcd is at the default endpoint, with or without TLS. Whoever chooses a cluster sets it.
+	// DefaultSilent is true if no etcd responds at the default endpoint, with or without TLS. It is set by
+	// the code that selects a cluster.
 	DefaultSilent bool
 }
 
-// Container is a container of etcd without a process. Only its log says more about it.
+// Container is an etcd container with no running process. Its log is the only source of further details.
 type Container struct {
 	Name    string
-	State   string // follows the name in a sentence
+	State   string // a phrase to follow the container's name
 	Log     Log
-	ShowLog string // a command
-	// Member is the label of the missing member that it stands for; "" if it bears on nothing. Whoever reads its log sets it.
+	ShowLog string // the command that prints the log
+	// Member is the label of the missing member that this container corresponds to, or "" if the container is
+	// irrelevant. It is set by the code that reads the log.
 	Member string
 }
 
-// Listener is a TCP socket that listens in the network of the host.
+// Listener is a listening TCP socket in the host's network namespace.
 type Listener struct {
 	Address netip.AddrPort
 	PID     int // 0 if it is unknown
 	Program string
 }
 
-// User is an account of the host.
+// User is a user account on the host.
 type User struct {
 	ID, Group int
 	Groups    []int
-	Name      string // or the ID, if it has none
+	Name      string // the numeric ID if the account has no name
 }
 
-// Member is an etcd of this host, whether it runs or not.
+// Member is an etcd member on this host, whether or not it is running.
 type Member struct {
-	// Notes are sentences on what could not be checked of it.
+	// Notes are sentences describing what could not be checked for this member.
 	Notes []string
 
 	Site platform.Site
-	// Definition is the unit, manifest or file from which it is started; "" if there is only a process.
+	// Definition is the path of the unit, manifest or file that starts the member, or "" if only a process was found.
 	Definition string
-	// Twins are further manifests for the same pod.
+	// Twins lists any additional manifests that define the same pod.
 	Twins []string
-	// Flaws are what systemd or the kubelet rejects or passes over in the definition.
+	// Flaws lists the parts of the definition that systemd or the kubelet rejects or ignores.
 	Flaws []Flaw
-	// Wanted says that it should run: its unit is enabled or has failed, or its manifest is in place.
+	// Wanted is true if the member is meant to run: its unit is enabled or has failed, or its manifest is in place.
 	Wanted bool
-	// State is what systemd says about its unit, or how often its container was restarted; "" if that is unknown.
+	// State is the systemd state of the member's unit or the restart count of its container, or "" if unknown.
 	State string
-	// Active says that its unit runs, even if we see no process of etcd.
+	// Active is true if the member's unit is running, even if no etcd process is visible.
 	Active bool
-	// Prepared says that something runs before etcd, which may create files and change their owners.
+	// Prepared is true if something that may create files and change their owners, such as an init container,
+	// runs before etcd.
 	Prepared bool
-	// Generated says that its platform works out the settings anew at each start. Outdated says that what it
-	// takes them from has changed since the last.
+	// Generated is true if the platform regenerates the settings at each start. Outdated is true if the
+	// source of those settings has changed since the last start.
 	Generated, Outdated bool
 
-	// Foreign marks a process of another user that no trusted file describes. Nothing that it says may
-	// lead to a command, to another host, or to a file that its user cannot read.
+	// Foreign marks another user's process that no trusted file describes. Its settings must never cause us
+	// to produce a command, contact another host, or read a file that its user cannot read.
 	Foreign bool
-	// Author names a system user who can write its settings, and is not its own user; "" if there is none.
+	// Author is a system user, other than the member's own, who can modify the member's settings, or "" if
+	// there is none.
 	Author string
-	// InContainer says that its paths are not those of the host, and that no manifest maps them.
+	// InContainer is true if the member's paths are inside a container and no manifest maps them to host paths.
 	InContainer bool
-	// OwnNetwork says that its addresses and ports are not those of the host.
+	// OwnNetwork is true if the member has its own network namespace, so its addresses and ports are not the host's.
 	OwnNetwork bool
 
 	User     cluster.Opt[User]
-	Version  string   // such as 3.6.4, or 3.4 if no more is known; "" if nothing is
-	Settings Settings // of its next start
-	Process  *Process // nil if it does not run
+	Version  string   // such as 3.6.4, or 3.4 if the patch version is unknown; "" if unknown
+	Settings Settings // the settings for its next start
+	Process  *Process // nil if it is not running
 
-	// These are left over from a recovery.
-	Forced *Leftover // --force-new-cluster; nil if its next start does not have that
+	// These fields describe leftovers from a disaster recovery.
+	Forced *Leftover // --force-new-cluster; nil unless the next start would use it
 	Resets []Setting // ClusterReset and ClusterResetPath
-	Parked []string  // manifests of the pods beside it
+	Parked []string  // manifests of related pods that were moved aside
 
-	Files      map[string]File // by the flag that names them
+	Files      map[string]File // keyed by the flag that names the file
 	Data       Data
 	Connection Connection
 	Log        Log
@@ -116,53 +121,54 @@ type Member struct {
 // Flaw is a fault in the definition of a member.
 type Flaw struct {
 	Origin Origin
-	Text   string // a clause
+	Text   string // describes the fault, as a clause
 	Fatal  bool
-	Mend   string // a sentence; by default, the line is to be corrected
+	Mend   string // how to fix it, as a sentence; if empty, the advice is to correct the line
 }
 
-// Process is a running member.
+// Process is the running etcd process of a member.
 type Process struct {
 	PID      int
 	Started  time.Time
 	Settings Settings
-	// FileChanged says that its configuration file is newer than it, so Settings may not be those in use.
+	// FileChanged is true if the configuration file changed after the process started, so Settings may differ
+	// from those in use.
 	FileChanged bool
 }
 
-// Path is what etcd finds at a path in its settings.
+// Path describes a path in the member's settings, as etcd would find it.
 type Path struct {
-	Name   string // as in the settings
-	OnHost string // "" if no volume of its pod has it, or if a user who can choose the path may not use it
+	Name   string // the path as written in the settings
+	OnHost string // "" if no pod volume contains it, or if a user who controls the setting may not access it
 
 	Missing bool
 	Mode    fs.FileMode
-	// Refused is where the user of etcd lacks a permission: at the path, above it or within it.
+	// Refused identifies the permission that etcd's user lacks on the path, a parent or a file inside it, or is nil.
 	Refused  *Refusal
-	ReadOnly bool // its volume
-	// NoDirectory says that the directory is missing in which etcd would create it.
+	ReadOnly bool // its volume is read-only
+	// NoDirectory is true if the directory in which etcd would create the file does not exist.
 	NoDirectory bool
-	// Unchecked says why the rest is unknown. Denied is set if root would know.
+	// Unchecked explains why the path could not be inspected. Denied is true if root could have inspected it.
 	Unchecked string
 	Denied    bool
 }
 
-// Refusal is a file or directory that the user of etcd may not use as etcd needs it.
+// Refusal describes a file or directory on which etcd's user lacks a required permission.
 type Refusal struct {
 	User  User
 	Path  string // on the host
 	Owner string
 	Mode  fs.FileMode
-	Above bool // it is a directory on the way
+	Above bool // Path is a parent directory of the configured path
 }
 
-// File is a certificate, a key, or another file that etcd opens at its start.
+// File is a certificate, a key or another file that etcd opens at startup.
 type File struct {
 	Path
 
 	Certificates []*x509.Certificate
-	OtherBlocks  bool // of PEM
-	// Invalid says why etcd cannot use the content. A key is also tried with its certificate.
+	OtherBlocks  bool // the file also contains PEM blocks that were not parsed as certificates
+	// Invalid explains why etcd cannot use the file's content. A key is also checked against its certificate.
 	Invalid string
 }
 
@@ -173,48 +179,49 @@ type Data struct {
 	WALDir       string // on the host
 	Disk         cluster.Opt[Disk]
 	ReadOnlyDisk bool
-	// NotMounted is a mount point of /etc/fstab on the way to it, at which nothing is mounted.
+	// NotMounted is a mount point from /etc/fstab that should contain the data directory but is not mounted.
 	NotMounted       string
-	HasMember, Empty bool // it has the directory member, or nothing but that of its file system
-	HasLog           bool // a write-ahead log, so that etcd ignores its --initial- flags
-	LockedBy         int  // a process other than the member
+	HasMember, Empty bool // it contains "member"; it is empty apart from file system entries
+	HasLog           bool // it has a WAL, so etcd ignores its --initial-* flags
+	LockedBy         int  // the PID of another process that has locked the database, or 0
 
-	Stored cluster.Opt[Stored] // of a member that runs, at most the IDs and the members
-	// Elsewhere are other directories with data of this member, if it does not run.
+	Stored cluster.Opt[Stored] // for a running member, at most the IDs and the member list
+	// Elsewhere lists other directories that contain this member's data. It is set only if the member is not running.
 	Elsewhere []string
 }
 
 // Disk is the file system of a data directory.
 type Disk struct {
 	MountPoint, Device, Type string
-	Free                     int64 // bytes that the user of etcd can use
+	Free                     int64 // bytes available to etcd's user
 	NoInodes                 bool
 }
 
-// Stored is what a data directory says about its member and its cluster.
+// Stored is the member and cluster information read from a data directory.
 type Stored struct {
 	ID, ClusterID cluster.ID
-	Version       string // of the cluster
+	Version       string // the cluster version
 	Members       []cluster.ListedMember
 	Removed       bool
 
-	// These say why etcd cannot start from the directory.
+	// These fields explain why etcd cannot start from the directory.
 	LogDamage, DatabaseDamage, Gap string
-	// Replay repairs that without a loss; nil if no such repair is known.
+	// Replay is a repair that loses no data, or nil if none is known.
 	Replay *Replay
 }
 
-// Connection is how we reach a member. Its files are paths on the host. Beside an endpoint without TLS, they are for its peers.
+// Connection describes how to connect to a member, using file paths on the host. If the endpoint does not use
+// TLS, the TLS files are for connecting to the other members.
 type Connection struct {
 	Endpoint, MetricsURL string // "" if there is none
 	CA, Cert, Key        string
 	ServerName           string
-	// NoCertificate says that the member asks for a client certificate, and that none that we can read fits.
+	// NoCertificate is true if the member requires a client certificate and we cannot read a suitable one.
 	NoCertificate bool
-	Denied        string // a file for TLS that only root may read
+	Denied        string // a TLS file that only root can read
 }
 
-// Log is where a member logs. The files are on the host.
+// Log is the location of a member's log: a systemd unit, or files on the host.
 type Log struct {
 	Unit  string
 	Files []string // oldest first
@@ -236,7 +243,7 @@ func (m *Member) InUse() Settings {
 	return m.Settings
 }
 
-// Describe says what the member is, and where it was found.
+// Describe returns the member's name and where the member was found.
 func (m *Member) Describe() string {
 	if m.Definition != "" {
 		return m.Name() + " (" + m.Site.Title() + ", " + m.Definition + ")"
@@ -252,15 +259,17 @@ func (m *Member) Describe() string {
 	return text + ")"
 }
 
-// Quotable reports whether its settings may appear in a report. Those of containers and of other users are
-// not the administrator's words.
+// Quotable reports whether the member's settings may be quoted in a report. The settings of containers and of
+// other users' processes were not written by the administrator, so they are quoted only if they are
+// [Settings.Plain].
 func (m *Member) Quotable() bool { return !m.Foreign && !m.InContainer || m.Settings.Plain() }
 
-// GetsLogin reports whether the user's login and certificates may be sent to where its settings lead. The member's own
-// user gets them anyway, but another author could let the settings of a stopped member lead to a server of its own.
+// GetsLogin reports whether the user's credentials and certificates may be sent to the endpoints in the
+// member's settings. The account that runs the member receives them anyway, but another user who can edit a
+// stopped member's settings could redirect them to a different server.
 func (m *Member) GetsLogin() bool { return !m.Foreign && (m.Author == "" || m.Process != nil) }
 
-// Paths returns its files and its data directory.
+// Paths returns the paths of the member's files and of its data directory.
 func (m *Member) Paths() (all []Path) {
 	for _, flag := range slices.Sorted(maps.Keys(m.Files)) {
 		all = append(all, m.Files[flag].Path)
@@ -268,13 +277,13 @@ func (m *Member) Paths() (all []Path) {
 	return append(all, m.Data.Path)
 }
 
-// Voters returns the size of its cluster as its data has it.
+// Voters returns the number of voting members recorded in the member's data directory.
 func (m *Member) Voters() cluster.Opt[int] {
 	voters := slices.DeleteFunc(slices.Clone(m.Data.Stored.Or(Stored{}).Members), func(l cluster.ListedMember) bool { return l.IsLearner })
 	return cluster.Opt[int]{V: len(voters), OK: len(voters) > 0}
 }
 
-// Wants reports whether the next start of the member listens at that address of the host.
+// Wants reports whether the member would listen on the given host address at its next start.
 func (m *Member) Wants(address netip.AddrPort) bool {
 	return !m.OwnNetwork && slices.ContainsFunc(ListenFlags, func(flag string) bool {
 		return slices.ContainsFunc(m.Settings.URLs(flag), func(u URL) bool {
@@ -284,13 +293,13 @@ func (m *Member) Wants(address netip.AddrPort) bool {
 	})
 }
 
-// Has reports whether an address is one of this host.
+// Has reports whether an address belongs to this host.
 func (h *Host) Has(address netip.Addr) bool {
 	address = address.Unmap().WithZone("")
 	return address.IsUnspecified() || address.Is4() && address.IsLoopback() || slices.Contains(h.Addresses, address)
 }
 
-// Holder returns the socket that keeps others from listening at an address.
+// Holder returns the listener that occupies an address, if there is one.
 func (h *Host) Holder(address netip.AddrPort) (Listener, bool) {
 	i := slices.IndexFunc(h.Listeners, func(l Listener) bool { return Overlap(l.Address, address) })
 	if i < 0 {
@@ -299,7 +308,7 @@ func (h *Host) Holder(address netip.AddrPort) (Listener, bool) {
 	return h.Listeners[i], true
 }
 
-// Overlap reports whether two sockets cannot listen side by side. Go listens at both families for a wildcard.
+// Overlap reports whether two listen addresses conflict. For a wildcard address, Go listens on both IPv4 and IPv6.
 func Overlap(a, b netip.AddrPort) bool {
 	covers := func(wide, other netip.Addr) bool { return wide.IsUnspecified() && (wide.Is6() || other.Is4()) }
 	return a.Port() == b.Port() && a.Port() != 0 && (a.Addr() == b.Addr() || covers(a.Addr(), b.Addr()) || covers(b.Addr(), a.Addr()))

@@ -2,39 +2,39 @@ package host
 
 import "strconv"
 
-// The settings that are meant for one start. The first is etcd's, and the others are those of k3s and RKE2.
+// These settings are meant for a single start only. The first belongs to etcd, and the others to k3s and RKE2.
 const (
 	ForceNewCluster  = "force-new-cluster"
 	ClusterReset     = "cluster-reset"
 	ClusterResetPath = "cluster-reset-restore-path"
 )
 
-// Keeper is what carries a setting over to the next start.
+// Keeper identifies what carries a setting over to the next start.
 type Keeper int
 
-// The keepers of a setting.
+// The ways in which a setting can persist until the next start.
 const (
 	KeptInFile       Keeper = iota
-	KeptByManager           // after systemctl set-environment
-	KeptUntilReload         // the files of the unit no longer have it, but systemd has not read them again
-	KeptInContainer         // which is restarted with the arguments and variables that it was created with
-	KeeperNotVisible        // the process has it, and its next start is unknown
+	KeptByManager           // set with systemctl set-environment
+	KeptUntilReload         // removed from the unit files, but systemd has not reloaded them
+	KeptInContainer         // a container restarts with its original arguments and variables
+	KeeperNotVisible        // the running process has it, but the next start's settings are unknown
 )
 
-// Leftover is a setting for one start that the next one would have.
+// Leftover is a setting that is meant for a single start but would also apply to the next one.
 type Leftover struct {
 	Setting
 
 	Keeper Keeper
 }
 
-// On reports whether the setting is a switch that is known to be on.
+// On reports whether the setting is a boolean that is known to be true.
 func (s Setting) On() bool {
-	on, _ := strconv.ParseBool(s.Value.text) // What cannot be parsed is reported on its own.
+	on, _ := strconv.ParseBool(s.Value.text) // Invalid values are reported separately.
 	return on
 }
 
-// Off reports whether the setting is a switch that is known to be off. An unknown one is neither on nor off.
+// Off reports whether the setting is a boolean that is known to be false. An unknown value is neither on nor off.
 func (s Setting) Off() bool { return !s.Value.Unknown() && !s.On() }
 
 // MayRunForced reports whether the process may have been started with --force-new-cluster.

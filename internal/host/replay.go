@@ -11,25 +11,27 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 )
 
-// Replay is a repair after which etcd starts from a data directory, and applies its write-ahead log again.
+// Replay is a repair that lets etcd start from a damaged data directory by replaying its write-ahead log.
 type Replay struct {
-	From, To uint64 // raft indexes: the snapshot at which etcd begins, and the last entry of the log
+	From, To uint64 // raft indexes of the starting snapshot and of the last WAL entry
 
-	// These are moved aside: files in member/snap, files of the log, and member/snap/db.
+	// These fields select what is moved aside: files in member/snap, WAL files, and member/snap/db.
 	Snapshots, Logs []string
 	DropsDatabase   bool
-	Backup          string // takes the place of the database; "" if none does
+	Backup          string // the backup that replaces the database, or ""
 	BackupSHA256    string
 
-	// LastLog is the file in which the log ends, after End bytes. SHA256 is that of its first [Replay.Hashed] bytes.
+	// LastLog is the WAL file in which the log ends, at offset End. SHA256 is the hash of its first
+	// [Replay.HashedBytes] bytes.
 	LastLog, SHA256 string
 	End             int64
-	// Cuts says that the log is damaged after End, so that acknowledged writes may be lost.
+	// Cuts is true if the WAL is damaged after End and must be truncated, which may lose acknowledged writes.
 	Cuts   bool
-	Record []byte // is appended to the log at End
+	Record []byte // a record to append to the WAL at End
 }
 
-// Hashed reaches beyond the end of the log, where etcd writes as soon as it runs. The rest is reserved space.
+// Hashed returns how many bytes of LastLog are hashed. The range extends past End to cover where etcd writes
+// as soon as it runs. The rest of the file is preallocated space.
 func (r *Replay) Hashed() int64 { return r.End + 4096 }
 
 // String describes the commands in a sentence or two.
@@ -53,24 +55,25 @@ func (r *Replay) String() string {
 	return fmt.Sprintf("The commands %s. etcd then replays its write-ahead log from raft entry %d to %d.", strings.Join(does, ", then "), r.From, r.To)
 }
 
-// Commands stop the member of a site, repair its data, and start it. They are one block.
+// Commands returns a single script that stops the member, repairs its data and starts it again.
 func (r *Replay) Commands(site platform.Site) []string {
 	return platform.Script(ReplayLines(r, site, nil)...)
 }
 
-// Repair returns the block that copies and changes the data, which no process may use.
+// Repair returns a script that copies the data and then repairs it. No process may be using the data.
 func (r *Replay) Repair(site platform.Site) []string {
 	return platform.Script(slices.Concat(r.requireRoom(site), RepairLines(r, site))...)
 }
 
-// ReplayLines returns the lines of [Replay.Commands], with a guard before the member stops. A second run ends before
-// it stops anything.
+// ReplayLines returns the lines of [Replay.Commands], with guard inserted before the member is stopped. If
+// the script is run a second time, it exits before stopping anything.
 func ReplayLines(r *Replay, site platform.Site, guard []string) []string {
 	unused := []string{platform.Call("require_unused", site.Data())}
 	return slices.Concat(r.requireUnchanged(site), r.requireRoom(site), guard, site.Stop(), unused, RepairLines(r, site), site.Start())
 }
 
-// RepairLines returns the lines of [Replay.Repair], for a [platform.Script] that has checked the room.
+// RepairLines returns the lines of [Replay.Repair], for a [platform.Script] that has already checked the free
+// disk space.
 func RepairLines(r *Replay, site platform.Site) []string {
 	data := site.Data()
 	db := data + "/member/snap/db"
@@ -81,7 +84,7 @@ func RepairLines(r *Replay, site platform.Site) []string {
 		commands = append(commands, platform.KeepCopy(site.WALDir, data+".log-before-replay")...)
 	}
 
-	if r.DropsDatabase { // A start that fails can create or delete it.
+	if r.DropsDatabase { // A failed start can create or delete the database file.
 		commands = append(commands, platform.MoveToNew(db, data+".aside")...)
 	}
 	if r.Backup != "" {
@@ -105,7 +108,7 @@ func RepairLines(r *Replay, site platform.Site) []string {
 	return commands
 }
 
-// requireRoom returns the lines that end a block unless the copies of the repair fit.
+// requireRoom returns the lines that abort the script unless there is enough disk space for the copies.
 func (r *Replay) requireRoom(site platform.Site) []string {
 	sizeOf := func(file string) string { return "$(" + platform.Call("size_of", file) + ")" }
 	data, above := site.Data(), path.Dir(site.Data())
@@ -114,7 +117,7 @@ func (r *Replay) requireRoom(site platform.Site) []string {
 	if site.WALDir != "" {
 		lines = append(lines, "needed=$((needed + "+sizeOf(site.WALDir)+"))")
 	}
-	if r.DropsDatabase { // It is copied a second time if it leaves its disk.
+	if r.DropsDatabase { // Moving the database to another disk makes a second copy.
 		db := platform.Call("used_bytes", data+"/member/snap/db")
 		lines = append(lines, platform.Call("same_disk", data, above)+" || needed=$((needed + $("+db+")))")
 	}
@@ -125,7 +128,8 @@ func (r *Replay) requireRoom(site platform.Site) []string {
 	return append(lines, platform.Call("require_room_around", data)+` "`+sizeOf(r.Backup)+`" "$needed"`)
 }
 
-// requireUnchanged returns the lines that end a block unless the machine has the files for which the repair was worked out.
+// requireUnchanged returns the lines that abort the script unless the files are the ones for which the repair
+// was planned.
 func (r *Replay) requireUnchanged(site platform.Site) []string {
 	var tests []string
 	if files := r.aside(site); len(files) > 0 {
@@ -141,7 +145,7 @@ func (r *Replay) requireUnchanged(site platform.Site) []string {
 	return append(lines, platform.Backup{File: r.Backup, SHA256: r.BackupSHA256}.Require(site)...)
 }
 
-// aside returns the paths of the files to move, quoted for a shell.
+// aside returns the shell-quoted paths of the files to move aside.
 func (r *Replay) aside(site platform.Site) (files []string) {
 	for _, name := range r.Snapshots {
 		files = append(files, display.ShellQuote(site.Data()+"/member/snap/"+name))

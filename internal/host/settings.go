@@ -22,7 +22,7 @@ func (o Origin) String() string {
 	return o.File + ":" + strconv.Itoa(o.Line)
 }
 
-// Word is an argument of a command, or a variable with its value.
+// Word is a command-line argument or a NAME=value environment entry.
 type Word struct {
 	Text   string
 	Origin Origin
@@ -30,7 +30,7 @@ type Word struct {
 	Unresolved bool
 }
 
-// Value returns a part of the word as a value.
+// Value converts a substring of the word to a Value, which is unknown if the word is unresolved.
 func (w Word) Value(part string) Value {
 	if w.Unresolved {
 		return Value{}
@@ -38,36 +38,36 @@ func (w Word) Value(part string) Value {
 	return Known(part)
 }
 
-// Form is the way in which a setting is given.
+// Form is how a setting is passed to etcd.
 type Form int
 
 // The forms of settings.
 const (
 	Flag Form = iota
 	Variable
-	Key     // of the configuration file
+	Key     // a key in the configuration file
 	Operand // an argument that is not a flag, which etcd rejects
 )
 
-// Setting is one thing that etcd is told.
+// Setting is one flag, environment variable or configuration file key passed to etcd.
 type Setting struct {
-	Name    string // of the flag, without dashes
-	Written string // as in --name, ETCD_NAME or name
+	Name    string // the flag name, without leading dashes
+	Written string // the original spelling, such as --name, ETCD_NAME or name
 	Value   Value
 	Form    Form
 	Origin  Origin
 
-	NoValue bool  // a flag is the last argument
-	Shape   Shape // of a key
+	NoValue bool  // the flag needs a value, but none follows it
+	Shape   Shape // the YAML type, if the setting is a key
 }
 
-// String says what is set and where, without the value.
+// String returns the setting's name and origin, without its value.
 func (s Setting) String() string { return s.Written + " (" + s.Origin.String() + ")" }
 
-// Hidden stands for a value that is not shown.
+// Hidden is the placeholder for a value that may be a secret.
 const Hidden = "a secret value"
 
-// Quoted returns the value for a message, unless it may be a secret.
+// Quoted returns the quoted value for use in a message, or Hidden if it may be a secret.
 func (s Setting) Quoted() string {
 	if strings.Contains(s.Name, "password") || strings.HasSuffix(s.Name, "token") || s.Name == "discovery" || s.Name == "discovery-user" || s.Form == Operand {
 		return Hidden
@@ -75,22 +75,22 @@ func (s Setting) Quoted() string {
 	return config.Quote(s.Value.String())
 }
 
-// Settings is everything that one start of etcd is told.
+// Settings is the complete configuration for one start of etcd.
 type Settings struct {
-	All []Setting // in the order in which a later one replaces an earlier one
-	// Partial says that there may be more, so that nothing follows from what is missing.
+	All []Setting // later settings override earlier ones
+	// Partial is true if there may be further settings, so the absence of a setting proves nothing.
 	Partial bool
-	// Presumed says that something which we cannot read may replace any of them, as a script may. They then show
-	// the likely way to the member, and no finding rests on them.
+	// Presumed is true if something that we cannot read, such as a script, may override any of the settings.
+	// They are then used only to guess how to connect to the member, never for findings.
 	Presumed bool
-	// Proxies are the variables that send its requests to peers through a proxy, or keep them from it.
+	// Proxies holds the HTTP_PROXY, HTTPS_PROXY and NO_PROXY variables, which affect etcd's requests to its peers.
 	Proxies []Word
 }
 
-// NewSettings returns the settings in the arguments and the environment of etcd. If they name a
-// configuration file, the caller adds its keys.
+// NewSettings parses etcd's arguments and environment. If they name a configuration file, the caller
+// must add its keys.
 //
-// It follows parse in etcd's server/etcdmain/config.go.
+// It mirrors parse in etcd's server/etcdmain/config.go.
 func NewSettings(args, environment []Word) Settings {
 	var s Settings
 	var given []Setting
@@ -112,7 +112,7 @@ func NewSettings(args, environment []Word) Settings {
 
 	for len(args) > 0 {
 		flag, length := flagAt(args)
-		if args[0].Unresolved && KindOf(flag.Name) == "" { // It may stand for any flags, --config-file among them.
+		if args[0].Unresolved && KindOf(flag.Name) == "" { // It may expand to any flags, including --config-file.
 			s.Partial, s.Presumed = true, true
 		} else if args[0].Text != "--" {
 			given = append(given, flag)
@@ -127,10 +127,12 @@ func NewSettings(args, environment []Word) Settings {
 	return s
 }
 
-// maxSettings is more than twice the number of etcd's flags.
+// maxSettings is the number of settings above which unused ones are dropped. It is more than twice the number
+// of etcd's flags.
 const maxSettings = 400
 
-// bounded keeps only what etcd may use of far too many settings, so that a wrong file cannot keep the checks busy.
+// bounded drops the settings that etcd would not use if there are more than maxSettings, so that a bogus file
+// cannot slow down the checks.
 func bounded(all []Setting) []Setting {
 	if len(all) <= maxSettings {
 		return all
@@ -140,7 +142,7 @@ func bounded(all []Setting) []Setting {
 	return lastOfEach(all, func(s Setting) Setting { return Setting{Name: s.Name, Form: s.Form} })
 }
 
-// lastOfEach returns the items that no later one with the same key replaces.
+// lastOfEach returns the last item for each key, preserving their order.
 func lastOfEach[T any, K comparable](all []T, key func(T) K) (last []T) {
 	seen := map[K]bool{}
 	for _, item := range slices.Backward(all) {
@@ -152,7 +154,8 @@ func lastOfEach[T any, K comparable](all []T, key func(T) K) (last []T) {
 	return last
 }
 
-// flagAt returns the first flag of a command line as Go's package flag reads it, and how many arguments it takes.
+// flagAt parses the first flag in args as Go's flag package does, and returns the number of arguments that it
+// consumes.
 func flagAt(args []Word) (s Setting, length int) {
 	first := args[0]
 	s = Setting{Origin: first.Origin}
@@ -182,7 +185,7 @@ func (s Settings) ConfigFile() (Setting, bool) {
 	return file, ok
 }
 
-// Lookup returns the setting that etcd uses.
+// Lookup returns the effective setting with the given name, if one is set.
 func (s Settings) Lookup(name string) (Setting, bool) {
 	if _, fromFile := s.ConfigFile(); fromFile {
 		return s.last(name, func(given Setting) bool { return given.Form == Key && given.Shape != Misplaced && given.Shape != Null })
@@ -201,7 +204,7 @@ func (s Settings) last(name string, counts func(Setting) bool) (Setting, bool) {
 	return Setting{}, false
 }
 
-// Used returns the settings that etcd uses, one for each name.
+// Used returns the effective settings, one for each name.
 func (s Settings) Used() (used []Setting) {
 	for _, given := range s.All {
 		if last, ok := s.Lookup(given.Name); ok && last == given {
@@ -211,23 +214,23 @@ func (s Settings) Used() (used []Setting) {
 	return used
 }
 
-// defaults are those of NewConfig in etcd's server/embed/config.go that we need.
+// defaults holds the default values that we need, from NewConfig in etcd's server/embed/config.go.
 var defaults = map[string]string{
 	"name": "default", "heartbeat-interval": "100", "election-timeout": "1000",
 	"listen-client-urls": "http://localhost:2379", "advertise-client-urls": "http://localhost:2379",
 	"listen-peer-urls": "http://localhost:2380", "initial-advertise-peer-urls": "http://localhost:2380",
 }
 
-// Default is the origin of a setting that is not given.
+// Default is the origin reported for a setting that is not set explicitly.
 const Default = "etcd's default"
 
-// Get is Lookup with etcd's default. That is unknown if the settings are partial.
+// Get is like Lookup, but falls back to etcd's default. The fallback value is unknown if the settings are partial.
 func (s Settings) Get(name string) Setting {
 	if given, ok := s.Lookup(name); ok && (!given.Value.Absent() || (given.Form == Flag && name != "data-dir")) {
 		return given
 	}
 
-	form, _ := s.usualForm() // Without any settings, a flag is as good as a variable.
+	form, _ := s.usualForm() // If there are no settings, either a flag or a variable will do.
 	fallback := Setting{Name: name, Written: form.Write(name, ""), Origin: Origin{File: Default}}
 	switch {
 	case s.Partial:
@@ -239,22 +242,22 @@ func (s Settings) Get(name string) Setting {
 	return fallback
 }
 
-// Value returns a path, a name or an address to follow; "" if there is none to follow. That does not mean that etcd
-// has none, which only [Value.Absent] says.
+// Value returns the text of a setting such as a path, name or address, or "" if it is absent or unknown. Use
+// [Value.Absent] to test whether a setting is really unset.
 func (s Settings) Value(name string) string { return s.Get(name).Value.text }
 
-// Unknown returns the settings that etcd uses, and whose values only its start would show.
+// Unknown returns the effective settings whose values cannot be determined until etcd starts.
 func (s Settings) Unknown() []Setting {
 	return slices.DeleteFunc(s.Used(), func(used Setting) bool { return !used.Value.Unknown() || used.NoValue || KindOf(used.Name) == "" })
 }
 
-// On reports whether a switch is on.
+// On reports whether a boolean setting is known to be true.
 func (s Settings) On(name string) bool { return s.Get(name).On() }
 
 var plainText = regexp.MustCompile(`^[\w.,:=/@+*\[\]-]{0,1000}$`)
 
-// Plain reports whether the settings are only names, paths, numbers and addresses, in which nobody can hide a
-// sentence or a command for the reader of a report.
+// Plain reports whether the settings contain only names, paths, numbers and addresses, and so cannot be used
+// to inject a sentence or a command into a report.
 func (s Settings) Plain() bool {
 	return !slices.ContainsFunc(s.All, func(given Setting) bool { return !plainText.MatchString(given.Written + given.Value.text) })
 }

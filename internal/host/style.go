@@ -12,19 +12,21 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 )
 
-// Style is the form in which a host gives etcd its settings. Advice must follow it, because etcd exits if a setting is
-// both a flag and a variable, and ignores both if it has a configuration file. The zero Style is unknown.
+// Style describes whether a host configures etcd with flags, environment variables or a configuration file.
+// Advice must use the same form, because etcd exits if a setting is both a flag and a variable, and ignores
+// both if it has a configuration file. The zero Style is unknown.
 type Style struct {
 	known bool
-	usual Form     // for a setting that is not given yet
-	given Settings // empty unless they were read
+	usual Form     // the form to use for a new setting
+	given Settings // the member's settings; empty if they were not read
 	site  platform.Site
 }
 
-// platformForms translates the form of all settings at a site to that of a single one.
+// platformForms maps a platform's configuration style to the form of a single setting.
 var platformForms = map[platform.Form]Form{platform.Flags: Flag, platform.Variables: Variable, platform.Keys: Key}
 
-// StyleOf returns the style of a member, or that of the platform if the member is nil or does not show one.
+// StyleOf returns a member's style. It falls back to the platform's style if m is nil or its settings do not
+// reveal one.
 func StyleOf(m *Member, site platform.Site) Style {
 	// Generated settings are overwritten at each start, so they are not the ones to edit.
 	if m.SettingsKnown() && !m.Generated {
@@ -42,7 +44,7 @@ func (m *Member) SettingsKnown() bool {
 	return m != nil && !m.Foreign && m.Quotable() && !m.Settings.Presumed
 }
 
-// usualForm returns the form of most settings.
+// usualForm returns the form that most of the settings use.
 func (s Settings) usualForm() (_ Form, known bool) {
 	if _, fromFile := s.ConfigFile(); fromFile {
 		return Key, true
@@ -60,7 +62,8 @@ func (s Settings) usualForm() (_ Form, known bool) {
 	return Flag, counts[Flag] > 0
 }
 
-// CommonForm returns the form that all the settings have, for plans that run on several hosts. It is unknown if they are mixed.
+// CommonForm returns the form that all the settings share, for plans that run on several hosts. It returns
+// platform.UnknownForm if the forms are mixed.
 func CommonForm(s Settings) platform.Form {
 	if _, fromFile := s.ConfigFile(); fromFile {
 		return platform.Keys
@@ -79,10 +82,11 @@ func CommonForm(s Settings) platform.Form {
 	}
 }
 
-// Known reports whether the host or its platform has shown the style.
+// Known reports whether the style could be determined from the host or its platform.
 func (s Style) Known() bool { return s.known }
 
-// FormOf returns the form for a setting. A host may mix flags and variables, so one that is given keeps its form.
+// FormOf returns the form to use for a setting. A host may mix flags and variables, so an existing setting
+// keeps its form.
 func (s Style) FormOf(flag string) Form {
 	given, found := s.given.last(flag, func(Setting) bool { return true })
 	if found && s.usual != Key {
@@ -91,7 +95,7 @@ func (s Style) FormOf(flag string) Form {
 	return s.usual
 }
 
-// Where returns a sentence on where the settings belong; "" if there is nothing to add to their form.
+// Where returns a sentence that says where to edit the settings, or "" if their form already makes that clear.
 func (s Style) Where() string {
 	if !s.known {
 		return "If etcd is started with --config-file, it ignores flags and variables: use keys in that file."
@@ -108,7 +112,8 @@ func (s Style) Where() string {
 	return s.site.Configure()
 }
 
-// Mention returns a setting for a sentence, with its value unless that is "". An unknown style gives both usual forms.
+// Mention formats a setting for use in a sentence, with its value unless that is "". If the style is unknown,
+// it gives both the flag and the variable.
 func (s Style) Mention(flag, value string) string {
 	switch form := s.FormOf(flag); {
 	case !s.known:
@@ -120,14 +125,15 @@ func (s Style) Mention(flag, value string) string {
 	}
 }
 
-// flagInText matches a command in backticks, or else a flag with the character before it and its value.
+// flagInText matches either a command in backticks, or a flag together with its preceding character and its value.
 var flagInText = regexp.MustCompile("`[^`]*`" + `|(^|[ (])--([a-z][a-z0-9-]*)(?:=([\w-]+))?`)
 
-// alwaysFlags are not settings to change when advice mentions them. --snapshot is also a flag of ctl.
+// alwaysFlags lists the flags that Rewrite leaves alone, because advice does not mention them as settings to
+// change. --snapshot is also a ctl flag.
 var alwaysFlags = []string{"config-file", ForceNewCluster, "snapshot", "config", "force", "version"}
 
-// Rewrite puts the etcd flags in a piece of advice into this style. Commands in backticks stay as they are.
-// Values must be single words; use [Style.Mention] for others.
+// Rewrite converts the etcd flags in a piece of advice to this style, except for commands in backticks.
+// Values must be single words; use [Style.Mention] for other values.
 func (s Style) Rewrite(advice string) string {
 	mentioned := map[string]bool{}
 	return flagInText.ReplaceAllStringFunc(advice, func(match string) string {
@@ -147,7 +153,7 @@ func (s Style) Rewrite(advice string) string {
 	})
 }
 
-// Write returns a setting in this form, or only its name if the value is "".
+// Write formats a setting in this form, or only its name if the value is "".
 func (f Form) Write(flag, value string) string {
 	if f == Key {
 		return writeKey(flag, value)
@@ -163,14 +169,15 @@ func (f Form) Write(flag, value string) string {
 	return name + "=" + display.ShellQuote(value)
 }
 
-// renamedTLSKeys are the keys in the TLS sections that are not named after their flags.
+// renamedTLSKeys maps flags to their keys in the TLS sections, where the names differ.
 var renamedTLSKeys = map[string]string{
 	"peer-cert-allowed-cn":         "allowed-cn",
 	"peer-cert-allowed-hostname":   "allowed-hostname",
 	"client-cert-allowed-hostname": "allowed-hostname",
 }
 
-// writeKey names the section of a TLS key, because etcd ignores such a key at the top level.
+// writeKey formats a setting as a configuration file key. For a TLS key it adds the section, because etcd
+// ignores such a key at the top level.
 func writeKey(flag, value string) string {
 	key, forPeers := strings.CutPrefix(flag, "peer-")
 	section := " under client-transport-security"
@@ -193,7 +200,7 @@ func writeKey(flag, value string) string {
 	return key + ": " + value + section
 }
 
-// yamlString quotes a text if YAML would take it for anything else, such as a number.
+// yamlString quotes text if YAML would otherwise parse it as something else, such as a number.
 func yamlString(text string) string {
 	encoded, err := yaml.Marshal(text)
 	if err == nil && string(encoded) == text+"\n" {

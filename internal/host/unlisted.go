@@ -8,9 +8,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// UnlistedPeers returns the peers that --initial-cluster names on this host, and that the member list lacks.
-// They may have been removed long ago, or may be running as a cluster of their own. It is not a method of Host,
-// because that would add its result to the public API.
+// UnlistedPeers returns the peers that appear in a local member's --initial-cluster but not in the member
+// list. They may have been removed long ago, or may be running as a separate cluster. It is not a method of
+// Host, because that would add its result type to the public API.
 func UnlistedPeers(h *Host, list []cluster.ListedMember) (peers []cluster.UnlistedPeer) {
 	for _, m := range h.Members {
 		listed := slices.ContainsFunc(list, func(l cluster.ListedMember) bool { return l.Name == m.Name() })
@@ -20,7 +20,8 @@ func UnlistedPeers(h *Host, list []cluster.ListedMember) (peers []cluster.Unlist
 
 		initial := m.InUse().InitialCluster()
 		for _, name := range slices.Sorted(maps.Keys(initial)) {
-			// A restore with another host's flags lists this member under that host's peer URL, so its own entry does not count.
+			// A restore with another host's flags lists this member under that host's peer URL, so ignore
+			// this member's own entry.
 			isMember := slices.ContainsFunc(list, func(l cluster.ListedMember) bool {
 				return l.Name == name || l.Name != m.Name() && slices.Contains(l.PeerURLs, initial[name][0])
 			})
@@ -34,8 +35,8 @@ func UnlistedPeers(h *Host, list []cluster.ListedMember) (peers []cluster.Unlist
 	return peers
 }
 
-// locatePeer guesses where a peer serves clients, because the settings have only its peer URL. It assumes
-// this member's scheme, and the same distance between the two ports.
+// locatePeer guesses a peer's client URL, because the settings contain only its peer URL. It assumes the same
+// scheme as this member's, and the same offset between the client and peer ports.
 func (m *Member) locatePeer(name, peerURL string) (_ cluster.UnlistedPeer, ok bool) {
 	settings := m.InUse()
 	peer, peerErr := ParseURL(peerURL)

@@ -12,15 +12,16 @@ import (
 	"golang.org/x/net/http/httpproxy"
 )
 
-// ListenFlags name the addresses at which etcd listens, in the order in which it opens them.
+// ListenFlags are the flags that set etcd's listen addresses, in the order in which etcd opens the listeners.
 var ListenFlags = []string{"listen-peer-urls", "listen-client-urls", "listen-client-http-urls", "listen-metrics-urls"}
 
-// URL is an address in the settings of etcd.
+// URL is a parsed URL from etcd's settings.
 type URL struct {
 	Scheme, Host, Port string // Host is a path for a Unix socket
 }
 
-// ParseURL follows NewURLs in etcd's client/pkg/types/urls.go. Its error is a clause.
+// ParseURL parses a URL by the rules of NewURLs in etcd's client/pkg/types/urls.go. Its error text is worded
+// to follow the URL in a sentence.
 func ParseURL(text string) (URL, error) {
 	u, err := url.Parse(strings.TrimSpace(text))
 	switch {
@@ -76,12 +77,12 @@ func (s Settings) URLs(name string) (all []URL) {
 	return all
 }
 
-// ServesTLS reports whether one of the URLs of these settings is encrypted.
+// ServesTLS reports whether any URL in the named settings uses TLS.
 func (s Settings) ServesTLS(names ...string) bool {
 	return slices.ContainsFunc(names, func(name string) bool { return slices.ContainsFunc(s.URLs(name), URL.TLS) })
 }
 
-// InitialCluster returns the peer URLs in --initial-cluster by the names of their members, as they are written.
+// InitialCluster returns the unparsed peer URLs in --initial-cluster, keyed by member name.
 func (s Settings) InitialCluster() map[string][]string {
 	members := map[string][]string{}
 	for entry := range strings.SplitSeq(s.Value("initial-cluster"), ",") {
@@ -92,7 +93,7 @@ func (s Settings) InitialCluster() map[string][]string {
 	return members
 }
 
-// Texts returns URLs as they are written, sorted.
+// Texts returns the URLs as sorted strings.
 func Texts(urls []URL) (texts []string) {
 	for _, u := range urls {
 		texts = append(texts, u.String())
@@ -101,9 +102,10 @@ func Texts(urls []URL) (texts []string) {
 	return texts
 }
 
-// ProxyFor returns the variable, without its value, through whose proxy etcd would send a request to a peer.
+// ProxyFor reports whether etcd would send requests to the peer through a proxy. It returns the name and
+// origin of the responsible variable, but not its value.
 func (s Settings) ProxyFor(peer URL) (_ Word, proxied bool) {
-	variable := func(name string) (found Word) { // In Go, the upper case wins.
+	variable := func(name string) (found Word) { // Go gives precedence to the upper-case name.
 		for _, spelling := range []string{strings.ToLower(name), name} {
 			for _, v := range s.Proxies {
 				if strings.HasPrefix(v.Text, spelling+"=") && v.Text != spelling+"=" {

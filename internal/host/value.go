@@ -1,16 +1,18 @@
 package host
 
-// Value is what a setting has. It is known, absent or unknown, and the zero Value is unknown. Each method asks for one
-// of these states, so a detector that tests for what its finding needs cannot be satisfied by an unknown one.
+// Value is the value of a setting. It is present, absent or unknown, and the zero Value is unknown. Each
+// predicate tests for one definite state, so an unknown value cannot accidentally trigger a finding.
 type Value struct {
 	text  string
 	known bool
 }
 
-// maxValue is far above the longest real value, a list of members. It bounds the work of comparing its parts.
+// maxValue is the maximum length of a value in bytes, which bounds the cost of comparing its parts. It is far
+// above the longest realistic value, a member list.
 const maxValue = 8 << 10
 
-// Known returns a value that is certain. The empty one is absent, as it is for etcd.
+// Known returns a known Value, or an unknown one if text is too long. Empty text counts as absent, as it does
+// for etcd.
 func Known(text string) Value {
 	if len(text) > maxValue {
 		return Value{}
@@ -21,22 +23,22 @@ func Known(text string) Value {
 // Text returns the value. ok is false if it is absent or unknown.
 func (v Value) Text() (text string, ok bool) { return v.text, v.text != "" }
 
-// Present reports whether there certainly is a value.
+// Present reports whether the value is known and not empty.
 func (v Value) Present() bool { return v.text != "" }
 
-// Absent reports whether there certainly is none.
+// Absent reports whether the value is known to be empty or unset.
 func (v Value) Absent() bool { return v.Is("") }
 
-// Unknown reports whether only the start of etcd would show the value.
+// Unknown reports whether the value cannot be determined until etcd starts.
 func (v Value) Unknown() bool { return !v.known }
 
-// Is reports whether the value certainly is that text.
+// Is reports whether the value is known and equal to text.
 func (v Value) Is(text string) bool { return v.known && v.text == text }
 
-// Differs reports whether two values certainly differ.
+// Differs reports whether both values are known and differ.
 func (v Value) Differs(other Value) bool { return v.known && other.known && v.text != other.text }
 
-// String is for messages.
+// String returns the value for use in a message, or "unknown".
 func (v Value) String() string {
 	if !v.known {
 		return "unknown"

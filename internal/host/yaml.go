@@ -11,14 +11,15 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// etcd and the kubelet read YAML with version 2 of the library, which does not tell lines. So version 4 finds the
-// keys, and version 2 decides what is invalid, and which type a value has.
+// etcd and the kubelet parse YAML with version 2 of the library, which does not report line numbers. This
+// file therefore uses version 4 to locate keys, and version 2 to decide what is invalid and which type a
+// value has.
 
-// ErrUnread marks YAML that may be valid, and whose meaning we do not know.
+// ErrUnread is returned for YAML that may be valid but that we cannot interpret.
 var ErrUnread = errors.New("the file uses YAML features that etcd-monitor cannot check")
 
-// ParseYAML returns the top of the first document in a file, without aliases, merges and replaced keys. Its errors
-// never quote the content.
+// ParseYAML returns the root node of the first document in a file, with aliases and merges resolved and
+// overridden keys removed. Its errors never quote the file's content.
 func ParseYAML(file string, text []byte) (*yaml.Node, error) {
 	docs, err := config.Documents(text, 1)
 	if err != nil {
@@ -40,9 +41,10 @@ func ParseYAML(file string, text []byte) (*yaml.Node, error) {
 	return top, nil
 }
 
-// resolver copies a document. Aliases can make a small one huge or endless, so it has a budget.
+// resolver copies a document and expands its aliases. It has a size budget, because aliases can make a small
+// document huge or infinite.
 type resolver struct {
-	left int // in bytes of values, and one for each node
+	left int // the remaining budget; a node costs 1 plus the length of its value
 }
 
 func (r *resolver) resolve(n *yaml.Node, depth int) *yaml.Node {
@@ -70,8 +72,8 @@ func (r *resolver) resolve(n *yaml.Node, depth int) *yaml.Node {
 	return &copied
 }
 
-// merged returns the content of a mapping in which each key is only once. In version 2, the last one counts, even
-// if it comes from a merge. Of a list of merges, the first counts.
+// merged returns the content of a mapping with merges applied and duplicate keys removed. As in yaml v2, the
+// last occurrence of a key wins, even if it comes from a merge. Within a list of merges, the first one wins.
 func merged(mapping *yaml.Node) []*yaml.Node {
 	var pairs [][]*yaml.Node
 	for key, value := range Pairs(mapping) {
@@ -93,7 +95,7 @@ func merged(mapping *yaml.Node) []*yaml.Node {
 	return slices.Concat(lastOfEach(pairs, func(pair []*yaml.Node) string { return pair[0].Value })...)
 }
 
-// scalar returns a value with the type that it has in version 2, where yes and off are booleans.
+// scalar decodes a value as yaml v2 does, which treats yes and off as booleans.
 func scalar(n *yaml.Node) any {
 	const longestNumber = 64
 	var typed struct{ Value any }
@@ -122,13 +124,13 @@ func shapeOf(n *yaml.Node) Shape {
 	return Text
 }
 
-// IsText reports whether a value of YAML can be read as a string, which an empty one can.
+// IsText reports whether a YAML value can be decoded as a string, which includes null.
 func IsText(n *yaml.Node) bool { return slices.Contains([]Shape{Text, Null}, shapeOf(n)) }
 
-// IsTrue reports whether a value of YAML is true, in any of its spellings.
+// IsTrue reports whether a YAML value is the boolean true, in any of its spellings.
 func IsTrue(n *yaml.Node) bool { return scalar(n) == true }
 
-// Pairs returns the keys of a mapping with their values; none for anything else.
+// Pairs iterates over the keys and values of a mapping. It yields nothing for any other node.
 func Pairs(n *yaml.Node) func(yield func(key, value *yaml.Node) bool) {
 	return func(yield func(key, value *yaml.Node) bool) {
 		for i := 0; n.Kind == yaml.MappingNode && i+1 < len(n.Content); i += 2 {
@@ -139,7 +141,7 @@ func Pairs(n *yaml.Node) func(yield func(key, value *yaml.Node) bool) {
 	}
 }
 
-// At returns the value at a path of keys; an empty node if there is none.
+// At returns the value at a path of keys, or an empty node if there is none.
 func At(n *yaml.Node, path ...string) *yaml.Node {
 	for _, name := range path {
 		found := &yaml.Node{}

@@ -11,18 +11,19 @@ import (
 
 const (
 	rangeMethod = "KV/Range"
-	// ownPolls is more calls a second than we make of any of polledMethods.
+	// ownPolls is an upper bound on our own calls per second to any of polledMethods.
 	ownPolls = 10
-	// manyEvents a second keep a member busy with its watchers.
+	// manyEvents is the number of watch events per second that keeps a member busy.
 	manyEvents = 1000
-	// shownMethods is how many a figure lists. The most frequent call is not always the most costly.
+	// shownMethods is the number of methods listed in a figure. Several are listed because the most frequent
+	// call is not always the most expensive.
 	shownMethods = 3
 )
 
 var polledMethods = []string{"Maintenance/Status", "Cluster/MemberList", "Health/Check"}
 
-// callsBetween returns the calls a second by method, the most frequent first. ranges is the rate of
-// reads without our own. It returns none if a missing series may have been cut off.
+// callsBetween returns the calls per second by method, the most frequent first. ranges is the read rate
+// excluding our own probes. It returns nil if either digest may have lost series through truncation.
 func callsBetween(before, after cluster.Digest, ranges float64) []cluster.Rate {
 	if before.LacksValues() || after.LacksValues() {
 		return nil
@@ -46,7 +47,8 @@ func callsBetween(before, after cluster.Digest, ranges float64) []cluster.Rate {
 	return calls
 }
 
-// callCounts adds up the codes of each method, which it names without the package of its service.
+// callCounts returns the number of calls per method, summed over all status codes. The method names omit the
+// protobuf package.
 func callCounts(d cluster.Digest) map[string]float64 {
 	counts := map[string]float64{}
 	for _, v := range d.Values {
@@ -58,7 +60,7 @@ func callCounts(d cluster.Digest) map[string]float64 {
 	return counts
 }
 
-// calls returns how often a second clients called a method.
+// calls returns how many times per second clients called a method.
 func (l Load) calls(method string) float64 {
 	if i := slices.IndexFunc(l.Calls, func(r cluster.Rate) bool { return r.Name == method }); i >= 0 {
 		return l.Calls[i].PerSecond
@@ -69,12 +71,13 @@ func (l Load) calls(method string) float64 {
 // checksPasswords reports whether clients keep logging in. Each login takes some 50 ms of CPU time.
 func checksPasswords(s suspect) bool { return s.load.calls("Auth/Authenticate") >= 1 }
 
-// listsLeases reports whether clients keep asking for all leases, which is a large response but no read of keys.
+// listsLeases reports whether clients keep listing all leases, which produces large responses without reading
+// any keys.
 func listsLeases(s suspect) bool { return s.load.calls("Lease/LeaseLeases") >= 1 }
 
 func sendsManyEvents(s suspect) bool { return s.load.WatchEvents.Or(0) >= manyEvents }
 
-// workFigures describes what a member is busy with, as far as that is known.
+// workFigures describes a member's busiest methods, watch events and CPU usage, as far as they are known.
 func workFigures(m Member) []string {
 	l := m.load()
 	var figures, busiest []string

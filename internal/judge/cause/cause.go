@@ -1,9 +1,9 @@
-// Package cause names the probable cause of a slow cluster. It is pure: it makes no requests,
-// and the same evidence always gives the same answer.
+// Package cause identifies the probable cause of a slow cluster. It makes no requests, and the same
+// evidence always gives the same answer.
 //
-// Almost every fault shows in almost every figure. A slow disk holds up reads, a process that
-// gets no CPU time measures slow syncs, and a defragmentation looks like both. So each cause
-// has a file with its signs, and each sign states what must be seen and what rules it out.
+// Almost every fault affects almost every measurement. A slow disk delays reads, a process that is
+// starved of CPU measures slow syncs, and a defragmentation looks like both. Each cause therefore
+// has a file of patterns, and each pattern defines the evidence it requires and what rules it out.
 package cause
 
 import (
@@ -13,7 +13,7 @@ import (
 	"time"
 )
 
-// Kind is a kind of cause. The values appear in JSON.
+// Kind is the category of a cause. The values appear in JSON.
 type Kind string
 
 // The kinds of causes.
@@ -27,15 +27,16 @@ const (
 	Unknown     Kind = "unknown" // the evidence does not show the cause
 )
 
-// Finding is one cause, with the figures that show it.
+// Finding is one cause, with the measurements that support it.
 type Finding struct {
 	Kind    Kind
-	Member  string   // its label; "" for the whole cluster
+	Member  string   // the member's label; "" for the whole cluster
 	Text    string   // one sentence; names in it are untrusted remote input
 	Figures []string // each begins with the label of the member on which it was measured
-	// FromMonitor: the network is slow between us and the member, not between members.
+	// FromMonitor is true if the network is slow between etcd-monitor and the member, not between members.
 	FromMonitor bool
-	// OfRound: the last round has shown it, not a period, so it has ended as soon as a round does not.
+	// OfRound is true if the finding is based on the latest polling round instead of a period. It ends as
+	// soon as a later round does not show it.
 	OfRound bool
 	// Stall is true if the evidence is a single long sync, rather than a disk that is slow throughout.
 	Stall bool
@@ -44,47 +45,47 @@ type Finding struct {
 // Verdict explains why a cluster was slow, stalled or lost its leader.
 type Verdict struct {
 	At       time.Time // the end of the period that was examined
-	Symptom  string    // a sentence on what was noticed
+	Symptom  string    // a sentence describing the observed symptom
 	Findings []Finding // at least one, whose kind may be Unknown
 }
 
 // Named reports whether the cause is known.
 func (v Verdict) Named() bool { return v.Findings[0].Kind != Unknown }
 
-// sign is one way in which the measurements of a member show a cause.
+// sign recognises one cause in the measurements of a member.
 //
-// A sign may be ruled out by another that produces the same figures. Two signs cannot rule each
-// other out, because the compiler rejects variables that depend on each other.
+// A pattern can be ruled out by another one that produces the same measurements. Two patterns cannot
+// rule each other out, because the compiler rejects initialisation cycles.
 type sign struct {
 	kind    Kind
-	seen    condition   // the evidence of its own
-	unless  []condition // each of these rules it out
-	ofRound bool        // see Finding.OfRound
-	// describe returns the finding without its kind.
+	seen    condition   // the evidence that the pattern requires
+	unless  []condition // any of these rules the pattern out
+	ofRound bool        // see Finding.FromLastRound
+	// describe builds the finding. The caller sets its kind.
 	describe func(suspect) Finding
 }
 
-// condition asks something about a member. It is false if its figures are unknown.
+// condition is a predicate on a member. It is false if the measurements that it needs are unknown.
 type condition func(suspect) bool
 
-// suspect is a member under examination, in its cluster.
+// suspect is the member being examined, together with the evidence for its whole cluster.
 type suspect struct {
 	Member
 
-	load    Load // everything in it is unknown if the member's metrics were not read
+	load    Load // all fields are unknown if the member's metrics were not read
 	cluster Evidence
 }
 
 func (e Evidence) suspect(m Member) suspect { return suspect{Member: m, load: m.load(), cluster: e} }
 
-// holds reports whether the sign is seen on a member, and nothing rules it out.
+// holds reports whether the member shows the required evidence and nothing rules the pattern out.
 func (g sign) holds(s suspect) bool { return g.seen(s) && !anyOf(g.unless...)(s) }
 
 func anyOf(conditions ...condition) condition {
 	return func(s suspect) bool { return slices.ContainsFunc(conditions, func(c condition) bool { return c(s) }) }
 }
 
-// signs are in the order in which they are reported, which decides nothing else.
+// signs lists all patterns in reporting order. The order does not affect which causes are found.
 var signs = []sign{
 	defragmenting, longMaintenance, backup,
 	slowDisk, stoppedDisk, hangingDisk, slowSyncPercentile, syncSpikes, saturatedDisk,
@@ -94,8 +95,8 @@ var signs = []sign{
 	cutOff, distantQuorum, distantFollower, distantFromMonitor,
 }
 
-// Find returns all causes that the evidence shows, each once for a member. It returns none if
-// no sign holds.
+// Find returns all causes that the evidence supports, each at most once per member. It returns nil if no
+// pattern matches.
 func Find(e Evidence) []Finding {
 	members := worstFirst(e.Members, func(m Member) float64 { return m.Linearizable.P90 })
 
@@ -121,12 +122,12 @@ func (f Finding) sameCause(other Finding) bool {
 	return f.Kind == other.Kind && f.Member == other.Member && f.FromMonitor == other.FromMonitor
 }
 
-// finding returns a finding on the member.
+// finding returns a finding about the member, with formatted text.
 func (m Member) finding(figures []string, format string, args ...any) Finding {
 	return Finding{Member: m.Label, Text: fmt.Sprintf(format, args...), Figures: figures}
 }
 
-// worstFirst returns the members in descending order of a figure.
+// worstFirst returns the members in descending order of the given measurement.
 func worstFirst(members []Member, figure func(Member) float64) []Member {
 	return slices.SortedStableFunc(slices.Values(members), func(a, b Member) int { return cmp.Compare(figure(b), figure(a)) })
 }

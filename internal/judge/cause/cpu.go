@@ -8,16 +8,16 @@ import (
 )
 
 const (
-	// busyCPU is the fraction of its cores beyond which a process has no time to spare.
+	// busyCPU is the fraction of its cores above which a process counts as saturated.
 	busyCPU = 0.85
-	// workingCPU is more than a member uses, in cores, unless it works on something.
+	// workingCPU is a CPU usage, in cores, that an idle member does not reach.
 	workingCPU = 0.2
-	// manySyncs is so many that a process which often does not run is caught in one of them.
+	// manySyncs is enough syncs that a frequently descheduled process would measure at least one of them as slow.
 	manySyncs = 100
 )
 
-// starvedProcess is a member whose process often does not run: its container is throttled, or
-// other processes or virtual machines take the CPU. etcd has no metric for that.
+// starvedProcess matches a member whose process is often descheduled, because its container is throttled or
+// because other processes or virtual machines are using the CPU. etcd has no metric for that.
 var starvedProcess = sign{
 	kind:   CPU,
 	seen:   suspect.starved,
@@ -32,7 +32,7 @@ var starvedProcess = sign{
 	},
 }
 
-// saturatedCPU is a member that uses all the cores it may, for work that no other sign names.
+// saturatedCPU matches a member that is using all its cores for work that no other pattern explains.
 var saturatedCPU = sign{
 	kind:   CPU,
 	seen:   func(s suspect) bool { return s.load.Cores.OK && s.load.CPU.Or(0) > busyCPU*s.load.Cores.Or(0) },
@@ -43,22 +43,22 @@ var saturatedCPU = sign{
 	},
 }
 
-// starved reports whether many serializable reads were delayed, and not by the disk. They wait for
-// a backend commit, but for no other sync. The distance to the member delays all reads alike, so
-// it does not count.
+// starved reports whether many serializable reads were delayed by something other than the disk. Such reads
+// wait for a backend commit, but not for any other sync. Network latency delays all reads equally, so it does
+// not affect the result.
 func (s suspect) starved() bool {
 	p := s.Serializable
 	if !s.Load.OK || p.Delayed < fewProbes || p.delayedFraction() < 0.25 {
 		return false
 	}
 
-	// A process that is descheduled measures long commits too. If the disk were to blame, fsyncs of
-	// the log would be slow as well, or commits would take the time in which reads were delayed.
+	// A descheduled process also measures long commits. If the disk were the cause, either WAL fsyncs would
+	// be slow too, or the time spent in commits would account for the delayed reads.
 	return !mostlySlow(s.load.Fsyncs) && (s.load.Fsyncs.Count >= fewProbes || p.delayedFraction() > 2*s.load.CommitBusy.Or(1))
 }
 
-// othersAreDelayedToo reports whether no other member answered far more promptly. The delay may then
-// be ours, or that of our network.
+// othersAreDelayedToo reports whether no other member responded much faster. In that case, the delay may be
+// in etcd-monitor or its network.
 func othersAreDelayedToo(s suspect) bool {
 	own := s.Serializable
 	return !s.alone() && !slices.ContainsFunc(s.others(), func(other Member) bool {
@@ -67,20 +67,21 @@ func othersAreDelayedToo(s suspect) bool {
 	})
 }
 
-// measuredNoDelay reports whether an idle process noticed nothing of the delay itself. Packets that
-// are lost on our way to it look like that.
+// measuredNoDelay reports whether the member is idle and its own metrics show no delay. Packet loss between
+// etcd-monitor and the member looks like that.
 func measuredNoDelay(s suspect) bool {
 	l := s.load
 	prompt := l.Fsyncs.Above(slowSync)+l.Commits.Above(slowSync) == 0 && l.SlowRequests == cluster.Known(0.0)
 	return prompt && l.Fsyncs.Count+l.Commits.Count >= manySyncs && !works(s)
 }
 
-// aloneUnderLoad reports whether reads of a single member may have waited for a lock that its writes or
-// watches hold. In a cluster, that shows on the other members too.
+// aloneUnderLoad reports whether the only member of a cluster is so busy that its reads may have waited for a
+// lock held by writes or watches. In a larger cluster, the other members would show the same delay.
 func aloneUnderLoad(s suspect) bool { return s.alone() && (manyProposals(s) || sendsManyEvents(s)) }
 
-// queuesForCPU reports whether a busy process delays its reads about as long as its syncs take. A sync
-// is timed until its goroutine runs again, so such a process measures a slow disk on a fast one.
+// queuesForCPU reports whether a busy process delays its reads for about as long as its syncs take. A sync's
+// measured duration includes the wait for its goroutine to be scheduled again, so a fast disk then appears
+// slow.
 func queuesForCPU(s suspect) bool {
 	delay := s.Serializable.typicalDelay()
 

@@ -8,21 +8,21 @@ import (
 )
 
 const (
-	// slowSync is the bound of one of etcd's buckets, in seconds. It is the first that is well
-	// above the 10 ms which etcd recommends for the 99th percentile.
+	// slowSync is the threshold for a slow sync, in seconds. It is the first of etcd's histogram bucket
+	// boundaries that is well above the 10 ms recommended for the 99th percentile.
 	slowSync = 0.016
-	// longSync is a single sync that clients notice.
+	// longSync is the duration, in seconds, from which clients notice a single sync.
 	longSync = 0.5
-	// spike is the bound of another bucket. Several syncs above it make requests slow, however fast
-	// the rest are.
+	// spike is the threshold for a very slow sync, in seconds, and is also a bucket boundary. A few syncs
+	// above it make requests slow, however fast the rest are.
 	spike = 0.256
-	// busyDisk is the fraction of the time beyond which syncs of the log limit the throughput.
+	// busyDisk is the fraction of time spent in WAL fsyncs above which they limit the throughput.
 	busyDisk = 0.6
-	// soundThroughput is what a disk that is not slow writes in a second of syncing, in bytes.
+	// soundThroughput is the number of bytes that a healthy disk writes per second of sync time.
 	soundThroughput = 30 << 20
 )
 
-// slowDisk is a member most of whose WAL fsyncs are slow.
+// slowDisk matches a member whose WAL fsyncs are mostly slow.
 var slowDisk = sign{
 	kind:   Disk,
 	seen:   func(s suspect) bool { return mostlySlow(s.load.Fsyncs) },
@@ -32,7 +32,7 @@ var slowDisk = sign{
 	},
 }
 
-// stoppedDisk is one sync that took very long.
+// stoppedDisk matches a member with at least one very long sync.
 var stoppedDisk = sign{
 	kind:   Disk,
 	seen:   func(s suspect) bool { return s.load.longestSync() >= longSync },
@@ -45,7 +45,7 @@ var stoppedDisk = sign{
 	},
 }
 
-// hangingDisk is a process that serves its metrics, but finishes nothing that needs its database.
+// hangingDisk matches a member that serves its metrics but completes nothing that needs its database.
 var hangingDisk = sign{
 	kind: Disk,
 	seen: func(s suspect) bool {
@@ -59,7 +59,7 @@ var hangingDisk = sign{
 	},
 }
 
-// slowSyncPercentile is a 99th percentile above the limit.
+// slowSyncPercentile matches a member whose 99th percentile of WAL fsync latency is above the limit.
 var slowSyncPercentile = sign{
 	kind:   Disk,
 	seen:   func(s suspect) bool { return s.load.fsyncP99Above(s.cluster.Limits.FsyncP99) },
@@ -71,7 +71,7 @@ var slowSyncPercentile = sign{
 	},
 }
 
-// syncSpikes are several very slow syncs, which may be too few for a percentile.
+// syncSpikes matches a member with several very slow syncs, even if there are too few syncs for a percentile.
 var syncSpikes = sign{
 	kind:   Disk,
 	seen:   func(s suspect) bool { return s.load.spikes() >= 3 },
@@ -82,7 +82,7 @@ var syncSpikes = sign{
 	},
 }
 
-// saturatedDisk is a member that spends most of the time on WAL fsyncs.
+// saturatedDisk matches a member that spends most of its time in WAL fsyncs.
 var saturatedDisk = sign{
 	kind:   Disk,
 	seen:   func(s suspect) bool { return s.load.FsyncBusy.Or(0) > busyDisk },
@@ -94,9 +94,9 @@ var saturatedDisk = sign{
 }
 
 var (
-	// diskHoldsUp reports whether the disk delays all that a member does.
+	// diskHoldsUp reports whether the disk is delaying everything that the member does.
 	diskHoldsUp = anyOf(slowDisk.holds, stoppedDisk.holds, hangingDisk.holds)
-	// slowsSomeSyncs is what makes a process measure slow syncs on a sound disk.
+	// slowsSomeSyncs reports whether something could make the process measure slow syncs on a healthy disk.
 	slowsSomeSyncs = anyOf(maintained, manyProposals, servesLargeReads, suspect.starved, saturatedCPU.seen, queuesForCPU, waitedLongerThanSyncs)
 )
 
@@ -107,12 +107,13 @@ func mostlySlow(syncs cluster.DigestIncrease) bool {
 	return slow >= 3 && 4*uint64(slow) >= 3*syncs.Count
 }
 
-// slowedByMaintenance reports whether the syncs are no slower than they are beside a defragmentation.
+// slowedByMaintenance reports whether maintenance ran and the syncs are no slower than is normal during a
+// defragmentation.
 func slowedByMaintenance(s suspect) bool {
 	return maintained(s) && !s.alone() && mean(s.load.Fsyncs) <= 4*slowSync
 }
 
-// slowedByVolume reports whether the disk is no slower than so many written bytes make any disk.
+// slowedByVolume reports whether the write volume is high enough to make any disk this slow.
 func slowedByVolume(s suspect) bool {
 	written := s.load.WrittenBytes.Or(0)
 	if !manyProposals(s) || written < manyWrittenBytes/5 {
@@ -133,9 +134,9 @@ func slowedByVolume(s suspect) bool {
 	return compared
 }
 
-// mayHaveBeenPaused reports whether the whole process may have stood still during its longest sync.
-// An fsync of the log holds up no serializable read, so if those waited as long, the process was
-// paused, unless they waited for a commit.
+// mayHaveBeenPaused reports whether the whole process may have been paused during its longest sync. A WAL
+// fsync does not block serializable reads. If they waited about as long, and not for a backend commit, the
+// process was paused.
 func mayHaveBeenPaused(s suspect) bool {
 	longest, reads := s.load.longestSync(), s.Serializable
 	if s.load.Commits.Longest() >= longest/2 {
@@ -153,15 +154,17 @@ func waitedLongerThanSyncs(s suspect) bool {
 // disk busy, because the next sync begins when one has ended.
 func waitsForMoreThanSyncs(s suspect) bool { return s.Linearizable.P90 > 10*s.load.longestSync() }
 
-// servesClients reports whether the member finished reads, so that only ours were lost or given up too early.
+// servesClients reports whether the member completed any reads. If it did, our probes were merely lost or
+// timed out too early.
 func servesClients(s suspect) bool { return s.load.RangeBusy.Or(0) > 0 }
 
-// fsyncP99Above is false for a limit of 0.
+// fsyncP99Above reports whether the 99th percentile of WAL fsyncs has certainly reached limit. It is false if
+// limit is 0.
 func (l Load) fsyncP99Above(limit float64) bool {
 	return limit > 0 && l.fsyncP99AtLeast() >= limit
 }
 
-// fsyncP99AtLeast is 0 if there are too few syncs for a percentile.
+// fsyncP99AtLeast returns a lower bound for the 99th percentile of WAL fsyncs, or 0 if there are too few syncs.
 func (l Load) fsyncP99AtLeast() float64 {
 	p99, known := l.FsyncP99.Get()
 	if !known {
@@ -174,7 +177,7 @@ func (l Load) longestSync() float64 { return max(l.Fsyncs.Longest(), l.Commits.L
 
 func (l Load) spikes() int { return l.Fsyncs.Above(spike) + l.Commits.Above(spike) }
 
-// comparedSyncs describes the syncs of the suspect, and then those of the others.
+// comparedSyncs describes the suspect's syncs, followed by those of the other members for comparison.
 func (s suspect) comparedSyncs() []string {
 	figures := syncFigures(s.Member)
 	for _, other := range s.others() {
@@ -200,5 +203,5 @@ func syncFigures(m Member) []string {
 	return []string{m.figure("%s", display.List(parts))}
 }
 
-// mean is 0 without observations.
+// mean returns the average observation in a histogram increase, or 0 if there were none.
 func mean(i cluster.DigestIncrease) float64 { return i.Sum / float64(max(i.Count, 1)) }

@@ -8,28 +8,28 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// Evidence is what was measured of a cluster in one period, of seconds up to a minute.
+// Evidence holds the measurements of a cluster for one period, which lasts from a few seconds to a minute.
 type Evidence struct {
 	Members []Member
 	Limits  Limits
-	// Election: the cluster elected a leader in the period.
+	// Election is true if the cluster elected a leader during the period.
 	Election bool
 }
 
-// Limits say what is too slow, in seconds. A limit of 0 is not checked.
+// Limits are the latency thresholds, in seconds. A limit of 0 is not checked.
 type Limits struct {
-	Read     float64 // a linearizable read
+	Read     float64 // for a linearizable read
 	FsyncP99 float64
 }
 
-// Member is what was measured of one member.
+// Member holds the measurements of one member.
 type Member struct {
 	Label           string
 	Leader, Learner bool
-	Down            bool // it does not answer now
-	Unstarted       bool // it has never answered
-	Restarted       bool // in the period
-	// Isolated: it answers, but has no leader, although enough members run to elect one.
+	Down            bool // it is not responding
+	Unstarted       bool // it has never responded
+	Restarted       bool // it restarted during the period
+	// Isolated is true if the member responds but has no leader, although enough members are running to elect one.
 	Isolated bool
 
 	// Load is unknown unless the member's own metrics were read twice.
@@ -39,38 +39,38 @@ type Member struct {
 	Serializable, Linearizable Probes
 }
 
-// Load is the difference between two readings of a member's own metrics.
+// Load describes a member's activity between two scrapes of its metrics.
 type Load struct {
 	Period          float64 // seconds
 	Fsyncs, Commits cluster.DigestIncrease
-	// FsyncP99 needs 100 samples, so it may cover a longer period. Only its bucket is certain.
+	// FsyncP99 needs 100 samples, so it may cover a longer period. It is only accurate to the histogram bucket.
 	FsyncP99   cluster.Opt[float64]
-	FsyncFloor cluster.Opt[float64] // the lowest value that this percentile can have
+	FsyncFloor cluster.Opt[float64] // the lower bound of FsyncP99
 	FsyncBusy  cluster.Opt[float64] // fraction of the time spent in WAL fsyncs
-	CommitBusy cluster.Opt[float64] // the same for backend commits
+	CommitBusy cluster.Opt[float64] // fraction of the time spent in backend commits
 
-	CPU, Cores cluster.Opt[float64] // cores in use, and those that the process may use
+	CPU, Cores cluster.Opt[float64] // cores in use, and cores available to the process
 
-	// These are per second.
-	Proposals, WrittenBytes      cluster.Opt[float64] // of the whole cluster, as every member applies all writes
-	Ranges                       cluster.Opt[float64] // without our own
+	// These fields are rates per second.
+	Proposals, WrittenBytes      cluster.Opt[float64] // cluster-wide, because every member applies all writes
+	Ranges                       cluster.Opt[float64] // excluding our own probes
 	RangeBusy                    cluster.Opt[float64] // seconds spent on ranges, since etcd 3.6
 	SentBytes, Puts, WatchEvents cluster.Opt[float64]
 
-	// Calls are those of clients by method, such as KV/Put, the most frequent first.
+	// Calls are the client call rates by gRPC method, such as KV/Put, the most frequent first.
 	Calls []cluster.Rate
 
-	SlowRequests cluster.Opt[float64] // how many took more than 100 ms
+	SlowRequests cluster.Opt[float64] // the number of requests that took more than 100 ms
 
-	// These are counts at the end.
+	// These fields are the counts at the end of the period.
 	Pending, Keys, Watchers, SlowWatchers cluster.Opt[float64]
 
-	// These are the seconds that finished operations took.
+	// These fields are the total seconds spent on operations that have finished.
 	Defragmentation, Hashing, Compaction, Snapshot float64
-	Defragmenting, SendingSnapshot                 bool // at the end
+	Defragmenting, SendingSnapshot                 bool // in progress at the end of the period
 }
 
-// counted are the parts of a digest that LoadBetween reads.
+// counted lists the metrics that LoadBetween reads from a digest.
 var counted = []string{
 	cluster.DigestWALFsync, cluster.DigestBackendCommit, cluster.DigestCPU, cluster.DigestGOMAXPROCS,
 	cluster.DigestProposalsCommitted, cluster.DigestProposalsPending, cluster.DigestPuts, cluster.DigestPutBytes,
@@ -105,8 +105,8 @@ func Restarted(before, after cluster.Digest) bool {
 	})
 }
 
-// LoadBetween compares two digests of a member that has not restarted in between. ownRanges
-// is how many reads we sent to it meanwhile.
+// LoadBetween calculates the load from two digests of a member that has not restarted in between. ownRanges
+// is the number of reads that we sent to it during that time.
 func LoadBetween(before, after cluster.Digest, ownRanges float64) Load {
 	period := after.At.Sub(before.At).Seconds()
 	perSecond := func(increase cluster.Opt[float64]) cluster.Opt[float64] {
@@ -135,8 +135,8 @@ func LoadBetween(before, after cluster.Digest, ownRanges float64) Load {
 	l.Ranges = perSecond(cluster.Map(after.Increase(before, cluster.DigestRanges), func(n float64) float64 { return max(n-ownRanges, 0) }))
 	l.Calls = callsBetween(before, after, l.Ranges.Or(0))
 
-	// A release that lacks one of these metrics shows no such operation, and the cause
-	// is then another one, or unknown.
+	// If an etcd release lacks one of these metrics, the operation goes undetected, and the cause is reported
+	// as a different or unknown one.
 	l.Defragmentation = after.HistogramIncrease(before, cluster.DigestDefrag).Sum
 	l.Hashing = after.Increase(before, cluster.DigestHashSeconds).Or(0)
 	l.Compaction = after.Increase(before, cluster.DigestCompactionPauseMillis).Or(0) / 1000
@@ -146,21 +146,21 @@ func LoadBetween(before, after cluster.Digest, ownRanges float64) Load {
 	return l
 }
 
-// Probes summarizes our reads of one kind through one member. Times are in seconds, and mean
-// nothing if Count is 0.
+// Probes summarises our reads of one kind through one member. Latencies are in seconds and are meaningless if
+// Count is 0.
 type Probes struct {
-	Count                 int // that were answered
+	Count                 int // the number of reads that got a response
 	TimedOut              int
 	Min, Median, P90, Max float64
-	// Delayed is how many took at least noticeable longer than the fastest.
+	// Delayed is the number of reads that took at least noticeableDelay longer than the fastest one.
 	Delayed int
 }
 
-// noticeable is a delay that neither scheduling nor garbage collection causes on a host with
+// noticeable is a delay, in seconds, that neither scheduling nor garbage collection causes on a host with
 // spare CPU time.
 const noticeable = 0.020
 
-// ProbesOf summarizes the latencies of answered reads. It sorts them in place.
+// ProbesOf summarises the latencies of the reads that got a response. It sorts latencies in place.
 func ProbesOf(latencies []time.Duration, timedOut int) Probes {
 	p := Probes{Count: len(latencies), TimedOut: timedOut}
 	if p.Count == 0 {
@@ -178,10 +178,10 @@ func ProbesOf(latencies []time.Duration, timedOut int) Probes {
 	return p
 }
 
-// fewProbes is the least number of reads whose minimum or median means something.
+// fewProbes is the number of reads needed for a meaningful minimum or median.
 const fewProbes = 5
 
-// typicalDelay is how much longer than the fastest read the median took; 0 if there were too few.
+// typicalDelay returns how much longer the median read took than the fastest one, or 0 if there were too few reads.
 func (p Probes) typicalDelay() float64 {
 	if p.Count < fewProbes {
 		return 0
@@ -189,26 +189,26 @@ func (p Probes) typicalDelay() float64 {
 	return p.Median - p.Min
 }
 
-// within reports whether there were enough reads, and nine of ten took at most that long.
+// within reports whether there were enough reads, none timed out, and the 90th percentile is at most limit.
 func (p Probes) within(limit float64) bool {
 	return p.Count >= fewProbes && p.TimedOut == 0 && p.P90 <= limit
 }
 
-// delayedFraction is the fraction of the reads that were delayed; 0 without reads.
+// delayedFraction returns the fraction of reads that were delayed, or 0 if there were no reads.
 func (p Probes) delayedFraction() float64 { return float64(p.Delayed) / float64(max(p.Count, 1)) }
 
 // load returns the member's load, in which everything is unknown if its metrics were not read.
 func (m Member) load() Load { return m.Load.Or(Load{}) }
 
-// stopped reports whether the member is down, or was in the period.
+// stopped reports whether the member is down or restarted during the period.
 func (m Member) stopped() bool { return m.Down || m.Restarted }
 
-// paused reports whether a read that needs no peer had to wait for a long time.
+// paused reports whether a serializable read, which involves no peer, timed out or took very long.
 func (m Member) paused() bool {
 	return m.Serializable.TimedOut > 0 || m.Serializable.Max >= cluster.MinStallWait.Seconds()/2
 }
 
-// figure returns a measurement with the member's label in front.
+// figure formats a measurement, prefixed with the member's label.
 func (m Member) figure(format string, args ...any) string {
 	return m.Label + ": " + fmt.Sprintf(format, args...)
 }

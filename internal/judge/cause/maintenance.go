@@ -5,10 +5,10 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// minMaintenance is the least time, in seconds, that operations must take to be a cause.
+// minMaintenance is the minimum duration, in seconds, for maintenance to count as a cause.
 const minMaintenance = 0.25
 
-// defragmenting is a defragmentation that is still running.
+// defragmenting matches a defragmentation that is still running.
 var defragmenting = sign{
 	kind: Maintenance,
 	seen: func(s suspect) bool { return s.load.Defragmenting },
@@ -18,8 +18,8 @@ var defragmenting = sign{
 	},
 }
 
-// longMaintenance is a member that was defragmented, hashed or compacted for long. Each of these
-// holds the lock of the database, whichever program asked for it.
+// longMaintenance matches a member that spent a long time defragmenting, hashing or compacting its database.
+// Each of these operations holds the database lock, whichever program requested it.
 var longMaintenance = sign{
 	kind: Maintenance,
 	seen: func(s suspect) bool {
@@ -37,7 +37,8 @@ var longMaintenance = sign{
 	},
 }
 
-// backup is a snapshot that is sent fast enough to take disk, CPU and network. It holds no lock.
+// backup matches a member that is sending a snapshot fast enough to load its disk, CPU and network. Sending a
+// snapshot holds no lock.
 var backup = sign{
 	kind:   Maintenance,
 	seen:   func(s suspect) bool { return sentSnapshot(s) && s.load.SentBytes.Or(0) >= manyReadBytes },
@@ -48,32 +49,33 @@ var backup = sign{
 	},
 }
 
-// maintained reports whether maintenance held the lock of a member's database.
+// maintained reports whether maintenance held the member's database lock.
 var maintained = anyOf(defragmenting.holds, longMaintenance.holds)
 
-// longestOperation returns the maintenance that took most of the period, and its seconds.
+// longestOperation returns the maintenance operation that took the most time in the period, and its duration
+// in seconds.
 func (l Load) longestOperation() (operation string, took float64) {
 	operation, took = "defragmented", l.Defragmentation
 	if l.Hashing > took {
 		operation, took = "hashing its database", l.Hashing
 	}
 
-	// A compaction pauses for its commits, so it is always long on a slow disk, and with
-	// a process that gets no CPU time. It counts only if it does much work.
+	// A compaction waits for its commits, so it always takes long on a slow disk or in a CPU-starved process.
+	// It counts only if the member is doing substantial work.
 	if l.Compaction > took && !mostlySlow(l.Fsyncs) && l.CPU.Or(0) >= workingCPU {
 		operation, took = "compacting its history", l.Compaction
 	}
 	return operation, took
 }
 
-// nothingWaited reports whether the member served us and its clients quickly all the time.
+// nothingWaited reports whether the member served both our probes and its clients quickly throughout the period.
 func nothingWaited(s suspect) bool {
 	quick := func(p Probes) bool { return p.within(slowRequest) && p.Max <= slowRequest }
 	return quick(s.Serializable) && quick(s.Linearizable) && s.load.SlowRequests == cluster.Known(0.0) && s.load.longestSync() < spike
 }
 
-// outlastsMaintenance reports whether the trouble took far longer than the operation: as one
-// long stall, or as reads that are slow most of the time.
+// outlastsMaintenance reports whether the slowness lasted far longer than the maintenance operation, either
+// as one long stall or as reads that were slow most of the time.
 func outlastsMaintenance(s suspect) bool {
 	_, took := s.load.longestOperation()
 	longestWait := max(s.Serializable.Max, s.load.Fsyncs.Longest())

@@ -8,11 +8,11 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// slowRoundTrip is the least delay, in seconds, for which the network is blamed. Members in
-// different zones of a region are a few milliseconds apart.
+// slowRoundTrip is the minimum delay, in seconds, for which the network is blamed. Members in different zones
+// of a region are a few milliseconds apart.
 const slowRoundTrip = 0.030
 
-// cutOff is a member that answers, but has lost the leader.
+// cutOff matches a member that is responding but has lost contact with the leader.
 var cutOff = sign{
 	kind:    Network,
 	seen:    func(s suspect) bool { return s.Isolated },
@@ -33,7 +33,7 @@ var cutOff = sign{
 	},
 }
 
-// distantQuorum is a leader that is far from most of its peers.
+// distantQuorum matches a leader with high network latency to most of its peers.
 var distantQuorum = sign{
 	kind:   Network,
 	seen:   func(s suspect) bool { return s.Leader && waitsForPeers(s) },
@@ -47,7 +47,7 @@ var distantQuorum = sign{
 	},
 }
 
-// distantFollower is a member that is far from the leader.
+// distantFollower matches a follower with high network latency to the leader.
 var distantFollower = sign{
 	kind:   Network,
 	seen:   func(s suspect) bool { return !s.Leader && waitsForPeers(s) },
@@ -58,8 +58,8 @@ var distantFollower = sign{
 	},
 }
 
-// distantFromMonitor is a member all of whose reads are slow, and about equally so. A busy machine
-// delays them by very different times.
+// distantFromMonitor matches high network latency between etcd-monitor and a member: all reads are slow by
+// about the same amount. On a busy machine, the delays would vary widely.
 var distantFromMonitor = sign{
 	kind: Network,
 	seen: func(s suspect) bool {
@@ -76,29 +76,31 @@ var distantFromMonitor = sign{
 	},
 }
 
-// impaired reports whether a member has a trouble of its own that delays it as a network would.
+// impaired reports whether a member has a local problem that causes the same delays as a slow network.
 var impaired = anyOf(suspect.stopped, maintained, diskHoldsUp, servesLargeReads, starvedProcess.holds, saturatedCPU.seen, queuesForCPU)
 
-// mayBeImpaired also holds if the measurements cannot clear the member's disk and process.
+// mayBeImpaired is like impaired, but is also true if the measurements cannot rule out a disk or CPU problem.
 var mayBeImpaired = anyOf(impaired, diskUnmeasured, suspect.starved, suspect.paused)
 
 func diskUnmeasured(s suspect) bool { return !s.load.FsyncBusy.OK }
 
-// waitsForPeers compares the fastest reads of both kinds. A linearizable read is a serializable one plus a
-// round trip between the leader and a quorum. A queue delays some reads, and distance delays all of them.
+// waitsForPeers reports whether reads are slow because of the round trip between the leader and a quorum,
+// which only linearizable reads need. It compares the fastest read of each kind, because a queue delays only
+// some reads while network latency delays all of them.
 func waitsForPeers(s suspect) bool { return s.peerDelay() >= slowRoundTrip && s.cluster.readsAreSlow() }
 
-// waitsUnevenly reports whether reads stand in a queue. Distance costs at most two round trips: that
-// of the read before, and its own.
+// waitsUnevenly reports whether read latencies vary enough to indicate a queue. Network latency costs a read
+// at most two round trips: the previous read's and its own.
 func waitsUnevenly(s suspect) bool { return s.Linearizable.Median > 3*s.Linearizable.Min }
 
-// leaderWaitsToo matters because every linearizable read passes the leader.
+// leaderWaitsToo reports whether the leader is slow to reach a quorum. That delays linearizable reads on
+// every member, because they all go through the leader.
 func leaderWaitsToo(s suspect) bool {
 	return slices.ContainsFunc(s.others(), func(m Member) bool { return m.Leader && m.peerDelay() >= slowRoundTrip })
 }
 
-// raftMayBeBusy reports whether anything but the network can delay the leader's round trip to a quorum.
-// Excluding that takes the members' own metrics: without them, slow disks look the same.
+// raftMayBeBusy reports whether anything other than the network could be delaying the leader's round trip to
+// a quorum. Ruling that out requires the members' metrics, without which slow disks look like a slow network.
 func raftMayBeBusy(s suspect) bool {
 	idle, leader := 0, false
 	for _, m := range s.cluster.Members {
@@ -110,17 +112,18 @@ func raftMayBeBusy(s suspect) bool {
 	return !leader || idle < cluster.QuorumSize(s.cluster.voters()) || manyProposals(s) || writesQueue(s)
 }
 
-// writesQueue reports whether messages between members may wait behind writes, also if those are too few for
-// a flood. Distance delays a write by at most three round trips.
+// writesQueue reports whether raft messages may be queuing behind writes, even if the writes are too few to
+// count as a flood. Network latency alone delays a write by at most three round trips.
 func writesQueue(s suspect) bool {
 	return s.cluster.writeSource().load().WrittenBytes.Or(0) >= manyWrittenBytes/5 || s.cluster.queueOutlasts(4)
 }
 
-// noLeaderAnywhere matters because a vote has to be synced, so stalled disks prevent an election just
-// as a partition does. No metric clears them: a sync is only counted once it has ended.
+// noLeaderAnywhere reports whether the cluster has no leader. Votes must be synced to disk, so stalled disks
+// prevent an election just as a partition does. Metrics cannot rule out a stalled disk, because a sync is
+// counted only when it finishes.
 func noLeaderAnywhere(s suspect) bool { return !s.cluster.hasLeader() }
 
-// isolated returns the members that have lost the leader although their disk and their process work.
+// isolated returns the labels of the members that have no leader although their disk and process are healthy.
 func (e Evidence) isolated() (labels []string) {
 	for _, m := range e.Members {
 		if m.Isolated && !mayBeImpaired(e.suspect(m)) {
@@ -141,14 +144,14 @@ func (m Member) fastestRead() float64 {
 	return min(m.Serializable.Min, m.Linearizable.Min)
 }
 
-// readsAreSlow reports whether most reads through some member exceed the limit. Distance never
-// changes, so it explains nothing else.
+// readsAreSlow reports whether the median read through any member exceeds the limit. Network latency is
+// constant, so it cannot explain any other symptom.
 func (e Evidence) readsAreSlow() bool {
 	return slices.ContainsFunc(e.Members, func(m Member) bool { return m.Linearizable.Count > 0 && m.Linearizable.Median > e.Limits.Read })
 }
 
-// peerDelay is how much longer the fastest linearizable read took than the fastest serializable one.
-// It is 0 if there were too few.
+// peerDelay returns how much longer the fastest linearizable read took than the fastest serializable one, or
+// 0 if there were too few reads.
 func (m Member) peerDelay() float64 {
 	if m.Serializable.Count < fewProbes || m.Linearizable.Count < fewProbes-2 {
 		return 0

@@ -7,23 +7,25 @@ import (
 )
 
 const (
-	// manyReadBytes a second are far above those of a large Kubernetes cluster at rest.
+	// manyReadBytes is a read rate, in bytes per second, far above that of a large Kubernetes cluster at rest.
 	manyReadBytes = 5 << 20
-	// largeResponse and longRead describe an average read. Reading one key takes microseconds.
+	// largeResponse (bytes) and longRead (seconds) are thresholds for the average read. Reading one key takes
+	// microseconds.
 	largeResponse = 100 << 10
 	longRead      = 0.010
-	// manyKeys is the least that a read must visit to take that long without a large response.
+	// manyKeys is the minimum number of keys that a read must visit to take longRead without a large response.
 	manyKeys = 1000
 	// slowRequest is the time, in seconds, from which etcd counts a request as slow.
 	slowRequest = 0.100
-	// someReads is a count that is not noise: a few of our own are under way whenever the counter is read.
+	// someReads is the minimum number of reads that is not just noise. A few of our own probes are in flight
+	// whenever the counter is scraped.
 	someReads = 3
 )
 
-// Slow requests do not prove large reads, because any fault makes small reads slow too. It takes work,
-// which shows as bytes or as time.
+// Slow requests alone are not evidence of large reads, because any fault slows down small reads too. The
+// patterns below require evidence of actual work, measured in bytes or in time.
 
-// largeResponses is a member that returns many bytes for each read.
+// largeResponses matches a member that returns many bytes per read.
 var largeResponses = sign{
 	kind: LargeReads,
 	seen: func(s suspect) bool {
@@ -37,7 +39,7 @@ var largeResponses = sign{
 	},
 }
 
-// longReads is a member that spends its time in reads, which it measures since etcd 3.6.
+// longReads matches a member that spends much of its time serving reads. The metric for that exists since etcd 3.6.
 var longReads = sign{
 	kind: LargeReads,
 	seen: func(s suspect) bool {
@@ -69,7 +71,7 @@ var costlyReads = sign{
 
 var (
 	servesLargeReads = anyOf(largeResponses.holds, longReads.holds, costlyReads.holds)
-	// hasOtherWork is what takes CPU time, and makes small reads wait for it.
+	// hasOtherWork reports whether the member is spending CPU time on other work, which makes small reads wait.
 	hasOtherWork = anyOf(maintained, sentSnapshot, manyProposals, sendsManyEvents, checksPasswords, listsLeases)
 )
 
@@ -79,8 +81,9 @@ func holdsFewKeys(s suspect) bool { return s.load.Keys.Or(manyKeys) < manyKeys }
 
 func smallReadsTakeAsLong(s suspect) bool { return s.Serializable.typicalDelay() >= s.load.meanRead() }
 
-// worksAlone reports whether a member uses far more CPU time than the others. Writes cost all members
-// about the same, and a read only the one that serves it. Of a single member, that cannot be seen.
+// worksAlone reports whether a member uses far more CPU time than another member. Writes cost all members
+// about the same, while a read costs only the member that serves it. A single-member cluster allows no
+// comparison, so a fixed threshold is used.
 func worksAlone(s suspect) bool {
 	cpu := s.load.CPU.Or(0)
 	if s.alone() {
@@ -92,15 +95,15 @@ func worksAlone(s suspect) bool {
 	})
 }
 
-// replaysHistory reports whether watchers get more events than the writes of the period make. The size
-// of those events is unknown.
+// replaysHistory reports whether watchers are receiving more events than the period's writes can account for.
+// The size of those older events is unknown.
 func replaysHistory(s suspect) bool {
 	l := s.load
 	writes := max(l.Puts.Or(0), l.Proposals.Or(0))
 	return l.SlowWatchers.Or(0) > 0 || l.WatchEvents.Or(0) > writes*max(l.Watchers.Or(0), 1)
 }
 
-// meanRead is the seconds that a read of a client took; 0 if there were none.
+// meanRead returns the average duration of a client read in seconds, or 0 if there were none.
 func (l Load) meanRead() float64 {
 	if l.Ranges.Or(0) == 0 {
 		return 0
@@ -108,8 +111,8 @@ func (l Load) meanRead() float64 {
 	return l.RangeBusy.Or(0) / l.Ranges.Or(0)
 }
 
-// readBytes estimates the bytes a second that a member returns for reads. etcd counts them together with
-// the events of watches and the responses to writes, each of which may carry the previous value too.
+// readBytes estimates the bytes per second that a member returns for reads. etcd's counter also includes
+// watch events and write responses, each of which may carry the previous value too.
 func (l Load) readBytes() float64 {
 	others := l.WrittenBytes.Or(0)
 	if puts := l.Puts.Or(0); puts > 0 {

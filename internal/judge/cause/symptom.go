@@ -9,8 +9,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// Judge explains the period that ended at that time. It returns false if the cluster was not slow,
-// did not stall and kept its leader: however high a load is, it needs no explanation then.
+// Judge explains the period that ended at the given time. It returns false if the cluster was not slow, did
+// not stall and kept its leader, because a high load alone needs no explanation.
 func Judge(e Evidence, at time.Time) (Verdict, bool) {
 	symptom := e.symptom()
 	if symptom == "" {
@@ -19,11 +19,12 @@ func Judge(e Evidence, at time.Time) (Verdict, bool) {
 	return Explain(e, symptom, at), true
 }
 
-// Explain is Judge for a symptom that the caller has noticed.
+// Explain is like Judge, but explains a symptom that the caller has already detected.
 func Explain(e Evidence, symptom string, at time.Time) Verdict {
 	found := Find(e)
 
-	// A busy cluster is also busy during a planned restart or a transfer of the leadership.
+	// Load does not explain this election: a busy cluster stays busy during a planned restart or a leadership
+	// transfer.
 	if e.Election && (e.slowness() == "" || slices.ContainsFunc(e.Members, Member.stopped)) {
 		found = slices.DeleteFunc(found, func(f Finding) bool { return f.Kind == Writes || f.Kind == LargeReads })
 	}
@@ -34,7 +35,7 @@ func Explain(e Evidence, symptom string, at time.Time) Verdict {
 	return Verdict{At: at, Symptom: symptom, Findings: found}
 }
 
-// OfStall explains a stall that is too long ago for any other evidence.
+// OfStall explains a stall that happened too long ago for any other evidence to be available.
 func OfStall(member string, s cluster.Stall, symptom string) Verdict {
 	f := Finding{
 		Kind: Unknown, Member: member, Figures: []string{member + ": " + cluster.StallEffects(s) + "."},
@@ -47,11 +48,11 @@ func OfStall(member string, s cluster.Stall, symptom string) Verdict {
 	return Verdict{At: s.Ended, Symptom: symptom, Findings: []Finding{f}}
 }
 
-// manySlowRequests is how many requests of more than 100 ms make a period a slow one. Every
-// Kubernetes cluster has one now and then.
+// manySlowRequests is the number of requests over 100 ms at which a period counts as slow. Every Kubernetes
+// cluster has an occasional slow request.
 const manySlowRequests = 5
 
-// symptom describes the worst that clients have noticed; "" if there is nothing.
+// symptom describes the most serious problem visible to clients, or returns "" if there is none.
 func (e Evidence) symptom() string {
 	for _, m := range e.Members {
 		if m.Isolated {
@@ -64,12 +65,12 @@ func (e Evidence) symptom() string {
 	return e.slowness()
 }
 
-// slowness describes the slowest member; "" if none is slow.
+// slowness describes the slowest member, or returns "" if no member is slow.
 func (e Evidence) slowness() string {
 	for _, m := range worstFirst(e.Members, func(m Member) float64 { return m.Linearizable.P90 }) {
 		p, l := m.Linearizable, m.load()
 		switch {
-		case m.Down && !m.Load.OK, m.Restarted: // It is not slow, and has a reason of its own.
+		case m.Down && !m.Load.OK, m.Restarted: // A member that is down or has restarted does not count as slow.
 		case p.TimedOut+m.Serializable.TimedOut > 0:
 			return fmt.Sprintf("Reads through member %s timed out.", m.Label)
 		case e.Limits.Read > 0 && p.Count >= fewProbes && p.P90 > e.Limits.Read:
@@ -89,7 +90,8 @@ func (e Evidence) slowness() string {
 	return ""
 }
 
-// unknownCause says why the evidence shows no cause, and what would. Its figures show what stands out.
+// unknownCause returns a finding that explains why the cause is unknown and what would reveal it. Its figures
+// list each member's load and sync times.
 func unknownCause(e Evidence) Finding {
 	f := Finding{Kind: Unknown}
 	labels := func(is func(Member) bool) (all []string) {

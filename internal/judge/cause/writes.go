@@ -9,7 +9,7 @@ import (
 )
 
 const (
-	// These loads a second are far above those of a large Kubernetes cluster at rest.
+	// These per-second rates are far above those of a large Kubernetes cluster at rest.
 	manyWrites       = 1000
 	manyWrittenBytes = 5 << 20
 
@@ -17,7 +17,8 @@ const (
 	manyPending = 100
 )
 
-// writeFlood is too many writes. Every member applies all of them, so no member is to blame.
+// writeFlood matches a cluster that is overloaded with writes. Every member applies all writes, so no single
+// member is blamed.
 var writeFlood = sign{
 	kind:   Writes,
 	seen:   manyProposals,
@@ -44,18 +45,19 @@ var writeFlood = sign{
 
 var flooded = writeFlood.holds
 
-// manyProposals reports whether very much goes through raft, or more than a small machine can take.
+// manyProposals reports whether the raft traffic is very high, or is building up a long queue, as it can on a
+// small machine.
 func manyProposals(s suspect) bool {
 	l := s.cluster.writeSource().load()
 	return l.writes() >= manyWrites || l.WrittenBytes.Or(0) >= manyWrittenBytes || s.cluster.longQueue()
 }
 
-// longQueue reports whether writes wait for each other. They also queue up behind a slow disk or network,
-// but then each waits for only a few syncs or round trips.
+// longQueue reports whether writes are waiting for other writes. Writes also queue behind a slow disk or
+// network, but each then waits for only a few syncs or round trips.
 func (e Evidence) longQueue() bool { return e.queueOutlasts(10) }
 
-// queueOutlasts reports whether many writes wait for longer than so many of the slowest steps take. The time
-// in a queue is its length divided by its rate.
+// queueOutlasts reports whether many writes are pending and wait for at least the given multiple of
+// slowestStep. The waiting time is the queue length divided by the commit rate.
 func (e Evidence) queueOutlasts(steps float64) bool {
 	pending, rate := 0.0, e.writeSource().load().Proposals.Or(0)
 	for _, m := range e.Members {
@@ -64,7 +66,7 @@ func (e Evidence) queueOutlasts(steps float64) bool {
 	return pending >= manyPending && rate >= manyWrites/10 && pending/rate >= steps*e.slowestStep()
 }
 
-// slowestStep is the seconds of a round trip to a quorum or of a WAL fsync, whichever takes longest.
+// slowestStep returns the duration, in seconds, of a round trip to a quorum or of a WAL fsync, whichever is longer.
 func (e Evidence) slowestStep() float64 {
 	slowest := e.writeSource().Linearizable.Min
 	for _, m := range e.Members {
@@ -73,7 +75,8 @@ func (e Evidence) slowestStep() float64 {
 	return slowest
 }
 
-// mostProposalsWriteNoKey reports whether raft is busy with something else, such as leases or logins.
+// mostProposalsWriteNoKey reports whether most proposals are something other than key writes, such as leases
+// or logins.
 func mostProposalsWriteNoKey(s suspect) bool {
 	source := s.cluster.writeSource().load()
 	others := 0.0
@@ -85,21 +88,22 @@ func mostProposalsWriteNoKey(s suspect) bool {
 	return small && source.Puts.OK && max(source.Puts.Or(0), others) < source.Proposals.Or(0)/2
 }
 
-// someMemberKeepsUp reports whether a member applies all those writes without delaying anything.
+// someMemberKeepsUp reports whether any member is applying all the writes without delaying its requests.
 func someMemberKeepsUp(s suspect) bool {
 	return !s.cluster.longQueue() && slices.ContainsFunc(s.cluster.Members, func(m Member) bool {
 		return m.Linearizable.within(m.Serializable.Min+noticeable) && m.load().SlowRequests == cluster.Known(0.0)
 	})
 }
 
-// writesWaitForASlowStep reports whether small writes would be slow at any rate.
+// writesWaitForASlowStep reports whether fsyncs or round trips are so slow that small writes would be slow at
+// any rate.
 func writesWaitForASlowStep(s suspect) bool {
 	small := s.cluster.writeSource().load().WrittenBytes.Or(0) < manyWrittenBytes
 	return small && s.cluster.slowestStep() >= slowRoundTrip && !s.cluster.longQueue()
 }
 
-// writeSource returns the member whose metrics show the writes best. One that catches up applies
-// faster than clients write, so that is the leader if possible.
+// writeSource returns the member whose metrics best reflect the write rate. It prefers the leader, because a
+// member that is catching up applies entries faster than clients write them.
 func (e Evidence) writeSource() (source Member) {
 	for _, m := range e.Members {
 		if m.Load.OK && (!source.Load.OK || m.Leader) {
@@ -109,5 +113,6 @@ func (e Evidence) writeSource() (source Member) {
 	return source
 }
 
-// writes counts each put of a transaction, which is one proposal.
+// writes returns the writes per second. It counts each put in a transaction, although the transaction is a
+// single proposal.
 func (l Load) writes() float64 { return max(l.Proposals.Or(0), l.Puts.Or(0)) }

@@ -12,13 +12,13 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
-// SaveBackup is the command of ctl that precedes a deletion or a compaction. It names a directory, in which each
-// backup gets a new name, so that repeating it never overwrites the only copy of what was deleted. It checks the
-// hash but skips the test restore, for which a tight disk or a pod may have no room.
+// SaveBackup is the ctl command to run before a deletion or a compaction. It saves into a directory, where
+// each backup gets a new name, so repeating it never overwrites the only copy of the deleted data. It
+// verifies the hash but skips the test restore, for which a nearly full disk or a pod may have no room.
 const SaveBackup = "snapshot save --no-proof etcd-backups/"
 
-// QuotaFlag returns the flag of ctl repair nospace, after a space, that passes on the quota which
-// the user gave. It is "" if no member needs it.
+// QuotaFlag returns the flag, with a leading space, that passes a user-configured quota on to ctl repair
+// nospace. It returns "" if no member's quota came from the configuration.
 func QuotaFlag(quotas map[cluster.ID]cluster.Quota) string {
 	for _, q := range quotas {
 		if q.Source == cluster.QuotaFromConfig {
@@ -28,7 +28,7 @@ func QuotaFlag(quotas map[cluster.ID]cluster.Quota) string {
 	return ""
 }
 
-// Usage describes the size of the database, as a sentence without its period.
+// Usage describes the database's size and quota in a sentence with no final full stop.
 func (d Database) Usage() string {
 	role := ""
 	if d.Learner {
@@ -41,8 +41,9 @@ func (d Database) Usage() string {
 	return text
 }
 
-// ShrinkLearner says how to defragment a learner, which rejects that request. etcdutl writes a
-// new file, which etcd could not open if it stayed root's. It removes that file itself if it fails.
+// ShrinkLearner returns the step that defragments a learner offline, because a running learner rejects the
+// request. etcdutl writes a new file, which etcd could not open if root still owned it. If etcdutl fails, it
+// removes that file itself.
 func ShrinkLearner(d Database, site platform.Site) display.Step {
 	text := d.Usage() + ", and etcd cannot defragment a running learner. The cluster works without the learner. " +
 		"Run this on its host, with its data directory in place of " + site.Data() + ":"
@@ -58,7 +59,8 @@ func ShrinkLearner(d Database, site platform.Site) display.Step {
 	})
 }
 
-// RaiseQuota says how to give a member the quota of the others. It names the flag, for [host.Style.Rewrite].
+// RaiseQuota returns the step that raises a member's quota to the largest in the cluster. The text uses the
+// flag name, for [host.Style.Rewrite] to convert.
 func (s Survey) RaiseQuota(d Database, site platform.Site, style host.Style) display.Step {
 	other := s.Largest()
 	flag, has := fmt.Sprintf("%.0f", other.Quota), display.Bytes(other.Quota)
@@ -71,7 +73,8 @@ func (s Survey) RaiseQuota(d Database, site platform.Site, style host.Style) dis
 	return site.Do(strings.TrimSpace(text)+" Restart the member while the others are healthy:", platform.Site.Restart)
 }
 
-// Returning says what to expect of a member that is down while the alarm is disarmed.
+// Returning returns a warning that a member which is down while the alarm is disarmed may raise it again when
+// it comes back.
 func Returning(m *cluster.Member) string {
 	return m.Label + " is down, so its database will not shrink. If that database is full, " +
 		"the member will raise the alarm again when it comes back."

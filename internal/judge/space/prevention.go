@@ -11,7 +11,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
-// Compactors is the evidence on what compacts a cluster regularly. Its advice names flags, for [host.Style.Rewrite].
+// Compactors holds the evidence about what, if anything, compacts a cluster regularly. Its advice uses flag
+// names, for [host.Style.Rewrite] to convert.
 type Compactors struct {
 	Now        time.Time
 	Kubernetes cluster.Opt[bool]
@@ -19,7 +20,7 @@ type Compactors struct {
 	Local      *host.Member // nil unless a member was found on this host
 }
 
-// Prevention says what keeps the database from filling up again.
+// Prevention returns advice on how to keep the database from filling up again.
 func (c Compactors) Prevention() string {
 	const (
 		goal  = "To keep the database from filling up again, "
@@ -42,8 +43,8 @@ func (c Compactors) Prevention() string {
 	return goal + c.TurnOn() + " The quota must hold the keys and up to two hours of history."
 }
 
-// TurnOn returns the end of a sentence that says how to make etcd compact itself. It includes the mode, because a
-// configuration file has no default for that in etcd 3.5.
+// TurnOn returns a clause that explains how to enable automatic compaction. It includes the mode, because
+// etcd 3.5 has no default mode when it reads a configuration file.
 func (c Compactors) TurnOn() string {
 	unless := "a client compacts or needs the whole history"
 	if !c.Kubernetes.OK {
@@ -57,7 +58,8 @@ func (c Compactors) TurnOn() string {
 		"set --auto-compaction-mode=periodic and --auto-compaction-retention=1h on every member, and restart one member at a time."
 }
 
-// Retention returns the retention with which the local member is running, and whether that makes it compact.
+// Retention returns the local member's effective auto-compaction-retention setting, and whether it enables
+// compaction.
 func (c Compactors) Retention() (_ host.Setting, compacts cluster.Opt[bool]) {
 	if !c.Local.SettingsKnown() {
 		return host.Setting{}, compacts
@@ -68,10 +70,10 @@ func (c Compactors) Retention() (_ host.Setting, compacts cluster.Opt[bool]) {
 		return retention, compacts
 	}
 	if written := c.Local.Settings.Get(retention.Name); written.Value == retention.Value {
-		retention = written // It has the line to edit.
+		retention = written // This copy points to the line that the user must edit.
 	}
 
-	// The value is either a number or a duration, and the other result is 0.
+	// The value is either a number or a duration. The parser that does not apply returns 0.
 	number, _ := strconv.Atoi(retention.Value.String())
 	period, _ := time.ParseDuration(retention.Value.String())
 	lacksMode := c.Local.Minor() == "3.5" && retention.Form == host.Key && c.Local.InUse().Get("auto-compaction-mode").Value.Absent()

@@ -1,5 +1,5 @@
-// Package space finds out why a database is near its quota, and describes what frees it. It makes
-// no requests. Operations and diagnoses both use it, so that their advice is the same.
+// Package space determines why a database is near its quota and how to free space. It makes no requests. Both
+// operations and diagnoses use it, so that they give the same advice.
 package space
 
 import (
@@ -12,17 +12,18 @@ import (
 const (
 	// Full is the fraction of its quota above which a database would soon raise NOSPACE again.
 	Full = 0.95
-	// ample is the fraction up to which it is not worth an outage, or the history, to shrink it.
+	// ample is the fraction of the quota up to which shrinking a database is not worth an outage or the loss
+	// of history.
 	ample = 0.5
-	// tiny is the size in bytes up to which a file is assumed to be below a quota that is unknown.
+	// tiny is the size in bytes up to which a database is assumed to be below its quota if the quota is unknown.
 	tiny = 1 << 20
 )
 
-// Database is that of a member which reports its size. Sizes are in bytes.
+// Database is the database of a member that reports its size. Sizes are in bytes.
 type Database struct {
 	*cluster.Member
 
-	Size  float64 // of the file, which is what etcd compares with the quota
+	Size  float64 // the file size, which etcd compares with the quota
 	Quota float64 // 0 if it is unknown, +Inf if there is none
 }
 
@@ -32,16 +33,16 @@ func (d Database) Full() bool { return d.Quota > 0 && d.Size > Full*d.Quota }
 // Ample reports whether the file is known to be far below the quota.
 func (d Database) Ample() bool { return d.Quota > 0 && d.Size <= ample*d.Quota }
 
-// Survey has the members that have a database.
+// Survey groups the started members of a cluster by what is known about their database size.
 type Survey struct {
 	Databases []Database
-	// Down are the members that have stopped answering. They raise no alarm until they are back.
+	// Down lists the members that have stopped responding. They cannot raise an alarm until they are back.
 	Down []*cluster.Member
-	// Unknown are those that may be running, but whose size is not known.
+	// Unknown lists the members that may be running but whose database size is unknown.
 	Unknown []*cluster.Member
 }
 
-// Of sorts the members of a cluster. quotas has those that are known.
+// Of builds the Survey for a cluster. quotas contains the quotas that are known.
 func Of(v *cluster.Verdict, quotas map[cluster.ID]cluster.Quota) Survey {
 	var s Survey
 	for i := range v.Members {
@@ -60,24 +61,23 @@ func Of(v *cluster.Verdict, quotas map[cluster.ID]cluster.Quota) Survey {
 	return s
 }
 
-// Ample reports whether all members that may be running are known to have much space. An alarm
-// has then outlived its cause: its member was removed or shrunk, or got a larger quota.
+// Ample reports whether every member that may be running is known to have plenty of space. If so, any NOSPACE
+// alarm is stale: the member that raised it has been removed, shrunk or given a larger quota.
 func (s Survey) Ample() bool {
 	tight := slices.ContainsFunc(s.Databases, func(d Database) bool { return !d.Ample() })
 	return len(s.Databases) > 0 && len(s.Unknown) == 0 && !tight
 }
 
-// Tight reports whether a small write may raise the alarm NOSPACE: a file is near its quota, or
-// that cannot be ruled out. etcd checks the quota only before a write, so a file can be beyond it
-// without an alarm.
+// Tight reports whether a small write could raise the NOSPACE alarm, because a database is or may be near its
+// quota. etcd checks the quota only before a write, so a database can exceed it without an alarm.
 func (s Survey) Tight() bool {
 	tight := func(d Database) bool { return d.Full() || d.Quota == 0 && d.Size > tiny }
 	return len(s.Unknown) > 0 || slices.ContainsFunc(s.Databases, tight)
 }
 
-// Data returns how many bytes the keys and their history take at most. All members store the
-// same, so the lowest figure of those that have caught up is the best. etcd counts what a
-// compaction has freed as in use until the next writes, or until a defragmentation.
+// Data returns an upper bound, in bytes, for the size of the keys and their history. All members store the
+// same data, so the lowest value among up-to-date members is the most accurate. etcd reports space freed by a
+// compaction as in use until the next writes or a defragmentation.
 func (s Survey) Data() cluster.Opt[float64] {
 	least := math.Inf(1)
 	for _, d := range s.Databases {
@@ -91,7 +91,7 @@ func (s Survey) Data() cluster.Opt[float64] {
 	return cluster.Known(least)
 }
 
-// Largest returns the database with the largest quota. There must be one.
+// Largest returns the database with the largest quota. s.Databases must not be empty.
 func (s Survey) Largest() Database {
 	largest := s.Databases[0]
 	for _, d := range s.Databases {
@@ -102,17 +102,17 @@ func (s Survey) Largest() Database {
 	return largest
 }
 
-// Cause is why a database is full.
+// Cause is the reason why a database is full.
 type Cause int
 
-// The causes, each with what ends it.
+// The causes of a full database, each with its remedy.
 const (
-	FreePages  Cause = iota // a defragmentation
-	SmallQuota              // the quota that other members have
-	Data                    // a compaction if it is history, otherwise only a deletion or a larger quota
+	FreePages  Cause = iota // fixed by a defragmentation
+	SmallQuota              // fixed by raising the quota to that of the other members
+	Data                    // fixed by a compaction if it is history, otherwise by deleting keys or raising the quota
 )
 
-// Cause returns why one of the databases is full.
+// Cause returns the reason why d is full.
 func (s Survey) Cause(d Database) Cause {
 	switch data := s.Data().Or(d.Size); {
 	case data <= Full*d.Quota:
