@@ -180,8 +180,8 @@ func (s foreignDirectory) ctl(args ...string) (errs string) {
 	return errs
 }
 
-// TestGuest checks that another tool's view of its backups is unchanged after ctl has read or checked them.
-func TestGuest(t *testing.T) {
+// TestGuestChecksAreInvisibleToOtherBackupTools checks that another tool's view of its backups is unchanged after ctl has read or checked them.
+func TestGuestChecksAreInvisibleToOtherBackupTools(t *testing.T) {
 	suite.Integration(t)
 	ours := filepath.Join(savedBackup(t), "a.db")
 	snapshot, err := os.ReadFile(ours)
@@ -277,7 +277,7 @@ func testEarlierRecords(t *testing.T, s foreignDirectory, record []byte) {
 }
 
 // The runbooks advise saving a backup next to the other tool's backups.
-func TestSaveAsGuest(t *testing.T) {
+func TestSaveAsGuestHidesRecordsFromK3s(t *testing.T) {
 	suite.Integration(t)
 	c, server := etcdtest.New(t, etcdtest.Options{Members: 1}), s3test.Start(t, "etcd")
 	local := filepath.Join(t.TempDir(), "snapshots")
@@ -299,7 +299,7 @@ func TestSaveAsGuest(t *testing.T) {
 }
 
 // A file that etcd-monitor did not write is never moved, whatever its name.
-func TestGuestLeavesOtherFiles(t *testing.T) {
+func TestGuestCheckLeavesUnrelatedFilesAlone(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	snapshot, err := os.ReadFile(filepath.Join(savedBackup(t), "a.db"))

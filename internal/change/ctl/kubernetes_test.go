@@ -92,7 +92,7 @@ func TestCensusAndRestoreAgreeOnKubernetes(t *testing.T) {
 
 // If a packed backup cannot be unpacked, restore warns, and prints the commands that are safe for
 // Kubernetes.
-func TestKubernetesIsUnknown(t *testing.T) {
+func TestKubernetesIsAssumedIfDetectionFails(t *testing.T) {
 	suite.Integration(t)
 	file := filepath.Join(savedBackup(t), "a.db")
 	etcdtest.OK(t, suite.Command(t, "gzip", file).Run())

@@ -67,7 +67,7 @@ func TestCompressedBackupStaysVerifiedIfIntact(t *testing.T) {
 }
 
 // Command lines for etcdctl and etcdutl either fail, or warn that nothing was restored.
-func TestRestoreOnlyPrints(t *testing.T) {
+func TestRestoreOnlyPrintsCommands(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	dir := savedBackup(t)

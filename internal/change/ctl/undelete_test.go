@@ -398,7 +398,7 @@ func (c cancelling) Write(text []byte) (int, error) {
 	return c.Writer.Write(text)
 }
 
-func TestUndeleteInterrupted(t *testing.T) {
+func TestUndeleteCanResumeAfterInterruption(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	l := newUndeleteLab(t, etcdtest.Options{Members: 1})

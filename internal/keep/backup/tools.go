@@ -11,7 +11,7 @@ import (
 )
 
 // A tool is another program that lists, dates and prunes backups by rules of its own. What we
-// write near its backups must escape those rules; TestGuest has them in full.
+// write near its backups must escape those rules; TestGuestChecksAreInvisibleToOtherBackupTools has them in full.
 type tool struct {
 	name string
 	// backup matches the path of one of its backups.
