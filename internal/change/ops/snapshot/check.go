@@ -9,12 +9,12 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 )
 
-// Check tests an existing backup by restoring it, and returns its updated record. It
-// may be compressed or in an archive, and is then unpacked below work.
-// If the test fails, the record says that the backup is not proven, and otherwise
-// still describes the backup as it was taken. If there is no space for the test, an
-// earlier one still counts. If there was no record, the time of the backup is that of
-// the file.
+// Check tests an existing backup by restoring it, and returns its updated record. A compressed or archived
+// backup is first unpacked under the directory work.
+//
+// If the test fails, the record's ProvenAt is cleared, but the record still describes the backup as it was
+// taken. If there is not enough space for the test, the result of an earlier test is kept. If the backup had
+// no record, the file's time is used as the backup time.
 func Check(ctx context.Context, file, work string, minFree int64) (backup.Record, error) {
 	r, err := backup.Describe(ctx, file)
 	if err != nil {
@@ -28,7 +28,7 @@ func Check(ctx context.Context, file, work string, minFree int64) (backup.Record
 		return r, err
 	}
 
-	for r.Replaces != nil && r.SHA256 != c.SHA256 { // processes died before they replaced the file
+	for r.Replaces != nil && r.SHA256 != c.SHA256 { // earlier saves died before replacing the file
 		r = *r.Replaces
 		proven, r.ProvenAt = r.ProvenAt, time.Time{}
 	}

@@ -16,11 +16,11 @@ import (
 
 // Contents describes the backup in a file.
 type Contents struct {
-	Size    int64          // of the file, in bytes
-	SHA256  string         // of the file, as sha256sum prints it
+	Size    int64          // the file size, in bytes
+	SHA256  string         // the file's checksum, as sha256sum prints it
 	Packing []backup.Layer // empty if it is neither compressed nor an archive
-	// Copied is true if it is no snapshot, but a database file copied from a data directory. It
-	// has no hash, so damage may stay unnoticed.
+	// Copied is true if the file is a database copied from a data directory rather than a snapshot. Such a
+	// file has no hash, so damage may go unnoticed.
 	Copied bool
 
 	tail           string // see [backup.Record]
@@ -34,11 +34,12 @@ func (c Contents) UnpackedSize() int64 { return c.unpacked }
 // UnpackedSHA256 returns what sha256sum prints for the file once it is unpacked.
 func (c Contents) UnpackedSHA256() string { return c.unpackedSHA256 }
 
-// DescribedBy reports whether a record can be about this content. Another tool may have replaced the file.
+// DescribedBy reports whether the record's checksum, if it has one, matches the contents. They differ if
+// another tool has replaced the file.
 func (c Contents) DescribedBy(r backup.Record) bool { return r.SHA256 == "" || r.SHA256 == c.SHA256 }
 
-// Read reads a whole backup, packed or not, and checks its hash. It needs no space on
-// the disk.
+// Read reads an entire backup, decompressing or extracting it if necessary, and verifies its hash. It needs
+// no disk space.
 func Read(file string) (Contents, error) {
 	c, err := read(file, io.Discard)
 	if err != nil {
@@ -47,8 +48,9 @@ func Read(file string) (Contents, error) {
 	return c, err
 }
 
-// Open is [Read], and also returns a file with the database alone: the same one, or a copy below
-// work if it is packed. The caller must call done. minFree is as in [Options].
+// Open is like [Read], but also returns the path of the plain database file. This is file itself or, if the
+// backup is packed, an unpacked copy under the directory work. The caller must call done. minFree is as in
+// [Options].
 func Open(file, work string, minFree int64) (c Contents, database string, done func(), err error) {
 	if c, err = Read(file); err == nil {
 		database, done, err = c.unpack(file, work, minFree)
@@ -56,9 +58,9 @@ func Open(file, work string, minFree int64) (c Contents, database string, done f
 	return c, database, done, err
 }
 
-// read is [Read], and also writes the database to w.
+// read is like [Read], but also writes the unpacked database to w.
 func read(file string, w io.Writer) (Contents, error) {
-	info, err := os.Stat(file) // before Open, which waits until a pipe has a writer
+	info, err := os.Stat(file) // check first, as os.Open blocks on a pipe without a writer
 	switch {
 	case err != nil:
 		return Contents{}, err
@@ -89,7 +91,7 @@ func read(file string, w io.Writer) (Contents, error) {
 	switch {
 	case d.size < database.Size:
 		return c, fmt.Errorf("the file was truncated: it contains only %d of the database's %d bytes", d.size, database.Size)
-	case errors.Is(err, ErrNoHash) && d.size%sector != 0: // a member's file has whole pages
+	case errors.Is(err, ErrNoHash) && d.size%sector != 0: // a copied database would consist of whole pages
 		whole := database.Size + backup.HashSize
 		if d.size < whole {
 			return c, fmt.Errorf("the file was truncated: the last %d bytes of its hash are missing", whole-d.size)
@@ -120,8 +122,8 @@ func read(file string, w io.Writer) (Contents, error) {
 	return c, err
 }
 
-// unpack writes the database in a file to a new file below work, unless it is not packed. The
-// caller must call done.
+// unpack extracts the database from a packed backup to a temporary file under work, and returns the path. If
+// the backup is not packed, it returns file itself. The caller must call done.
 func (c Contents) unpack(file, work string, minFree int64) (unpacked string, done func(), err error) {
 	if len(c.Packing) == 0 {
 		return file, func() {}, nil
@@ -148,8 +150,7 @@ func (c Contents) unpack(file, work string, minFree int64) (unpacked string, don
 	return unpacked, done, nil
 }
 
-// Members returns the voting members that the database in a file lists. A packed one is
-// unpacked below work for that.
+// Members returns the voting members recorded in the backup's database. A packed backup is first unpacked under work.
 func (c Contents) Members(file, work string) ([]backup.Member, error) {
 	database, done, err := c.unpack(file, work, 0)
 	if err != nil {
@@ -160,8 +161,8 @@ func (c Contents) Members(file, work string) ([]backup.Member, error) {
 	return Voters(list), err
 }
 
-// Kubernetes reports whether Kubernetes has written to the database in a file. A packed one is
-// unpacked below work for that.
+// Kubernetes reports whether the backup contains data written by Kubernetes. A packed backup is first
+// unpacked under work.
 func (c Contents) Kubernetes(file, work string) (bool, error) {
 	database, done, err := c.unpack(file, work, 0)
 	if err != nil {

@@ -11,7 +11,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 )
 
-// A snapshot with a wrong end must not pass as a member's file, whose hash nobody checks.
+// A snapshot with extra bytes or a truncated hash must not be mistaken for a copied database, which has no
+// hash to verify.
 func TestWrongEnd(t *testing.T) {
 	db := make([]byte, 4*4096)
 	copy(db[16:], "\xed\xda\x0c\xed\x02\x00\x00\x00\x00\x10") // magic, version, page size

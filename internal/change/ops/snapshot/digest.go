@@ -10,11 +10,11 @@ import (
 )
 
 const (
-	// The size of a database is a multiple of sector. In a snapshot, the
-	// hash follows.
+	// sector is the unit, in bytes, of which every database size is a multiple. A snapshot is such a database
+	// followed by its hash.
 	sector = 512
-	// leastSize is the size of an empty database, which is two pages, with its
-	// hash.
+	// leastSize is the size of the smallest possible snapshot, in bytes: an empty database of two pages, plus
+	// the hash.
 	leastSize = 2*4096 + sha256.Size
 )
 
@@ -22,8 +22,7 @@ const (
 // database was copied from a data directory.
 var ErrNoHash = errors.New("the file does not end with a hash: it was truncated or copied from a data directory")
 
-// digest checks the snapshot that is written to it. etcd appends the SHA-256 of
-// the database to the snapshot.
+// digest is an io.Writer that verifies a snapshot against the SHA-256 hash that etcd appends to the database.
 type digest struct {
 	hash hash.Hash
 	last []byte // the last 32 bytes at most, which may be the hash

@@ -13,22 +13,22 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
 )
 
-// suspicion ranks the doubts about the data of members, the least first.
+// suspicion ranks how likely a member's data is to be wrong. Lower values are more trustworthy.
 type suspicion int
 
 const (
 	unsuspected     suspicion = iota
-	matchesMajority           // the alarm CORRUPT is active, but most voting members have these data
-	undecided                 // it is active, and nothing speaks for or against the member
-	namedByAlarm              // it names the member, and no majority speaks for it
-	different                 // the member is known to have other data than its peers
+	matchesMajority           // CORRUPT is active, but a majority of voters has the same data
+	undecided                 // CORRUPT is active, and there is no evidence either way
+	namedByAlarm              // CORRUPT names the member, and no majority confirms its data
+	different                 // the member's data is known to differ from its peers' data
 )
 
-// hashTimeout limits the hashing of a database, which reads all of it.
+// hashTimeout bounds the hashing of a member's data, which reads the whole database.
 const hashTimeout = 2 * time.Minute
 
-// assess sets the doubt about the data of each member. It makes requests only if there is a sign
-// of trouble, or if a write came between the members' reads.
+// assess sets the doubt and suspicion fields of each source. It sends requests only if the CORRUPT alarm is
+// active or the members reported different revisions, which a write between their reads can also cause.
 func assess(ctx context.Context, found []source) {
 	var named []cluster.ID
 	for _, s := range found {
@@ -55,8 +55,9 @@ func assess(ctx context.Context, found []source) {
 	}
 }
 
-// assessHashes judges the members while the alarm CORRUPT is active. The member that it names
-// counts for little: etcd's periodic check blames a follower if the leader is the one that differs.
+// assessHashes ranks the sources by comparing their hashes while the CORRUPT alarm is active. Being named by
+// the alarm carries little weight, because etcd's periodic check blames a follower when it is the leader's
+// data that differs.
 func assessHashes(ctx context.Context, found []source, named []cluster.ID) {
 	hashes := make([]cluster.Fingerprint, len(found))
 	errs := make([]error, len(found))
@@ -105,8 +106,8 @@ func (s source) hash(ctx context.Context) (cluster.Fingerprint, error) {
 	return cluster.Fingerprint{Sum: r.GetHash(), Revision: r.GetHeader().GetRevision(), Compacted: r.GetCompactRevision()}, err
 }
 
-// staysBelow reports whether linearizable reads of the member return less than a revision that
-// was confirmed before they began. It reads twice, because some releases of etcd return one stale
+// staysBelow reports whether the member's linearizable reads keep returning a revision lower than confirmed,
+// which another member had already confirmed. It reads twice, because some etcd releases return one stale
 // read after a pause.
 func (s source) staysBelow(ctx context.Context, confirmed int64) (revision int64, below bool) {
 	if s.revision == 0 || s.revision >= confirmed {

@@ -14,8 +14,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// TestDataInDoubt damages a member of a real cluster. A backup avoids it if it can, and says
-// what is known against the member that it comes from.
+// TestDataInDoubt corrupts a member of a real cluster. The backup avoids that member if possible, and records
+// any reason to distrust the member that it was taken from.
 func TestDataInDoubt(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()

@@ -14,30 +14,30 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 )
 
-// Extension ends the names of the backups that we create.
+// Extension is the file name extension of the backups that etcd-monitor creates.
 const Extension = ".db"
 
-// Name returns the file name for a backup of the cluster that is taken at that
-// time. Names sort by time, with milliseconds so that two backups that are started
-// together do not replace each other.
+// Name returns the file name for a backup of the cluster taken at the given time. The names sort
+// chronologically. They include milliseconds, so that two backups started together do not overwrite each
+// other.
 func Name(cluster string, now time.Time) string {
 	return prefix(cluster) + now.UTC().Format("20060102T150405.000Z") + Extension
 }
 
-// prefix begins the names of a cluster's backups. The name of a cluster may contain
-// slashes.
+// prefix returns the file name prefix of a cluster's backups. It replaces any slashes and backslashes in the
+// cluster name.
 func prefix(cluster string) string {
 	return strings.NewReplacer("/", "-", `\`, "-").Replace(cluster) + "-"
 }
 
-// Keep removes all but the newest count backups of the cluster of the backup latest,
-// and returns their names. The newest proven backup is always kept. Backups whose data is in
-// doubt never take the place of others.
+// Keep deletes all but the newest count backups of the cluster that latest was taken from, and returns the
+// names of the deleted files. The newest backup that passed a test restore is always kept. Backups whose data
+// may be wrong are neither counted nor deleted, and nothing is deleted if latest is such a backup.
 //
-// It considers only files of our naming scheme whose record names both that cluster
-// and its ID. That is not enough if another cluster has the same name and, because it
-// was created with the same peer URLs and token, the same ID. Their revisions do not
-// rise together, and then nothing is removed. notice is called with such doubts.
+// Keep considers only files that follow our naming scheme and whose record matches both the cluster's name
+// and its ID. Another cluster can still have the same name and ID, if it was created with the same peer URLs
+// and token. Keep therefore deletes nothing if a newer backup has a lower revision than an older one. It
+// calls notice to explain why backups were left in place.
 func Keep(ctx context.Context, backend backup.Backend, latest backup.Record, count int, notice func(string)) ([]string, error) {
 	if latest.Doubt != "" {
 		notice("no backup was removed, because the new backup's data may be wrong")
@@ -86,10 +86,10 @@ func Keep(ctx context.Context, backend backup.Backend, latest backup.Record, cou
 	return remove(ctx, backend, ours, count, notice)
 }
 
-// twoHistories returns the reason if the backups, newest first, cannot all be from one
-// history, and "" otherwise.
+// twoHistories returns an explanation if a newer backup has a lower revision than an older one, which means
+// that they cannot share one history. Otherwise, it returns "". ours must be sorted newest first.
 func twoHistories(ours []backup.Found) string {
-	var next backup.Found // the one after, whose revision is known
+	var next backup.Found // the next newer backup with a known revision
 	for _, f := range ours {
 		if f.Record.Revision == 0 {
 			continue
@@ -105,8 +105,8 @@ func twoHistories(ours []backup.Found) string {
 	return ""
 }
 
-// remove removes all but count backups and the newest proven one. ours is sorted, newest
-// first.
+// remove deletes the backups in ours, except for the newest count, the newest that passed a test restore, and
+// any whose revision is unknown. ours must be sorted newest first.
 func remove(ctx context.Context, backend backup.Backend, ours []backup.Found, count int, notice func(string)) ([]string, error) {
 	proven := slices.IndexFunc(ours, func(f backup.Found) bool { return !f.Record.ProvenAt.IsZero() })
 	var removed []string
@@ -132,15 +132,15 @@ func remove(ctx context.Context, backend backup.Backend, ours []backup.Found, co
 	return removed, errors.Join(errs...)
 }
 
-// unreachable reports whether an error would come again for every further backup, each time
-// after a long wait.
+// unreachable reports whether err is a network error or occurred after ctx ended. Such an error would recur
+// for every remaining backup, possibly after a long wait each time.
 func unreachable(ctx context.Context, err error) bool {
 	_, network := errors.AsType[net.Error](err)
-	_, local := errors.AsType[*fs.PathError](err) // its Errno has the methods of a net.Error
+	_, local := errors.AsType[*fs.PathError](err) // the wrapped Errno also implements net.Error
 	return network && !local || err != nil && ctx.Err() != nil
 }
 
-// Removed returns what to tell the user about a backup that [Keep] has removed.
+// Removed returns the message that tells the user that [Keep] has deleted a backup.
 func Removed(backend backup.Backend, name string) string {
 	text := "removed " + backend.Path(name)
 	if store, ok := backend.(interface{ KeepsVersions() bool }); ok && store.KeepsVersions() {

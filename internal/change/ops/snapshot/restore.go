@@ -14,8 +14,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 )
 
-// revisionBump is the value that etcd's documentation recommends for clients that
-// remember revisions. It is more than a cluster writes between a backup and its
+// revisionBump is the amount added to the revision in a restore, as etcd's documentation recommends when
+// clients cache revisions. It exceeds the number of revisions that a cluster creates between a backup and its
 // restore.
 const revisionBump = 1_000_000_000
 
@@ -26,35 +26,38 @@ type Restore struct {
 	// Token distinguishes the new cluster from all others, so that members of the
 	// old one that are still running cannot join it by mistake.
 	Token   string
-	DataDir string // etcd's data directory, without a slash at its end
-	// Bump makes revisions continue well above those of the backup, and marks the
-	// old ones as compacted. Clients that watch, such as those of Kubernetes,
-	// then notice that the data went back in time.
+	DataDir string // etcd's data directory, without a trailing slash
+	// Bump raises the revision far above the backup's revision and marks the older revisions as compacted.
+	// Watching clients, such as Kubernetes components, then notice that the data was rolled back.
 	Bump bool
 	// Copied is true if the file is a copied database without a hash.
 	Copied bool
 	// Unpack is the command that creates File; see [Contents.UnpackCommand].
 	Unpack string
-	// Size is that of File in bytes.
+	// Size is the size of File, in bytes.
 	Size int64
-	// SHA256 is that of File, which each machine checks; "" for a copied database that may still change.
+	// SHA256 is the checksum of File, which each machine verifies. It is empty for a copied database that may
+	// still change.
 	SHA256 string
-	// CopyTo is a directory for File if that may be among the old data, which the steps move away.
+	// CopyTo is a directory to copy File to first. It is set if File may be inside the old data directory,
+	// whose contents the steps move away.
 	CopyTo string
-	// PlanID tells these steps from all that were printed before; see [platform.Mark].
+	// PlanID uniquely identifies this set of steps among all that have been printed; see [platform.Mark].
 	PlanID string
-	// Guard returns the commands that must succeed before a member is stopped; nil if a working cluster may be stopped.
+	// Guard returns the commands that must succeed before a member is stopped. It is nil if the steps are
+	// allowed to stop a working cluster.
 	Guard func(platform.Site) []string
-	// Ctl is the start of a command line for the restored cluster; "" if its address is unknown.
+	// Ctl is the prefix of a ctl command line for the restored cluster, or "" if the cluster's address is unknown.
 	Ctl string
-	// StoppedByHand tells the outline that the operator stops each member before its restore; see [platform.Site.StopsInWords].
+	// StoppedByHand is true if the operator must stop each member manually before restoring it. It affects
+	// only the outline of the steps; see [platform.Site.StopsInWords].
 	StoppedByHand bool
 }
 
-// WhereEtcdutlIs is a sentence for the first step that needs etcdutl.
+// WhereEtcdutlIs tells the user where to get etcdutl. It is appended to the first step that needs the tool.
 const WhereEtcdutlIs = "etcdutl is in the release archives of etcd, version 3.5.10 or later."
 
-// Steps returns what a person does on the machines of the members.
+// Steps returns the manual steps that the operator runs on the members' machines to restore the cluster.
 func (r Restore) Steps() ([]platform.ManualStep, error) {
 	if err := r.checkMembers(); err != nil {
 		return nil, err
@@ -77,7 +80,8 @@ func (r Restore) Steps() ([]platform.ManualStep, error) {
 	return append(steps, r.switchOver()...), nil
 }
 
-// OwnSteps returns the steps of a platform that restores by itself, or none. The path of file is absolute.
+// OwnSteps returns the restore steps for a platform that has its own restore mechanism, or nil for any other
+// platform. file must be an absolute path.
 func (r Restore) OwnSteps(site platform.Site, file string) []display.Step {
 	own, ok := platform.OwnRestore(site, r.backupAt(file), r.guard(site))
 	if !ok {
@@ -109,7 +113,8 @@ func (r Restore) requireBackup(site platform.Site) []string { return r.backupAt(
 func (r Restore) copying(outside string) platform.ManualStep {
 	const text = "Copy the database out of the data directory, which a later step moves away."
 
-	// A second run must not remove the copy of a file that has moved since.
+	// Check that the source exists, so that a second run does not delete the copy after the original has been
+	// moved away.
 	isThere := display.Require(platform.Call("test -e", r.File), "The database to copy is not on this machine.")
 	return platform.Manual("this machine: copies the database to "+r.CopyTo, text, func(site platform.Site) []string {
 		return slices.Concat([]string{isThere}, r.requireBackup(site), r.writing(outside, platform.Call("cp", r.File, outside)))
@@ -124,8 +129,9 @@ func (r Restore) unpacking() platform.ManualStep {
 	}
 }
 
-// prepare returns the step that restores a member beside its old data, which still serves if that fails.
-// Without room for both, it only verifies the backup, and leaves the restore to [Restore.switchOver].
+// prepare returns the step that restores member i next to its old data, which remains usable if the restore
+// fails. If there is not enough disk space for both, the step only verifies the backup and leaves the restore
+// to [Restore.switchOver].
 func (r Restore) prepare(i int) platform.ManualStep {
 	m := r.Members[i]
 	outline := m.Name + ": restores the backup next to the old data"
@@ -142,11 +148,12 @@ func (r Restore) prepare(i int) platform.ManualStep {
 
 	return platform.Manual(outline, text, func(site platform.Site) []string {
 		commands := slices.Concat(platform.RequireLogInPlace(site), []string{r.mark().Absent()}, r.requireBackup(site))
-		if site.StopsInWords() { // The volume of a pod can only be reached afterwards.
+		if site.StopsInWords() { // A pod's volume is accessible only after the member has stopped.
 			commands = slices.Concat(r.guard(site), site.Stop(), commands, []string{platform.Call("require_unused", r.DataDir)})
 		}
 
-		// If a machine gets the steps of two members, it is unknown which of them it runs.
+		// Fail if the steps of two members are run on one machine, because it is then unclear which member
+		// the machine hosts.
 		if len(r.Members) > 1 {
 			isForOther := platform.Call("grep -sF", r.PlanID+":") + " " + r.prepared() + " | grep -qvx " + r.ticket(i)
 			commands = append(commands, display.If(isForOther, r.discard(), "fail 'This machine got the steps of two members. Run only its own.'")...)
@@ -164,7 +171,7 @@ func (r Restore) prepare(i int) platform.ManualStep {
 	})
 }
 
-// switchOver returns the steps that start all members from what [Restore.prepare] has left.
+// switchOver returns the steps that stop all members and restart them with the data from [Restore.prepare].
 func (r Restore) switchOver() []platform.ManualStep {
 	stop := "On the machine of every member above, stop etcd, move any old data away, and put the restored data in its place."
 	start := "On every machine with restored data, start etcd once all have done the steps before. "
@@ -191,7 +198,7 @@ func (r Restore) switchOver() []platform.ManualStep {
 	}
 }
 
-// swap returns the commands that stop a member, and give it the restored data.
+// swap returns the commands that stop a member, move its old data aside and put the restored data in place.
 func (r Restore) swap(site platform.Site, pods []string) []string {
 	identify := []string{"case $(grep -s . " + r.prepared() + ") in"}
 	for i, m := range r.Members {
@@ -214,7 +221,8 @@ func (r Restore) swap(site platform.Site, pods []string) []string {
 	)
 }
 
-// retire returns the step for members that are not restored. If they are a majority, they would go on accepting writes.
+// retire returns the step that stops old members that are not being restored. If they formed a majority of
+// the old cluster, they would otherwise keep accepting writes.
 func (r Restore) retire() platform.ManualStep {
 	const outline = "former members and learners, if any: stops etcd for good"
 	const text = "On any other machine of the old cluster, such as that of a learner, stop etcd. It must never start again with its old data."
@@ -226,34 +234,36 @@ func (r Restore) retire() platform.ManualStep {
 	})
 }
 
-// Replacing returns the commands that restore one member while its old data is still in place.
-// That moves only if the restore has succeeded.
+// Replacing returns the commands that restore one member while its old data is still in place. The old data
+// is moved aside only after the restore has succeeded.
 func (r Restore) Replacing(m backup.Member) []string {
 	return slices.Concat([]string{r.discard()}, r.staging(identity(m)),
 		platform.MoveAside(r.DataDir), []string{r.putInPlace(), r.discard()})
 }
 
-// stageDir is where a member is restored, below its data directory. etcdutl refuses a directory that has
-// anything in it, such as the lost+found of a mount point, or the backup itself.
+// stageDir is the staging directory for a restore, under the member's data directory. It is needed because
+// etcdutl refuses to restore into a non-empty directory, and the data directory may contain a mount point's
+// lost+found or the backup itself.
 const stageDir = "/member.restoring"
 
 // stage returns a path in stageDir, quoted for a shell.
 func (r Restore) stage(name string) string { return display.ShellQuote(r.DataDir + stageDir + name) }
 
-// ready returns the file that exists once the member is completely restored.
+// ready returns the shell-quoted path of the marker file that is created once the member is fully restored.
 func (r Restore) ready() string { return r.stage("/ready." + r.PlanID) }
 
 func (r Restore) mark() platform.Mark { return platform.MarkOf(r.DataDir, r.PlanID) }
 
-// prepared returns the file with the ticket of a machine. It is beside the data directory, whose disk may be full.
+// prepared returns the shell-quoted path of the file that stores a machine's ticket (see [Restore.ticket]).
+// The file is next to the data directory rather than inside it, because that directory's disk may be full.
 func (r Restore) prepared() string { return display.ShellQuote(r.DataDir + ".prepared") }
 
-// ticket says for which plan and member a machine was prepared.
+// ticket returns a shell-quoted token that identifies the plan and the member that a machine was prepared for.
 func (r Restore) ticket(i int) string { return display.ShellQuote(fmt.Sprintf("%s:%d", r.PlanID, i+1)) }
 
 func (r Restore) discard() string { return "rm -rf " + r.prepared() + " " + r.stage("") }
 
-// staging returns the lines that restore a member to stageDir. Its name and peer URLs are quoted for a shell.
+// staging returns the shell lines that restore a member into stageDir. name and peers must already be shell-quoted.
 func (r Restore) staging(name, peers string) []string {
 	return platform.Writing(r.stage(""),
 		platform.Call("etcdutl", "snapshot", "restore", r.File)+" --name "+name+" --initial-advertise-peer-urls "+peers+` \`,
@@ -271,8 +281,8 @@ func (r Restore) putInPlace() string {
 	return "mv " + r.stage("/member") + " " + display.ShellQuote(r.DataDir)
 }
 
-// Commands returns the etcdutl command with which each member creates its data
-// directory, in the order of Members. That must be empty, or not exist.
+// Commands returns the etcdutl command that creates each member's data directory, in the order of Members.
+// The data directory must be empty or not exist.
 func (r Restore) Commands() ([]string, error) {
 	if err := r.checkMembers(); err != nil {
 		return nil, err
@@ -313,7 +323,7 @@ func (r Restore) initialCluster() string {
 	return strings.Join(initial, ",")
 }
 
-// options returns the optional flags of etcdutl, each after a space.
+// options returns the optional etcdutl flags, each preceded by a space.
 func (r Restore) options() (flags string) {
 	if r.Copied {
 		flags += " --skip-hash-check"
@@ -324,11 +334,12 @@ func (r Restore) options() (flags string) {
 	return flags
 }
 
-// unpackers are the commands that write a packed file to standard output.
+// unpackers maps each compression or archive format to the command that unpacks it to standard output.
 var unpackers = map[string]string{"bzip2": "bzip2 -dc", "gzip": "gzip -dc", "zstd": "zstd -dc", "tar": "tar -xOf", "zip": "unzip -p"}
 
-// UnpackCommand returns the command that unpacks the backup in a file, and the file that
-// it creates. etcdutl cannot do it. The command is empty if the backup is not packed.
+// UnpackCommand returns the shell command that unpacks a backup, and the path of the file that the command
+// creates. etcdutl cannot read packed backups. If the backup is not packed, the command is empty and the path
+// is file itself.
 func (c Contents) UnpackCommand(ctx context.Context, file string) (command, unpacked string) {
 	if len(c.Packing) == 0 {
 		return "", file
@@ -349,8 +360,8 @@ func (c Contents) UnpackCommand(ctx context.Context, file string) (command, unpa
 		steps = append(steps, strings.Join(words, " "))
 	}
 
-	unpacked = strings.TrimSuffix(backup.Stem(file), Extension) + "-unpacked" + Extension // the command must not replace another backup
-	if backup.ToolOf(ctx, file) != "" {                                                   // it would count one more backup, and remove another
+	unpacked = strings.TrimSuffix(backup.Stem(file), Extension) + "-unpacked" + Extension // avoid overwriting another backup
+	if backup.ToolOf(ctx, file) != "" {                                                   // that tool would count the copy as a backup and prune a real one
 		unpacked = "unpacked-" + strings.TrimSuffix(backup.Stem(filepath.Base(file)), Extension) + Extension
 	}
 	return strings.Join(steps, " | ") + " > " + display.ShellQuote(unpacked), unpacked

@@ -8,17 +8,20 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 )
 
-// memberReserve is the number of bytes that a step leaves to a running member: its next file of the write-ahead
-// log, as much again for its database, and a third such file that etcdutl holds for a moment.
+// memberReserve is the disk space, in bytes, that a step leaves free for a running member. It covers the
+// member's next WAL file, the same amount for database growth, and a third WAL-sized file that etcdutl holds
+// briefly.
 const memberReserve = 3 * 64_000_000
 
-// littleRoom asks for more, because etcd can start without room for its next file of the write-ahead log, but ends when it needs that.
+// littleRoom is the message printed when a restore is postponed for lack of disk space. It asks for 64 MB of
+// free space, because etcd can start without room for its next WAL file but exits once it needs that file.
 const littleRoom = "There is little room, so the restore waits until etcd has stopped. Make sure that 64 MB are free afterwards."
 
-// measure returns the line that sets $size.
+// measure returns the shell line that sets $size to the size of the backup file, in bytes.
 func (r Restore) measure() string { return "size=$(" + platform.Call("stat -Lc %s", r.File) + ")" }
 
-// requireRoom returns the line, after [Restore.measure], that ends a step unless the restore fits once the old data has moved.
+// requireRoom returns the shell line that aborts a step unless the restore will fit once the old data has
+// been moved aside. The line must run after [Restore.measure].
 func (r Restore) requireRoom() string {
 	return r.requireRoomFor(fmt.Sprintf("$((size + %d))", platform.RestoreOverhead))
 }
@@ -27,17 +30,20 @@ func (r Restore) requireRoomFor(bytes string) string {
 	return platform.Call("require_room_to_replace", r.DataDir) + " " + bytes
 }
 
-// releaseSpare returns the line that frees the room on which [Restore.requireRoom] has counted, in case etcd was killed.
+// releaseSpare returns the shell line that deletes the preallocated WAL file that etcd leaves behind if it is
+// killed. [Restore.requireRoom] assumes that this space becomes free.
 func (r Restore) releaseSpare() string {
 	return platform.Call("rm -f", r.DataDir+"/member/wal/") + "[01].tmp # An empty spare file, which etcd leaves only if it is killed."
 }
 
-// fitsBesideMember returns the condition, after [Restore.measure], that the member can go on running meanwhile.
+// fitsBesideMember returns a shell condition that is true if there is enough disk space to restore while the
+// member keeps running. It must be evaluated after [Restore.measure].
 func (r Restore) fitsBesideMember() string {
 	return fmt.Sprintf(`[ "$(%s)" -ge $((size + %d)) ]`, platform.Call("free_bytes", r.DataDir), platform.RestoreOverhead+memberReserve)
 }
 
-// requireIntact returns the lines that check this machine's file again before a postponed restore.
+// requireIntact returns the shell lines that verify this machine's copy of the backup again before a
+// postponed restore.
 func (r Restore) requireIntact(site platform.Site) []string {
 	if r.SHA256 == "" {
 		return []string{r.status()}
@@ -47,7 +53,7 @@ func (r Restore) requireIntact(site platform.Site) []string {
 
 func (r Restore) status() string { return platform.Call("etcdutl", "snapshot", "status", r.File) }
 
-// tryEtcdutl returns the lines that check without writing that this machine's etcdutl can do the restore.
+// tryEtcdutl returns read-only shell lines that check whether this machine's etcdutl can perform the restore.
 func (r Restore) tryEtcdutl() []string {
 	lines := []string{r.status()}
 	if r.Bump {
@@ -57,8 +63,9 @@ func (r Restore) tryEtcdutl() []string {
 	return lines
 }
 
-// writing surrounds a command that writes the database to a file, which may be on the disk of a running member. It leaves
-// that member no more than the restore will need anyway.
+// writing wraps a command that writes the database to file in a free-space check and cleanup on failure. If a
+// running member uses the same disk, the check also reserves space for that member, but never more than the
+// restore will need anyway.
 func (r Restore) writing(file, command string) []string {
 	dir := path.Dir(file)
 	require := func(bytes int64) []string { return []string{platform.Call("require_room", dir, fmt.Sprint(bytes))} }

@@ -20,22 +20,21 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 )
 
-// Options of a backup.
+// Options configure how a backup is taken.
 type Options struct {
 	// Cluster is the cluster to back up, with the credentials for operations,
 	// because etcd allows only root to read the database. Its Endpoints must be
 	// set.
 	Cluster config.Cluster
-	// Work is the directory for the test restore; empty means that of
-	// [backup.WorkDirectory].
+	// Work is the directory for the test restore. If it is empty, [backup.WorkDirectory] chooses one.
 	Work string
-	// MinFree is how many bytes must stay free on the disks; 0 means 5 %, between 192 MiB
-	// and 1 GiB, and a negative number the whole disk.
+	// MinFree is the number of bytes that must stay free on each disk. 0 means 5% of the disk, but at least
+	// 192 MiB and at most 1 GiB. A negative value disables the check.
 	MinFree int64
 	// Unproven skips the test restore.
 	Unproven bool
-	// Saved is called with the file of a backup that was saved; it may be nil. [Upload] removes
-	// the file afterwards.
+	// Saved, if not nil, is called with the backup's path after a successful save. With [Upload], the file is
+	// temporary and is deleted afterwards.
 	Saved func(file string)
 	// Notice is called with warnings that do not prevent the backup; it may be nil.
 	Notice func(string)
@@ -57,7 +56,7 @@ func Save(ctx context.Context, o Options, file string) (backup.Record, error) {
 	if info, err := os.Stat(file); err == nil && !info.Mode().IsRegular() {
 		return backup.Record{}, fmt.Errorf("refusing to overwrite %s: not a regular file", file)
 	}
-	if info, err := os.Stat(o.Work); err != nil || !info.IsDir() { // notice before the download
+	if info, err := os.Stat(o.Work); err != nil || !info.IsDir() { // fail before the download rather than after it
 		return backup.Record{}, fmt.Errorf("cannot test the backup in %s: not a directory, or not accessible", o.Work)
 	}
 	if tool := backup.ToolOf(ctx, file); tool != "" {
@@ -84,7 +83,7 @@ func Save(ctx context.Context, o Options, file string) (backup.Record, error) {
 		if !o.Unproven {
 			err := testRestore(&r, part.Name(), o.Work, o.MinFree)
 			switch {
-			case disk.Full(err): // better than having no backup
+			case disk.Full(err): // an untested backup is better than none
 				o.notice("the backup was not tested: " + err.Error())
 			case err != nil:
 				return r, err
@@ -118,10 +117,9 @@ func Stream(ctx context.Context, o Options, w io.Writer) (backup.Record, error) 
 	})
 }
 
-// trySources calls try with one member after the other, the best first, until one
-// succeeds.
+// trySources calls try with each member in order of preference until a call succeeds.
 func (o Options) trySources(ctx context.Context, try func(source) (backup.Record, error)) (backup.Record, error) {
-	dialer, err := etcd.NewDialer(etcd.Options{Cluster: o.Cluster}) // no log: errors contain everything
+	dialer, err := etcd.NewDialer(etcd.Options{Cluster: o.Cluster}) // no logger, as the errors contain all the details
 	if err != nil {
 		return backup.Record{}, err
 	}
@@ -167,7 +165,8 @@ func (o Options) trySources(ctx context.Context, try func(source) (backup.Record
 		if _, ours := errors.AsType[writeError](err); ours || ctx.Err() != nil {
 			break
 		}
-		// etcd's error differs between releases. All members have the same users.
+		// Match on the text, because etcd's error differs between releases. Trying another member is
+		// pointless, because all members have the same users.
 		if strings.Contains(err.Error(), "permission denied") && !errors.Is(err, os.ErrPermission) {
 			errs = append(errs, errors.New("a backup needs an etcd user with the root role: "+
 				"specify one with --user or under the operations key in the cluster's configuration"))
@@ -177,7 +176,7 @@ func (o Options) trySources(ctx context.Context, try func(source) (backup.Record
 	return backup.Record{}, errors.Join(errs...)
 }
 
-// warnIfChanged warns if the member has changed during the backup.
+// warnIfChanged calls notice if the member stopped responding or the leader changed during the backup.
 func (s source) warnIfChanged(ctx context.Context, notice func(string)) {
 	switch now, failure := s.conn.Status(ctx); {
 	case failure != nil:
@@ -203,8 +202,8 @@ func (s source) save(ctx context.Context, cluster string, w io.Writer) (backup.R
 	return r, err
 }
 
-// whoAmI returns the user and the host of this process. On Kubernetes the host is
-// the pod, and so names the job.
+// whoAmI returns "user@host" for this process. On Kubernetes, the host name is the pod name, which identifies
+// the job.
 func whoAmI() string {
 	name := strconv.Itoa(os.Getuid())
 	if u, err := user.Current(); err == nil && u.Username != "" {
@@ -216,5 +215,5 @@ func whoAmI() string {
 	return name
 }
 
-// now returns the time in the precision of records.
+// now returns the current UTC time, truncated to seconds as in backup records.
 func now() time.Time { return time.Now().UTC().Truncate(time.Second) }

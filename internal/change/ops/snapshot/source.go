@@ -18,8 +18,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 )
 
-// stallLimit is how long a member may send nothing. etcd starts to send at once,
-// from a copy-on-write view of its database.
+// stallLimit is how long a download may receive no data before it is aborted. etcd starts sending
+// immediately, from a copy-on-write view of its database.
 const stallLimit = 30 * time.Second
 
 // source is a member from which a backup can be taken.
@@ -29,8 +29,8 @@ type source struct {
 	// confirmed is true if a linearizable read through the member succeeded before the
 	// backup, so its database has everything that was acknowledged by then.
 	confirmed bool
-	revision  int64 // of that read; 0 if unknown
-	// doubt says why its data may be wrong, and suspicion ranks that; see assess.
+	revision  int64 // the revision of the linearizable read; 0 if unknown
+	// doubt explains why the member's data may be wrong, and suspicion ranks how likely that is; see assess.
 	doubt     string
 	suspicion suspicion
 }
@@ -76,13 +76,13 @@ func probe(ctx context.Context, dialer *etcd.Dialer, url string) (source, error)
 		conn.Close()
 		return source{}, errors.New(cluster.DescribeFailure(url, *failure))
 	}
-	revision := r.Revision.Or(0) // A member that confirmed no revision sets no minimum for its backup.
+	revision := r.Revision.Or(0) // 0 if unknown, which sets no minimum revision for the backup
 	return source{conn: conn, status: *status, confirmed: r.Confirmed(), revision: revision}, nil
 }
 
-// compareSources sorts members whose data is least in doubt first, then those that see a
-// quorum, then followers, because the leader is busy enough, and then the most
-// advanced.
+// compareSources orders sources by preference. It prefers the least suspect data, then members that confirmed
+// a linearizable read, then followers because the leader has more work, and finally the highest applied
+// index.
 func compareSources(a, b source) int {
 	falseFirst := func(a, b bool) int {
 		switch {
@@ -112,7 +112,7 @@ func (s source) members(ctx context.Context) []backup.Member {
 	return Voters(list.Members)
 }
 
-// Voters returns the voting members that have a name, by name.
+// Voters returns the voting members that have a name, sorted by name.
 func Voters(list []cluster.ListedMember) []backup.Member {
 	var members []backup.Member
 	for _, m := range list {
@@ -165,5 +165,6 @@ type writeError struct{ error }
 
 func (e writeError) Unwrap() error { return e.error }
 
-// NoSourceError means that the connection or the login failed at every endpoint. It has a line for each.
+// NoSourceError means that the connection or the login failed at every endpoint. Its message has one line per
+// endpoint.
 type NoSourceError struct{ error }

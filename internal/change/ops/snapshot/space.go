@@ -10,11 +10,11 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 )
 
-// walFile is the size of a new write-ahead log, which a test restore creates too.
+// walFile is the size of a new WAL file, in bytes. A test restore creates one in addition to the database.
 const walFile = 64 << 20
 
-// checkFreeSpace returns an error if n more bytes in that directory would leave less than minFree; see
-// [Options]. etcd's data may be on the same disk, and a member without space dies.
+// checkFreeSpace returns an error if writing n more bytes to dir would leave less than minFree bytes free;
+// see [Options]. etcd's data may be on the same disk, and a member crashes if it runs out of space.
 func checkFreeSpace(dir string, n, minFree int64) error {
 	space, ok := disk.Of(dir)
 	if !ok || minFree < 0 {
@@ -33,13 +33,14 @@ func formatBytes(n int64) string { return display.Bytes(float64(n)) }
 // spaceCheckInterval is how many bytes are written between two checks of the free space.
 const spaceCheckInterval = 16 << 20
 
-// spaceCheckingWriter writes as long as there is enough free space, since others use the disk too.
+// spaceCheckingWriter is a writer that periodically checks the free disk space and fails if too little is
+// left. One check in advance is not enough, because other programs use the disk too.
 type spaceCheckingWriter struct {
 	io.Writer
 
 	dir     string
 	minFree int64
-	written int64 // since the last check
+	written int64 // bytes written since the last check
 }
 
 func (c *spaceCheckingWriter) Write(p []byte) (int, error) {

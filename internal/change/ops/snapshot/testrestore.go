@@ -13,15 +13,14 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 )
 
-// testRestore restores a snapshot as a separate member, in a temporary directory below
-// work, and reads the whole result: its pages must be consistent and every key
-// must be readable. This needs as much disk space as the snapshot, and memory for
-// all keys.
+// testRestore restores a snapshot as a standalone member in a temporary directory under work, and then reads
+// the whole restored database. Its pages must be consistent and every key must be readable. This needs as
+// much disk space as the snapshot, and enough memory for all keys.
 //
-// If the test succeeds, testRestore notes the result in r. If r.Copied is set, the file is a copied
-// database without a hash.
+// If the test succeeds, testRestore records the result in r. If r.Copied is set, the file is a copied
+// database, so the hash check is skipped.
 //
-// If less than minFree bytes would stay free, the error is ENOSPC; see [Options].
+// If less than minFree bytes would stay free, the error wraps ENOSPC; see [Options].
 func testRestore(r *backup.Record, file, work string, minFree int64) (err error) {
 	info, err := os.Stat(file)
 	if err != nil {
@@ -40,7 +39,7 @@ func testRestore(r *backup.Record, file, work string, minFree int64) (err error)
 	defer recoverAsError(&err, file+" cannot be restored in "+work)
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 
-	const peer = "http://127.0.0.1:2380" // of a member that is never started
+	const peer = "http://127.0.0.1:2380" // a placeholder, as the member is never started
 	data := filepath.Join(directory, "data")
 	etcdutl := snapshot.NewV3(logging.SilentZap())
 	if err := etcdutl.Restore(snapshot.RestoreConfig{
@@ -72,8 +71,8 @@ func ReadStatus(database string) (s Status, err error) {
 		return s, err
 	}
 
-	// Unlike etcd, etcdutl counts the mark of --bump-revision as a key, and misses a revision that
-	// only the last compaction shows.
+	// Recount, because etcdutl's figures can differ from etcd's. It counts the marker written by
+	// --bump-revision as a key, and misses a revision that is recorded only by the last compaction.
 	counted, err := census.Count(database)
 	if err != nil {
 		return s, err
@@ -82,9 +81,9 @@ func ReadStatus(database string) (s Status, err error) {
 	return s, nil
 }
 
-// recoverAsError turns a panic into an error. If a member's database was damaged before the snapshot,
-// the hash is right but the content is not. That can make etcd's code panic, or access unmapped
-// memory, which is a panic with debug.SetPanicOnFault.
+// recoverAsError turns a panic into an error. If a member's database was already damaged when the snapshot
+// was taken, the hash matches but the content is corrupt. etcd's code may then panic or access unmapped
+// memory, which debug.SetPanicOnFault also turns into a panic.
 func recoverAsError(err *error, what string) {
 	if r := recover(); r != nil {
 		*err = fmt.Errorf("%s: %v", what, r)

@@ -15,8 +15,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 )
 
-// Upload saves a backup in a backend that is not on disk. It is made and tested in a
-// directory below o.Work first, by default that of temporary files.
+// Upload takes a backup and stores it in a remote backend. The backup is first saved and tested in a
+// temporary directory under o.Work, which defaults to the system's temporary directory.
 func Upload(ctx context.Context, o Options, backend backup.Backend, name string) (backup.Record, error) {
 	if err := checkReachable(ctx, backend, name); err != nil {
 		return backup.Record{}, err
@@ -43,8 +43,9 @@ func Upload(ctx context.Context, o Options, backend backup.Backend, name string)
 	return r, backup.Store(ctx, backend, name, r, func() error { return backend.Put(ctx, name, f, r.Size) })
 }
 
-// checkReachable returns an error if the backend rejects requests, so that a wrong key does not
-// show up only after the download from etcd. Keys may be allowed to write only.
+// checkReachable returns an error if the backend rejects requests, so that a wrong access key is detected
+// before the snapshot is downloaded from etcd. It ignores permission errors, because an access key may be
+// write-only.
 func checkReachable(ctx context.Context, backend backup.Backend, name string) error {
 	f, err := backend.Open(ctx, name+backup.RecordSuffix)
 	if err == nil {
@@ -56,14 +57,14 @@ func checkReachable(ctx context.Context, backend backup.Backend, name string) er
 	return err
 }
 
-// Download copies a backup and its record to a directory, and returns the path of the copy.
-// It does not replace a file, and leaves none if it fails. minFree is as in [Options].
+// Download copies a backup and its record to a directory, and returns the path of the copy. It never
+// overwrites an existing backup file, and leaves no file behind if it fails. minFree is as in [Options].
 func Download(ctx context.Context, backend backup.Backend, name, directory string, minFree int64) (string, error) {
 	f, err := backend.Stat(ctx, name)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return "", fmt.Errorf("there is no backup %s", name)
-	case errors.Is(err, fs.ErrPermission): // that is all that a store tells access keys which may not list
+	case errors.Is(err, fs.ErrPermission): // without list permission, a missing object also gives this error
 		return "", fmt.Errorf("access to the backup was denied, or it does not exist: %w", err)
 	case err != nil:
 		return "", err
@@ -82,11 +83,11 @@ func Download(ctx context.Context, backend backup.Backend, name, directory strin
 		return "", err
 	}
 
-	err = os.Chtimes(file, f.Time, f.Time) // the time of the backup, if there is no record
+	err = os.Chtimes(file, f.Time, f.Time) // serves as the backup time if there is no record
 	if err == nil {
 		err = backup.CopyRecord(ctx, backend, name, file)
 	}
-	if err != nil { // the next attempt would refuse to replace the file
+	if err != nil { // remove the file, or a retry would refuse to overwrite it
 		return "", errors.Join(err, disk.Remove(file))
 	}
 	return file, nil
@@ -102,7 +103,8 @@ func transfer(ctx context.Context, from backup.Backend, f backup.File, file stri
 	return to.Put(ctx, local, &exactSizeReader{Reader: content, size: f.Size}, f.Size)
 }
 
-// exactSizeReader fails instead of reading more than the size that there is room for, or less.
+// exactSizeReader returns an error unless the underlying reader yields exactly size bytes. The free space was
+// checked only for that size.
 type exactSizeReader struct {
 	io.Reader
 
@@ -124,8 +126,8 @@ func (s *exactSizeReader) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// TempDir returns a temporary directory below work, by default below that of temporary
-// files.
+// TempDir creates a temporary directory under work, or under the system's temporary directory if work is
+// empty. The caller must call done to remove it.
 func TempDir(work string) (directory string, done func(), err error) {
 	directory, done, err = backup.TempDir(cmp.Or(work, os.TempDir()), "etcd-monitor-transfer")
 	if err != nil {
