@@ -168,7 +168,7 @@ func (o objects) deletions() (deletions []deletion) {
 		if g.Pruned {
 			d.routine = "may be the work of the object's controller"
 		}
-		if d.undated && d.open > 0 && !o.request.Force && o.found.ReturnedBeforeCompaction(g) {
+		if d.undated && d.open > 0 && !o.request.Force && o.found.RestoredBeforeCompaction(g) {
 			d.suspect = partlyRestoredDoubt
 		}
 		deletions = append(deletions, d)

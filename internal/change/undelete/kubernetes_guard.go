@@ -48,7 +48,7 @@ func (c *Choice) guardKubernetes(ctx context.Context, r Request) error {
 	}
 
 	c.Lists = append(c.Lists, sensitiveList(cascade.Sensitive(missing)))
-	c.addTexts([]string{cascade.DirectWrite}, nil)
+	c.addTexts([]string{cascade.DirectWriteWarning}, nil)
 	c.Advice = append(c.Advice, "These keys are Kubernetes objects. Deleting a namespace, a CRD or an owner takes many revisions. "+
 		"Select with --namespace, or with --resource and --name, "+
 		"to restore all affected objects in an order that keeps Kubernetes from deleting them again.")

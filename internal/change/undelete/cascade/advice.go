@@ -9,8 +9,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/kubernetes"
 )
 
-// DirectWrite is the warning shown whenever Kubernetes objects are written directly to etcd.
-const DirectWrite = "The objects are written directly to etcd. " +
+// DirectWriteWarning is the warning shown whenever Kubernetes objects are written directly to etcd.
+const DirectWriteWarning = "The objects are written directly to etcd. " +
 	"That bypasses the API server's authorization, validation, admission webhooks and policies, resource quotas and audit log. " +
 	"Anything that controllers deleted outside etcd, such as load balancers, DNS records and disks, is not restored"
 
@@ -18,7 +18,7 @@ const DirectWrite = "The objects are written directly to etcd. " +
 // ServiceAccount's tokens become valid again once it exists with its old UID.
 func Sensitive(objects []Object) []Object {
 	return filter(objects, func(o Object) bool {
-		return o.Resource == kubernetes.Secrets || o.Resource == accounts ||
+		return o.Resource == kubernetes.Secrets || o.Resource == serviceAccounts ||
 			slices.Contains([]string{"rbac.authorization.k8s.io", "oauth.openshift.io", "user.openshift.io"}, o.Resource.Group)
 	})
 }
@@ -28,10 +28,10 @@ func filter(objects []Object, keep func(Object) bool) []Object {
 }
 
 func (p *planner) advice(objects []Object, before int64) []string {
-	advice := []string{DirectWrite}
+	advice := []string{DirectWriteWarning}
 	about := func(text string, keep func(Object) bool) {
 		if found := filter(objects, keep); len(found) > 0 {
-			advice = append(advice, "For "+list(found)+": "+text)
+			advice = append(advice, "For "+listNames(found)+": "+text)
 		}
 	}
 
@@ -52,13 +52,13 @@ func (p *planner) advice(objects []Object, before int64) []string {
 	about("the value is neither protobuf nor JSON with a UID, so its deletionTimestamp and its owners are unknown, and it may be deleted again",
 		func(o Object) bool { return o.EncryptionKey == "" && o.UID == "" })
 	about("the CRD's operator may recreate these before they are written. Stop it until this command has finished",
-		func(o Object) bool { return slices.ContainsFunc(p.missing.ownersOf(o), p.awaitsDefinition) })
+		func(o Object) bool { return slices.ContainsFunc(p.toRestore.ownersOf(o), p.awaitsCRD) })
 	about("the garbage collector begins to watch a new CRD within 30 s, and may delete these if it sees their dependents first. "+
 		"To prevent that, restart kube-controller-manager first, which clears its cache of deleted owners", p.racesWithDiscovery())
 
-	if found := p.encryptedNeighbours(objects, before); len(found) > 0 {
+	if found := p.possibleEncryptedDependents(objects, before); len(found) > 0 {
 		advice = append(advice, fmt.Sprintf("Also missing, but left out because the owners of encrypted objects are unknown: %s. Select each by name, as in %s",
-			list(found), flagsFor(found[0].Name)))
+			listNames(found), flagsFor(found[0].Name)))
 	}
 	return advice
 }
@@ -68,12 +68,12 @@ func (p *planner) advice(objects []Object, before int64) []string {
 // too.
 func (p *planner) racesWithDiscovery() func(Object) bool {
 	isOwner := map[string]bool{}
-	for _, o := range p.missing.byName {
-		for _, owner := range p.missing.ownersOf(o) {
+	for _, o := range p.toRestore.byName {
+		for _, owner := range p.toRestore.ownersOf(o) {
 			isOwner[owner.Key] = true
 		}
 	}
-	return func(o Object) bool { return isOwner[o.Key] && len(o.Owners) > 0 && p.awaitsDefinition(o) }
+	return func(o Object) bool { return isOwner[o.Key] && len(o.Owners) > 0 && p.awaitsCRD(o) }
 }
 
 // allocationAdvice warns that restored Services keep their old addresses and node ports, which the API server
@@ -86,12 +86,12 @@ func allocationAdvice(objects []Object) []string {
 		return nil
 	}
 	return []string{fmt.Sprintf("For %s: a Service keeps its old address and node ports (the first: %s). The API server has released them, and can give them "+
-		"to another Service until it notices, which takes up to 3 minutes", list(found), cmp.Or(strings.Join(found[0].Allocations, ", "), "encrypted"))}
+		"to another Service until it notices, which takes up to 3 minutes", listNames(found), cmp.Or(strings.Join(found[0].Allocations, ", "), "encrypted"))}
 }
 
-// encryptedNeighbours returns the encrypted objects that may have been dependents of the restored objects:
+// possibleEncryptedDependents returns the encrypted objects that may have been dependents of the restored objects:
 // they existed in the same namespace before the deletion, are missing now, and were not selected.
-func (p *planner) encryptedNeighbours(objects []Object, before int64) []Object {
+func (p *planner) possibleEncryptedDependents(objects []Object, before int64) []Object {
 	inGroup, inNamespace := keysOf(p.members), map[string]bool{}
 	for _, o := range objects {
 		if o.Resource != kubernetes.Secrets && o.Resource != configMaps && o.Resource != namespaces {

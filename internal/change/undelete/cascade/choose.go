@@ -81,7 +81,7 @@ func Find(r Request) (*Found, error) {
 		name, isObject := r.Plane.Name(key)
 		for i, v := range versions {
 			first := !v.Deleted && (i == 0 || v.Created != versions[i-1].Created) // The creation itself may be compacted.
-			if isObject && first && s.selects(name) && !s.routine(Object{Name: name, Version: v}) {
+			if isObject && first && s.selects(name) && !s.isRoutine(Object{Name: name, Version: v}) {
 				f.Creations = append(f.Creations, v.Created)
 			}
 		}
@@ -131,7 +131,7 @@ func (f *Found) Choose(first, last int64) Choice {
 	slices.SortFunc(members, func(a, b Object) int { return cmp.Compare(a.Key, b.Key) })
 
 	if r.Revision == 0 {
-		c.Refusals = f.unreadableCauses(members, first)
+		c.Refusals = f.refuseEncryptedCauses(members, first)
 	}
 	newPlanner(r, f.selection, members).plan(&c, first-1)
 	return c
@@ -149,9 +149,9 @@ func (r Request) fromBackup(o Object) Object {
 	return o
 }
 
-// ReturnedBeforeCompaction reports whether an object in the group was restored from the backup before the
+// RestoredBeforeCompaction reports whether an object in the group was restored from the backup before the
 // cluster's last compaction. A restored object is recognised by its old UID, which only undelete preserves.
-func (f *Found) ReturnedBeforeCompaction(g Group) bool {
+func (f *Found) RestoredBeforeCompaction(g Group) bool {
 	cluster := f.request.Cluster
 	return slices.ContainsFunc(g.Objects, func(o Object) bool {
 		now, exists := cluster.At(o.Key, never)
@@ -159,10 +159,10 @@ func (f *Found) ReturnedBeforeCompaction(g Group) bool {
 	})
 }
 
-// unreadableCauses returns a refusal for each encrypted namespace or CRD that started a chosen cascade. The
+// refuseEncryptedCauses returns a refusal for each encrypted namespace or CRD that started a chosen cascade. The
 // last versions of such an object always carry a deletionTimestamp, but encryption hides which version was
 // the first to have it.
-func (f *Found) unreadableCauses(members []Object, first int64) []string {
+func (f *Found) refuseEncryptedCauses(members []Object, first int64) []string {
 	isMember := keysOf(members)
 	var refusals []string
 	for _, d := range f.all {

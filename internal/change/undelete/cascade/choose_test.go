@@ -91,7 +91,7 @@ const (
 	widgetsDeleted = "crd/widgets.example.com,dying widgets/s/w,dying -widgets/s/w -crd/widgets.example.com -cm/s/c "
 )
 
-func TestChoose(t *testing.T) {
+func TestChooseRestoresCascadesInStages(t *testing.T) {
 	for _, c := range []struct {
 		name, script string
 		flags        string // NAMESPACE/RESOURCE/NAME, and then "force" or a revision
@@ -230,7 +230,7 @@ func describe(c Choice) string {
 	return strings.Join(stages, " | ")
 }
 
-func TestAmbiguousResource(t *testing.T) {
+func TestResolveRejectsAmbiguousResource(t *testing.T) {
 	h, _ := replay("a.example/things/x b.example/things/x a.example/secrets/x secrets/s/x")
 	for resource, want := range map[string]string{
 		"things":           "--resource=things is ambiguous: choose one of things.a.example, things.b.example",

@@ -21,7 +21,7 @@ type deletion struct {
 	//   - ended: its tombstone.
 	//   - replaced: the next creation of the same key.
 	//   - returned: the same as replaced, but only if the new object has the same UID.
-	created, began, ended, replaced, returned int64
+	created, began, ended, replaced, restored int64
 
 	// cause is the deletion that started the cascade, which may be this deletion itself.
 	cause *deletion
@@ -43,7 +43,7 @@ func (h *History) deletions(plane kubernetes.ControlPlane, revision int64, final
 	}
 	slices.SortFunc(all, func(a, b *deletion) int { return cmp.Or(cmp.Compare(a.began, b.began), cmp.Compare(a.Key, b.Key)) })
 
-	c := causes{byName: map[kubernetes.Name]*deletion{}, byIdentity: map[identity]*deletion{}}
+	c := causeIndex{byName: map[kubernetes.Name]*deletion{}, byIdentity: map[identity]*deletion{}}
 	for _, d := range all {
 		c.add(d)
 	}
@@ -58,7 +58,7 @@ func deletionsOf(o Object, versions []Version, revision int64, final bool) []*de
 			break
 		}
 		if d == nil {
-			d = &deletion{Object: o, created: v.Revision, began: never, ended: never, replaced: never, returned: never}
+			d = &deletion{Object: o, created: v.Revision, began: never, ended: never, replaced: never, restored: never}
 			if len(found) > 0 {
 				found[len(found)-1].replaceWith(v)
 			}
@@ -85,17 +85,17 @@ func deletionsOf(o Object, versions []Version, revision int64, final bool) []*de
 func (d *deletion) replaceWith(next Version) {
 	d.replaced = next.Revision
 	if next.UID == d.UID {
-		d.returned = next.Revision
+		d.restored = next.Revision
 	}
 }
 
-// takesAlong reports whether d, the deletion of a parent, explains a deletion that began later.
-func (d *deletion) takesAlong(later *deletion) bool {
-	return later.created <= d.ended && later.began < d.replaced && !later.boundToNamesake(d.Object)
+// cascadesTo reports whether d, the deletion of a parent, explains a deletion that began later.
+func (d *deletion) cascadesTo(later *deletion) bool {
+	return later.created <= d.ended && later.began < d.replaced && !later.boundToDifferentUID(d.Object)
 }
 
-// causes indexes each object's latest deletion, among the deletions added so far.
-type causes struct {
+// causeIndex indexes each object's latest deletion, among the deletions added so far.
+type causeIndex struct {
 	byName     map[kubernetes.Name]*deletion
 	byIdentity map[identity]*deletion
 }
@@ -103,10 +103,10 @@ type causes struct {
 // add sets d.cause and adds d to the index. The cause is the earliest cascade that deleted one of the
 // object's parents or the last of its owners. An object that the garbage collector was about to delete anyway
 // therefore does not count as part of its namespace's deletion.
-func (c causes) add(d *deletion) {
+func (c causeIndex) add(d *deletion) {
 	var parents []*deletion
 	for _, name := range d.parents() {
-		if parent := c.byName[name]; parent != nil && parent.takesAlong(d) {
+		if parent := c.byName[name]; parent != nil && parent.cascadesTo(d) {
 			parents = append(parents, parent)
 		}
 	}
@@ -114,7 +114,7 @@ func (c causes) add(d *deletion) {
 	var lastOwner *deletion
 	for _, id := range d.owners() {
 		owner := c.byIdentity[id]
-		if owner != nil && d.began < owner.returned && (lastOwner == nil || owner.began > lastOwner.began) {
+		if owner != nil && d.began < owner.restored && (lastOwner == nil || owner.began > lastOwner.began) {
 			lastOwner = owner
 		}
 	}

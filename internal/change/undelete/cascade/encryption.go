@@ -39,7 +39,7 @@ func CheckEncryption(cluster *History, plane kubernetes.ControlPlane, objects []
 		if key == "" {
 			how = "not encrypted"
 		}
-		subject := fmt.Sprintf("%s (%s)", how, list(byKey[id]))
+		subject := fmt.Sprintf("%s (%s)", how, listNames(byKey[id]))
 
 		switch {
 		case use.live[key] && strings.HasPrefix(key, "kms:v1:"):
@@ -50,19 +50,19 @@ func CheckEncryption(cluster *History, plane kubernetes.ControlPlane, objects []
 				"but it was used for the last write of %s, at revision %d. "+
 				"Do not proceed if the API server's encryption configuration has changed since", subject, resource, use.newest.Revision))
 		case force:
-			advice = append(advice, "Some "+unseen(subject, resource, use)+". If that happens, delete their keys with etcdctl")
+			advice = append(advice, "Some "+describeUnusedKey(subject, resource, use)+". If that happens, delete their keys with etcdctl")
 		default:
 			remedy := ". Use --force if the encryption configuration of every API server still supports these values"
 			if len(use.live) == 0 {
 				remedy += fmt.Sprintf(", or create any object of the resource %s to reveal the current key, and repeat this command", resource)
 			}
-			refusals = append(refusals, "some "+unseen(subject, resource, use)+remedy)
+			refusals = append(refusals, "some "+describeUnusedKey(subject, resource, use)+remedy)
 		}
 	}
 	return advice, refusals
 }
 
-func unseen(subject string, resource kubernetes.Resource, use keyUse) string {
+func describeUnusedKey(subject string, resource kubernetes.Resource, use keyUse) string {
 	var inUse []string
 	for _, key := range slices.Sorted(maps.Keys(use.live)) {
 		inUse = append(inUse, fmt.Sprintf("%q", cmp.Or(key, "identity")))

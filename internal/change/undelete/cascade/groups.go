@@ -50,7 +50,7 @@ func (s selection) groups(h *History, all []*deletion, counts func(*deletion) bo
 		members = slices.DeleteFunc(members, func(d *deletion) bool {
 			return d.created > max(g.Before, g.UndatedUntil, h.Compacted)
 		})
-		i := slices.IndexFunc(members, func(d *deletion) bool { return s.selects(d.Name) && !s.routine(d.Object) && counts(d) })
+		i := slices.IndexFunc(members, func(d *deletion) bool { return s.selects(d.Name) && !s.isRoutine(d.Object) && counts(d) })
 		if i < 0 {
 			continue
 		}
@@ -59,7 +59,7 @@ func (s selection) groups(h *History, all []*deletion, counts func(*deletion) bo
 		g.Cause, g.CauseKey, g.Container = cause.Name, cause.Key, cause.isContainer()
 		g.Pruned = s.Resource == "" && g.UndatedUntil == 0 && cause.controlled()
 		g.Total = slices.ContainsFunc(members, func(d *deletion) bool {
-			return s.isNamespace(d.Name) || d.Name == kubernetes.Name{Resource: definitions, Name: s.resource.String()}
+			return s.isNamespace(d.Name) || d.Name == kubernetes.Name{Resource: crds, Name: s.resource.String()}
 		})
 		g.Objects = s.withDependents(members)
 		g.rewind(h)
@@ -70,10 +70,10 @@ func (s selection) groups(h *History, all []*deletion, counts func(*deletion) bo
 	return found
 }
 
-// routine reports whether an object is of a kind that is created and deleted all the time, so that its
+// isRoutine reports whether an object is of a kind that is created and deleted all the time, so that its
 // deletions would hide a mistake. If the object's versions are compacted, only its resource can be used to
 // decide. Nothing is routine if a resource was selected.
-func (s selection) routine(o Object) bool {
+func (s selection) isRoutine(o Object) bool {
 	likely := o.Revision == 0 && shortLived(o.Resource)
 	return s.Resource == "" && (o.Leased || o.replaceable() || likely)
 }
@@ -101,7 +101,7 @@ func (s selection) withDependents(members []*deletion) []Object {
 	seen := map[string]bool{}
 	for i := 0; i < len(found); i++ {
 		for _, o := range slices.Concat(byParent[found[i].Name], byOwner[found[i].identity()]) {
-			if !seen[o.Key] && !o.boundToNamesake(found[i]) {
+			if !seen[o.Key] && !o.boundToDifferentUID(found[i]) {
 				seen[o.Key], found = true, append(found, o)
 			}
 		}

@@ -70,16 +70,16 @@ type Object struct {
 
 // Resources that need special handling.
 var (
-	namespaces  = kubernetes.Resource{Name: "namespaces"}
-	pods        = kubernetes.Resource{Name: "pods"}
-	events      = kubernetes.Resource{Name: "events"}
-	services    = kubernetes.Resource{Name: "services"}
-	endpoints   = kubernetes.Resource{Name: "endpoints"}
-	claims      = kubernetes.Resource{Name: "persistentvolumeclaims"}
-	volumes     = kubernetes.Resource{Name: "persistentvolumes"}
-	configMaps  = kubernetes.Resource{Name: "configmaps"}
-	accounts    = kubernetes.Resource{Name: "serviceaccounts"}
-	definitions = kubernetes.Resource{Name: "customresourcedefinitions", Group: "apiextensions.k8s.io"}
+	namespaces      = kubernetes.Resource{Name: "namespaces"}
+	pods            = kubernetes.Resource{Name: "pods"}
+	events          = kubernetes.Resource{Name: "events"}
+	services        = kubernetes.Resource{Name: "services"}
+	endpoints       = kubernetes.Resource{Name: "endpoints"}
+	claims          = kubernetes.Resource{Name: "persistentvolumeclaims"}
+	volumes         = kubernetes.Resource{Name: "persistentvolumes"}
+	configMaps      = kubernetes.Resource{Name: "configmaps"}
+	serviceAccounts = kubernetes.Resource{Name: "serviceaccounts"}
+	crds            = kubernetes.Resource{Name: "customresourcedefinitions", Group: "apiextensions.k8s.io"}
 )
 
 // containers returns the namespace and the CRD whose deletion would also delete the named object. The
@@ -90,12 +90,12 @@ func containers(n kubernetes.Name) []kubernetes.Name {
 		found = append(found, kubernetes.Name{Resource: namespaces, Name: n.Namespace})
 	}
 	if strings.Contains(n.Resource.Group, ".") {
-		found = append(found, kubernetes.Name{Resource: definitions, Name: n.Resource.String()})
+		found = append(found, kubernetes.Name{Resource: crds, Name: n.Resource.String()})
 	}
 	return found
 }
 
-func (o Object) isContainer() bool { return o.Resource == namespaces || o.Resource == definitions }
+func (o Object) isContainer() bool { return o.Resource == namespaces || o.Resource == crds }
 
 // boundTo returns the object whose deletion makes Kubernetes delete o even without an owner reference: the
 // Service of an Endpoints object, the claim of a PersistentVolume, or the ServiceAccount of a token Secret.
@@ -106,13 +106,13 @@ func (o Object) boundTo() (name kubernetes.Name, bound bool) {
 	case volumes:
 		name = kubernetes.Name{Resource: claims, Namespace: o.Binding.Namespace, Name: o.Binding.Name}
 	case kubernetes.Secrets:
-		name = kubernetes.Name{Resource: accounts, Namespace: o.Namespace, Name: o.Binding.Name}
+		name = kubernetes.Name{Resource: serviceAccounts, Namespace: o.Namespace, Name: o.Binding.Name}
 	}
 	return name, name.Name != ""
 }
 
-// boundToNamesake reports whether o is bound to an object that has the same name as other but a different UID.
-func (o Object) boundToNamesake(other Object) bool {
+// boundToDifferentUID reports whether o is bound to an object that has the same name as other but a different UID.
+func (o Object) boundToDifferentUID(other Object) bool {
 	name, _ := o.boundTo()
 	return name == other.Name && o.Binding.UID != "" && other.UID != "" && o.Binding.UID != other.UID
 }

@@ -21,11 +21,11 @@ const (
 	phaseNamespace
 )
 
-// place is an object's position in the write order.
-type place struct {
+// position is an object's position in the write order.
+type position struct {
 	phase, stage int
 	rank         int    // the rank of its root ancestor; lower ranks are written first
-	family       string // the key of its root ancestor
+	rootKey      string // the key of its root ancestor
 	depth        int    // the number of its ancestors
 }
 
@@ -38,19 +38,19 @@ type place struct {
 // or is a custom resource that is not served yet. Other dependents are written directly after their owner,
 // before its controller can recreate them.
 func (p *planner) stages(objects []Object) [][]Object {
-	places := map[string]place{}
+	places := map[string]position{}
 	for _, o := range objects {
-		p.place(o, places)
+		p.positionOf(o, places)
 	}
 
 	sorted := slices.SortedFunc(slices.Values(objects), func(a, b Object) int {
 		x, y := places[a.Key], places[b.Key]
 		return cmp.Or(cmp.Compare(x.phase, y.phase), cmp.Compare(x.stage, y.stage), cmp.Compare(x.rank, y.rank),
-			cmp.Compare(x.family, y.family), cmp.Compare(x.depth, y.depth), cmp.Compare(a.Key, b.Key))
+			cmp.Compare(x.rootKey, y.rootKey), cmp.Compare(x.depth, y.depth), cmp.Compare(a.Key, b.Key))
 	})
 
 	var stages [][]Object
-	previous := place{phase: -1}
+	previous := position{phase: -1}
 	for _, o := range sorted {
 		at := places[o.Key]
 		if at.phase != previous.phase || at.stage != previous.stage {
@@ -61,14 +61,14 @@ func (p *planner) stages(objects []Object) [][]Object {
 	return stages
 }
 
-func (p *planner) place(o Object, places map[string]place) place {
+func (p *planner) positionOf(o Object, places map[string]position) position {
 	if at, ok := places[o.Key]; ok {
 		return at
 	}
 
-	at := place{phase: phaseReadable, family: o.Key}
+	at := position{phase: phaseReadable, rootKey: o.Key}
 	switch {
-	case o.Resource == accounts, o.Resource == definitions:
+	case o.Resource == serviceAccounts, o.Resource == crds:
 		// The token controller deletes a Secret whose ServiceAccount is missing.
 		at.rank = -1
 	case o.Resource == namespaces:
@@ -81,19 +81,19 @@ func (p *planner) place(o Object, places map[string]place) place {
 	// Write a bound object directly after its parent. A volume without its claim would be reclaimed, and a
 	// controller creates Endpoints as soon as it sees the Service.
 	name, _ := o.boundTo()
-	if parent, returns := p.missing.byName[name]; returns {
-		if after := p.place(parent, places); after.phase >= at.phase {
+	if parent, returns := p.toRestore.byName[name]; returns {
+		if after := p.positionOf(parent, places); after.phase >= at.phase {
 			at = after
 			at.depth++
 		}
 	}
 
-	owners := p.missing.ownersOf(o)
+	owners := p.toRestore.ownersOf(o)
 	for _, owner := range owners {
-		after := p.place(owner, places)
+		after := p.positionOf(owner, places)
 		after.depth++
 		// An object with several owners cannot directly follow all of them, so it also moves to the next stage.
-		if len(owner.Owners) > 0 || owner.EncryptionKey != "" || p.awaitsDefinition(owner) || len(owners) > 1 {
+		if len(owner.Owners) > 0 || owner.EncryptionKey != "" || p.awaitsCRD(owner) || len(owners) > 1 {
 			after.stage++
 		}
 		if cmp.Or(cmp.Compare(after.phase, at.phase), cmp.Compare(after.stage, at.stage)) >= 0 {
@@ -104,8 +104,8 @@ func (p *planner) place(o Object, places map[string]place) place {
 	return at
 }
 
-// awaitsDefinition reports whether the object's CRD is being restored along with it.
-func (p *planner) awaitsDefinition(o Object) bool {
-	_, ok := p.missing.byName[kubernetes.Name{Resource: definitions, Name: o.Resource.String()}]
+// awaitsCRD reports whether the object's CRD is being restored along with it.
+func (p *planner) awaitsCRD(o Object) bool {
+	_, ok := p.toRestore.byName[kubernetes.Name{Resource: crds, Name: o.Resource.String()}]
 	return ok
 }

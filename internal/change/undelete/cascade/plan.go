@@ -15,7 +15,7 @@ type planner struct {
 	selection selection
 	members   []Object
 	live      state // the objects that exist in the cluster
-	missing   state // the objects that will be written
+	toRestore state // the objects that will be written
 
 	// allocated maps each address and node port to the Service that currently holds it.
 	allocated map[string]kubernetes.Name
@@ -26,7 +26,7 @@ type planner struct {
 func newPlanner(r Request, s selection, members []Object) *planner {
 	p := &planner{
 		Request: r, selection: s, members: members,
-		live: r.Cluster.stateAt(r.Plane, never), missing: newState(), leftOut: map[string][]Object{}, allocated: map[string]kubernetes.Name{},
+		live: r.Cluster.stateAt(r.Plane, never), toRestore: newState(), leftOut: map[string][]Object{}, allocated: map[string]kubernetes.Name{},
 	}
 	for _, o := range p.live.byName {
 		for _, allocation := range o.Allocations {
@@ -46,15 +46,15 @@ func (p *planner) plan(c *Choice, before int64) {
 		case p.selection.replaced(o):
 			replaced, c.LeftOut = replaced+1, append(c.LeftOut, o)
 		case exists && now.Terminating:
-			p.leaveOut(o, p.terminatingWith(o))
+			p.leaveOut(o, p.whyTerminating(o))
 		case exists:
 			c.Existing = append(c.Existing, o)
 		default:
 			objects = append(objects, o)
-			p.missing.add(o)
+			p.toRestore.add(o)
 		}
 	}
-	objects = p.withoutDoomed(objects)
+	objects = p.withoutUnrestorable(objects)
 	if replaced > 0 {
 		c.Advice = append(c.Advice, fmt.Sprintf("Pods that have a controller are left out (%d): their controllers will recreate them", replaced))
 	}
@@ -62,39 +62,39 @@ func (p *planner) plan(c *Choice, before int64) {
 	var reasons []string
 	for _, reason := range slices.Sorted(maps.Keys(p.leftOut)) {
 		c.LeftOut = append(c.LeftOut, p.leftOut[reason]...)
-		reasons = append(reasons, fmt.Sprintf("%s cannot be restored because %s", list(p.leftOut[reason]), reason))
+		reasons = append(reasons, fmt.Sprintf("%s cannot be restored because %s", listNames(p.leftOut[reason]), reason))
 	}
 
 	// If no object can be restored, the reasons become refusals, so that the command fails.
 	if len(objects) == 0 {
-		c.Refusals = append(c.Refusals, firstReasons(reasons)...)
+		c.Refusals = append(c.Refusals, truncateReasons(reasons)...)
 		return
 	}
-	for _, reason := range firstReasons(reasons) {
+	for _, reason := range truncateReasons(reasons) {
 		c.Advice = append(c.Advice, "Left out: "+reason)
 	}
 
 	c.Stages, c.Sensitive = p.stages(objects), Sensitive(objects)
 	c.Advice = append(c.Advice, p.advice(objects, before)...)
 	advice, refusals := CheckEncryption(p.Cluster, p.Plane, objects, p.Force)
-	c.Advice, c.Refusals = append(c.Advice, advice...), slices.Concat(c.Refusals, refusals, p.stillCollected())
+	c.Advice, c.Refusals = append(c.Advice, advice...), slices.Concat(c.Refusals, refusals, p.pendingGCRefusals())
 }
 
 func (p *planner) leaveOut(o Object, reason string) {
 	p.leftOut[reason] = append(p.leftOut[reason], o)
 }
 
-// withoutDoomed drops the objects that would be deleted again or cause harm, and then the objects that depend
+// withoutUnrestorable drops the objects that would be deleted again or cause harm, and then the objects that depend
 // on those.
-func (p *planner) withoutDoomed(objects []Object) []Object {
+func (p *planner) withoutUnrestorable(objects []Object) []Object {
 	for count := -1; count != len(objects); {
 		count = len(objects)
 		objects = slices.DeleteFunc(objects, func(o Object) bool {
 			reason := p.obstacle(o)
 			if reason != "" {
 				p.leaveOut(o, reason)
-				delete(p.missing.byName, o.Name)
-				delete(p.missing.byIdentity, o.identity())
+				delete(p.toRestore.byName, o.Name)
+				delete(p.toRestore.byIdentity, o.identity())
 			}
 			return reason != ""
 		})
@@ -106,10 +106,10 @@ func (p *planner) withoutDoomed(objects []Object) []Object {
 func (p *planner) obstacle(o Object) string {
 	for _, name := range containers(o.Name) {
 		now, exists := p.live.byName[name]
-		_, returns := p.missing.byName[name]
+		_, returns := p.toRestore.byName[name]
 		switch {
 		case now.Terminating:
-			return p.terminating(name)
+			return p.terminatingMessage(name)
 		case !exists && !returns && p.isNeeded(name):
 			return fmt.Sprintf("%s does not exist: restore it with %s, or create it and repeat this command", name, flagsFor(name))
 		}
@@ -122,14 +122,14 @@ func (p *planner) obstacle(o Object) string {
 
 // risk returns a reason not to restore an object that --force can override, or "" if there is none.
 func (p *planner) risk(o Object) string {
-	if len(o.Owners) > 0 && len(p.live.ownersOf(o))+len(p.missing.ownersOf(o)) == 0 {
+	if len(o.Owners) > 0 && len(p.live.ownersOf(o))+len(p.toRestore.ownersOf(o)) == 0 {
 		return fmt.Sprintf("the owner, %s %s, does not exist with its old UID, "+
 			"and the garbage collector would delete what it owned: restore the owner", o.Owners[0].Kind, o.Owners[0].Name)
 	}
 	// Endpoints can exist without a Service.
 	if name, bound := o.boundTo(); bound && o.Resource != endpoints && !p.selection.selects(o.Name) {
 		now, exists := p.live.byName[name]
-		if _, returns := p.missing.byName[name]; !returns && (!exists || o.boundToNamesake(now)) {
+		if _, returns := p.toRestore.byName[name]; !returns && (!exists || o.boundToDifferentUID(now)) {
 			return fmt.Sprintf("%s does not exist with its old UID, and Kubernetes may delete what was bound to it: restore it", name)
 		}
 	}
@@ -147,24 +147,24 @@ func (p *planner) isNeeded(container kubernetes.Name) bool {
 	if container.Resource == namespaces {
 		return true
 	}
-	key := p.Plane[0] + definitions.Group + "/" + definitions.Name + "/" + container.Name
+	key := p.Plane[0] + crds.Group + "/" + crds.Name + "/" + container.Name
 	return len(p.Cluster.Keys[key]) > 0 || p.Backup != nil && len(p.Backup.Keys[key]) > 0
 }
 
-// terminatingWith returns why an object that is still terminating cannot be restored. If its namespace or CRD
+// whyTerminating returns why an object that is still terminating cannot be restored. If its namespace or CRD
 // is terminating too, the message names that instead.
-func (p *planner) terminatingWith(o Object) string {
+func (p *planner) whyTerminating(o Object) string {
 	for _, name := range containers(o.Name) {
 		if p.live.byName[name].Terminating {
-			return p.terminating(name)
+			return p.terminatingMessage(name)
 		}
 	}
-	return p.terminating(o.Name)
+	return p.terminatingMessage(o.Name)
 }
 
-// terminating returns a message that asks the user to wait until a deletion has finished. Kubernetes cannot
+// terminatingMessage returns a message that asks the user to wait until a deletion has finished. Kubernetes cannot
 // cancel a deletion, and undelete never overwrites a key.
-func (p *planner) terminating(n kubernetes.Name) string {
+func (p *planner) terminatingMessage(n kubernetes.Name) string {
 	resource, namespace, name := quoted(n)
 	get := fmt.Sprintf("kubectl get %s %s", resource, name)
 	if n.Namespace != "" {
@@ -178,13 +178,13 @@ func (p *planner) terminating(n kubernetes.Name) string {
 	return text
 }
 
-// stillCollected returns a refusal while dependents of an owner that is to be restored still exist. The
+// pendingGCRefusals returns a refusal while dependents of an owner that is to be restored still exist. The
 // garbage collector has cached the owner as absent and does not check again, so it would delete them even
 // after the owner is restored.
-func (p *planner) stillCollected() []string {
+func (p *planner) pendingGCRefusals() []string {
 	var doomed []Object
 	for _, o := range p.live.byName {
-		if !o.Terminating && !o.replaceable() && len(p.missing.ownersOf(o)) > 0 && len(p.live.ownersOf(o)) == 0 {
+		if !o.Terminating && !o.replaceable() && len(p.toRestore.ownersOf(o)) > 0 && len(p.live.ownersOf(o)) == 0 {
 			doomed = append(doomed, o)
 		}
 	}
@@ -194,11 +194,11 @@ func (p *planner) stillCollected() []string {
 
 	slices.SortFunc(doomed, func(a, b Object) int { return strings.Compare(a.Key, b.Key) })
 	return []string{fmt.Sprintf("the garbage collector has yet to delete %s, and would do so even after the owner is restored: "+
-		"repeat this command when it has finished, or use --force if kube-controller-manager is stopped", list(doomed))}
+		"repeat this command when it has finished, or use --force if kube-controller-manager is stopped", listNames(doomed))}
 }
 
-// list formats the names of the first few objects and counts the rest.
-func list(objects []Object) string {
+// listNames formats the names of the first few objects and counts the rest.
+func listNames(objects []Object) string {
 	const most = 3
 	var names []string
 	for _, o := range objects[:min(most, len(objects))] {
@@ -212,9 +212,9 @@ func list(objects []Object) string {
 	return text
 }
 
-// firstReasons truncates a long list of reasons, so that the plan stays readable if, for example, hundreds of
+// truncateReasons truncates a long list of reasons, so that the plan stays readable if, for example, hundreds of
 // owners were recreated.
-func firstReasons(reasons []string) []string {
+func truncateReasons(reasons []string) []string {
 	const most = 10
 	if len(reasons) <= most+1 {
 		return reasons
