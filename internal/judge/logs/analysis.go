@@ -40,26 +40,26 @@ type Analysis struct {
 	timeline timeline
 	problems problems
 
-	clientErrors, warnings map[string]*repeats
+	clientErrors, warnings map[string]*repeatedLine
 
 	fatalLine string // the last fatal line from a program other than etcd
 
 	restoring      bool // etcdutl has begun a restore and has not finished it
 	restoreCrashed bool // that restore has panicked for a known reason
 
-	from, to time.Time
-	sequence int64 // the number of entries so far
-	sampled  bool  // etcd's log sampling has probably dropped lines
-	newTrace bool  // a trace in the format of etcd 3.7 was seen
-	stopping bool  // the log ends with a shutdown, so its last errors are routine
-	inPast   bool  // the last entry predates the Process or recentWindow
+	from, to       time.Time
+	entryCount     int64 // the number of entries so far
+	sampled        bool  // etcd's log sampling has probably dropped lines
+	hasV37Traces   bool  // a trace in the format of etcd 3.7 was seen
+	stopping       bool  // the log ends with a shutdown, so its last errors are routine
+	lastEntryStale bool  // the last entry predates the Process or recentWindow
 }
 
 // New returns an empty analysis. now supplies the year, which syslog timestamps omit.
 func New(now time.Time) *Analysis {
 	return &Analysis{
 		now: now, groups: groups{byName: map[string]*group{}}, periods: newPeriods(), problems: problems{},
-		clientErrors: map[string]*repeats{}, warnings: map[string]*repeats{},
+		clientErrors: map[string]*repeatedLine{}, warnings: map[string]*repeatedLine{},
 	}
 }
 
@@ -82,9 +82,9 @@ func (a *Analysis) Read(name string, r io.Reader) error {
 
 // add processes one etcd log entry.
 func (a *Analysis) add(e *etcdlog.Entry) {
-	a.sequence++
+	a.entryCount++
 	if a.Process != nil {
-		a.followPresent(e)
+		a.discardStaleEvidence(e)
 	}
 	if !e.Time.IsZero() {
 		a.from, a.to = earliest(a.from, e.Time), latest(a.to, e.Time)
@@ -103,10 +103,10 @@ func (a *Analysis) add(e *etcdlog.Entry) {
 		a.fatalLine = ""
 	}
 
-	m := a.members.of(e)
-	a.followProcess(m, e)
-	a.followShutdown(m, e)
-	m.followForcedStart(e)
+	m := a.members.memberFor(e)
+	a.trackProcess(m, e)
+	a.trackShutdown(m, e)
+	m.trackForcedStart(e)
 	if !a.addRequestLine(m, e) {
 		a.addEvent(m, e)
 		a.addProblem(m, e)

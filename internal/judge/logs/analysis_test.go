@@ -60,7 +60,7 @@ func slowRead(second float64, key string, took time.Duration, size int) string {
 		fmt.Sprintf(`,"took":%q,"request":%q,"response":"range_response_count:1 size:%d"`, took, fmt.Sprintf("key:%q ", key), size))
 }
 
-func TestIncidents(t *testing.T) {
+func TestRecordedIncidentsGetExpectedCause(t *testing.T) {
 	for name, want := range map[string]struct{ kind, member, text string }{
 		"3.5-disk-1":        {kind: "disk", member: "m1"},
 		"3.7-disk-0":        {kind: "disk", member: "m1"},
@@ -87,13 +87,13 @@ func TestIncidents(t *testing.T) {
 }
 
 // In this log, two commits of the database took 7 s each, while the WAL was fast.
-func TestLongCommits(t *testing.T) {
+func TestLongBackendCommitsAreBlamedOnDisk(t *testing.T) {
 	if r := explain(t, recorded(t, "incidents/3.5-long-commits.log.gz")); kinds(r) != "disk" {
 		t.Errorf("got %+v", r.Findings)
 	}
 }
 
-func TestMembersThatDoNotStart(t *testing.T) {
+func TestRecordedStartupFailuresAreClassified(t *testing.T) {
 	want := map[string]string{
 		"address": "address_in_use", "bootstrapped": "already_bootstrapped", "certificate": "certificate_files", "db": "corrupt_database",
 		"flag": "unknown_flag", "permission": "permissions", "removed": "removed", "snapdb": "missing_snapshot", "space": "disk_full",
@@ -112,7 +112,7 @@ func TestMembersThatDoNotStart(t *testing.T) {
 	}
 }
 
-func TestTheLinesOfAVictimAreOneRequest(t *testing.T) {
+func TestLinesAboutOneSlowRequestCountOnce(t *testing.T) {
 	for _, release := range []string{"3.4", "3.5", "3.7"} {
 		r := explain(t, recorded(t, "starts/"+release+"-stall.log.gz"))
 		i := slices.IndexFunc(r.Victims, func(g Requests) bool { return g.Group == "/tiny" })
@@ -122,7 +122,7 @@ func TestTheLinesOfAVictimAreOneRequest(t *testing.T) {
 	}
 }
 
-func TestVerdicts(t *testing.T) {
+func TestReportFindingKindsAndSummary(t *testing.T) {
 	stall := func(second float64) string { return line(second, "warn", "slow fdatasync", `,"took":"2s"`) }
 	full := line(0, "fatal", "failed to save", `,"error":"no space left on device"`)
 	peer := func(err string) string {
@@ -166,7 +166,7 @@ func TestVerdicts(t *testing.T) {
 	}
 }
 
-func TestNothingUnderstoodIsAnError(t *testing.T) {
+func TestReportFailsWithoutEtcdLines(t *testing.T) {
 	for log, want := range map[string]string{
 		"": "is empty", "\n\n": "is empty", "hello\n": "no etcd log lines",
 		`{"level":"info","ts":1,"caller":"api/handler.go:1","msg":"served"}`: "1 from other programs",
@@ -181,7 +181,7 @@ func TestNothingUnderstoodIsAnError(t *testing.T) {
 	}
 }
 
-func TestMembersAreMerged(t *testing.T) {
+func TestLogsWithSameMemberIDAreMerged(t *testing.T) {
 	of := func(id string, second float64) string {
 		return line(second, "info", "x", `,"local-member-id":"`+id+`"`) + line(second, "warn", "slow fdatasync", `,"took":"2s"`)
 	}
@@ -193,13 +193,13 @@ func TestMembersAreMerged(t *testing.T) {
 	}
 }
 
-func TestGroups(t *testing.T) {
+func TestKeysAreGroupedByPrefixOrResource(t *testing.T) {
 	for key, want := range map[string]string{
 		"/registry/pods/default/a": "pods", "/registry/minions": "nodes", "/registry/services/specs/a/b": "services",
 		"/registry/cert-manager.io/orders/a/b": "orders.cert-manager.io", "/kubernetes.io/leases/a/b": "leases.coordination.k8s.io",
 		"/registry/health": "/registry/health", "/a/b/c/d": "/a/b/", "/a/b": "/a/", "a": "a", "/": "/", "": noKey,
 	} {
-		if got := nameOf(string(prefixOf([]byte(key)))); got != want {
+		if got := resourceName(string(prefixOf([]byte(key)))); got != want {
 			t.Errorf("%q: got %q, want %q", key, got, want)
 		}
 	}
@@ -228,7 +228,7 @@ func TestMemoryIsBounded(t *testing.T) {
 	runtime.GC()
 	runtime.ReadMemStats(&memory)
 	r, err := a.Report()
-	if err != nil || memory.HeapAlloc > 25<<20 || len(r.Timeline) > shownEvents {
+	if err != nil || memory.HeapAlloc > 25<<20 || len(r.Timeline) > maxShownEvents {
 		t.Fatalf("%v, %d bytes, %d events", err, memory.HeapAlloc, len(r.Timeline))
 	}
 
@@ -242,7 +242,7 @@ func TestMemoryIsBounded(t *testing.T) {
 }
 
 // The first member may have been upgraded after its log was saved.
-func TestLogsOfDifferentTimesShowNoMixedVersions(t *testing.T) {
+func TestVersionSkewRequiresLogsFromSamePeriod(t *testing.T) {
 	for later, want := range map[time.Duration]bool{time.Minute: true, 24 * time.Hour: false} {
 		r := explain(t,
 			line(0, "info", "starting an etcd server", `,"name":"a","etcd-version":"3.5.21"`),

@@ -29,11 +29,11 @@ type suspect struct {
 	member *member
 }
 
-// judge returns the likely causes of an episode. Almost every cause also produces the symptoms of other
+// findCauses returns the likely causes of an episode. Almost every cause also produces the symptoms of other
 // causes, so each pattern defines both the evidence that it requires and what rules it out.
-func judge(ep episode) []suspect {
+func findCauses(ep episode) []suspect {
 	total := ep.total()
-	if total.trouble() == 0 {
+	if total.symptomCount() == 0 {
 		return longMaintenance(ep)
 	}
 
@@ -42,7 +42,7 @@ func judge(ep episode) []suspect {
 		found = append(found, suspect{reason: byFlood})
 	}
 
-	var rest []*signs
+	var rest []*symptoms
 	for _, m := range ep.members() {
 		reasons := reasonsOf(ep[m], total)
 		for _, r := range reasons {
@@ -52,7 +52,7 @@ func judge(ep episode) []suspect {
 			rest = append(rest, ep[m])
 		}
 	}
-	if waitForRoundTrips(rest) {
+	if suggestsSlowNetwork(rest) {
 		found = append(found, suspect{reason: byRoundTrips})
 	}
 
@@ -89,120 +89,126 @@ func longMaintenance(ep episode) []suspect {
 // pattern recognises one cause in a member's log. Two patterns cannot rule each other out, because the
 // compiler rejects initialisation cycles.
 type pattern struct {
-	reason reason
-	seen   condition   // the evidence that the pattern requires
-	unless []condition // any of these rules the pattern out
+	reason   reason
+	requires condition   // the evidence that the pattern requires
+	unless   []condition // any of these rules the pattern out
 }
 
 // condition is a predicate on the symptoms of one member (s) and of the whole cluster (total).
-type condition func(s, total *signs) bool
+type condition func(s, total *symptoms) bool
 
-func (p pattern) holds(s, total *signs) bool {
-	return p.seen(s, total) && !anyOf(p.unless...)(s, total)
+func (p pattern) matches(s, total *symptoms) bool {
+	return p.requires(s, total) && !anyOf(p.unless...)(s, total)
 }
 
 func anyOf(conditions ...condition) condition {
-	return func(s, total *signs) bool {
+	return func(s, total *symptoms) bool {
 		return slices.ContainsFunc(conditions, func(c condition) bool { return c(s, total) })
 	}
 }
 
 var (
-	wasDefragmented = pattern{
+	defragPattern = pattern{
 		reason: byDefragmentation,
-		seen:   func(s, _ *signs) bool { return s.defrags.longest >= 100*time.Millisecond && s.matters(s.defrags) },
+		requires: func(s, _ *symptoms) bool {
+			return s.defrags.longest >= 100*time.Millisecond && s.isSignificant(s.defrags)
+		},
 		unless: []condition{syncsOutlastDefrags},
 	}
-	syncedSlowly = pattern{
-		reason: bySlowSyncs,
-		seen:   func(s, _ *signs) bool { return s.syncs.n > 0 },
-		unless: []condition{wasDefragmented.holds, floodSlowsSomeSyncs},
+	slowSyncPattern = pattern{
+		reason:   bySlowSyncs,
+		requires: func(s, _ *symptoms) bool { return s.syncs.n > 0 },
+		unless:   []condition{defragPattern.matches, floodSlowsSomeSyncs},
 	}
-	readMuch = pattern{
-		reason: byLargeReads,
-		seen:   func(s, total *signs) bool { return s.heavy(s.largeReads, total) },
-		unless: []condition{wasDefragmented.holds},
+	largeReadPattern = pattern{
+		reason:   byLargeReads,
+		requires: func(s, total *symptoms) bool { return s.isHeavyLoad(s.largeReads, total) },
+		unless:   []condition{defragPattern.matches},
 	}
-	wroteMuch = pattern{
+	largeWritePattern = pattern{
 		reason: byLargeWrites,
-		seen:   func(s, total *signs) bool { return s.heavy(s.bigWrites, total) && s.bigWrites.n >= s.applies.n },
-		unless: []condition{holdsUpAnyRequest},
-	}
-	wasCompacted = pattern{
-		reason: byCompaction,
-		seen: func(s, _ *signs) bool {
-			return s.compactions.longest >= 500*time.Millisecond && s.inStore() > 0 && s.matters(s.compactions)
+		requires: func(s, total *symptoms) bool {
+			return s.isHeavyLoad(s.bigWrites, total) && s.bigWrites.n >= s.applies.n
 		},
-		unless: []condition{holdsUpAnyRequest, outlastsCompactions},
+		unless: []condition{delaysAllRequests},
 	}
-	lackedCPU = pattern{
-		reason: byStarvation,
-		seen:   func(s, _ *signs) bool { return s.starved.n >= 3 && 10*s.starved.n >= s.slow.n },
-		unless: []condition{holdsUpSmallRequests},
+	compactionPattern = pattern{
+		reason: byCompaction,
+		requires: func(s, _ *symptoms) bool {
+			return s.compactions.longest >= 500*time.Millisecond && s.delayedInStore() > 0 && s.isSignificant(s.compactions)
+		},
+		unless: []condition{delaysAllRequests, outlastsCompactions},
 	}
-	committedSlowly = pattern{
-		reason: bySlowCommits,
-		seen:   anyOf(waitedForManyCommits, waitedForOneLongCommit),
-		unless: []condition{holdsUpSmallRequests, lackedCPU.seen},
+	cpuStarvationPattern = pattern{
+		reason:   byStarvation,
+		requires: func(s, _ *symptoms) bool { return s.starved.n >= 3 && 10*s.starved.n >= s.slow.n },
+		unless:   []condition{delaysSmallRequests},
+	}
+	slowCommitPattern = pattern{
+		reason:   bySlowCommits,
+		requires: anyOf(waitedForManyCommits, waitedForOneLongCommit),
+		unless:   []condition{delaysSmallRequests, cpuStarvationPattern.requires},
 	}
 
-	holdsUpAnyRequest = anyOf(wasDefragmented.holds, syncedSlowly.holds, readMuch.holds, duringFlood)
+	delaysAllRequests = anyOf(defragPattern.matches, slowSyncPattern.matches, largeReadPattern.matches, duringFlood)
 	// A truncated line may hide a large request or a long compaction.
-	holdsUpSmallRequests = anyOf(holdsUpAnyRequest, wroteMuch.holds, wasCompacted.holds, func(s, _ *signs) bool { return s.cutOff > 0 })
+	delaysSmallRequests = anyOf(delaysAllRequests, largeWritePattern.matches, compactionPattern.matches, func(s, _ *symptoms) bool { return s.truncated > 0 })
 
-	patterns = []pattern{wasDefragmented, syncedSlowly, readMuch, wroteMuch, wasCompacted, lackedCPU, committedSlowly}
+	patterns = []pattern{defragPattern, slowSyncPattern, largeReadPattern, largeWritePattern, compactionPattern, cpuStarvationPattern, slowCommitPattern}
 )
 
 // reasonsOf returns all causes that affect one member.
-func reasonsOf(s, total *signs) (found []reason) {
+func reasonsOf(s, total *symptoms) (found []reason) {
 	for _, p := range patterns {
-		if p.holds(s, total) {
+		if p.matches(s, total) {
 			found = append(found, p.reason)
 		}
 	}
 	return found
 }
 
-// matters reports whether the total time in t is at least a third of the slowest request's duration.
-func (s *signs) matters(t tally) bool { return t.n > 0 && t.sum >= s.slow.longest.Seconds()/3 }
+// isSignificant reports whether the total time in t is at least a third of the slowest request's duration.
+func (s *symptoms) isSignificant(t tally) bool { return t.n > 0 && t.sum >= s.slow.longest.Seconds()/3 }
 
-// heavy reports whether large requests account for a significant part of the delay. Without traces, a request
+// isHeavyLoad reports whether large requests account for a significant part of the delay. Without traces, a request
 // that waited for the disk looks the same as an expensive one, so long syncs rule this out.
-func (s *signs) heavy(l load, total *signs) bool {
+func (s *symptoms) isHeavyLoad(l requestLoad, total *symptoms) bool {
 	waited := s.traced == 0 && total.syncs.longest >= l.longest/2
-	return s.matters(l.tally) && !waited && (l.sum >= s.slow.sum/20 || l.longest >= s.slow.longest*3/4)
+	return s.isSignificant(l.tally) && !waited && (l.sum >= s.slow.sum/20 || l.longest >= s.slow.longest*3/4)
 }
 
-// inStore counts the small requests that were held up in the database.
-func (s *signs) inStore() int64 { return s.applies.n + s.locked.n }
+// delayedInStore counts the small requests that were held up in the database.
+func (s *symptoms) delayedInStore() int64 { return s.applies.n + s.locked.n }
 
-func syncsOutlastDefrags(s, _ *signs) bool { return s.syncs.sum > s.defrags.sum }
+func syncsOutlastDefrags(s, _ *symptoms) bool { return s.syncs.sum > s.defrags.sum }
 
-func duringFlood(_, total *signs) bool { return isFlood(total) }
+func duringFlood(_, total *symptoms) bool { return isFlood(total) }
 
-func floodSlowsSomeSyncs(s, total *signs) bool {
+func floodSlowsSomeSyncs(s, total *symptoms) bool {
 	return isFlood(total) && s.syncs.sum < s.to.Sub(s.from).Seconds()/2
 }
 
 // outlastsCompactions reports whether the slowness lasted longer than the compactions. That points to a slow
 // disk, which also slows compactions down.
-func outlastsCompactions(s, _ *signs) bool { return s.to.Sub(s.from).Seconds() > s.compactions.sum+1 }
+func outlastsCompactions(s, _ *symptoms) bool {
+	return s.to.Sub(s.from).Seconds() > s.compactions.sum+1
+}
 
 // waitedForManyCommits reports whether many small requests were delayed by backend commits. During a commit,
 // writes cannot be applied and reads wait for a lock. In contrast, a process that is paused at random incurs
 // only a small fraction of its delays in those steps.
-func waitedForManyCommits(s, _ *signs) bool {
-	return s.applies.n >= 3 && 3*s.inStore() >= s.slow.n && 5*s.starved.n < s.inStore()
+func waitedForManyCommits(s, _ *symptoms) bool {
+	return s.applies.n >= 3 && 3*s.delayedInStore() >= s.slow.n && 5*s.starved.n < s.delayedInStore()
 }
 
 // waitedForOneLongCommit reports whether a single delayed write blocked all the reads behind it.
-func waitedForOneLongCommit(s, _ *signs) bool {
-	return s.inStore() >= 5 && 2*s.inStore() >= s.slow.n && s.starved.n == 0 && s.locked.longest >= time.Second
+func waitedForOneLongCommit(s, _ *symptoms) bool {
+	return s.delayedInStore() >= 5 && 2*s.delayedInStore() >= s.slow.n && s.starved.n == 0 && s.locked.longest >= time.Second
 }
 
 // writeRate returns the writes and bytes per second, or zeros if the period is too short. It uses the
 // revisions in the traces, which also account for writes that were fast or were not logged.
-func (s *signs) writeRate() (writes, bytes float64) {
+func (s *symptoms) writeRate() (writes, bytes float64) {
 	period := s.lastRevision.at.Sub(s.firstRevision.at).Seconds()
 	if period < 2 || s.writes.n == 0 {
 		return 0, 0
@@ -213,16 +219,16 @@ func (s *signs) writeRate() (writes, bytes float64) {
 
 // isFlood reports whether many writes were waiting concurrently despite high write throughput. A slow disk or
 // network also makes writes wait, but keeps the throughput low.
-func isFlood(total *signs) bool {
+func isFlood(total *symptoms) bool {
 	writes, bytes := total.writeRate()
 	atOnce := (total.writes.sum + total.unloggedWrites) / max(1, total.to.Sub(total.from).Seconds())
 	return atOnce >= 20 && (writes >= 2000 || writes >= 100 && bytes >= 2<<20)
 }
 
-// waitForRoundTrips reports whether the members show the pattern of a slow network: their requests only wait
+// suggestsSlowNetwork reports whether the members show the pattern of a slow network: their requests only wait
 // for raft, the waits are nearly constant, and followers wait twice as long as the leader. A write needs one
 // round trip from the leader, plus another if it is sent to a follower.
-func waitForRoundTrips(members []*signs) bool {
+func suggestsSlowNetwork(members []*symptoms) bool {
 	var means []float64
 	for _, s := range members {
 		if s.writes.n < 5 {

@@ -40,9 +40,9 @@ func listedExits(t *testing.T) (all []listedExit) {
 	return all
 }
 
-// TestExitsAreListed shows what is new when go.mod gets another etcd. To compare another release, set
+// TestEveryExitInEtcdSourceIsListed shows what is new when go.mod gets another etcd. To compare another release, set
 // ETCD_SOURCE to a checkout of it.
-func TestExitsAreListed(t *testing.T) {
+func TestEveryExitInEtcdSourceIsListed(t *testing.T) {
 	var found []exit
 	if dir := os.Getenv("ETCD_SOURCE"); dir != "" {
 		found = exitsIn(t, dir, "")
@@ -93,7 +93,7 @@ func (l listedExit) logs() (all []string) {
 	return all
 }
 
-func TestExitsAreExplained(t *testing.T) {
+func TestEveryReachableEtcdExitGetsAFinding(t *testing.T) {
 	reachable := 0
 	for _, l := range listedExits(t) {
 		if withoutEntry[l.entry] != "" {

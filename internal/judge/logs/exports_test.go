@@ -74,7 +74,7 @@ func linesOf(t *testing.T, name string) []string {
 	return strings.Split(strings.TrimSpace(string(text)), "\n")
 }
 
-func TestAnExportIsReadOrCalledUnread(t *testing.T) {
+func TestExportedLogIsParsedOrReportedAsUnread(t *testing.T) {
 	verdict := func(r Report) string { return fmt.Sprint(kinds(r), r.Victims, r.Expensive) }
 	for _, release := range []string{"3.4", "3.5", "3.7"} {
 		lines := linesOf(t, "starts/"+release+"-stall.log.gz")

@@ -20,8 +20,8 @@ type Finding struct {
 	To   time.Time    `json:"to,omitzero"`
 	Next display.Step `json:"next"` // the first step for this finding or for its cause
 
-	harmless    bool
-	onlyWaiting bool // the cause is unknown and no request was slow
+	harmless       bool
+	noSlowRequests bool // the cause is unknown and no request was slow
 }
 
 func newFinding(id check.ID, kind string, severity cluster.Severity, from, to time.Time) Finding {
@@ -31,7 +31,7 @@ func newFinding(id check.ID, kind string, severity cluster.Severity, from, to ti
 // findings returns all findings in the logs, the most harmful first.
 func (a *Analysis) findings() []Finding {
 	if a.Process != nil {
-		return a.presentFindings()
+		return a.liveFindings()
 	}
 
 	urgent, minor := a.reportProblems()
@@ -44,14 +44,14 @@ func (a *Analysis) findings() []Finding {
 
 // explainedByStops reports whether the elections or waits in f can be explained by a member that had stopped.
 func explainedByStops(f Finding, urgent []Finding) bool {
-	return f.onlyWaiting && slices.ContainsFunc(urgent, func(stop Finding) bool {
+	return f.noSlowRequests && slices.ContainsFunc(urgent, func(stop Finding) bool {
 		return stop.ID.Has(check.Stops) && !f.From.Before(stop.From.Add(-time.Minute))
 	})
 }
 
 // evidence returns the results in a form that package check can combine with evidence from other sources.
 func (a *Analysis) evidence(found []Finding) check.Logs {
-	l := check.Logs{Voters: a.members.voters(), Repeated: a.repeatedErrors(), Fatal: a.FatalLines(), MissesPeers: a.missesPeers()}
+	l := check.Logs{Voters: a.members.voters(), Repeated: a.repeatedErrors(), Fatal: a.FatalLines(), MissesPeers: a.hasUnreachablePeers()}
 	for _, m := range a.members.distinct() {
 		signal, signalledAt := a.lastSignal(m)
 		l.Paths = append(l.Paths, m.file, m.paths[0], m.paths[1])

@@ -26,7 +26,7 @@ func begins(name, version string) string {
 
 var damaged = line(1, "panic", "failed to open database", `,"error":"invalid database"`)
 
-func TestStepsAreForAllMembers(t *testing.T) {
+func TestPlanDependsOnHowManyMembersFailed(t *testing.T) {
 	voters := func(list string) string { return line(0, "info", "aa switched to configuration voters=("+list+")", "") }
 	for name, c := range map[string]struct {
 		dead             int
@@ -54,7 +54,7 @@ func TestStepsAreForAllMembers(t *testing.T) {
 	}
 }
 
-func TestStepsKnowTheBackups(t *testing.T) {
+func TestStepsMentionNewestBackup(t *testing.T) {
 	l := explain(t, damaged).Evidence
 	for want, newest := range map[string]time.Time{"There is no backup": {}, "backup taken 3 hours ago": start.Add(-3 * time.Hour)} {
 		s := check.Situation{Logs: l, Evidence: check.Evidence{Now: start, Backups: cluster.Known(check.Backups{Newest: newest})}}
@@ -64,7 +64,7 @@ func TestStepsKnowTheBackups(t *testing.T) {
 	}
 }
 
-func TestACrashHasItsEvidence(t *testing.T) {
+func TestCrashIsExplainedByPrecedingErrors(t *testing.T) {
 	crash := line(9, "panic", "surprise", "")
 	for _, c := range []struct{ log, ids, text string }{
 		{log: line(8, "error", "odd state", "") + crash, ids: "crashed", text: "Just before, it logged: odd state"},
@@ -83,7 +83,7 @@ func TestACrashHasItsEvidence(t *testing.T) {
 }
 
 // Real members have exited with these errors. They come from libraries, so they are not listed in testdata/exits.tsv.
-func TestErrorsOfLibraries(t *testing.T) {
+func TestLibraryErrorsAreClassified(t *testing.T) {
 	const missing = `,"error":"open /etc/a: no such file or directory"`
 	for log, want := range map[string]check.ID{
 		line(0, "fatal", "listener failed", missing):                                                                             check.CertificateFiles,
@@ -101,7 +101,7 @@ func TestErrorsOfLibraries(t *testing.T) {
 }
 
 // Each of these lines either resembles a more common problem or has several possible causes.
-func TestLookalikes(t *testing.T) {
+func TestAmbiguousErrorsGetTheRightFinding(t *testing.T) {
 	fatal := func(err string) string { return line(0, "fatal", "discovery failed", fmt.Sprintf(`,"error":%q`, err)) }
 	warned := func(message, err string) string {
 		return strings.Repeat(line(0, "warn", message, fmt.Sprintf(`,"remote-peer-id":"ab","error":%q`, err)), 3)
@@ -178,14 +178,14 @@ func TestLookalikes(t *testing.T) {
 	}
 }
 
-func TestVersionsAreNoFindings(t *testing.T) {
+func TestVersionRemarksAreNotFindings(t *testing.T) {
 	r := explain(t, begins("a", "3.5.1"))
 	if len(r.Findings) > 0 || len(r.Steps) > 0 || len(r.Versions) == 0 || !strings.HasPrefix(r.Summary, "No slow request") {
 		t.Errorf("got %+v", r)
 	}
 }
 
-func TestAnUnknownCauseIsNoSymptomOfAnotherEpisode(t *testing.T) {
+func TestUnknownCauseIsNotBlamedOnOtherEpisode(t *testing.T) {
 	r := explain(t, line(0, "warn", "slow fdatasync", `,"took":"1.1s"`)+slowRead(900, "/a", time.Minute, 9))
 	if ids(r) != "cause_unknown slow_disk" || r.Findings[0].ExplainedBy != "" {
 		t.Errorf("got %+v", r.Findings)
@@ -193,7 +193,7 @@ func TestAnUnknownCauseIsNoSymptomOfAnotherEpisode(t *testing.T) {
 }
 
 // Whatever the width at which a terminal truncates or wraps the lines, the report names the true cause or none.
-func TestCutLinesBlameNothingElse(t *testing.T) {
+func TestTruncatedLinesNeverGiveWrongCause(t *testing.T) {
 	var zap, text string
 	for i := range 6 {
 		at := float64(i)
@@ -227,7 +227,7 @@ func TestCutLinesBlameNothingElse(t *testing.T) {
 	}
 }
 
-func TestShippedLinesKeepTheirMember(t *testing.T) {
+func TestLogShipperFieldsIdentifyTheMember(t *testing.T) {
 	lines := [][2]string{
 		{"h1", line(0, "info", "x", `,"local-member-id":"aa"`)},
 		{"h2", line(1, "info", "x", `,"local-member-id":"bb"`)},

@@ -13,31 +13,31 @@ type forcedStart struct {
 	at, last time.Time
 	quote    string
 
-	removing bool // the flag is the cause of any removals being logged
-	removed  bool
-	rejected bool // a removed member was still running
-	joined   bool // a member has been added since
+	removing    bool // the flag is the cause of any removals being logged
+	removed     bool
+	rejected    bool // a removed member was still running
+	memberAdded bool // a member has been added since
 }
 
-// followForcedStart tracks a start with --force-new-cluster and its consequences. Until a member serves
+// trackForcedStart tracks a start with --force-new-cluster and its consequences. Until a member serves
 // clients, the membership changes that it logs are old ones being replayed.
-func (m *member) followForcedStart(e *etcdlog.Entry) {
+func (m *member) trackForcedStart(e *etcdlog.Entry) {
 	switch f := m.forced; {
 	case hasPrefix(e.Message, "forcing restart member", "forcing restart of member"):
-		if f == nil || f.joined || !f.removed {
+		if f == nil || f.memberAdded || !f.removed {
 			m.forced = &forcedStart{at: e.Time, last: e.Time, quote: quote(e, e.Message)}
 		}
 		// etcd appends a raft entry for each removal, which raises the commit index. Older releases do not
 		// log the previous index.
 		before := e.Number("wal-commit-index")
 		m.forced.removing = before == 0 || e.Number("commit-index") > before
-	case f == nil, f.joined:
+	case f == nil, f.memberAdded:
 	case beginsProcess(e):
 		f.removing = false
 	case string(e.Message) == "removed member" && f.removing && !m.serving:
 		f.removed = true
 	case string(e.Message) == "added member" && m.serving:
-		f.joined, f.last = true, e.Time
+		f.memberAdded, f.last = true, e.Time
 	case f.removed && hasPrefix(e.Message, "rejected stream from remote peer because it was removed",
 		"rejected Raft message from removed member", "rejected the stream from peer", "reject message from removed member"):
 		f.rejected, f.last = true, e.Time
@@ -54,10 +54,10 @@ func (a *Analysis) reportForcedStarts() (urgent, minor []Finding) {
 		}
 
 		f := newFinding(check.NewClusterForced, string(check.NewClusterForced), cluster.Info, start.at, start.last)
-		f.Member, f.Figures = m.identity(), []string{m.shown() + ": " + printable(start.quote)}
+		f.Member, f.Figures = m.identity(), []string{m.displayLabel() + ": " + printable(start.quote)}
 		f.Text = m.sentence("was started with --force-new-cluster")
 		switch {
-		case start.joined:
+		case start.memberAdded:
 			f.Text += ". Members have been added since, and another start with that flag would remove them."
 		case start.rejected:
 			f.Severity, f.Text = cluster.Critical, f.Text+", which removed all other members. At least one of them was running."

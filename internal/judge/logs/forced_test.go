@@ -7,7 +7,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
 
-func TestForcedStarts(t *testing.T) {
+func TestForcedStartSeverityDependsOnRemovals(t *testing.T) {
 	info := func(message string) string { return line(100, "info", message, "") }
 	start := func(indexes string) string {
 		return begins("m1", "3.6.16") + line(100, "info", "forcing restart member", indexes)

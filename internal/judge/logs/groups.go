@@ -13,20 +13,20 @@ import (
 )
 
 const (
-	maxGroups  = 2048
-	maxCallers = 16 // per group
-	maxAddress = 64 // bytes
+	maxGroups       = 2048
+	maxCallers      = 16 // per group
+	maxAddressBytes = 64 // bytes
 
-	others     = "(others)"
-	binaryKeys = "(binary keys)"
-	noKey      = "(no key)"
+	othersLabel = "(others)"
+	binaryKeys  = "(binary keys)"
+	noKey       = "(no key)"
 )
 
 // group counts the slow requests of one kind for one prefix or resource.
 type group struct {
-	name   string
-	op     operation
-	worked bool
+	name      string
+	op        operation
+	expensive bool
 
 	took        tally
 	bytes, keys int64 // the maximum in any one request
@@ -41,10 +41,10 @@ type groups struct {
 
 func (gs *groups) add(r *request) *group {
 	if len(gs.byName) >= maxGroups {
-		gs.fold()
+		gs.mergeMinorGroups()
 	}
 
-	g := gs.get(r.worked(), r.op, prefixOf(r.key))
+	g := gs.get(r.isExpensive(), r.op, prefixOf(r.key))
 	g.took.add(r.took)
 	g.bytes, g.keys = max(g.bytes, r.bytes), max(g.keys, r.keys)
 	if len(r.caller) > 0 {
@@ -62,7 +62,7 @@ func (gs *groups) get(worked bool, op operation, prefix []byte) *group {
 
 	g := gs.byName[string(gs.buffer)]
 	if g == nil {
-		g = &group{name: nameOf(string(prefix)), op: op, worked: worked}
+		g = &group{name: resourceName(string(prefix)), op: op, expensive: worked}
 		if isBinary(prefix) {
 			g.name = binaryKeys
 		}
@@ -83,27 +83,27 @@ func (g *group) addCaller(host string, requests int64) {
 		g.callers = map[string]int64{}
 	}
 	if len(g.callers) >= maxCallers && g.callers[host] == 0 {
-		host = others
+		host = othersLabel
 	}
 	g.callers[host] += requests
 }
 
-// fold merges the less significant half of the groups into "(others)". That makes room for new groups, so an
+// mergeMinorGroups merges the less significant half of the groups into "(others)". That makes room for new groups, so an
 // expensive one is found however late in the log it first appears.
-func (gs *groups) fold() {
+func (gs *groups) mergeMinorGroups() {
 	keys := slices.SortedFunc(maps.Keys(gs.byName), func(a, b string) int {
-		return cmp.Or(heavierFirst(gs.byName[a], gs.byName[b]), cmp.Compare(a, b))
+		return cmp.Or(compareByCost(gs.byName[a], gs.byName[b]), cmp.Compare(a, b))
 	})
 	for _, key := range keys[maxGroups/2:] {
 		g := gs.byName[key]
-		if g.name != others {
+		if g.name != othersLabel {
 			delete(gs.byName, key)
-			gs.get(g.worked, g.op, []byte(others)).absorb(g)
+			gs.get(g.expensive, g.op, []byte(othersLabel)).merge(g)
 		}
 	}
 }
 
-func (g *group) absorb(other *group) {
+func (g *group) merge(other *group) {
 	g.took.merge(other.took)
 	g.bytes, g.keys = max(g.bytes, other.bytes), max(g.keys, other.keys)
 	for host, requests := range other.callers {
@@ -111,12 +111,12 @@ func (g *group) absorb(other *group) {
 	}
 }
 
-// heavierFirst sorts expensive groups before those that only waited, and then by descending total time.
-func heavierFirst(a, b *group) int {
+// compareByCost sorts expensive groups before those that only waited, and then by descending total time.
+func compareByCost(a, b *group) int {
 	switch {
-	case a.worked && !b.worked:
+	case a.expensive && !b.expensive:
 		return -1
-	case b.worked && !a.worked:
+	case b.expensive && !a.expensive:
 		return 1
 	}
 	return cmp.Compare(b.took.sum, a.took.sum)
@@ -160,8 +160,8 @@ func hasSubdirectories(prefix []byte) bool {
 	return bytes.IndexByte(directory, '.') >= 0 || string(directory) == "services/" || string(directory) == "oauth/"
 }
 
-// nameOf returns kubectl's name for the resource stored under a prefix, or the prefix itself if it is not recognised.
-func nameOf(prefix string) string {
+// resourceName returns kubectl's name for the resource stored under a prefix, or the prefix itself if it is not recognised.
+func resourceName(prefix string) string {
 	if !isKubernetes([]byte(prefix)) {
 		return prefix
 	}

@@ -10,8 +10,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcdlog"
 )
 
-// learn records the name, version, paths and cluster details that a member logs about itself.
-func (m *member) learn(e *etcdlog.Entry) {
+// recordIdentity records the name, version, paths and cluster details that a member logs about itself.
+func (m *member) recordIdentity(e *etcdlog.Entry) {
 	switch string(e.Message) {
 	case "Running: ":
 		m.name = cmp.Or(nameAtStart(e), m.name)
@@ -21,7 +21,7 @@ func (m *member) learn(e *etcdlog.Entry) {
 
 	case "starting an etcd server":
 		m.name, m.version = cmp.Or(nameAtStart(e), m.name), cmp.Or(clip(e.Text("etcd-version")), m.version)
-		m.voters, m.paths[0] = cmp.Or(m.voters, membersIn(e.Text("initial-cluster"))), clip(e.Text("data-dir"))
+		m.voters, m.paths[0] = cmp.Or(m.voters, countInitialMembers(e.Text("initial-cluster"))), clip(e.Text("data-dir"))
 
 	case "starting with client TLS":
 		certificate, _, _ := bytes.Cut(bytes.TrimPrefix(e.Text("tls-info"), []byte("cert = ")), []byte(","))
@@ -33,7 +33,7 @@ func (m *member) learn(e *etcdlog.Entry) {
 		m.name = cmp.Or(clip(e.Text("name")), clip(published), m.name)
 	}
 
-	if id := e.Text("cluster-id"); len(id) > 1 && len(id) <= maxID && string(id) != m.clusterID {
+	if id := e.Text("cluster-id"); len(id) > 1 && len(id) <= maxIDLength && string(id) != m.clusterID {
 		m.clusterID = string(id)
 	}
 }
@@ -55,8 +55,8 @@ func nameAtStart(e *etcdlog.Entry) string {
 	return clip(e.Text("name"))
 }
 
-// membersIn counts the names in a value of --initial-cluster.
-func membersIn(initial []byte) int {
+// countInitialMembers counts the names in a value of --initial-cluster.
+func countInitialMembers(initial []byte) int {
 	names := map[string]bool{}
 	for entry := range strings.SplitSeq(string(initial), ",") {
 		if name, _, ok := strings.Cut(entry, "="); ok {
@@ -66,9 +66,9 @@ func membersIn(initial []byte) int {
 	return len(names)
 }
 
-// learnFromRaft extracts the number of voters from a raft message, and the member ID if it is still unknown.
+// recordRaftIdentity extracts the number of voters from a raft message, and the member ID if it is still unknown.
 // The message may be truncated, so a value is used only if its closing delimiter is present.
-func (ms *members) learnFromRaft(m *member, message []byte) {
+func (ms *members) recordRaftIdentity(m *member, message []byte) {
 	if _, rest, ok := bytes.Cut(message, []byte(" switched to configuration voters=(")); ok {
 		if voters, _, whole := bytes.Cut(rest, []byte(")")); whole {
 			m.voters = max(m.voters, len(bytes.Fields(voters))) // A restart replays the additions one at a time.
@@ -77,7 +77,7 @@ func (ms *members) learnFromRaft(m *member, message []byte) {
 
 	rest, ok := bytes.CutPrefix(message, []byte("raft.node: "))
 	id, _, whole := bytes.Cut(rest, []byte(" "))
-	if ok && whole && m.id == "" && len(id) <= maxID && ms.withID(string(id)) == nil {
+	if ok && whole && m.id == "" && len(id) <= maxIDLength && ms.withID(string(id)) == nil {
 		m.id = string(id)
 	}
 }

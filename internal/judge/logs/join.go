@@ -8,8 +8,8 @@ import (
 const (
 	// joinWindow is the maximum time between the lines about one request. etcd writes them in quick succession.
 	joinWindow = 250 * time.Millisecond
-	// maxRecent is the maximum number of requests per member that are held while waiting for further lines.
-	maxRecent = 128
+	// maxRecentRequests is the maximum number of requests per member that are held while waiting for further lines.
+	maxRecentRequests = 128
 	// After sampledFrom identical messages in a second, etcd logs only one in every sampledEvery. See
 	// DefaultZapLoggerConfig in etcd's client/pkg/logutil/zap.go.
 	sampledFrom, sampledEvery = 100, 100
@@ -19,14 +19,14 @@ const (
 
 // recentRequests is a queue of a member's requests for which more log lines may follow.
 type recentRequests struct {
-	ring       [maxRecent]request
+	ring       [maxRecentRequests]request
 	first, len int
 
 	second   int64
 	inSecond [statsLine + 1]int // the number of lines of each kind in that second
 }
 
-func (q *recentRequests) at(i int) *request { return &q.ring[(q.first+i)%maxRecent] }
+func (q *recentRequests) at(i int) *request { return &q.ring[(q.first+i)%maxRecentRequests] }
 
 // join adds a line to the request that it is about. The lines have no common ID, so they are joined
 // by key, time and duration.
@@ -43,13 +43,13 @@ func (a *Analysis) join(m *member, line *request) {
 		}
 	}
 
-	for q.len > 0 && (q.len == maxRecent || line.end.Sub(q.at(0).end).Abs() > joinWindow) {
+	for q.len > 0 && (q.len == maxRecentRequests || line.end.Sub(q.at(0).end).Abs() > joinWindow) {
 		a.finishOldest(m)
 	}
 
-	line.key, line.caller = line.key[:min(len(line.key), maxText)], line.caller[:min(len(line.caller), maxAddress)]
+	line.key, line.caller = line.key[:min(len(line.key), maxTextBytes)], line.caller[:min(len(line.caller), maxAddressBytes)]
 	for i := q.len - 1; i >= 0; i-- {
-		if r := q.at(i); r.continuesWith(line) {
+		if r := q.at(i); r.matchesLine(line) {
 			r.merge(line)
 			return
 		}
@@ -62,7 +62,7 @@ func (a *Analysis) join(m *member, line *request) {
 	r.key, r.caller = key, caller
 }
 
-func (r *request) continuesWith(line *request) bool {
+func (r *request) matchesLine(line *request) bool {
 	if r.lines&line.lines != 0 || r.isTxn != line.isTxn || (r.op == opRead) != (line.op == opRead) {
 		return false
 	}
@@ -74,7 +74,7 @@ func (r *request) continuesWith(line *request) bool {
 	}
 
 	// The apply is only part of a write, so the other lines report at least as long a duration.
-	if r.lines == applyLine && r.applying > 0 {
+	if r.lines == applyLine && r.applyTime > 0 {
 		return line.took >= r.took
 	}
 	return (r.took - line.took).Abs() <= joinWindow
@@ -87,7 +87,7 @@ func (r *request) merge(line *request) {
 	}
 
 	r.lines, r.failed = r.lines|line.lines, r.failed || line.failed
-	r.took, r.applying = max(r.took, line.took), max(r.applying, line.applying)
+	r.took, r.applyTime = max(r.took, line.took), max(r.applyTime, line.applyTime)
 	r.bytes, r.keys, r.revision = max(r.bytes, line.bytes), max(r.keys, line.keys), max(r.revision, line.revision)
 
 	if len(r.key) == 0 {
@@ -106,7 +106,7 @@ func (r *request) merge(line *request) {
 func (a *Analysis) finishOldest(m *member) {
 	q := &m.recent
 	r := q.at(0)
-	q.first, q.len = (q.first+1)%maxRecent, q.len-1
+	q.first, q.len = (q.first+1)%maxRecentRequests, q.len-1
 	if r.failed && r.op == opRead && string(r.key) == probeKey {
 		return // Its duration reflects the probe's timeout, not the member's speed.
 	}

@@ -9,48 +9,48 @@ import (
 )
 
 const (
-	maxLastWords = 3
-	// lastWordsWithin is how long before a process exits an error is still considered relevant to the exit.
-	lastWordsWithin = 30 * time.Second
+	maxRecentErrors = 3
+	// recentErrorWindow is how long before a process exits an error is still considered relevant to the exit.
+	recentErrorWindow = 30 * time.Second
 )
 
-// lastWords holds the latest warnings and errors of a process, oldest first. They serve as evidence if the
+// recentErrors holds the latest warnings and errors of a process, oldest first. They serve as evidence if the
 // process exits without logging a reason.
-type lastWords []lastWord
+type recentErrors []recentError
 
-type lastWord struct {
-	at          time.Time
-	level       etcdlog.Level
-	bare, whole bool
-	text        []byte // unmasked, because masking every line would be too slow
-	message     int    // the length of the message at the start of text
+type recentError struct {
+	at             time.Time
+	level          etcdlog.Level
+	bare, complete bool
+	text           []byte // unmasked, because masking every line would be too slow
+	messageLen     int    // the length of the message at the start of text
 }
 
 // routine reports whether the line has no log level and may therefore be merely informational.
-func (w lastWord) routine() bool { return w.bare && w.level != etcdlog.Fatal }
+func (w recentError) routine() bool { return w.bare && w.level != etcdlog.Fatal }
 
-func (w *lastWords) add(e *etcdlog.Entry, text []byte) {
+func (w *recentErrors) add(e *etcdlog.Entry, text []byte) {
 	// Lines without a level are mostly routine, so only the last one is kept.
-	*w = slices.DeleteFunc(*w, lastWord.routine)
-	if len(*w) == maxLastWords {
+	*w = slices.DeleteFunc(*w, recentError.routine)
+	if len(*w) == maxRecentErrors {
 		*w = slices.Delete(*w, 0, 1)
 	}
 
-	text = bytes.Clone(text[:min(len(text), 4*maxText)])
-	*w = append(*w, lastWord{at: e.Time, level: e.Level, bare: e.Bare, whole: !e.Lacks("error"), text: text, message: min(len(e.Message), len(text))})
+	text = bytes.Clone(text[:min(len(text), 4*maxTextBytes)])
+	*w = append(*w, recentError{at: e.Time, level: e.Level, bare: e.Bare, complete: !e.Lacks("error"), text: text, messageLen: min(len(e.Message), len(text))})
 }
 
 // repeatedBy reports whether e is the Go runtime's copy of a panic that etcd has just logged. The copy omits
 // the error, so it would be attributed to a different cause.
-func (w lastWords) repeatedBy(e *etcdlog.Entry) bool {
+func (w recentErrors) repeatedBy(e *etcdlog.Entry) bool {
 	message, isPanic := bytes.CutPrefix(e.Message, []byte("panic: "))
-	return isPanic && slices.ContainsFunc(w, func(old lastWord) bool {
-		return old.level == etcdlog.Fatal && !old.bare && old.message > 0 && bytes.HasPrefix(message, old.text[:old.message])
+	return isPanic && slices.ContainsFunc(w, func(old recentError) bool {
+		return old.level == etcdlog.Fatal && !old.bare && old.messageLen > 0 && bytes.HasPrefix(message, old.text[:old.messageLen])
 	})
 }
 
-// addAttempts attaches the failed requests for the member list to p, because they contain the peer addresses.
-func (p *problem) addAttempts(w lastWords) {
+// addJoinAttempts attaches the failed requests for the member list to p, because they contain the peer addresses.
+func (p *problem) addJoinAttempts(w recentErrors) {
 	var attempts []string
 	for _, word := range w {
 		if containsAny(word.text, "get cluster response") {
@@ -58,7 +58,7 @@ func (p *problem) addAttempts(w lastWords) {
 		}
 	}
 	if attempts != nil {
-		p.before = attempts
+		p.precedingErrors = attempts
 	}
 }
 
@@ -67,14 +67,14 @@ func (a *Analysis) addCrash(crashed *problemType, m *member, e *etcdlog.Entry, t
 	// In the journal, etcd 3.4's fatal line has no level, and only systemd's exit message shows that it was
 	// fatal. Without that message, a line with no level is treated as routine.
 	exited := containsAny(e.Message, "process exited")
-	recent := slices.DeleteFunc(slices.Clone(m.lastWords), func(w lastWord) bool {
-		known := meaningOf(w.text, true)
-		return e.Time.Sub(w.at).Abs() > lastWordsWithin || w.routine() && !exited || known != nil && known.harmless
+	recent := slices.DeleteFunc(slices.Clone(m.recentErrors), func(w recentError) bool {
+		known := matchRule(w.text, true)
+		return e.Time.Sub(w.at).Abs() > recentErrorWindow || w.routine() && !exited || known != nil && known.harmless
 	})
 
 	if n := len(recent); n > 0 && (recent[n-1].routine() || recent[n-1].level == etcdlog.Error) {
 		last := recent[n-1]
-		if t := typeOf(last.text, etcdlog.Fatal, !last.whole); t.effect != disturbs && !t.broad {
+		if t := matchProblemType(last.text, etcdlog.Fatal, !last.complete); t.effect != effectDegrades && !t.broad {
 			a.record(t, m, e, last.text)
 			return
 		}
@@ -82,7 +82,7 @@ func (a *Analysis) addCrash(crashed *problemType, m *member, e *etcdlog.Entry, t
 
 	if p := a.record(crashed, m, e, text); p.count == 1 {
 		for _, w := range recent {
-			p.before = append(p.before, masked(w.text))
+			p.precedingErrors = append(p.precedingErrors, masked(w.text))
 		}
 	}
 }

@@ -5,28 +5,28 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
 
-// meaning maps a client error or a server warning to its entry in the check catalogue.
-type meaning struct {
+// messageRule maps a client error or a server warning to its entry in the check catalogue.
+type messageRule struct {
 	id     check.ID
 	detail string
 	text   string // if empty, the catalogue entry's Meaning is used
 
-	phrases  []string
-	general  bool // not specific to etcd, so the line must mention etcd
-	alone    bool // matches only a message pasted on its own, not part of a wrapped line
-	harmless bool
+	phrases        []string
+	generic        bool // not specific to etcd, so the line must mention etcd
+	standaloneOnly bool // matches only a message pasted on its own, not part of a wrapped line
+	harmless       bool
 	// mayHideData marks a routine notice that can also explain why a member started without its data. The
 	// notice is ranked as harmless but is not described as harmless.
 	mayHideData bool
 
-	// withoutLog suppresses the rule if the input includes an etcd log, because the line must then concern
+	// onlyWithoutEtcdLog suppresses the rule if the input includes an etcd log, because the line must then concern
 	// another program or another time.
-	withoutLog bool
+	onlyWithoutEtcdLog bool
 }
 
-// meanings are tried in order, so the cause of an error is listed before the timeout that results from it.
+// messageRules are tried in order, so the cause of an error is listed before the timeout that results from it.
 // Matching ignores case because clients reword etcd's errors.
-var meanings = []meaning{
+var messageRules = []messageRule{
 	{id: check.RevisionCompacted, harmless: true, phrases: []string{"required revision has been compacted"}},
 	{id: check.RevisionInFuture, phrases: []string{"required revision is a future revision"}},
 	{
@@ -43,7 +43,7 @@ var meanings = []meaning{
 	{id: check.RequestTimedOut, phrases: []string{"etcdserver: request timed out"}},
 	{id: check.TooManyRequests, phrases: []string{"etcdserver: too many requests"}},
 	{id: check.RequestTooLarge, phrases: []string{"etcdserver: request is too large"}},
-	{id: check.MessageTooLarge, general: true, phrases: []string{"message larger than max"}},
+	{id: check.MessageTooLarge, generic: true, phrases: []string{"message larger than max"}},
 	{id: check.TooManyOperations, phrases: []string{"too many operations in txn request"}},
 	{id: check.LeaseNotFound, phrases: []string{"requested lease not found"}},
 	{id: check.TokenExpired, phrases: []string{"invalid auth token", "revision of auth store is old", "deleted a simple token"}},
@@ -76,7 +76,7 @@ var meanings = []meaning{
 	{id: check.RootUserNeeded, phrases: []string{"invalid auth management"}},
 	{id: check.RequestCanceled, harmless: true, phrases: []string{"etcdserver: watch canceled", "etcdserver: request cancel"}},
 	{id: check.ServiceUnknown, phrases: []string{"unknown service etcdserverpb"}},
-	{id: check.PathNotFound, general: true, phrases: []string{"404 page not found", "404 Not Found"}},
+	{id: check.PathNotFound, generic: true, phrases: []string{"404 page not found", "404 Not Found"}},
 	{id: check.ServerStopped, phrases: []string{"etcdserver: server stopped"}},
 
 	// These errors come from etcdutl snapshot restore. The "Error: " prefix distinguishes them from the same
@@ -137,7 +137,7 @@ var meanings = []meaning{
 		text: "A restore was refused because it was given no backup, or more than one.",
 	},
 	{
-		id: check.MemberURLInvalid, general: true, text: "A URL is malformed.",
+		id: check.MemberURLInvalid, generic: true, text: "A URL is malformed.",
 		phrases: []string{"URL address does not have the form", "URL scheme must be http", "URL must not contain a path", "first path segment in URL"},
 	},
 
@@ -146,7 +146,7 @@ var meanings = []meaning{
 	{id: check.EndpointUnhealthy, phrases: []string{"Error: unhealthy cluster"}},
 	{id: check.StreamEnded, harmless: true, phrases: []string{"failed to receive watch request", "failed to receive lease keepalive request"}},
 	{id: check.HealthCheckNeedsCurl, phrases: []string{`"curl": executable file not found`, `\"curl\": executable file not found`}},
-	{id: check.CurlMissing, withoutLog: true, phrases: []string{"curl: not found"}},
+	{id: check.CurlMissing, onlyWithoutEtcdLog: true, phrases: []string{"curl: not found"}},
 	{id: check.ClientRequestSlow, phrases: []string{"Slow etcd operation"}},
 	{ // Vault and DHCP clients also renew leases, so these phrases include the bracket that ends a klog header.
 		id: check.ControllerLostLease,
@@ -155,36 +155,36 @@ var meanings = []meaning{
 		},
 	},
 	{
-		id: check.CertificateExpired, general: true, text: "A certificate has expired, or a clock is wrong.",
+		id: check.CertificateExpired, generic: true, text: "A certificate has expired, or a clock is wrong.",
 		phrases: []string{"certificate has expired", "expired certificate"},
 	},
 	{id: check.NoClientCertificate, phrases: []string{"didn't provide a certificate"}},
 	{
-		id: check.ClientTLSRejected, general: true, text: "A certificate does not cover the address at which it was reached.",
+		id: check.ClientTLSRejected, generic: true, text: "A certificate does not cover the address at which it was reached.",
 		phrases: []string{"doesn't contain any IP SANs", "x509: certificate is valid for", "x509: certificate is not valid for any names"},
 	},
 	{
-		id: check.ClientTLSRejected, general: true,
+		id: check.ClientTLSRejected, generic: true,
 		phrases: []string{"x509: ", "tls: bad certificate", "tls: certificate required", "tls: unknown certificate"},
 	},
 	{
-		id: check.TLSOnOneSide, general: true,
+		id: check.TLSOnOneSide, generic: true,
 		phrases: []string{"does not look like a TLS handshake", "error reading server preface", "HTTP response to HTTPS client"},
 	},
-	{id: check.ConnectionRefused, general: true, phrases: []string{"connection refused", "Connection refused"}},
-	{id: check.AddressUnreachable, general: true, phrases: []string{"no such host", "no route to host", "i/o timeout"}},
+	{id: check.ConnectionRefused, generic: true, phrases: []string{"connection refused", "Connection refused"}},
+	{id: check.AddressUnreachable, generic: true, phrases: []string{"no such host", "no route to host", "i/o timeout"}},
 	{
-		id: check.ClientGaveUp, general: true,
+		id: check.ClientGaveUp, generic: true,
 		phrases: []string{
 			"no healthy etcd endpoint", "No more machines in the cluster", "Etcd is not responding properly",
 			"all endpoints failed", "failed to get list of machines",
 		},
 	},
 	{id: check.CiliumCheckFailed, phrases: []string{"quorum check failed", "since last heartbeat update"}},
-	{id: check.TooManyPings, general: true, phrases: []string{"too_many_pings"}},
-	{id: check.ClientDeadline, general: true, phrases: []string{"context deadline exceeded", "DeadlineExceeded"}},
-	{id: check.ClientCanceled, general: true, harmless: true, phrases: []string{"context canceled", "client connection is closing"}},
-	{id: check.ConnectionClosed, general: true, phrases: []string{"transport is closing", "connection reset by peer", "error reading from server"}},
+	{id: check.TooManyPings, generic: true, phrases: []string{"too_many_pings"}},
+	{id: check.ClientDeadline, generic: true, phrases: []string{"context deadline exceeded", "DeadlineExceeded"}},
+	{id: check.ClientCanceled, generic: true, harmless: true, phrases: []string{"context canceled", "client connection is closing"}},
+	{id: check.ConnectionClosed, generic: true, phrases: []string{"transport is closing", "connection reset by peer", "error reading from server"}},
 
 	{id: check.WALStillNeeded, harmless: true, phrases: []string{"failed to lock file"}},
 	{id: check.StorageVersionPending, harmless: true, phrases: []string{"failed to update storage version"}},
@@ -192,20 +192,20 @@ var meanings = []meaning{
 	{id: check.SharedPort, harmless: true, phrases: []string{"Running http and grpc server on single port"}},
 	{id: check.DefaultDataDir, harmless: true, mayHideData: true, phrases: []string{"no data-dir provided", "'data-dir' was empty"}},
 	{id: check.ConfigFileOverrides, harmless: true, mayHideData: true, phrases: []string{"environment variables will be ignored"}},
-	{id: check.KineInUse, withoutLog: true, phrases: []string{"Kine available", "Configuring sqlite3"}},
-	{id: check.CertificatePathMissing, general: true, phrases: []string{".crt: no such file", ".key: no such file", ".pem: no such file"}},
+	{id: check.KineInUse, onlyWithoutEtcdLog: true, phrases: []string{"Kine available", "Configuring sqlite3"}},
+	{id: check.CertificatePathMissing, generic: true, phrases: []string{".crt: no such file", ".key: no such file", ".pem: no such file"}},
 	{id: check.DefaultName, harmless: true, mayHideData: true, phrases: []string{"use default name"}},
 	{id: check.DataDirOpen, harmless: true, phrases: []string{"recommended permission is"}},
-	{id: check.SlowLine, alone: true, phrases: []string{"apply request took too long", "slow fdatasync"}},
+	{id: check.SlowLine, standaloneOnly: true, phrases: []string{"apply request took too long", "slow fdatasync"}},
 	{id: check.RequestRejected, phrases: []string{"desc = etcdserver: ", "Error: etcdserver: ", `"etcdserver: `, "'etcdserver: "}},
 }
 
 // These rules cannot be recognised from a phrase alone.
 var (
-	// plainScrape is a request without TLS to a port that requires it.
-	plainScrape = meaning{id: check.ScrapeWithoutTLS}
+	// plaintextScrape is a request without TLS to a port that requires it.
+	plaintextScrape = messageRule{id: check.ScrapeWithoutTLS}
 	// portCheck is a connection that ends before its handshake.
-	portCheck = meaning{id: check.PortChecked, harmless: true}
-	// endedHandshake is like portCheck, but the line includes a server name, which only a TLS client sends.
-	endedHandshake = meaning{id: check.HandshakeEnded}
+	portCheck = messageRule{id: check.PortChecked, harmless: true}
+	// abortedHandshake is like portCheck, but the line includes a server name, which only a TLS client sends.
+	abortedHandshake = messageRule{id: check.HandshakeEnded}
 )

@@ -13,8 +13,8 @@ import (
 // maxMembers is the maximum number of members tracked. Lines from any further members are attributed to the last one.
 const maxMembers = 64
 
-// maxID is the maximum length of a member ID, in hexadecimal digits.
-const maxID = 16
+// maxIDLength is the maximum length of a member ID, in hexadecimal digits.
+const maxIDLength = 16
 
 // unnamed is the label of a member about which nothing is known.
 const unnamed = "the member"
@@ -29,32 +29,32 @@ type member struct {
 	paths             [2]string // its data directory, and its certificate or configuration file
 	voters            int       // the maximum in any logged configuration; 0 if none was logged
 	source, file      string    // source is the host or pod in the line prefix
-	same              *member   // set if this is a duplicate of another member, as with rotated logs
+	mergedInto        *member   // set if this is a duplicate of another member, as with rotated logs
 	label             string    // set when all logs have been read
 
-	mixed  bool // lines from other members may have been attributed to it
-	parted bool // another process's log may have begun since its ID last appeared
+	mixed           bool // lines from other members may have been attributed to it
+	mayHaveSwitched bool // another process's log may have begun since its ID last appeared
 
-	lines     int64
-	lastAt    time.Time // the time of its last line
-	startedAt moment
-	readyAt   moment // when it last began to serve clients
-	serving   bool   // its process has served clients, and has not ended since
-	fatalAt   moment
-	lastWords lastWords
-	forced    *forcedStart // nil unless it logged a start with --force-new-cluster
-	shutdown  *shutdown    // nil unless its latest process has begun to shut down
-	recent    recentRequests
-	defrag    moment // the start of a defragmentation that has not finished
+	lines        int64
+	lastAt       time.Time // the time of its last line
+	startedAt    logPosition
+	readyAt      logPosition // when it last began to serve clients
+	serving      bool        // its process has served clients, and has not ended since
+	fatalAt      logPosition
+	recentErrors recentErrors
+	forced       *forcedStart // nil unless it logged a start with --force-new-cluster
+	shutdown     *shutdown    // nil unless its latest process has begun to shut down
+	recent       recentRequests
+	defrag       logPosition // the start of a defragmentation that has not finished
 
-	plainCalls   [2]time.Time           // the times of the last two non-TLS connections to its peer port
-	dialFailures map[string]dialFailure // keyed by peer ID
+	plaintextConnTimes [2]time.Time           // the times of the last two non-TLS connections to its peer port
+	dialFailures       map[string]dialFailure // keyed by peer ID
 }
 
 // resolved returns the member under which the lines of m are reported.
 func (m *member) resolved() *member {
-	if m.same != nil {
-		return m.same.resolved()
+	if m.mergedInto != nil {
+		return m.mergedInto.resolved()
 	}
 	return m
 }
@@ -74,8 +74,8 @@ func (ms *members) open(file string) {
 	ms.files++
 }
 
-func (ms *members) of(e *etcdlog.Entry) *member {
-	source := e.Source[:min(len(e.Source), maxText)]
+func (ms *members) memberFor(e *etcdlog.Entry) *member {
+	source := e.Source[:min(len(e.Source), maxTextBytes)]
 	m := ms.bySource[string(source)]
 	if m == nil {
 		m = ms.bySourceOrNew(string(source))
@@ -84,21 +84,21 @@ func (ms *members) of(e *etcdlog.Entry) *member {
 
 	// Where two logs were concatenated, the timestamps jump backwards or leave a gap.
 	gap := e.Time.Sub(m.lastAt)
-	m.parted = m.parted || beginsProcess(e) || e.Time.IsZero() || gap < -time.Second || gap > 30*time.Second
+	m.mayHaveSwitched = m.mayHaveSwitched || beginsProcess(e) || e.Time.IsZero() || gap < -time.Second || gap > 30*time.Second
 
 	if name := nameAtStart(e); name != "" && m.name != "" && m.name != name {
 		m = ms.create(string(source))
 		ms.assign(source, m)
 	}
-	if id := e.Text("local-member-id"); len(id) > 1 && len(id) <= maxID {
+	if id := e.Text("local-member-id"); len(id) > 1 && len(id) <= maxIDLength {
 		if string(id) != m.id {
 			m = ms.identify(m, string(id))
 			ms.assign(source, m)
 		}
-		m.parted = false
+		m.mayHaveSwitched = false
 	}
 
-	m.learn(e)
+	m.recordIdentity(e)
 	m.lines++
 	m.lastAt = e.Time
 	return m
@@ -133,13 +133,13 @@ func (ms *members) create(source string) *member {
 // identify returns the member with the given ID, which appeared in a line attributed to current.
 func (ms *members) identify(current *member, id string) *member {
 	// If two members' lines are interleaved under one prefix, a line without an ID could come from either.
-	mixed := current.mixed || current.id != "" && !current.parted
+	mixed := current.mixed || current.id != "" && !current.mayHaveSwitched
 	current.mixed = mixed
 
 	if known := ms.withID(id); known != nil {
 		known.mixed = known.mixed || mixed
 		if current.id == "" && !ms.overflow {
-			current.same = known
+			current.mergedInto = known
 			known.name, known.version = cmp.Or(known.name, current.name), cmp.Or(current.version, known.version)
 			known.voters = cmp.Or(known.voters, current.voters)
 			known.lines += current.lines
@@ -167,11 +167,11 @@ func (ms *members) withID(id string) *member {
 }
 
 func (ms *members) distinct() []*member {
-	return slices.DeleteFunc(slices.Clone(ms.all), func(m *member) bool { return m.same != nil })
+	return slices.DeleteFunc(slices.Clone(ms.all), func(m *member) bool { return m.mergedInto != nil })
 }
 
-// labelled assigns a unique label to each distinct member and returns those members.
-func (ms *members) labelled() []*member {
+// assignLabels assigns a unique label to each distinct member and returns those members.
+func (ms *members) assignLabels() []*member {
 	distinct := ms.distinct()
 	uses := map[string]int{}
 	for _, m := range distinct {
@@ -195,16 +195,16 @@ func (ms *members) labelled() []*member {
 	return distinct
 }
 
-// peer returns the label of the member with that ID, or the ID if its log is not among the inputs.
-func (ms *members) peer(id string) string {
+// peerLabel returns the label of the member with that ID, or the ID if its log is not among the inputs.
+func (ms *members) peerLabel(id string) string {
 	if m := ms.withID(id); m != nil && id != "" {
 		return m.label
 	}
 	return printable(id)
 }
 
-// shown returns the label under which the lines of a member are quoted.
-func (m *member) shown() string {
+// displayLabel returns the label under which the lines of a member are quoted.
+func (m *member) displayLabel() string {
 	if m.mixed {
 		return someMember
 	}
@@ -219,13 +219,13 @@ func (m *member) identity() string {
 	return m.label
 }
 
-// called returns the phrase that refers to the member in a sentence, such as "member m1".
-func (m *member) called() string {
+// nounPhrase returns the phrase that refers to the member in a sentence, such as "member m1".
+func (m *member) nounPhrase() string {
 	if m.identity() == "" {
-		return m.shown()
+		return m.displayLabel()
 	}
 	return "member " + m.label
 }
 
 // sentence returns a sentence with the member as its subject, followed by rest.
-func (m *member) sentence(rest string) string { return capitalised(m.called()) + " " + rest }
+func (m *member) sentence(rest string) string { return capitalised(m.nounPhrase()) + " " + rest }

@@ -19,8 +19,8 @@ import (
 )
 
 const (
-	maxWarnings   = 256
-	shownWarnings = 10
+	maxWarnings      = 256
+	maxShownWarnings = 10
 )
 
 // Warning is an etcd warning or error that belongs to no finding.
@@ -32,25 +32,25 @@ type Warning struct {
 	Harmless bool     `json:"harmless"`
 }
 
-// repeats counts the lines that match one rule or share one message.
-type repeats struct {
-	meaning *meaning
-	quote   string
-	count   int64
-	rhythm             // zero for the lines of other programs
-	caller  netip.Addr // the remote address in the last line, if any
+// repeatedLine counts the lines that match one rule or share one message.
+type repeatedLine struct {
+	rule       *messageRule
+	quote      string
+	count      int64
+	recurrence            // zero for the lines of other programs
+	caller     netip.Addr // the remote address in the last line, if any
 
-	variants map[string]*repeats // the distinct lines, if the rule is a generic one
+	variants map[string]*repeatedLine // the distinct lines, if the rule is a generic one
 }
 
 // figures quotes the first line, or the most frequent variants.
-func (r *repeats) figures() (all []string) {
+func (r *repeatedLine) figures() (all []string) {
 	if len(r.variants) == 0 {
 		return []string{fmt.Sprintf("%s like: %s", display.Count(r.count, "line"), printable(r.quote))}
 	}
 
-	rest, variants := r.count, mostFirst(r.variants)
-	for _, v := range variants[:min(len(variants), shownWarnings)] {
+	rest, variants := r.count, sortByImportance(r.variants)
+	for _, v := range variants[:min(len(variants), maxShownWarnings)] {
 		all, rest = append(all, v.figures()...), rest-v.count
 	}
 	if rest > 0 {
@@ -65,8 +65,8 @@ func containsAny(text []byte, phrases ...string) bool {
 
 // lowerPhrases holds the phrases of each rule in lower case.
 var lowerPhrases = func() [][]string {
-	all := make([][]string, len(meanings))
-	for i, m := range meanings {
+	all := make([][]string, len(messageRules))
+	for i, m := range messageRules {
 		for _, phrase := range m.phrases {
 			all[i] = append(all[i], strings.ToLower(phrase))
 		}
@@ -74,27 +74,27 @@ var lowerPhrases = func() [][]string {
 	return all
 }()
 
-func meaningOf(text []byte, aboutEtcd bool) *meaning {
+func matchRule(text []byte, aboutEtcd bool) *messageRule {
 	if bytes.HasPrefix(text, []byte("rejected connection")) && containsAny(text, ": EOF", "connection reset by peer") {
 		return &portCheck
 	}
 	scrape := aboutEtcd && containsAny(text, "http://") && containsAny(text, "/metrics")
 	if scrape && containsAny(text, "EOF", "connection reset by peer", "malformed HTTP response") {
-		return &plainScrape
+		return &plaintextScrape
 	}
 
 	text = bytes.ToLower(text)
-	for i := range meanings {
-		if m := &meanings[i]; (aboutEtcd || !m.general) && containsAny(text, lowerPhrases[i]...) {
+	for i := range messageRules {
+		if m := &messageRules[i]; (aboutEtcd || !m.generic) && containsAny(text, lowerPhrases[i]...) {
 			return m
 		}
 	}
 	return nil
 }
 
-// tellingFields are the name suffixes of the log fields that may be quoted. Other fields may contain tokens
+// quotedFieldSuffixes are the name suffixes of the log fields that may be quoted. Other fields may contain tokens
 // or stored values.
-var tellingFields = []string{"version", "addr", "address", "addresses", "server-name", "dns-names", "url", "urls", "path", "dir", "cluster-id", "peer-id"}
+var quotedFieldSuffixes = []string{"version", "addr", "address", "addresses", "server-name", "dns-names", "url", "urls", "path", "dir", "cluster-id", "peer-id"}
 
 // quote returns the message and error of an entry, followed by the fields that help a reader to interpret it.
 func quote(e *etcdlog.Entry, text []byte) string {
@@ -102,7 +102,7 @@ func quote(e *etcdlog.Entry, text []byte) string {
 
 	var fields []string
 	for name := range e.Names() {
-		telling := slices.ContainsFunc(tellingFields, func(end string) bool { return strings.HasSuffix(name, end) })
+		telling := slices.ContainsFunc(quotedFieldSuffixes, func(end string) bool { return strings.HasSuffix(name, end) })
 		if value := e.Text(name); telling && len(fields) < maxQuoted && !slices.Contains([]string{"", "[]", "null"}, string(value)) {
 			fields = append(fields, clip([]byte(name))+"="+masked(value))
 		}
@@ -113,7 +113,7 @@ func quote(e *etcdlog.Entry, text []byte) string {
 	return masked(text) + " (" + strings.Join(fields, ", ") + ")"
 }
 
-// masked returns log text with recognisable secrets masked, truncated to maxText bytes.
+// masked returns log text with recognisable secrets masked, truncated to maxTextBytes bytes.
 func masked(text []byte) string { return clip([]byte(logging.MaskedQuote(string(text)))) }
 
 func hasPrefix(line []byte, prefixes ...string) bool {
@@ -122,34 +122,34 @@ func hasPrefix(line []byte, prefixes ...string) bool {
 
 // pastedProblem recognises a startup error that was pasted without its timestamp and level. It matches only
 // messages that are unique to etcd.
-func pastedProblem(line []byte) *meaning {
+func pastedProblem(line []byte) *messageRule {
 	for i := range problemTypes {
 		switch t := &problemTypes[i]; t.id {
 		case check.AlreadyBootstrapped, check.JoinPeersUnreachable, check.JoinListDiffers, check.MissingSnapshot, check.ForcedStartRefused:
 			if t.matches(line) {
-				return &meaning{id: t.id, text: "The member " + t.verb.present + t.text + "."}
+				return &messageRule{id: t.id, text: "The member " + t.verb.present + t.text + "."}
 			}
 		}
 	}
 	return nil
 }
 
-func mostFirst(all map[string]*repeats) []*repeats {
-	rank := func(r *repeats) int {
+func sortByImportance(all map[string]*repeatedLine) []*repeatedLine {
+	rank := func(r *repeatedLine) int {
 		switch {
-		case r.meaning != nil && r.meaning.harmless:
+		case r.rule != nil && r.rule.harmless:
 			return 2
-		case r.meaning == &noRule:
+		case r.rule == &genericFailure:
 			return 1
 		}
 		return 0
 	}
-	return slices.SortedFunc(maps.Values(all), func(a, b *repeats) int {
+	return slices.SortedFunc(maps.Values(all), func(a, b *repeatedLine) int {
 		return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(b.count, a.count), cmp.Compare(a.quote, b.quote))
 	})
 }
 
-func (m *meaning) sentences() string {
+func (m *messageRule) explanation() string {
 	text := cmp.Or(m.text, m.id.Check().Meaning)
 	if m.harmless && !m.mayHideData {
 		return text + " This is harmless."
@@ -158,10 +158,10 @@ func (m *meaning) sentences() string {
 }
 
 // finding returns the finding for the counted lines, which must match a rule.
-func (r *repeats) finding() Finding {
-	m := r.meaning
+func (r *repeatedLine) finding() Finding {
+	m := r.rule
 	f := newFinding(m.id, "client_error", cluster.Warning, time.Time{}, r.last)
-	f.Text, f.Detail, f.Figures, f.harmless = m.sentences(), m.detail, r.figures(), m.harmless
+	f.Text, f.Detail, f.Figures, f.harmless = m.explanation(), m.detail, r.figures(), m.harmless
 	if m.harmless {
 		f.Severity = cluster.Info
 	}
@@ -170,8 +170,8 @@ func (r *repeats) finding() Finding {
 
 func (a *Analysis) reportClientErrors() (all []Finding) {
 	hasLog := slices.ContainsFunc(a.inputs, func(in Input) bool { return in.Lines.Etcd > 0 })
-	for _, r := range mostFirst(a.clientErrors) {
-		if !hasLog || !r.meaning.withoutLog {
+	for _, r := range sortByImportance(a.clientErrors) {
+		if !hasLog || !r.rule.onlyWithoutEtcdLog {
 			all = append(all, r.finding())
 		}
 	}
@@ -187,9 +187,9 @@ func (a *Analysis) addWarning(e *etcdlog.Entry, text []byte) {
 		"peer became inactive", "lost TCP streaming connection", "dropped internal Raft message") {
 		return
 	}
-	m := meaningOf(text, true)
+	m := matchRule(text, true)
 	if m == &portCheck && len(e.Text("server-name")) > 0 {
-		m = &endedHandshake
+		m = &abortedHandshake
 	}
 	if (m == nil && e.Level == etcdlog.Info) || a.isOurWarning(m, e) {
 		return
@@ -197,28 +197,28 @@ func (a *Analysis) addWarning(e *etcdlog.Entry, text []byte) {
 
 	key := numbers.ReplaceAllString(clip(e.Message), "0")
 	if m != nil {
-		key = m.sentences()
+		key = m.explanation()
 	} else if len(a.warnings) >= maxWarnings && a.warnings[key] == nil {
-		key = others
+		key = othersLabel
 	}
 	r := a.warnings[key]
 	if r == nil {
-		r = &repeats{meaning: m, quote: others}
+		r = &repeatedLine{rule: m, quote: othersLabel}
 		a.warnings[key] = r
 	}
-	if key != others && (r.count == 0 || (a.Process != nil && e.Time.Sub(r.last) > time.Second)) {
+	if key != othersLabel && (r.count == 0 || (a.Process != nil && e.Time.Sub(r.last) > time.Second)) {
 		r.quote = quote(e, text)
 	}
 	r.count++
-	r.beat(e.Time)
+	r.observe(e.Time)
 	r.caller = callerOf(e)
 }
 
 // knownWarnings returns findings for the warnings that have a catalogue entry. They match no problem type, so
 // they are normally only informational.
 func (a *Analysis) knownWarnings() (all []Finding) {
-	for _, r := range mostFirst(a.warnings) {
-		if r.meaning == nil {
+	for _, r := range sortByImportance(a.warnings) {
+		if r.rule == nil {
 			continue
 		}
 
@@ -227,7 +227,7 @@ func (a *Analysis) knownWarnings() (all []Finding) {
 		if a.Process == nil {
 			f.Severity = cluster.Info
 			all = append(all, f)
-		} else if r.caller.IsValid() && !f.harmless && r.count > fewRejections && a.lasts(r.rhythm) {
+		} else if r.caller.IsValid() && !f.harmless && r.count > maxStrayRejections && a.isOngoing(r.recurrence) {
 			f.Text = "Member " + a.Process.Name + " keeps rejecting connections from a client at " + r.caller.String() + "."
 			f.Detail = check.OfClients
 			all = append(all, f)
@@ -239,18 +239,18 @@ func (a *Analysis) knownWarnings() (all []Finding) {
 // reportWarnings returns the most frequent warnings, and how many lines are not known to be harmless.
 func (a *Analysis) reportWarnings(l check.Logs) (shown []Warning, open int64) {
 	shown = []Warning{}
-	rest := Warning{Text: others}
-	for i, r := range mostFirst(a.warnings) {
+	rest := Warning{Text: othersLabel}
+	for i, r := range sortByImportance(a.warnings) {
 		w := Warning{Text: printable(r.quote), Count: r.count}
-		if m := r.meaning; m != nil {
+		if m := r.rule; m != nil {
 			advised := check.Advise([]check.Finding{r.finding().Finding}, check.Situation{Logs: l, LogAlone: true})[0]
-			w.ID, w.Meaning, w.Harmless = m.id, m.sentences()+" Next: "+advised.Steps[0].String(), m.harmless && !m.mayHideData
+			w.ID, w.Meaning, w.Harmless = m.id, m.explanation()+" Next: "+advised.Steps[0].String(), m.harmless && !m.mayHideData
 		}
-		if r.meaning == nil || !r.meaning.harmless {
+		if r.rule == nil || !r.rule.harmless {
 			open += w.Count
 		}
 
-		if i < shownWarnings && r.quote != others {
+		if i < maxShownWarnings && r.quote != othersLabel {
 			shown = append(shown, w)
 		} else {
 			rest.Count += w.Count

@@ -12,10 +12,10 @@ import (
 
 // These are the fallback rules for a failure that mentions etcd but matches no known phrase.
 var (
-	someTimeout = meaning{id: check.OtherTimeout}
-	someRefusal = meaning{id: check.OtherRefusal}
-	someTLS     = meaning{id: check.OtherTLSFailure}
-	noRule      = meaning{id: check.OtherFailure}
+	genericTimeout    = messageRule{id: check.OtherTimeout}
+	genericRefusal    = messageRule{id: check.OtherRefusal}
+	genericTLSFailure = messageRule{id: check.OtherTLSFailure}
+	genericFailure    = messageRule{id: check.OtherFailure}
 )
 
 // addOtherLine records an etcd-related failure in a line from another program, and reports whether it found one.
@@ -25,23 +25,23 @@ func (a *Analysis) addOtherLine(line, message []byte) bool {
 	}
 
 	aboutEtcd := mentionsEtcd(line) || hasPrefix(line, "Error: ", "rpc error: ", "grpc: ", "transport: ", "context ", "x509: ", "remote error: ", "tls: ")
-	elsewhere := failsElsewhere(line)
-	ofRestore := a.followRestore(message)
-	m := cmp.Or(meaningOf(line, aboutEtcd && !elsewhere), pastedProblem(line), ofRestore)
-	if m != nil && m.alone && (a.sequence > 0 || containsAny(line, `":`, `",`)) {
+	elsewhere := concernsOtherService(line)
+	ofRestore := a.trackRestore(message)
+	m := cmp.Or(matchRule(line, aboutEtcd && !elsewhere), pastedProblem(line), ofRestore)
+	if m != nil && m.standaloneOnly && (a.entryCount > 0 || containsAny(line, `":`, `",`)) {
 		return false
 	}
 
 	// Check only the message. Otherwise, every error on a host with "etcd" in its name would match.
-	general := m == nil && aboutEtcd && mentionsEtcd(message) && !isPieceOfJSON(message)
+	general := m == nil && aboutEtcd && mentionsEtcd(message) && !isJSONFragment(message)
 	if general {
-		m = generalMeaning(message)
+		m = matchGenericRule(message)
 	}
 	if m == nil {
 		return false
 	}
 	if general && elsewhere {
-		m = &noRule
+		m = &genericFailure
 	}
 
 	r := a.countClientError(m, line)
@@ -51,20 +51,20 @@ func (a *Analysis) addOtherLine(line, message []byte) bool {
 	return true
 }
 
-func (a *Analysis) countClientError(m *meaning, line []byte) *repeats {
-	r := a.clientErrors[m.sentences()]
+func (a *Analysis) countClientError(m *messageRule, line []byte) *repeatedLine {
+	r := a.clientErrors[m.explanation()]
 	if r == nil {
-		r = &repeats{meaning: m, quote: quoteLine(line), variants: map[string]*repeats{}}
-		a.clientErrors[m.sentences()] = r
+		r = &repeatedLine{rule: m, quote: quoteLine(line), variants: map[string]*repeatedLine{}}
+		a.clientErrors[m.explanation()] = r
 	}
 	r.count++
 	return r
 }
 
 // addVariant counts a line, grouping it with lines that differ only in their numbers.
-func (r *repeats) addVariant(line, message []byte) {
-	key := make([]byte, 0, maxText)
-	for _, c := range message[:min(len(message), 2*maxText)] {
+func (r *repeatedLine) addVariant(line, message []byte) {
+	key := make([]byte, 0, maxTextBytes)
+	for _, c := range message[:min(len(message), 2*maxTextBytes)] {
 		if c > '9' && (c < 'a' || c > 'f') { // IDs are hexadecimal.
 			key = append(key, c)
 		}
@@ -73,7 +73,7 @@ func (r *repeats) addVariant(line, message []byte) {
 	if v := r.variants[string(key)]; v != nil {
 		v.count++
 	} else if len(r.variants) < maxWarnings {
-		r.variants[string(key)] = &repeats{quote: quoteLine(line), count: 1}
+		r.variants[string(key)] = &repeatedLine{quote: quoteLine(line), count: 1}
 	}
 }
 
@@ -81,8 +81,8 @@ func (r *repeats) addVariant(line, message []byte) {
 // at the end.
 func quoteLine(line []byte) string {
 	text := strings.TrimSpace(logging.MaskedQuote(string(line)))
-	if len(text) > 2*maxText {
-		text = text[:maxText] + " ... " + text[len(text)-maxText:]
+	if len(text) > 2*maxTextBytes {
+		text = text[:maxTextBytes] + " ... " + text[len(text)-maxTextBytes:]
 	}
 	return strings.ToValidUTF8(text, "")
 }
@@ -91,24 +91,24 @@ func mentionsEtcd(text []byte) bool {
 	return containsAny(text, "etcd", "Etcd", "ETCD", ":2379", ":2380", "retrying of unary invoker")
 }
 
-// failsElsewhere reports whether a line concerns the API server, an image registry or a download, and
+// concernsOtherService reports whether a line concerns the API server, an image registry or a download, and
 // mentions etcd only as the name of a pod, an image or a file.
-func failsElsewhere(line []byte) bool {
+func concernsOtherService(line []byte) bool {
 	return containsAny(line, ":6443", "pull image", "pulling image", "ImagePull", "/releases/download/") && !containsAny(line, ":2379", ":2380")
 }
 
-// isPieceOfJSON reports whether text is a fragment of a wrapped or indented JSON entry. Such a line must be
+// isJSONFragment reports whether text is a fragment of a wrapped or indented JSON entry. Such a line must be
 // counted as not understood.
-func isPieceOfJSON(text []byte) bool {
+func isJSONFragment(text []byte) bool {
 	before, _, _ := bytes.Cut(text, []byte("{"))
 	return containsAny(before, `":"`) || hasPrefix(bytes.TrimSpace(before), `"`) && containsAny(before, `": `)
 }
 
 var klogLevel = regexp.MustCompile(`\b([IWEF])\d{4} \d\d:`)
 
-// generalMeaning classifies a message by generic keywords such as "timeout". It returns nil if the message
+// matchGenericRule classifies a message by generic keywords such as "timeout". It returns nil if the message
 // reports no failure.
-func generalMeaning(message []byte) *meaning {
+func matchGenericRule(message []byte) *messageRule {
 	head, level := message[:min(len(message), 64)], ""
 	if match := klogLevel.FindSubmatch(head); match != nil {
 		level = string(match[1])
@@ -129,13 +129,13 @@ func generalMeaning(message []byte) *meaning {
 	case !failed:
 		return nil
 	case timeout:
-		return &someTimeout
+		return &genericTimeout
 	case refused:
-		return &someRefusal
+		return &genericRefusal
 	case hasWord(text, "tls", "ssl", "certificate", "handshake"):
-		return &someTLS
+		return &genericTLSFailure
 	}
-	return &noRule
+	return &genericFailure
 }
 
 // hasWord reports whether the lower-case text contains one of the words, other than as part of a flag,

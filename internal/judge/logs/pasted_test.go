@@ -11,10 +11,10 @@ import (
 	"testing"
 )
 
-func TestAMemberThatRunsHasStarted(t *testing.T) {
+func TestRunningMemberIsNotReportedAsFailedToStart(t *testing.T) {
 	begin, ready := line(0, "info", "starting an etcd server", ""), line(2, "info", "ready to serve client requests", "")
 	for _, p := range problemTypes {
-		if p.effect != stops || p.exits {
+		if p.effect != effectStops || p.exits {
 			continue
 		}
 		bad := func(second float64) string { return line(second, "error", "x", `,"error":"`+p.phrases[0]+`"`) }
@@ -27,7 +27,7 @@ func TestAMemberThatRunsHasStarted(t *testing.T) {
 }
 
 // Every error in etcd's API matches a rule, in the formats of both the Go client and the gateway.
-func TestEveryErrorOfEtcd(t *testing.T) {
+func TestEveryEtcdAPIErrorMatchesARule(t *testing.T) {
 	dir, err := exec.CommandContext(t.Context(), "go", "list", "-f", "{{.Dir}}", "go.etcd.io/etcd/api/v3/v3rpc/rpctypes").Output()
 	if err != nil {
 		t.Fatal(err)
@@ -40,14 +40,14 @@ func TestEveryErrorOfEtcd(t *testing.T) {
 
 	for _, match := range all {
 		for _, form := range []string{"rpc error: code = Unknown desc = %s", `ERROR: <Unknown error: '%s', code: 2>`, `failed: {"error":"%s","code":2}`} {
-			if text := fmt.Sprintf(form, match[1]); meaningOf([]byte(text), true) == nil {
+			if text := fmt.Sprintf(form, match[1]); matchRule([]byte(text), true) == nil {
 				t.Errorf("no meaning for %s", text)
 			}
 		}
 	}
 }
 
-func TestExportsAndMergedLogs(t *testing.T) {
+func TestReadSplitsExportedAndMergedLogs(t *testing.T) {
 	e := strings.TrimSpace(line(0, "warn", "slow fdatasync", `,"took":"2s"`))
 	q, csv := strconv.Quote(e), `t,"`+strings.ReplaceAll(e, `"`, `""`)+"\"\n"
 	for log, members := range map[string]int{
@@ -84,7 +84,7 @@ func TestQuotedCommandsHaveNoSecrets(t *testing.T) {
 }
 
 // A host's journal also contains lines from other programs and from earlier periods.
-func TestAStrayLineDoesNotJudgeEtcd(t *testing.T) {
+func TestUnrelatedJournalLineDoesNotChangeSummary(t *testing.T) {
 	for _, stray := range []string{
 		`time="2026-03-04T08:00:00Z" level=info msg="Kine available at unix://kine.sock"`,
 		"Mar  4 08:00:00 n1 cloud-init[1]: /bin/sh: 1: curl: not found",
@@ -96,14 +96,14 @@ func TestAStrayLineDoesNotJudgeEtcd(t *testing.T) {
 	}
 }
 
-func TestAHarmlessErrorHidesNoOther(t *testing.T) {
+func TestHarmlessErrorDoesNotHideOtherErrors(t *testing.T) {
 	r := explain(t, line(0, "error", "surprise", "")+"etcd watch ended: context canceled\n")
 	if strings.Contains(r.Summary, "harmless") || !strings.Contains(r.Summary, "may matter") {
 		t.Error(r.Summary)
 	}
 }
 
-func TestAFirstStartIsNoRestart(t *testing.T) {
+func TestFirstStartIsNotCountedAsRestart(t *testing.T) {
 	r := Report{Timeline: []Event{{Member: "m", Kind: becameLeader.kind, Count: 1}, {Member: "m", Kind: started.kind, Count: 1}}}
 	if n := r.restarts(); n != 0 {
 		t.Errorf("%d restarts", n)

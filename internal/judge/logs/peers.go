@@ -14,8 +14,8 @@ type dialFailure struct {
 	at     time.Time
 }
 
-// reasonOfDialError distinguishes an unreachable peer (byTimeouts) from one that refuses the connection (byRefusals).
-func reasonOfDialError(text []byte) reason {
+// classifyDialError distinguishes an unreachable peer (byTimeouts) from one that refuses the connection (byRefusals).
+func classifyDialError(text []byte) reason {
 	switch {
 	case containsAny(text, "lookup ") && !containsAny(text, "canceled"): // The rest of the error concerns the DNS server, not the peer.
 		return byTimeouts
@@ -33,18 +33,18 @@ func reasonOfDialError(text []byte) reason {
 
 // addDialFailure records why the member failed to connect to a peer.
 func (m *member) addDialFailure(peer []byte, e *etcdlog.Entry) {
-	id := string(peer[:min(len(peer), maxID)])
+	id := string(peer[:min(len(peer), maxIDLength)])
 	_, known := m.dialFailures[id]
-	why := reasonOfDialError(e.Text("error"))
+	why := classifyDialError(e.Text("error"))
 
 	if why != unexplained && (known || len(m.dialFailures) < maxMembers) {
 		m.dialFailures[id] = dialFailure{reason: why, text: clip(e.Text("error")), at: e.Time}
 	}
 }
 
-// dialled matches the address or host name in a Go dial error. A match never starts with a dash, so it cannot
+// dialTargetPattern matches the address or host name in a Go dial error. A match never starts with a dash, so it cannot
 // be mistaken for a command-line option.
-var dialled = regexp.MustCompile(`dial tcp ([\d.]+:\d+|\[[\da-f:.]+\]:\d+)|lookup (\w[\w.-]*)[: ]`)
+var dialTargetPattern = regexp.MustCompile(`dial tcp ([\d.]+:\d+|\[[\da-f:.]+\]:\d+)|lookup (\w[\w.-]*)[: ]`)
 
 // failingPeers returns the peers to which connections are still failing for the given reason, in the format
 // of [check.Finding.Peers].
@@ -52,12 +52,12 @@ func (a *Analysis) failingPeers(why reason) map[string]string {
 	addresses := map[string]string{}
 	for _, m := range a.members.all {
 		for id, failure := range m.dialFailures {
-			if failure.reason != why || m.resolved().lastAt.Sub(failure.at) > 3*proberPause {
+			if failure.reason != why || m.resolved().lastAt.Sub(failure.at) > 3*proberInterval {
 				continue
 			}
 
 			addresses[id] = ""
-			if match := dialled.FindStringSubmatch(failure.text); match != nil {
+			if match := dialTargetPattern.FindStringSubmatch(failure.text); match != nil {
 				addresses[id] = match[1] + match[2]
 			}
 		}
@@ -65,11 +65,11 @@ func (a *Analysis) failingPeers(why reason) map[string]string {
 	return addresses
 }
 
-// missesPeers reports whether the Process is still logging that it cannot reach a peer or a quorum, for any reason.
-func (a *Analysis) missesPeers() bool {
+// hasUnreachablePeers reports whether the Process is still logging that it cannot reach a peer or a quorum, for any reason.
+func (a *Analysis) hasUnreachablePeers() bool {
 	for _, r := range a.warnings {
 		aboutPeers := hasPrefix([]byte(r.quote), "prober detected unhealthy", "failed to publish local member", "publish error")
-		if aboutPeers && a.Process != nil && a.lasts(r.rhythm) {
+		if aboutPeers && a.Process != nil && a.isOngoing(r.recurrence) {
 			return true
 		}
 	}

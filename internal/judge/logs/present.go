@@ -24,60 +24,60 @@ type Process struct {
 }
 
 const (
-	// recentPast is how long a resolved error is still reported.
-	recentPast = 10 * time.Minute
-	// longestPause is the longest expected interval between retries. It exceeds gRPC's maximum reconnect
+	// recentWindow is how long a resolved error is still reported.
+	recentWindow = 10 * time.Minute
+	// maxRetryInterval is the longest expected interval between retries. It exceeds gRPC's maximum reconnect
 	// backoff of two minutes.
-	longestPause = 150 * time.Second
-	// proberPause is the interval at which etcd logs an unreachable peer (statusErrorInterval in rafthttp).
-	proberPause = 5 * time.Second
+	maxRetryInterval = 150 * time.Second
+	// proberInterval is the interval at which etcd logs an unreachable peer (statusErrorInterval in rafthttp).
+	proberInterval = 5 * time.Second
 )
 
-// rhythm tracks when a line was last logged and how often it repeats.
-type rhythm struct {
-	last  time.Time
-	pause time.Duration // the latest interval between attempts; 0 after a single attempt
+// recurrence tracks when a line was last logged and how often it repeats.
+type recurrence struct {
+	last     time.Time
+	interval time.Duration // the latest interval between attempts; 0 after a single attempt
 }
 
-// beat records the time of a line. Lines up to a second apart count as one attempt, because an attempt often
+// observe records the time of a line. Lines up to a second apart count as one attempt, because an attempt often
 // logs several.
-func (r *rhythm) beat(at time.Time) {
-	if gap := at.Sub(r.last); gap > longestPause {
-		r.pause = 0
+func (r *recurrence) observe(at time.Time) {
+	if gap := at.Sub(r.last); gap > maxRetryInterval {
+		r.interval = 0
 	} else if gap > time.Second {
-		r.pause = gap
+		r.interval = gap
 	}
 	r.last = latest(r.last, at)
 }
 
-// isPresent reports whether a timestamp is recent and falls within the lifetime of the Process. A timestamp
+// isRecent reports whether a timestamp is recent and falls within the lifetime of the Process. A timestamp
 // in the future is rejected, because it means that the clock has since been set back.
-func (a *Analysis) isPresent(at time.Time) bool {
+func (a *Analysis) isRecent(at time.Time) bool {
 	const slack = 200 * time.Millisecond // The kernel records process start times in clock ticks.
-	return at.After(latest(a.Process.Started.Add(-slack), a.now.Add(-recentPast))) && at.Before(a.now.Add(time.Minute))
+	return at.After(latest(a.Process.Started.Add(-slack), a.now.Add(-recentWindow))) && at.Before(a.now.Add(time.Minute))
 }
 
-// lasts reports whether a repeating line is ongoing: either it was logged after our probes began, or its next
+// isOngoing reports whether a repeating line is ongoing: either it was logged after our probes began, or its next
 // repetition is not overdue yet.
-func (a *Analysis) lasts(r rhythm) bool {
-	return a.isPresent(r.last) && (r.last.After(a.Process.Watched) || a.now.Sub(r.last) < r.pause*3/2)
+func (a *Analysis) isOngoing(r recurrence) bool {
+	return a.isRecent(r.last) && (r.last.After(a.Process.Watched) || a.now.Sub(r.last) < r.interval*3/2)
 }
 
-// followPresent discards symptoms and warnings that came from entries which are not recent. It also
+// discardStaleEvidence discards symptoms and warnings that came from entries which are not recent. It also
 // interprets timestamps without a zone as local time.
-func (a *Analysis) followPresent(e *etcdlog.Entry) {
+func (a *Analysis) discardStaleEvidence(e *etcdlog.Entry) {
 	if e.NoZone && !e.Time.IsZero() {
 		_, offset := a.now.Zone()
 		e.Time = e.Time.Add(-time.Duration(offset) * time.Second)
 	}
 
-	if a.inPast {
-		a.forgetSigns()
+	if a.lastEntryStale {
+		a.clearSymptoms()
 	}
-	a.inPast = !a.isPresent(e.Time)
+	a.lastEntryStale = !a.isRecent(e.Time)
 }
 
-func (a *Analysis) forgetSigns() {
+func (a *Analysis) clearSymptoms() {
 	clear(a.periods.all)
 	clear(a.warnings)
 	for _, m := range a.members.all {
@@ -106,30 +106,30 @@ func (a *Analysis) isOurHandshake(t *problemType, m *member, e *etcdlog.Entry, t
 // isOurWarning reports whether our own probes may have caused a warning. A warning about a peer port may be
 // ours whatever its source address, because etcd-monitor probes those ports from any host without a
 // certificate.
-func (a *Analysis) isOurWarning(m *meaning, e *etcdlog.Entry) bool {
+func (a *Analysis) isOurWarning(m *messageRule, e *etcdlog.Entry) bool {
 	if a.Process == nil || m == nil || !m.id.FollowsProbes() || containsAny(e.Message, "prober", "peer URL") {
 		return false
 	}
 	return a.Process.mayBeUs(callerOf(e)) || !containsAny(e.Message, "client endpoint")
 }
 
-// outlives reports whether the current process has got past the point at which an earlier process hit this
+// hasRecoveredFrom reports whether the current process has got past the point at which an earlier process hit this
 // problem. It is false during a crash loop.
-func (a *Analysis) outlives(p *problem) bool {
+func (a *Analysis) hasRecoveredFrom(p *problem) bool {
 	age := a.now.Sub(a.Process.Started)
-	return p.last.at.Before(a.Process.Started) && (a.Process.Serves || age > min(2*p.lived+3*time.Second, time.Minute))
+	return p.last.at.Before(a.Process.Started) && (a.Process.Serves || age > min(2*p.uptime+3*time.Second, time.Minute))
 }
 
-// problemNow returns the finding for a problem, given the current state of the Process. shown is false if the
+// liveProblemFinding returns the finding for a problem, given the current state of the Process. shown is false if the
 // problem is not worth reporting.
-func (a *Analysis) problemNow(p *problem, all []*problem) (f Finding, shown bool) {
-	ends, ofClients := p.fatal || p.typ.effect == stops, p.typ.handshake && p.ofPeers == 0 && !p.fatal
+func (a *Analysis) liveProblemFinding(p *problem, all []*problem) (f Finding, shown bool) {
+	ends, ofClients := p.fatal || p.typ.effect == effectStops, p.typ.handshake && p.peerLines == 0 && !p.fatal
 	ours := ofClients && a.Process.mayBeUs(p.caller)
 	if ours {
-		p.rhythm.pause = 0 // Lines from before our probes may be due to an earlier run of this command.
+		p.recurrence.interval = 0 // Lines from before our probes may be due to an earlier run of this command.
 	}
 
-	p.survived = p.survived || (a.Process.Serves && !p.typ.exits && a.isPresent(p.last.at))
+	p.survived = p.survived || (a.Process.Serves && !p.typ.exits && a.isRecent(p.last.at))
 	f = p.finding(all)
 	if p.caller.IsValid() {
 		f.Text += " The last such connection came from " + p.caller.String() + "."
@@ -138,33 +138,33 @@ func (a *Analysis) problemNow(p *problem, all []*problem) (f Finding, shown bool
 		f.Severity, f.Detail = cluster.Warning, check.OfClients
 	}
 
-	stillStops := func(other *problem) bool { return p.keepsFromJoining(other) && !other.startedSince() }
+	stillStops := func(other *problem) bool { return p.preventsJoin(other) && !other.startedSince() }
 	switch {
 	case f.ID == check.DataInconsistent, slices.ContainsFunc(all, stillStops):
 		return f, true
 	case ends && f.ID != check.ErrorSurvived && !p.startedSince():
 		return f, true
-	case p.typ.handshake && (p.typ.vague || p.typ.ofPeersOnly) && p.count <= fewRejections:
+	case p.typ.handshake && (p.typ.vague || p.typ.peersOnly) && p.count <= maxStrayRejections:
 		return f, false
-	case f.Ended.IsZero() && a.lasts(p.rhythm):
+	case f.Ended.IsZero() && a.isOngoing(p.recurrence):
 		return f, true
 	}
 
 	f.Severity, f.Ended = cluster.Info, p.last.at
 	switch {
 	case ends && f.ID != check.ErrorSurvived:
-		return f, (p.fatal || p.typ.exits) && a.now.Sub(p.last.at) < recentPast
+		return f, (p.fatal || p.typ.exits) && a.now.Sub(p.last.at) < recentWindow
 	case ofClients && f.ID != check.CertificateExpired && (ours || p.typ.vague):
 		return f, false
 	}
-	return f, a.isPresent(p.last.at)
+	return f, a.isRecent(p.last.at)
 }
 
-// causesNow marks the causes that have ended. It drops unknown causes, because live measurements decide
+// liveCauses marks the causes that have ended. It drops unknown causes, because live measurements decide
 // whether the cluster is slow. It also drops a down peer that has come back, because that was only a restart.
-func (a *Analysis) causesNow(named []Finding) (now []Finding) {
+func (a *Analysis) liveCauses(named []Finding) (now []Finding) {
 	for _, f := range named {
-		over := a.Process.Healthy || !a.lasts(rhythm{last: f.To, pause: proberPause})
+		over := a.Process.Healthy || !a.isOngoing(recurrence{last: f.To, interval: proberInterval})
 		if over {
 			f.Severity, f.Ended = cluster.Info, f.To
 		}
@@ -175,31 +175,31 @@ func (a *Analysis) causesNow(named []Finding) (now []Finding) {
 	return now
 }
 
-// presentFindings returns the findings for the log of a running Process.
-func (a *Analysis) presentFindings() []Finding {
+// liveFindings returns the findings for the log of a running Process.
+func (a *Analysis) liveFindings() []Finding {
 	urgent, minor := a.reportProblems()
 	named, _ := a.reportCauses()
 	if a.Process.Serves { // Skip other programs' lines, which lack timestamps, and forced starts, which the settings checks cover.
-		return slices.Concat(urgent, a.causesNow(named), minor)
+		return slices.Concat(urgent, a.liveCauses(named), minor)
 	}
 
 	forced, forcedEarlier := a.reportForcedStarts()
-	return slices.Concat(urgent, forced, a.causesNow(named), minor, forcedEarlier, a.reportClientErrors())
+	return slices.Concat(urgent, forced, a.liveCauses(named), minor, forcedEarlier, a.reportClientErrors())
 }
 
 // repeatedErrors quotes the most frequent warnings and errors that belong to no finding and were still
 // occurring at the end of the log.
 func (a *Analysis) repeatedErrors() (figures []string) {
 	const shown, often = 3, 2
-	for _, r := range mostFirst(a.warnings) {
-		current := a.to.Sub(r.last) < time.Minute && (r.meaning == nil || !r.meaning.id.FollowsProbes())
+	for _, r := range sortByImportance(a.warnings) {
+		current := a.to.Sub(r.last) < time.Minute && (r.rule == nil || !r.rule.id.FollowsProbes())
 		if a.Process != nil {
-			current = a.lasts(r.rhythm)
+			current = a.isOngoing(r.recurrence)
 		}
 		current = current && !a.stopping
 
-		harmless := r.meaning != nil && r.meaning.harmless
-		if current && !harmless && r.count >= often && r.quote != others && len(figures) < shown {
+		harmless := r.rule != nil && r.rule.harmless
+		if current && !harmless && r.count >= often && r.quote != othersLabel && len(figures) < shown {
 			figures = append(figures, r.figures()...)
 		}
 	}

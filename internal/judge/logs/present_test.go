@@ -19,7 +19,7 @@ func every(step, from, to float64, level, message, fields string) (log string) {
 }
 
 // The process started at second 0. Our probes began at second 3595, and the log is read at second 3600.
-func TestTheLogOfAProcess(t *testing.T) {
+func TestLiveLogSeparatesOngoingAndEndedProblems(t *testing.T) {
 	const (
 		ofClient, ofPeer = "rejected connection on client endpoint", "rejected connection on peer endpoint"
 		otherCA, noCert  = "x509: certificate signed by unknown authority", "tls: client didn't provide a certificate"
@@ -106,7 +106,7 @@ func presentOf(t *testing.T, a *Analysis, log string) (ids, said string) {
 }
 
 // A member that is told to stop logs dozens of errors while it closes its connections. They say nothing about why it is down.
-func TestErrorsOfAShutdownAreNotRepeatedErrors(t *testing.T) {
+func TestRepeatedErrorsExcludeShutdownErrors(t *testing.T) {
 	noise := every(0.1, 11, 12, "error", "setting up serving from embedded etcd failed.", `,"error":"http: Server closed"`)
 	for log, want := range map[string]bool{noise: true, line(10, "info", "received signal; shutting down", "") + noise: false} {
 		if _, said := presentOf(t, New(start.Add(time.Minute)), log); strings.Contains(said, "Server closed") != want {
@@ -116,7 +116,7 @@ func TestErrorsOfAShutdownAreNotRepeatedErrors(t *testing.T) {
 }
 
 // etcd 3.4 logs local time without a zone.
-func TestAnOldErrorEastOfGreenwich(t *testing.T) {
+func TestLiveLogTreatsZonelessTimestampsAsLocal(t *testing.T) {
 	now := start.In(time.FixedZone("", 3600))
 	for age, want := range map[time.Duration]check.ID{time.Hour: "", time.Second: check.ClusterIDMismatch} {
 		a := New(now)
@@ -128,7 +128,7 @@ func TestAnOldErrorEastOfGreenwich(t *testing.T) {
 	}
 }
 
-func TestAJoinNamesTheAddressThatFailed(t *testing.T) {
+func TestJoinFailureNamesUnreachablePeerAddress(t *testing.T) {
 	for _, log := range []string{
 		line(0, "warn", "failed to get cluster response", `,"error":"dial tcp 192.0.2.7:2380: i/o timeout"`) +
 			line(0, "fatal", "discovery failed", `,"error":"cannot fetch cluster info from peer urls"`),

@@ -10,9 +10,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
 
-// fewRejections is the number of rejected connections that a manual test or a port scanner could explain.
+// maxStrayRejections is the number of rejected connections that a manual test or a port scanner could explain.
 // Peers cause many more, because they retry several times a second.
-const fewRejections = 2
+const maxStrayRejections = 2
 
 // betweenPeers reports whether a line about a certificate concerns a connection between members.
 func betweenPeers(m *member, e *etcdlog.Entry, text []byte) bool {
@@ -27,25 +27,25 @@ func betweenPeers(m *member, e *etcdlog.Entry, text []byte) bool {
 	return m.startedAt.sequence > 0 && !m.serving
 }
 
-// keepsFromJoining reports whether the certificate problem p caused other, a failure to fetch the member list
+// preventsJoin reports whether the certificate problem p caused other, a failure to fetch the member list
 // from the peers.
-func (p *problem) keepsFromJoining(other *problem) bool {
-	return p.ofPeers > 0 && other.typ.id == check.JoinPeersUnreachable && p.near(other)
+func (p *problem) preventsJoin(other *problem) bool {
+	return p.peerLines > 0 && other.typ.id == check.JoinPeersUnreachable && p.coincidesWith(other)
 }
 
-// givesReasonFor reports whether p explains why the certificates in other were rejected.
-func (p *problem) givesReasonFor(other *problem) bool {
-	return p.ofPeers > 0 && !p.typ.vague && other.ofPeers > 0 && other.typ.vague && p.near(other)
+// explains reports whether p explains why the certificates in other were rejected.
+func (p *problem) explains(other *problem) bool {
+	return p.peerLines > 0 && !p.typ.vague && other.peerLines > 0 && other.typ.vague && p.coincidesWith(other)
 }
 
-// near reports whether two problems of one member ended at about the same time.
-func (p *problem) near(other *problem) bool {
+// coincidesWith reports whether two problems of one member ended at about the same time.
+func (p *problem) coincidesWith(other *problem) bool {
 	return p.member.resolved() == other.member.resolved() && p.last.at.Sub(other.last.at).Abs() < time.Minute
 }
 
-// separates reports whether the members were still rejecting each other's connections at the end of the log.
-func (p *problem) separates() bool {
-	return p.ofPeers > fewRejections && p.member.resolved().lastAt.Sub(p.last.at) < time.Minute
+// stillBlocksPeers reports whether the members were still rejecting each other's connections at the end of the log.
+func (p *problem) stillBlocksPeers() bool {
+	return p.peerLines > maxStrayRejections && p.member.resolved().lastAt.Sub(p.last.at) < time.Minute
 }
 
 // explainedByCertificates reports whether f describes unexplained elections or waits that occurred entirely
@@ -55,29 +55,29 @@ func (a *Analysis) explainedByCertificates(f Finding) bool {
 
 	var from, to time.Time
 	for _, p := range a.problems {
-		if p.ofPeers > fewRejections {
+		if p.peerLines > maxStrayRejections {
 			from, to = earliest(from, p.from), latest(to, p.last.at)
 		}
 	}
-	return f.onlyWaiting && !to.IsZero() && f.From.After(from.Add(-margin)) && f.To.Before(to.Add(margin))
+	return f.noSlowRequests && !to.IsZero() && f.From.After(from.Add(-margin)) && f.To.Before(to.Add(margin))
 }
 
 var (
-	callerNotNamed = regexp.MustCompile(`"([^"]+)" does not match any of DNSNames \[([^\]]+)\]`)
-	serverNotNamed = regexp.MustCompile(`certificate is valid for (.+), not ([\w.:-]+)`)
+	clientSANMismatch = regexp.MustCompile(`"([^"]+)" does not match any of DNSNames \[([^\]]+)\]`)
+	serverSANMismatch = regexp.MustCompile(`certificate is valid for (.+), not ([\w.:-]+)`)
 )
 
 // certificateDetails returns extra sentences for a certificate problem: which names the certificate covers,
 // and whether it prevents the member from joining.
 func (p *problem) certificateDetails(all []*problem) (text string) {
 	line := strings.ReplaceAll(printable(p.quote), `\"`, `"`)
-	if m := callerNotNamed.FindStringSubmatch(line); m != nil {
+	if m := clientSANMismatch.FindStringSubmatch(line); m != nil {
 		text = " The certificate of " + m[1] + " is valid for the host names " + strings.NewReplacer(`" "`, ", ", `"`, "").Replace(m[2]) + "."
-	} else if m := serverNotNamed.FindStringSubmatch(line); m != nil {
+	} else if m := serverSANMismatch.FindStringSubmatch(line); m != nil {
 		text = " The certificate of " + m[2] + " is valid for " + m[1] + "."
 	}
 
-	if slices.ContainsFunc(all, p.keepsFromJoining) {
+	if slices.ContainsFunc(all, p.preventsJoin) {
 		text += " That is why the member cannot join."
 	}
 	return text

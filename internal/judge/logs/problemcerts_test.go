@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestRejectedPeersComeFirst(t *testing.T) {
+func TestPeerCertificateErrorIsReportedAsRootCause(t *testing.T) {
 	begin := line(0, "info", "starting an etcd server", "")
 	failure := func(message, err string) (log string) {
 		for second := range 5 {

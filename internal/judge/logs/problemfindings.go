@@ -21,7 +21,7 @@ func (a *Analysis) reportProblems() (urgent, minor []Finding) {
 	})
 
 	for _, p := range all {
-		p.outlived = a.Process != nil && a.outlives(p)
+		p.recovered = a.Process != nil && a.hasRecoveredFrom(p)
 	}
 
 	// Several problem types can produce the same text, which is reported only once.
@@ -33,14 +33,14 @@ func (a *Analysis) reportProblems() (urgent, minor []Finding) {
 	seen := map[statement]bool{}
 	for _, p := range all {
 		key := statement{text: string(p.typ.id) + p.typ.text, member: p.member.resolved(), peers: p.peers}
-		if seen[key] || slices.ContainsFunc(all, p.followsFrom) {
+		if seen[key] || slices.ContainsFunc(all, p.isConsequenceOf) {
 			continue
 		}
 		seen[key] = true
 
 		f, shown := p.finding(all), true
 		if a.Process != nil {
-			f, shown = a.problemNow(p, all)
+			f, shown = a.liveProblemFinding(p, all)
 		}
 
 		if shown && f.Severity == cluster.Critical {
@@ -58,19 +58,19 @@ func (p *problem) finding(all []*problem) Finding {
 	f.Member, f.Detail = m.identity(), t.detail
 	f.Text = m.sentence(t.verb.present + p.text() + "." + p.certificateDetails(all))
 
-	f.Figures = []string{fmt.Sprintf("%s: %s like: %s", m.shown(), display.Count(p.count, "line"), printable(p.quote))}
-	for _, line := range slices.Backward(p.before) {
+	f.Figures = []string{fmt.Sprintf("%s: %s like: %s", m.displayLabel(), display.Count(p.count, "line"), printable(p.quote))}
+	for _, line := range slices.Backward(p.precedingErrors) {
 		f.Figures = append(f.Figures, "Before that: "+printable(line))
 	}
 
 	switch {
-	case t.effect == stops && p.ranOn():
+	case t.effect == effectStops && p.keptRunning():
 		f.ID, f.Severity = check.ErrorSurvived, cluster.Warning
 		f.Text = m.sentence("kept running after an error that can stop etcd: " + printable(p.quote) + ".")
-	case t.effect == stops && p.startedSince():
+	case t.effect == effectStops && p.startedSince():
 		f.Severity, f.Ended = cluster.Info, p.last.at
 		f.Text = m.sentence(t.verb.past + p.text() + ". It has since started.")
-	case t.effect == disturbs && !p.separates() && !slices.ContainsFunc(all, p.keepsFromJoining):
+	case t.effect == effectDegrades && !p.stillBlocksPeers() && !slices.ContainsFunc(all, p.preventsJoin):
 		f.Severity = cluster.Warning
 	}
 	return f
@@ -79,8 +79,8 @@ func (p *problem) finding(all []*problem) Finding {
 // text returns the description that follows the member and the verb. If the cause is unknown, it quotes the
 // log instead.
 func (p *problem) text() string {
-	if n := len(p.before); n > 0 && p.typ.id == check.JoinPeersUnreachable {
-		_, attempt, _ := strings.Cut(p.before[n-1], "cluster response")
+	if n := len(p.precedingErrors); n > 0 && p.typ.id == check.JoinPeersUnreachable {
+		_, attempt, _ := strings.Cut(p.precedingErrors[n-1], "cluster response")
 		return p.typ.text + ". Its last attempt" + printable(attempt)
 	}
 	if p.typ.text != "" {
@@ -88,11 +88,11 @@ func (p *problem) text() string {
 	}
 
 	text := "stopped with this error: " + strings.TrimSuffix(printable(p.quote), ".")
-	if p.cutOff {
+	if p.truncated {
 		text += ". The rest of that line is cut off"
 	}
-	if n := len(p.before); n > 0 {
-		text += ". Just before, it logged: " + strings.TrimSuffix(printable(p.before[n-1]), ".")
+	if n := len(p.precedingErrors); n > 0 {
+		text += ". Just before, it logged: " + strings.TrimSuffix(printable(p.precedingErrors[n-1]), ".")
 	}
 	return text
 }
@@ -106,12 +106,12 @@ func (p *problem) rank() int {
 }
 
 func (p *problem) startedSince() bool {
-	return p.outlived || p.member.resolved().readyAt.after(p.last) || p.member.readyAt.after(p.last)
+	return p.recovered || p.member.resolved().readyAt.after(p.last) || p.member.readyAt.after(p.last)
 }
 
-// ranOn reports whether the process survived the problem: it either served clients or was still logging long
+// keptRunning reports whether the process survived the problem: it either served clients or was still logging long
 // afterwards.
-func (p *problem) ranOn() bool {
+func (p *problem) keptRunning() bool {
 	m := p.member.resolved()
 	if p.fatal || m.fatalAt.after(p.last) && m.fatalAt.at.Sub(p.last.at) < time.Minute {
 		return false
@@ -124,17 +124,17 @@ func (p *problem) ranOn() bool {
 	return p.survived || !since.IsZero() && m.lastAt.Sub(since) > 30*time.Second && !m.startedAt.after(p.last) && !m.readyAt.after(p.last)
 }
 
-// followsFrom reports whether p is only a consequence of other, such as the crash that follows a known error.
-func (p *problem) followsFrom(other *problem) bool {
-	if other.keepsFromJoining(p) || other.givesReasonFor(p) {
+// isConsequenceOf reports whether p is only a consequence of other, such as the crash that follows a known error.
+func (p *problem) isConsequenceOf(other *problem) bool {
+	if other.preventsJoin(p) || other.explains(p) {
 		return true
 	}
 
-	if p.typ.id == check.MissingSnapshot && !p.fatal && other.typ.id == check.SnapshotNotApplied && p.near(other) {
+	if p.typ.id == check.MissingSnapshot && !p.fatal && other.typ.id == check.SnapshotNotApplied && p.coincidesWith(other) {
 		return true // The missing file is the leader's snapshot, so the member's own database may be intact.
 	}
 
 	// A full database or an expired certificate does not end the process, unless its line is fatal.
-	ends := other.typ.effect == stops || other.fatal
-	return p.typ.effect == stops && p.typ.vague && !other.typ.vague && ends && p.near(other)
+	ends := other.typ.effect == effectStops || other.fatal
+	return p.typ.effect == effectStops && p.typ.vague && !other.typ.vague && ends && p.coincidesWith(other)
 }

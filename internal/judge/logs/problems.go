@@ -17,9 +17,9 @@ import (
 type effect int
 
 const (
-	stops    effect = iota // the member cannot run
-	disables               // the member runs but cannot do its work
-	disturbs               // a minor problem, listed after the causes of slowness
+	effectStops    effect = iota // the member cannot run
+	effectDisables               // the member runs but cannot do its work
+	effectDegrades               // a minor problem, listed after the causes of slowness
 )
 
 // verb is the phrase between the member's name and the text of a problem. It is empty if the text includes a verb.
@@ -46,11 +46,11 @@ type problemType struct {
 
 	vague     bool // names no cause, so it is listed after problems that do
 	broad     bool // its phrases also occur in harmless lines
-	byDefault bool // applies only if no other cause matches, so it needs the untruncated error
+	fallback  bool // applies only if no other cause matches, so it needs the untruncated error
 	exits     bool // the process ends although the line is not fatal
 	handshake bool // concerns TLS connections
 
-	ofPeersOnly bool // treated as a mere warning unless the connection is between peers
+	peersOnly bool // treated as a mere warning unless the connection is between peers
 }
 
 func (t *problemType) matches(text []byte) bool {
@@ -59,23 +59,23 @@ func (t *problemType) matches(text []byte) bool {
 
 func (t *problemType) kindOrID() string { return cmp.Or(t.kind, string(t.id)) }
 
-// typeOf returns the first problem type that matches the text at the given log level, or nil.
-func typeOf(text []byte, level etcdlog.Level, cutOff bool) *problemType {
+// matchProblemType returns the first problem type that matches the text at the given log level, or nil.
+func matchProblemType(text []byte, level etcdlog.Level, cutOff bool) *problemType {
 	for i := range problemTypes {
-		if t := &problemTypes[i]; level >= t.level && (!cutOff || !t.byDefault) && t.matches(text) {
+		if t := &problemTypes[i]; level >= t.level && (!cutOff || !t.fallback) && t.matches(text) {
 			return t
 		}
 	}
 	return nil
 }
 
-// moment is a position in the logs. Lines without a timestamp are ordered as they were read.
-type moment struct {
+// logPosition is a position in the logs. Lines without a timestamp are ordered as they were read.
+type logPosition struct {
 	at       time.Time
 	sequence int64
 }
 
-func (m moment) after(other moment) bool {
+func (m logPosition) after(other logPosition) bool {
 	return cmp.Or(m.at.Compare(other.at), cmp.Compare(m.sequence, other.sequence)) > 0
 }
 
@@ -88,21 +88,21 @@ type problemKey struct {
 type problem struct {
 	problemKey
 
-	count    int64
-	ofPeers  int64 // the number of lines about TLS failures between members
-	fatal    bool
-	survived bool // the process served clients when it logged the last line, or later
-	from     time.Time
-	last     moment
-	quote    string   // the first line
-	cutOff   bool     // the error in the quoted line is truncated
-	before   []string // the preceding errors, if the quoted line gives no reason
+	count           int64
+	peerLines       int64 // the number of lines about TLS failures between members
+	fatal           bool
+	survived        bool // the process served clients when it logged the last line, or later
+	from            time.Time
+	last            logPosition
+	quote           string   // the first line
+	truncated       bool     // the error in the quoted line is truncated
+	precedingErrors []string // the preceding errors, if the quoted line gives no reason
 
 	// These fields are used only for the log of a running Process.
-	rhythm   rhythm
-	caller   netip.Addr    // the source of the last connection, if it was incoming
-	lived    time.Duration // the process's uptime when it logged the last line
-	outlived bool
+	recurrence recurrence
+	caller     netip.Addr    // the source of the last connection, if it was incoming
+	uptime     time.Duration // the process's uptime when it logged the last line
+	recovered  bool
 }
 
 type problems map[problemKey]*problem
@@ -129,61 +129,61 @@ func (a *Analysis) addProblem(m *member, e *etcdlog.Entry) {
 		"db file is flocked", "rejected connection", "loaded server configuration", "Loading server configuration") {
 		level = etcdlog.Warn
 	}
-	if level == etcdlog.Info || m.lastWords.repeatedBy(e) {
+	if level == etcdlog.Info || m.recentErrors.repeatedBy(e) {
 		return
 	}
 
 	text := slices.Concat(e.Message, []byte(": "), e.Text("error"), e.Text("alarm"), e.Text("clock-drift"))
 	text = bytes.TrimSuffix(text, []byte(": "))
-	if e.Level != etcdlog.Fatal && soundsWorse(text) {
+	if e.Level != etcdlog.Fatal && isFalseMatch(text) {
 		a.addWarning(e, text)
 		return
 	}
 
-	t := typeOf(text, level, e.Lacks("error"))
-	followsFromShutdown := a.noteInShutdown(t, m, e)
+	t := matchProblemType(text, level, e.Lacks("error"))
+	followsFromShutdown := a.causedByShutdown(t, m, e)
 
 	switch {
-	case t == nil, followsFromShutdown, t.ofPeersOnly && !betweenPeers(m, e, text), t.ofPeersOnly && t.vague && m.tooRareForAPeer(e.Time):
+	case t == nil, followsFromShutdown, t.peersOnly && !betweenPeers(m, e, text), t.peersOnly && t.vague && m.tooRareForAPeer(e.Time):
 		a.addWarning(e, text)
 	case a.isOurHandshake(t, m, e, text):
 	case t.id == check.JoinPeersUnreachable:
-		a.record(t, m, e, text).addAttempts(m.lastWords)
+		a.record(t, m, e, text).addJoinAttempts(m.recentErrors)
 	case t.id == check.Crashed:
 		a.addCrash(t, m, e, text)
 	default:
 		a.record(t, m, e, text)
 	}
-	m.lastWords.add(e, text)
+	m.recentErrors.add(e, text)
 }
 
 // tooRareForAPeer records a non-TLS connection and reports whether the last three were spread over more than
 // a second. A peer retries ten times a second (DialRetryFrequency in rafthttp), while a health check or a
 // scanner connects much less often.
 func (m *member) tooRareForAPeer(at time.Time) bool {
-	before := m.plainCalls[0]
-	m.plainCalls = [2]time.Time{m.plainCalls[1], at}
+	before := m.plaintextConnTimes[0]
+	m.plaintextConnTimes = [2]time.Time{m.plaintextConnTimes[1], at}
 	return !before.IsZero() && at.Sub(before) > time.Second
 }
 
-// soundsWorse reports whether a line uses the wording of a file or version problem without being one.
-func soundsWorse(text []byte) bool {
+// isFalseMatch reports whether a line uses the wording of a file or version problem without being one.
+func isFalseMatch(text []byte) bool {
 	return hasPrefix(text, "failed to lock file", "failed to update storage version") ||
 		containsAny(text, "auth: permission denied", "etcdserver: permission denied", "connect: permission denied", "connect: operation not permitted")
 }
 
-// followProcess tracks whether a member is serving clients, and which problems its process has survived.
-func (a *Analysis) followProcess(m *member, e *etcdlog.Entry) {
+// trackProcess tracks whether a member is serving clients, and which problems its process has survived.
+func (a *Analysis) trackProcess(m *member, e *etcdlog.Entry) {
 	switch {
 	case e.Level == etcdlog.Fatal:
-		m.serving, m.fatalAt = false, moment{e.Time, a.sequence}
+		m.serving, m.fatalAt = false, logPosition{e.Time, a.entryCount}
 	case beginsProcess(e), hasPrefix(e.Message, "received signal"):
-		m.serving, m.lastWords = false, lastWords{}
+		m.serving, m.recentErrors = false, recentErrors{}
 	case !m.serving && hasPrefix(e.Message, "ready to serve client requests", "request stats", "finished scheduled compaction"):
 		m.serving = true
 		for key, p := range a.problems {
 			switch {
-			case p.member.resolved() != m || p.fatal || p.typ.effect != stops || m.startedAt.after(p.last):
+			case p.member.resolved() != m || p.fatal || p.typ.effect != effectStops || m.startedAt.after(p.last):
 			case p.typ.id == check.DataDirLocked: // The database was only slow to open.
 				delete(a.problems, key)
 			default:
@@ -197,15 +197,15 @@ func beginsProcess(e *etcdlog.Entry) bool {
 	return hasPrefix(e.Message, "Running: ", "starting an etcd server")
 }
 
-// addErrorOfRequest checks a request's error for problems such as alarms, which may not appear anywhere else
+// addRequestError checks a request's error for problems such as alarms, which may not appear anywhere else
 // in the log.
-func (a *Analysis) addErrorOfRequest(m *member, e *etcdlog.Entry) {
+func (a *Analysis) addRequestError(m *member, e *etcdlog.Entry) {
 	text := e.Text("error")
 	if response := e.Text("response"); bytes.HasPrefix(response, []byte("error:")) {
 		text = response
 	}
 	for i := 0; len(text) > 0 && i < len(problemTypes); i++ {
-		if t := &problemTypes[i]; t.effect == disables && t.matches(text) {
+		if t := &problemTypes[i]; t.effect == effectDisables && t.matches(text) {
 			a.record(t, m, e, text)
 			return
 		}
@@ -216,26 +216,26 @@ func (a *Analysis) record(t *problemType, m *member, e *etcdlog.Entry, text []by
 	ofPeers := t.handshake && betweenPeers(m, e, text)
 	key := problemKey{typ: t, member: m, peers: ofPeers && a.Process != nil}
 	p := a.problems[key]
-	if p == nil || (a.Process != nil && a.isPresent(e.Time) && !a.isPresent(p.last.at)) {
-		p = &problem{problemKey: key, quote: quote(e, text), cutOff: e.Lacks("error")}
+	if p == nil || (a.Process != nil && a.isRecent(e.Time) && !a.isRecent(p.last.at)) {
+		p = &problem{problemKey: key, quote: quote(e, text), truncated: e.Lacks("error")}
 		a.problems[key] = p
 	}
 	if a.Process != nil {
-		if e.Time.Sub(p.rhythm.last) > time.Second || p.count%100 == 0 { // Refresh the quote, as its address may have changed.
+		if e.Time.Sub(p.recurrence.last) > time.Second || p.count%100 == 0 { // Refresh the quote, as its address may have changed.
 			p.quote = quote(e, text)
 		}
-		p.rhythm.beat(e.Time)
-		p.caller, p.lived = callerOf(e), min(e.Time.Sub(m.startedAt.at), time.Hour)
+		p.recurrence.observe(e.Time)
+		p.caller, p.uptime = callerOf(e), min(e.Time.Sub(m.startedAt.at), time.Hour)
 	}
 
 	p.count++
 	if ofPeers {
-		p.ofPeers++
+		p.peerLines++
 	}
 	p.fatal = p.fatal || e.Level == etcdlog.Fatal
 	p.survived = m.serving && !e.Bare && !t.exits
 	p.from = earliest(p.from, e.Time)
-	if now := (moment{e.Time, a.sequence}); now.after(p.last) {
+	if now := (logPosition{e.Time, a.entryCount}); now.after(p.last) {
 		p.last = now
 	}
 

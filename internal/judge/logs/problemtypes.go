@@ -11,7 +11,7 @@ import (
 
 // problemTypes are tried in order, with root causes before their consequences. For example, a database that
 // cannot be opened because the disk is full must not be reported as damaged.
-var problemTypes = slices.Concat(hostProblems, dataProblems, clusterProblems, settingProblems, runningProblems, lastResorts)
+var problemTypes = slices.Concat(hostProblems, dataProblems, clusterProblems, settingProblems, runtimeProblems, fallbackProblems)
 
 // These JSON kinds are shared by several problem types. They are kept for compatibility, and some cover
 // several check IDs.
@@ -70,7 +70,7 @@ var hostProblems = []problemType{
 		phrases: []string{"on unsupported architecture", "on unsupported platform"},
 	},
 	{
-		id: check.FileDescriptorsExhausted, kind: "file_descriptors", effect: disables, level: etcdlog.Warn, text: "ran out of file descriptors",
+		id: check.FileDescriptorsExhausted, kind: "file_descriptors", effect: effectDisables, level: etcdlog.Warn, text: "ran out of file descriptors",
 		phrases: []string{"too many open files"},
 	},
 }
@@ -298,31 +298,31 @@ var settingProblems = []problemType{
 	},
 }
 
-var runningProblems = []problemType{
+var runtimeProblems = []problemType{
 	{
-		id: check.ClusterIDMismatch, effect: disables, level: etcdlog.Warn, phrases: []string{"cluster ID mismatch"},
+		id: check.ClusterIDMismatch, effect: effectDisables, level: etcdlog.Warn, phrases: []string{"cluster ID mismatch"},
 		text: "and one of its peers belong to different clusters (cluster ID mismatch)",
 	},
 	{
-		id: check.AlarmActive, detail: cluster.NoSpace, kind: "nospace", effect: disables, level: etcdlog.Warn,
+		id: check.AlarmActive, detail: cluster.NoSpace, kind: "nospace", effect: effectDisables, level: etcdlog.Warn,
 		text:    "rejected writes: the database reached its quota (NOSPACE alarm)",
 		phrases: []string{"NOSPACE", "database space exceeded", "exceeded backend quota", "etcdserver: no space"},
 	},
 	{
-		id: check.AlarmActive, detail: cluster.Corrupt, kind: "data_inconsistent", effect: disables, level: etcdlog.Warn,
+		id: check.AlarmActive, detail: cluster.Corrupt, kind: "data_inconsistent", effect: effectDisables, level: etcdlog.Warn,
 		text: "rejected requests: the members have different data (CORRUPT alarm)", phrases: []string{"CORRUPT", "etcdserver: corrupt cluster"},
 	},
 	{
-		id: check.DataInconsistent, effect: disables, level: etcdlog.Warn, text: "found that the members have different data",
+		id: check.DataInconsistent, effect: effectDisables, level: etcdlog.Warn, text: "found that the members have different data",
 		phrases: []string{"found data inconsistency", "found different hash values", "found hash mismatch"},
 	},
 	{
-		id: check.AuthRevisionOld, kind: "auth_revision", effect: disables, level: etcdlog.Warn, phrases: []string{"revision in header is old"},
+		id: check.AuthRevisionOld, kind: "auth_revision", effect: effectDisables, level: etcdlog.Warn, phrases: []string{"revision in header is old"},
 		text: "rejected requests that it considers older than the last user or role change. " +
 			"If other members do not log the same error, they have applied those writes, and the data differs",
 	},
 	{
-		id: check.CertificateExpired, effect: disables, level: etcdlog.Warn, handshake: true,
+		id: check.CertificateExpired, effect: effectDisables, level: etcdlog.Warn, handshake: true,
 		text:    "has connections that are failing because a certificate has expired or is not valid yet",
 		phrases: []string{"certificate has expired", "expired certificate"},
 	},
@@ -346,7 +346,7 @@ var runningProblems = []problemType{
 		pattern: regexp.MustCompile(`^creating peer listener failed: (x509|tls): `),
 	},
 	{
-		id: check.CertificateWrongName, kind: kindRejected, effect: disturbs, level: etcdlog.Warn, handshake: true,
+		id: check.CertificateWrongName, kind: kindRejected, effect: effectDegrades, level: etcdlog.Warn, handshake: true,
 		text: "is rejecting a certificate that does not cover the address at which it is used, " +
 			"for example because it was copied from another host or is used behind NAT",
 		phrases: []string{
@@ -354,12 +354,12 @@ var runningProblems = []problemType{
 		},
 	},
 	{
-		id: check.CertificateWrongUsage, kind: kindRejected, effect: disturbs, level: etcdlog.Warn, handshake: true,
+		id: check.CertificateWrongUsage, kind: kindRejected, effect: effectDegrades, level: etcdlog.Warn, handshake: true,
 		text:    "is rejecting a certificate that lacks a key usage: member certificates must allow both server and client authentication",
 		phrases: []string{"incompatible key usage"},
 	},
 	{
-		id: check.CertificateOtherCA, kind: kindRejected, effect: disturbs, level: etcdlog.Warn, handshake: true,
+		id: check.CertificateOtherCA, kind: kindRejected, effect: effectDegrades, level: etcdlog.Warn, handshake: true,
 		text: "is rejecting a certificate from another CA that has the same name as its own, " +
 			"for example because a rebuilt host has created a new CA",
 		phrases: []string{
@@ -367,47 +367,47 @@ var runningProblems = []problemType{
 		},
 	},
 	{ // Go also reports an unknown authority if the CA is trusted but its signature is rejected.
-		id: check.CertificateRejected, effect: disturbs, level: etcdlog.Warn, handshake: true,
+		id: check.CertificateRejected, effect: effectDegrades, level: etcdlog.Warn, handshake: true,
 		text: "is rejecting a certificate that is signed with an insecure algorithm such as SHA-1, " +
 			"or by a certificate that is not marked as a CA",
 		phrases: []string{"insecure algorithm", "parent certificate cannot sign"},
 	},
 	{
-		id: check.CertificateOtherCA, kind: kindRejected, effect: disturbs, level: etcdlog.Warn, handshake: true,
+		id: check.CertificateOtherCA, kind: kindRejected, effect: effectDegrades, level: etcdlog.Warn, handshake: true,
 		text:    "is rejecting a certificate from a CA that it does not trust, or one that comes without its intermediate CA",
 		phrases: []string{"signed by unknown authority"},
 	},
 	{
-		id: check.CertificateNotAllowed, kind: kindRejected, effect: disturbs, level: etcdlog.Warn, handshake: true,
+		id: check.CertificateNotAllowed, kind: kindRejected, effect: effectDegrades, level: etcdlog.Warn, handshake: true,
 		text:    "is rejecting a certificate whose name is not allowed",
 		phrases: []string{"certificate authentication failed", "CommonName authentication failed"},
 	},
 	{
-		id: check.CertificateRejected, effect: disturbs, level: etcdlog.Warn, handshake: true, vague: true,
+		id: check.CertificateRejected, effect: effectDegrades, level: etcdlog.Warn, handshake: true, vague: true,
 		text:    "has connections that are failing because a certificate is missing or rejected",
 		phrases: []string{"x509: ", "bad certificate", "unknown certificate", "certificate required"},
 	},
 	{ // Any program can connect to a peer port, so only outgoing connections are certain to involve a peer.
-		id: check.PeerSchemeDiffers, effect: disturbs, level: etcdlog.Warn, handshake: true, ofPeersOnly: true, vague: true,
+		id: check.PeerSchemeDiffers, effect: effectDegrades, level: etcdlog.Warn, handshake: true, peersOnly: true, vague: true,
 		text:    "is rejecting connections without TLS on its peer port, either from a peer that has an http URL for it or from another program",
 		pattern: regexp.MustCompile(`^rejected connection.*does not look like a TLS handshake`),
 	},
 	{
-		id: check.PeerSchemeDiffers, effect: disturbs, level: etcdlog.Warn, handshake: true, ofPeersOnly: true,
+		id: check.PeerSchemeDiffers, effect: effectDegrades, level: etcdlog.Warn, handshake: true, peersOnly: true,
 		text:    "and a peer cannot connect because only one of them uses TLS",
 		phrases: []string{"does not look like a TLS handshake", "HTTP response to HTTPS client"},
 	},
 	{
-		id: check.ClockDrift, effect: disturbs, level: etcdlog.Warn, phrases: []string{"prober found high clock drift"},
+		id: check.ClockDrift, effect: effectDegrades, level: etcdlog.Warn, phrases: []string{"prober found high clock drift"},
 		text: "and a peer have clocks that differ by more than a second, or the probe between them was delayed that long",
 	},
 }
 
-// lastResorts identify only the operation that failed. They apply if the error matches none of the specific
+// fallbackProblems identify only the operation that failed. They apply if the error matches none of the specific
 // causes above.
-var lastResorts = []problemType{
+var fallbackProblems = []problemType{
 	{
-		id: check.CorruptWAL, level: etcdlog.Error, byDefault: true, verb: doesNotStart, text: "it cannot read its write-ahead log",
+		id: check.CorruptWAL, level: etcdlog.Error, fallback: true, verb: doesNotStart, text: "it cannot read its write-ahead log",
 		phrases: []string{"failed to read WAL", "failed to open WAL", "read wal error", "open wal error", "cannot be repaired", "failed to repair WAL"},
 	},
 	{

@@ -91,13 +91,13 @@ type Input struct {
 // Report finishes the analysis and returns the result. It fails if no line came from etcd or concerned etcd,
 // because nothing can be concluded from such input.
 func (a *Analysis) Report() (Report, error) {
-	if a.sequence == 0 && len(a.clientErrors) == 0 {
-		return Report{}, a.nothingRead()
+	if a.entryCount == 0 && len(a.clientErrors) == 0 {
+		return Report{}, a.noEtcdLinesError()
 	}
 
 	r := Report{From: a.from, To: a.to, Inputs: a.inputs, Members: []Member{}}
-	if a.inPast {
-		a.forgetSigns()
+	if a.lastEntryStale {
+		a.clearSymptoms()
 	}
 	for _, m := range a.members.all {
 		if a.Process != nil { // The tail of a log rarely includes the member name.
@@ -110,8 +110,8 @@ func (a *Analysis) Report() (Report, error) {
 			a.periods.at(m, m.lastAt).defrags.add(max(0, m.lastAt.Sub(m.defrag.at)))
 		}
 	}
-	a.members.joinUnidentified()
-	for _, m := range a.members.labelled() {
+	a.members.mergeUnidentified()
+	for _, m := range a.members.assignLabels() {
 		r.Members = append(r.Members, Member{Label: m.label, ID: printable(m.id), Version: printable(m.version), Lines: m.lines})
 	}
 	r.Expensive, r.Victims = a.reportGroups(true), a.reportGroups(false)
@@ -119,7 +119,7 @@ func (a *Analysis) Report() (Report, error) {
 	found := a.findings()
 	r.Evidence = a.evidence(slices.Concat(found, a.knownWarnings()))
 	r.Findings, r.Versions, r.Steps = conclude(found, r.Evidence, a.Site)
-	r.Findings, r.Versions = r.Findings[:min(len(found), shownFindings)], append([]check.Finding{}, r.Versions...)
+	r.Findings, r.Versions = r.Findings[:min(len(found), maxShownFindings)], append([]check.Finding{}, r.Versions...)
 
 	r.Timeline = a.reportTimeline()
 	r.Notes = slices.Concat([]string{}, a.notesOnInput(), a.members.notesOnIdentity(), a.notes(r, len(found)))
@@ -162,26 +162,26 @@ func (a *Analysis) summarize(r *Report) {
 
 	unread := lines.NotUnderstood + lines.TooLong + lines.CutOff
 	switch missed := lines.Missed + lines.TooLong; {
-	case ((lines.Etcd > 0 || unread > longestPaste) && 2*unread > lines.Total()) || lines.TooLong > lines.Etcd:
+	case ((lines.Etcd > 0 || unread > maxPastedLines) && 2*unread > lines.Total()) || lines.TooLong > lines.Etcd:
 		r.Unread = fmt.Sprintf("Most of the input was not understood or is cut off (%d of %s), so this report may be missing a lot. Note that %s.",
-			unread, display.Count(lines.Total(), "line"), oneEntryALine)
+			unread, display.Count(lines.Total(), "line"), oneEntryPerLineHint)
 	case lines.Etcd > 0 && missed > 0:
 		r.Unread = fmt.Sprintf("Part of the input was not understood and may contain etcd warnings or errors (%d of %s). Note that %s.",
-			missed, display.Count(lines.Total(), "line"), oneEntryALine)
+			missed, display.Count(lines.Total(), "line"), oneEntryPerLineHint)
 	}
 	if r.Unread != "" && len(r.Findings) == 0 {
 		r.Summary = r.Unread
 	}
 }
 
-// longestPaste is the maximum number of unrecognised lines, such as a stack trace, expected around a pasted
+// maxPastedLines is the maximum number of unrecognised lines, such as a stack trace, expected around a pasted
 // client error.
-const longestPaste = 50
+const maxPastedLines = 50
 
-const oneEntryALine = "each entry must be complete and on one line of at most 1 MiB: " +
+const oneEntryPerLineHint = "each entry must be complete and on one line of at most 1 MiB: " +
 	"save the log without a pager or terminal, and pass indented JSON through jq -c"
 
-func (a *Analysis) nothingRead() error {
+func (a *Analysis) noEtcdLinesError() error {
 	var all []error
 	for _, in := range a.inputs {
 		switch {
@@ -192,7 +192,7 @@ func (a *Analysis) nothingRead() error {
 		default:
 			all = append(all, fmt.Errorf("%s contains no etcd log lines: %s", in.Name, in.Describe()))
 			if in.Lines.NotUnderstood+in.Lines.TooLong > 0 {
-				all = append(all, errors.New(oneEntryALine))
+				all = append(all, errors.New(oneEntryPerLineHint))
 			}
 		}
 	}
@@ -235,8 +235,8 @@ func (r Report) lines() (sum etcdlog.Counts) {
 }
 
 const (
-	shownFindings = 8
-	shownGroups   = 10
+	maxShownFindings = 8
+	maxShownGroups   = 10
 )
 
 // reportGroups returns the groups that took the most time, with the remainder totalled by operation.
@@ -244,7 +244,7 @@ func (a *Analysis) reportGroups(worked bool) []Requests {
 	byName := map[[2]string]*group{} // Several prefixes can map to one resource.
 	rows := func() []*group {
 		return slices.SortedFunc(maps.Values(byName), func(a, b *group) int {
-			return cmp.Or(heavierFirst(a, b), cmp.Compare(a.name, b.name), cmp.Compare(a.op, b.op))
+			return cmp.Or(compareByCost(a, b), cmp.Compare(a.name, b.name), cmp.Compare(a.op, b.op))
 		})
 	}
 	addTo := func(name string, g *group) {
@@ -252,18 +252,18 @@ func (a *Analysis) reportGroups(worked bool) []Requests {
 		if byName[key] == nil {
 			byName[key] = &group{name: name, op: g.op}
 		}
-		byName[key].absorb(g)
+		byName[key].merge(g)
 	}
 
 	for _, g := range a.groups.byName {
-		if g.worked == worked {
+		if g.expensive == worked {
 			addTo(g.name, g)
 		}
 	}
 	for i, g := range rows() {
-		if i >= shownGroups && g.name != others {
+		if i >= maxShownGroups && g.name != othersLabel {
 			delete(byName, [2]string{g.name, string(g.op)})
-			addTo(others, g)
+			addTo(othersLabel, g)
 		}
 	}
 
@@ -313,7 +313,7 @@ func (a *Analysis) notes(r Report, findings int) (notes []string) {
 
 	add(findings > len(r.Findings), display.Count(int64(findings-len(r.Findings)), "less important finding")+" had to be omitted.")
 	add(a.timeline.dropped > 0, display.Count(a.timeline.dropped, "event")+" had to be omitted from the timeline.")
-	add(a.periods.width > episodeLength*firstWidth,
+	add(a.periods.width > episodeLength*initialPeriodWidth,
 		fmt.Sprintf("The log is so long that it was analysed in periods of %s. A shorter excerpt gives a more precise result.",
 			time.Duration(a.periods.width)*time.Second))
 	add(r.lines().WithoutZone > 0, "Some timestamps in the log have no time zone. They are shown unchanged and merged as if they were UTC.")
@@ -326,7 +326,7 @@ func (a *Analysis) notes(r Report, findings int) (notes []string) {
 	add(hasCallers, "Callers are logged for requests that take 300 ms or longer. "+
 		"On Kubernetes, the callers are the API servers, whose audit log identifies the client. For HTTP clients, the caller is etcd itself.")
 
-	streams := a.newTrace || slices.ContainsFunc(r.Members, func(m Member) bool { return cluster.VersionAtLeast(m.Version, 3, 7, 0) })
+	streams := a.hasV37Traces || slices.ContainsFunc(r.Members, func(m Member) bool { return cluster.VersionAtLeast(m.Version, 3, 7, 0) })
 	add(streams, "etcd 3.7 does not log RangeStream, which Kubernetes 1.37 and later use for lists, so large reads may be missing here.")
 	return notes
 }

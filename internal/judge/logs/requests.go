@@ -42,8 +42,8 @@ type request struct {
 	keys     int64 // returned, counted or deleted
 	revision int64
 
-	applying time.Duration // how long a write took to apply, if that was slow
-	steps    steps
+	applyTime time.Duration // how long a write took to apply, if that was slow
+	steps     steps
 
 	sizeLost, stepsLost bool // the line was truncated before the size or the steps
 	failed              bool
@@ -59,11 +59,11 @@ func (a *Analysis) addRequestLine(m *member, e *etcdlog.Entry) bool {
 	switch {
 	case string(e.Message) == "apply request took too long":
 		r.readApply(e)
-		a.addErrorOfRequest(m, e)
+		a.addRequestError(m, e)
 	case string(e.Message) == "request stats":
 		r.readStats(e)
 	case string(e.Message) == "trace":
-		a.newTrace, r.sampleable = true, true
+		a.hasV37Traces, r.sampleable = true, true
 		r.readTrace(e, e.Text("operation"))
 	case bytes.HasPrefix(e.Message, []byte("trace[")):
 		_, name, _ := bytes.Cut(e.Message, []byte("] "))
@@ -93,7 +93,7 @@ func (r *request) readApply(e *etcdlog.Entry) {
 		return
 	}
 
-	r.applying, r.bytes = r.took, numberAfter(content, "value_size:")
+	r.applyTime, r.bytes = r.took, numberAfter(content, "value_size:")
 	r.isTxn = bytes.Contains(content, []byte(" txn:"))
 	r.op = writeOperation(content)
 	if r.isTxn && r.op == opOther {
@@ -242,11 +242,11 @@ const (
 	sizeableBytes = 256 << 10
 )
 
-// worked reports whether the request was slow because of what it asked for, not because it waited.
-func (r *request) worked() bool {
+// isExpensive reports whether the request was slow because of what it asked for, not because it waited.
+func (r *request) isExpensive() bool {
 	own := r.took - r.steps.raft
 	if r.op != opRead {
-		own = r.applying // A write's raft step includes the apply, so use the apply time.
+		own = r.applyTime // A write's raft step includes the apply, so use the apply time.
 	}
 
 	// Even a busy machine handles a megabyte in a second, or 5,000 keys. A request that took longer than

@@ -12,24 +12,24 @@ import (
 // Any program can print these errors, so they are attributed to a restore only if etcdutl has announced one
 // or if they name a file that a restore uses.
 var (
-	emptyBackup      = meaning{id: check.RestoreBackupUnusable, text: "A restore failed because the backup is empty or truncated to a few bytes."}
-	unusableBackup   = meaning{id: check.RestoreBackupUnusable}
-	unopenedBackup   = meaning{id: check.RestoreBackupUnusable, text: "A restore could not open the backup as a database. It may be damaged or compressed."}
-	fullTarget       = meaning{id: check.RestoreFileError, text: "A restore failed because the disk of its target is full."}
-	inaccessibleFile = meaning{id: check.RestoreFileError}
+	emptyBackup      = messageRule{id: check.RestoreBackupUnusable, text: "A restore failed because the backup is empty or truncated to a few bytes."}
+	unusableBackup   = messageRule{id: check.RestoreBackupUnusable}
+	unopenableBackup = messageRule{id: check.RestoreBackupUnusable, text: "A restore could not open the backup as a database. It may be damaged or compressed."}
+	targetDiskFull   = messageRule{id: check.RestoreFileError, text: "A restore failed because the disk of its target is full."}
+	inaccessibleFile = messageRule{id: check.RestoreFileError}
 )
 
-// errorAboutRestoreFile matches etcdutl's final error if it names a backup or a path that a restore creates.
-var errorAboutRestoreFile = regexp.MustCompile(
+// restoreFileError matches etcdutl's final error if it names a backup or a path that a restore creates.
+var restoreFileError = regexp.MustCompile(
 	`^Error: (mkdir \S*etcd\S*|(open|read|seek|write|sync|mkdir) \S*((\.db|snapshot|backup)[^/\s]*|/member(/\S+)?)): `)
 
-// followRestore tracks whether a restore is in progress. If the message is a known error that ends a restore,
+// trackRestore tracks whether a restore is in progress. If the message is a known error that ends a restore,
 // it returns the matching rule.
-func (a *Analysis) followRestore(message []byte) *meaning {
+func (a *Analysis) trackRestore(message []byte) *messageRule {
 	switch {
 	case containsAny(message, "v3_snapshot.go") && containsAny(message, "restoring snapshot", "restored snapshot"):
 		a.restoring, a.restoreCrashed = containsAny(message, "restoring snapshot"), false
-	case a.restoring && containsAny(message, "Error: "), errorAboutRestoreFile.Match(message):
+	case a.restoring && containsAny(message, "Error: "), restoreFileError.Match(message):
 		a.restoring = false
 		return restoreFailure(message)
 	}
@@ -56,9 +56,9 @@ func (a *Analysis) addRestorePanic(e *etcdlog.Entry) bool {
 }
 
 // restoreFailure returns the rule for an error that ended a restore, or nil if the error is not recognised.
-func restoreFailure(text []byte) *meaning {
+func restoreFailure(text []byte) *messageRule {
 	var problem check.ID
-	if t := typeOf(text, etcdlog.Fatal, false); t != nil {
+	if t := matchProblemType(text, etcdlog.Fatal, false); t != nil {
 		problem = t.id
 	}
 
@@ -66,14 +66,14 @@ func restoreFailure(text []byte) *meaning {
 	case containsAny(text, "Error: seek ") && containsAny(text, "invalid argument"):
 		return &emptyBackup
 	case problem == check.DiskFull:
-		return &fullTarget
+		return &targetDiskFull
 	case problem == check.DiskError, problem == check.FileAccessDenied,
 		containsAny(text, "no such file", "is a directory", "not a directory", "illegal seek"):
 		return &inaccessibleFile
 	case problem == check.CorruptDatabase:
 		return &unusableBackup
 	case string(bytes.TrimSpace(bytes.TrimPrefix(text, []byte("panic:")))) == "failed to open database": // etcdutl 3.5 omits the reason.
-		return &unopenedBackup
+		return &unopenableBackup
 	}
 	return nil
 }

@@ -26,7 +26,7 @@ func TestAFailedRestoreHasOneFinding(t *testing.T) {
 	}
 }
 
-func TestAMemberThatFailsAfterARestoreIsNotBlamedOnTheBackup(t *testing.T) {
+func TestCrashAfterRestoreIsNotBlamedOnBackup(t *testing.T) {
 	const prefix = "2026-03-04T11:12:00Z\tinfo\tsnapshot/v3_snapshot.go:306\t"
 	crash := line(1, "fatal", "failed to open database", `,"error":"invalid database"`)
 
@@ -37,7 +37,7 @@ func TestAMemberThatFailsAfterARestoreIsNotBlamedOnTheBackup(t *testing.T) {
 	}
 }
 
-func TestARefusedForcedStartKeepsTheDatabase(t *testing.T) {
+func TestRefusedForcedStartAdvisesRestoreFromDatabase(t *testing.T) {
 	const refusal = "adjusted commit index 9 exceeds the last WAL entry index 4"
 	announced := line(0, "error", "adjusted commit index is ahead of the last WAL entry", "")
 

@@ -9,13 +9,13 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
 
-// longestShutdown is the maximum duration of a shutdown. It exceeds the 90 seconds after which systemd kills
+// maxShutdownDuration is the maximum duration of a shutdown. It exceeds the 90 seconds after which systemd kills
 // a process that has not stopped.
-const longestShutdown = 2 * time.Minute
+const maxShutdownDuration = 2 * time.Minute
 
 // shutdown tracks a process that is stopping because it received a signal or its member was removed.
 type shutdown struct {
-	began  moment
+	began  logPosition
 	noZone bool   // the timestamp has no time zone
 	signal string // empty if the member was removed
 	closed bool   // the server has closed, so the process is about to exit
@@ -25,30 +25,30 @@ type shutdown struct {
 // signalNames translates Go's names of the two signals that etcd handles.
 var signalNames = map[string]string{"terminated": "SIGTERM", "interrupt": "SIGINT"}
 
-// resultsOfShutdown are the problems that a shutdown itself can cause, either by closing the listeners and
+// shutdownSideEffects are the problems that a shutdown itself can cause, either by closing the listeners and
 // the database while they are in use or by taking too long.
-var resultsOfShutdown = []check.ID{check.ListenerFailed, check.WriteFailed, check.TransactionFailed, check.Crashed, check.Killed}
+var shutdownSideEffects = []check.ID{check.ListenerFailed, check.WriteFailed, check.TransactionFailed, check.Crashed, check.Killed}
 
-// followShutdown tracks whether the member's process is shutting down.
-func (a *Analysis) followShutdown(m *member, e *etcdlog.Entry) {
-	now := moment{e.Time, a.sequence}
+// trackShutdown tracks whether the member's process is shutting down.
+func (a *Analysis) trackShutdown(m *member, e *etcdlog.Entry) {
+	now := logPosition{e.Time, a.entryCount}
 	switch {
 	case hasPrefix(e.Message, "received signal"):
 		signal := cmp.Or(signalNames[string(e.Text("signal"))], "a signal")
 		m.shutdown = &shutdown{began: now, noZone: e.NoZone, signal: signal}
 	case m.shutdown == nil:
-	case beginsProcess(e), !e.Time.IsZero() && e.Time.Sub(m.shutdown.began.at).Abs() > longestShutdown:
+	case beginsProcess(e), !e.Time.IsZero() && e.Time.Sub(m.shutdown.began.at).Abs() > maxShutdownDuration:
 		m.shutdown = nil
 	case hasPrefix(e.Message, "closed etcd server"):
 		m.shutdown.closed = true
 	}
 }
 
-// noteInShutdown reports whether a logged problem is only a side effect of a shutdown. It also updates the
+// causedByShutdown reports whether a logged problem is only a side effect of a shutdown. It also updates the
 // member's shutdown state.
-func (a *Analysis) noteInShutdown(t *problemType, m *member, e *etcdlog.Entry) bool {
+func (a *Analysis) causedByShutdown(t *problemType, m *member, e *etcdlog.Entry) bool {
 	if t != nil && t.id == check.MemberRemoved {
-		m.shutdown = &shutdown{began: moment{e.Time, a.sequence}}
+		m.shutdown = &shutdown{began: logPosition{e.Time, a.entryCount}}
 		return false
 	}
 	if t == nil || m.shutdown == nil || e.Level != etcdlog.Fatal {
@@ -58,7 +58,7 @@ func (a *Analysis) noteInShutdown(t *problemType, m *member, e *etcdlog.Entry) b
 	// systemd logs no exit status after a clean shutdown, so such a line must belong to the next start.
 	ofNextStart := containsAny(e.Message, "code=exited") && !m.shutdown.failed
 	panicsAfterwards := m.shutdown.closed && hasPrefix(e.Message, "panic: ", "fatal error: ")
-	if ofNextStart || panicsAfterwards || !slices.Contains(resultsOfShutdown, t.id) {
+	if ofNextStart || panicsAfterwards || !slices.Contains(shutdownSideEffects, t.id) {
 		m.shutdown = nil
 		return false
 	}
@@ -78,7 +78,7 @@ func (a *Analysis) lastSignal(m *member) (signal string, at time.Time) {
 	// Rotated logs may be given in any order.
 	startedSince := slices.ContainsFunc(a.members.all, func(part *member) bool { return part.resolved() == m && part.startedAt.after(s.began) })
 	switch {
-	case startedSince, m.mixed, a.Process != nil && !a.isPresent(s.began.at):
+	case startedSince, m.mixed, a.Process != nil && !a.isRecent(s.began.at):
 		return "", time.Time{}
 	case s.noZone:
 		return s.signal, time.Time{}

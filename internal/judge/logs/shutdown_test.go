@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestWhatFollowsFromAShutdownIsNotItsCause(t *testing.T) {
+func TestShutdownSideEffectsAreNotReportedAsCauses(t *testing.T) {
 	fatal := func(message, err string) string { return line(2, "fatal", message, `,"error":"`+err+`"`) }
 	systemd := func(end string) string {
 		return "2026-03-04T11:12:03+0000 h systemd[1]: etcd.service: Main process exited, " + end + "\n"

@@ -8,21 +8,21 @@ import (
 	"time"
 )
 
-// signs holds the evidence of slowness that one member logged during a period.
-type signs struct {
+// symptoms holds the evidence of slowness that one member logged during a period.
+type symptoms struct {
 	from, to            time.Time
 	firstSlow, lastSlow time.Time
 
 	slow       tally // all slow requests
 	traced     int64 // slow requests that have a trace
-	cutOff     int64 // lines truncated before a size or a duration
+	truncated  int64 // lines truncated before a size or a duration
 	waits      tally // requests that spent their time waiting for raft
 	applies    tally // small writes whose apply was slow
 	locked     tally // small requests that were slow in the store
 	starved    tally // small requests that were slow in steps that need only the CPU
-	largeReads load
-	writes     load // all slow writes
-	bigWrites  load // large values, and deletions of many keys
+	largeReads requestLoad
+	writes     requestLoad // all slow writes
+	bigWrites  requestLoad // large values, and deletions of many keys
 
 	unloggedWrites float64 // estimated total seconds of the slow writes dropped by sampling
 
@@ -34,8 +34,8 @@ type signs struct {
 	timeouts, refusals peerErrors
 }
 
-// load totals the duration and size of requests, and tracks the group that contributes the most.
-type load struct {
+// requestLoad totals the duration and size of requests, and tracks the group that contributes the most.
+type requestLoad struct {
 	tally
 
 	bytes       float64
@@ -45,8 +45,8 @@ type load struct {
 	groupWeight float64
 }
 
-func (l *load) addRequest(r *request, group string) {
-	l.merge(load{
+func (l *requestLoad) addRequest(r *request, group string) {
+	l.merge(requestLoad{
 		tally: tally{n: 1, sum: r.took.Seconds(), longest: r.took},
 		bytes: float64(r.bytes), largest: r.bytes, keys: r.keys, group: group, groupWeight: float64(r.bytes + 100*r.keys + 100),
 	})
@@ -54,7 +54,7 @@ func (l *load) addRequest(r *request, group string) {
 
 // merge adds other to l. It finds the dominant group with the Boyer-Moore majority vote, which needs no
 // counter for each group.
-func (l *load) merge(other load) {
+func (l *requestLoad) merge(other requestLoad) {
 	l.tally.merge(other.tally)
 	l.bytes, l.largest, l.keys = l.bytes+other.bytes, max(l.largest, other.largest), max(l.keys, other.keys)
 
@@ -98,7 +98,7 @@ func (p *peerErrors) merge(other peerErrors) {
 // own work.
 const slowStep = 50 * time.Millisecond
 
-func (s *signs) addRequest(r *request, group string) {
+func (s *symptoms) addRequest(r *request, group string) {
 	s.slow.add(r.took)
 	s.firstSlow, s.lastSlow = earliest(s.firstSlow, r.end), latest(s.lastSlow, r.end)
 	if r.lines&traceLine != 0 && !r.stepsLost {
@@ -112,17 +112,17 @@ func (s *signs) addRequest(r *request, group string) {
 		s.unloggedWrites += float64(r.unlogged) * r.took.Seconds()
 	}
 
-	switch worked := r.worked(); {
+	switch worked := r.isExpensive(); {
 	case worked && r.op == opRead:
 		s.largeReads.addRequest(r, group)
 	case worked:
 		s.bigWrites.addRequest(r, group)
 	case r.sizeLost:
-		s.cutOff++
+		s.truncated++
 	case r.steps.computing >= slowStep && r.keys < manyKeys:
 		s.starved.add(r.steps.computing)
-	case r.applying > 0:
-		s.applies.add(r.applying)
+	case r.applyTime > 0:
+		s.applies.add(r.applyTime)
 	case r.steps.store >= slowStep:
 		s.locked.add(r.steps.store)
 	case r.steps.raft > 0:
@@ -130,7 +130,7 @@ func (s *signs) addRequest(r *request, group string) {
 	}
 }
 
-func (s *signs) addRevision(r revisionAt) {
+func (s *symptoms) addRevision(r revisionAt) {
 	if r.revision == 0 {
 		return
 	}
@@ -142,10 +142,10 @@ func (s *signs) addRevision(r revisionAt) {
 	}
 }
 
-func (s *signs) addPeerError(peer, text []byte) {
-	one := peerErrors{n: 1, peer: string(peer[:min(len(peer), maxID)]), text: clip(text), last: s.to, quoted: s.to}
+func (s *symptoms) addPeerError(peer, text []byte) {
+	one := peerErrors{n: 1, peer: string(peer[:min(len(peer), maxIDLength)]), text: clip(text), last: s.to, quoted: s.to}
 
-	switch reasonOfDialError(text) {
+	switch classifyDialError(text) {
 	case byTimeouts:
 		s.timeouts.merge(one)
 	case byRefusals:
@@ -154,7 +154,7 @@ func (s *signs) addPeerError(peer, text []byte) {
 	}
 }
 
-func (s *signs) merge(o *signs) {
+func (s *symptoms) merge(o *symptoms) {
 	s.from, s.to = earliest(s.from, o.from), latest(s.to, o.to)
 	s.firstSlow, s.lastSlow = earliest(s.firstSlow, o.firstSlow), latest(s.lastSlow, o.lastSlow)
 	s.slow.merge(o.slow)
@@ -175,7 +175,7 @@ func (s *signs) merge(o *signs) {
 
 	s.unloggedWrites += o.unloggedWrites
 	s.traced += o.traced
-	s.cutOff += o.cutOff
+	s.truncated += o.truncated
 	s.readIndex += o.readIndex
 	s.elections += o.elections
 	s.restarts += o.restarts
@@ -184,8 +184,8 @@ func (s *signs) merge(o *signs) {
 	s.refusals.merge(o.refusals)
 }
 
-// trouble counts the lines that show that something was wrong.
-func (s *signs) trouble() int64 {
+// symptomCount counts the lines that show that something was wrong.
+func (s *symptoms) symptomCount() int64 {
 	n := s.slow.n + s.syncs.n + s.heartbeats.n + s.readIndex + s.dropped + s.timeouts.n
 	if !s.justRestarted() {
 		n += s.elections + s.refusals.n
@@ -194,11 +194,11 @@ func (s *signs) trouble() int64 {
 }
 
 // justRestarted reports whether a restart explains the elections and refused connections.
-func (s *signs) justRestarted() bool { return s.restarts > 0 && s.elections < 10*s.restarts }
+func (s *symptoms) justRestarted() bool { return s.restarts > 0 && s.elections < 10*s.restarts }
 
 const (
-	firstWidth = 5 // seconds
-	maxPeriods = 6000
+	initialPeriodWidth = 5 // seconds
+	maxPeriods         = 6000
 
 	// An episode ends after episodeGap quiet periods, or once it has lasted for episodeLength periods of the
 	// initial width.
@@ -215,12 +215,12 @@ type periodKey struct {
 // too many.
 type periods struct {
 	width int64 // seconds
-	all   map[periodKey]*signs
+	all   map[periodKey]*symptoms
 }
 
-func newPeriods() periods { return periods{width: firstWidth, all: map[periodKey]*signs{}} }
+func newPeriods() periods { return periods{width: initialPeriodWidth, all: map[periodKey]*symptoms{}} }
 
-func (p *periods) at(m *member, t time.Time) *signs {
+func (p *periods) at(m *member, t time.Time) *symptoms {
 	for len(p.all) >= maxPeriods {
 		p.widen()
 	}
@@ -228,7 +228,7 @@ func (p *periods) at(m *member, t time.Time) *signs {
 	key := periodKey{number: max(0, t.Unix()) / p.width, member: m}
 	s := p.all[key]
 	if s == nil {
-		s = &signs{}
+		s = &symptoms{}
 		p.all[key] = s
 	}
 	s.from, s.to = earliest(s.from, t), latest(s.to, t)
@@ -236,7 +236,7 @@ func (p *periods) at(m *member, t time.Time) *signs {
 }
 
 func (p *periods) widen() {
-	wider := map[periodKey]*signs{}
+	wider := map[periodKey]*symptoms{}
 	for _, key := range p.sorted() {
 		s := p.all[key]
 		key.number /= 2
@@ -255,18 +255,18 @@ func (p *periods) sorted() []periodKey {
 
 // episode holds each member's symptoms for a span of time that is analysed as a whole. A long log can contain
 // many episodes with different causes.
-type episode map[*member]*signs
+type episode map[*member]*symptoms
 
-func (ep episode) add(m *member, s *signs) {
+func (ep episode) add(m *member, s *symptoms) {
 	if ep[m] == nil {
-		ep[m] = &signs{}
+		ep[m] = &symptoms{}
 	}
 	ep[m].merge(s)
 }
 
 // total returns the combined symptoms of all members.
-func (ep episode) total() *signs {
-	var total signs
+func (ep episode) total() *symptoms {
+	var total symptoms
 	for _, m := range ep.members() {
 		total.merge(ep[m])
 	}
@@ -283,7 +283,7 @@ func (p *periods) episodes(yield func(episode) bool) {
 	var first, previous int64
 	for _, key := range p.sorted() {
 		// The length limit is in seconds, because a widened period can be as long as a whole episode.
-		ended := key.number-previous > episodeGap || (key.number-first)*p.width >= episodeLength*firstWidth
+		ended := key.number-previous > episodeGap || (key.number-first)*p.width >= episodeLength*initialPeriodWidth
 		if len(current) > 0 && ended {
 			if !yield(current) {
 				return

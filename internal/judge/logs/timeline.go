@@ -19,30 +19,30 @@ type eventType struct {
 }
 
 var (
-	problemEvent = &eventType{kind: "problem", text: "logs a problem (%s)"}
-	started      = &eventType{kind: "start", text: "starts", rank: 1}
-	stopped      = &eventType{kind: "stop", text: "is told to stop", rank: 1}
-	becameLeader = &eventType{kind: "election", text: "becomes the leader", rank: 1}
-	newLeader    = &eventType{kind: "election", text: "follows %s", rank: 2}
-	lostLeader   = &eventType{kind: "election", text: "loses its leader %s", rank: 1}
-	steppedDown  = &eventType{kind: "election", text: "steps down because it cannot reach a quorum", rank: 1}
-	campaigned   = &eventType{kind: "election", text: "calls an election", rank: 2}
-	askedForVote = &eventType{kind: "election"} // Counted, but not shown in the timeline.
-	memberGone   = &eventType{kind: "membership", text: "removes member %s", rank: 2}
-	slowSync     = &eventType{kind: "stall", text: "waits for its disk (fdatasync)", rank: 1}
-	lateBeat     = &eventType{kind: "stall", text: "sends heartbeats late", rank: 3}
-	slowRequests = &eventType{kind: "slow_requests", text: "logs a slow request", rank: 2}
-	peerLost     = &eventType{kind: "peer", text: "cannot reach %s", rank: 2}
-	peerFull     = &eventType{kind: "peer", text: "drops messages for %s, whose queue is full", rank: 3}
-	defragmented = &eventType{kind: "defragmentation", text: "defragments its database", rank: 1}
-	compacted    = &eventType{kind: "compaction", text: "compacts its history", rank: 4}
-	snapshotOut  = &eventType{kind: "snapshot", text: "sends a snapshot", rank: 3}
-	snapshotIn   = &eventType{kind: "snapshot", text: "replaces its database with a snapshot from the leader", rank: 2}
+	problemEvent    = &eventType{kind: "problem", text: "logs a problem (%s)"}
+	started         = &eventType{kind: "start", text: "starts", rank: 1}
+	stopped         = &eventType{kind: "stop", text: "is told to stop", rank: 1}
+	becameLeader    = &eventType{kind: "election", text: "becomes the leader", rank: 1}
+	newLeader       = &eventType{kind: "election", text: "follows %s", rank: 2}
+	lostLeader      = &eventType{kind: "election", text: "loses its leader %s", rank: 1}
+	steppedDown     = &eventType{kind: "election", text: "steps down because it cannot reach a quorum", rank: 1}
+	campaigned      = &eventType{kind: "election", text: "calls an election", rank: 2}
+	askedForVote    = &eventType{kind: "election"} // Counted, but not shown in the timeline.
+	memberRemoved   = &eventType{kind: "membership", text: "removes member %s", rank: 2}
+	slowSync        = &eventType{kind: "stall", text: "waits for its disk (fdatasync)", rank: 1}
+	lateHeartbeat   = &eventType{kind: "stall", text: "sends heartbeats late", rank: 3}
+	slowRequests    = &eventType{kind: "slow_requests", text: "logs a slow request", rank: 2}
+	peerLost        = &eventType{kind: "peer", text: "cannot reach %s", rank: 2}
+	peerQueueFull   = &eventType{kind: "peer", text: "drops messages for %s, whose queue is full", rank: 3}
+	defragmented    = &eventType{kind: "defragmentation", text: "defragments its database", rank: 1}
+	compacted       = &eventType{kind: "compaction", text: "compacts its history", rank: 4}
+	snapshotSent    = &eventType{kind: "snapshot", text: "sends a snapshot", rank: 3}
+	snapshotApplied = &eventType{kind: "snapshot", text: "replaces its database with a snapshot from the leader", rank: 2}
 )
 
 // addEvent updates the timeline and the symptoms from an entry that does not describe a request.
 func (a *Analysis) addEvent(m *member, e *etcdlog.Entry) {
-	note := func(t *eventType, peer []byte, took time.Duration) *signs {
+	note := func(t *eventType, peer []byte, took time.Duration) *symptoms {
 		a.timeline.add(event{eventKey: eventKey{t, m, clip(peer)}, from: e.Time, to: e.Time, took: tally{n: 1, longest: took}})
 		return a.periods.at(m, e.Time)
 	}
@@ -51,10 +51,10 @@ func (a *Analysis) addEvent(m *member, e *etcdlog.Entry) {
 	case "slow fdatasync":
 		note(slowSync, nil, e.Duration("took")).syncs.add(e.Duration("took"))
 	case "leader failed to send out heartbeat on time", "failed to send out heartbeat on time":
-		note(lateBeat, nil, e.Duration("exceeded-duration")).heartbeats.add(e.Duration("exceeded-duration"))
+		note(lateHeartbeat, nil, e.Duration("exceeded-duration")).heartbeats.add(e.Duration("exceeded-duration"))
 
 	case "starting an etcd server":
-		m.defrag, m.startedAt = moment{}, moment{e.Time, a.sequence}
+		m.defrag, m.startedAt = logPosition{}, logPosition{e.Time, a.entryCount}
 		s := note(started, nil, 0)
 		if a.Process == nil || a.Process.Serves { // A restart does not explain away peers that the member is still waiting for.
 			s.restarts++
@@ -62,39 +62,39 @@ func (a *Analysis) addEvent(m *member, e *etcdlog.Entry) {
 	case "received signal":
 		note(stopped, nil, 0).restarts++
 	case "ready to serve client requests":
-		m.readyAt = moment{e.Time, a.sequence}
+		m.readyAt = logPosition{e.Time, a.entryCount}
 	case "removed member":
-		note(memberGone, e.Text("removed-remote-peer-id"), 0)
+		note(memberRemoved, e.Text("removed-remote-peer-id"), 0)
 
 	case "defragmenting":
-		m.defrag = moment{e.Time, a.sequence}
+		m.defrag = logPosition{e.Time, a.entryCount}
 	case "finished defragmenting directory":
 		took := e.Duration("took")
 		if took == 0 && !m.defrag.at.IsZero() { // etcd 3.4's text log omits the duration.
 			took = max(0, e.Time.Sub(m.defrag.at))
 		}
-		m.defrag = moment{}
+		m.defrag = logPosition{}
 		note(defragmented, nil, took).defrags.add(took)
 	case "finished scheduled compaction":
 		s := note(compacted, nil, e.Duration("took"))
 		s.compactions.add(e.Duration("took"))
 		if e.Lacks("took") {
-			s.cutOff++
+			s.truncated++
 		}
 	case "sending database snapshot", "sending database snapshot to client":
-		note(snapshotOut, nil, 0)
+		note(snapshotSent, nil, 0)
 	case "applied snapshot":
-		note(snapshotIn, nil, 0)
+		note(snapshotApplied, nil, 0)
 
 	case "peer became inactive", "peer became inactive (message send to peer failed)", "prober detected unhealthy status":
 		peer := slices.Concat(e.Text("peer-id"), e.Text("remote-peer-id")) // Each line has only one of these fields.
 		note(peerLost, peer, 0).addPeerError(peer, e.Text("error"))
 		m.addDialFailure(peer, e)
 	case "dropped internal Raft message since sending buffer is full", "dropped internal Raft message since sending buffer is full (overloaded network)":
-		note(peerFull, e.Text("remote-peer-id"), 0).dropped++
+		note(peerQueueFull, e.Text("remote-peer-id"), 0).dropped++
 
 	default:
-		a.members.learnFromRaft(m, e.Message)
+		a.members.recordRaftIdentity(m, e.Message)
 		switch t, peer := raftEvent(e.Message); {
 		case t == lostLeader, t == campaigned, t == steppedDown:
 			note(t, peer, 0).elections++
@@ -115,7 +115,7 @@ func raftEvent(message []byte) (t *eventType, peer []byte) {
 		return nil, nil
 	}
 	text := string(message)
-	words := strings.Fields(strings.TrimPrefix(text[:min(len(text), maxText)], "raft.node: "))
+	words := strings.Fields(strings.TrimPrefix(text[:min(len(text), maxTextBytes)], "raft.node: "))
 
 	switch {
 	case strings.Contains(text, " became leader at term "):
@@ -152,9 +152,9 @@ type event struct {
 }
 
 const (
-	maxEvents   = 8192 // the limit while the logs are being read
-	shownEvents = 60
-	firstGap    = 30 * time.Second
+	maxEvents       = 8192 // the limit while the logs are being read
+	maxShownEvents  = 60
+	initialMergeGap = 30 * time.Second
 )
 
 // timeline collects events and merges identical ones that are close in time. The allowed gap grows as the
@@ -167,7 +167,7 @@ type timeline struct {
 
 func (t *timeline) add(e event) {
 	for i := len(t.events) - 1; i >= max(0, len(t.events)-16); i-- {
-		if t.events[i].absorb(e, max(t.gap, firstGap)) {
+		if t.events[i].tryMerge(e, max(t.gap, initialMergeGap)) {
 			return
 		}
 	}
@@ -178,7 +178,7 @@ func (t *timeline) add(e event) {
 	}
 }
 
-func (e *event) absorb(other event, gap time.Duration) bool {
+func (e *event) tryMerge(other event, gap time.Duration) bool {
 	if e.eventKey != other.eventKey || other.from.Sub(e.to) > gap || e.from.Sub(other.to) > gap {
 		return false
 	}
@@ -194,8 +194,8 @@ func (t *timeline) shorten(limit int) {
 	byTime := func(a, b event) int { return a.from.Compare(b.from) }
 	slices.SortStableFunc(t.events, byTime)
 
-	t.gap = max(t.gap, firstGap)
-	for t.fold(); len(t.events) > limit && t.gap < widestGap; t.fold() {
+	t.gap = max(t.gap, initialMergeGap)
+	for t.mergeEvents(); len(t.events) > limit && t.gap < widestGap; t.mergeEvents() {
 		t.gap *= 2
 	}
 	if len(t.events) <= limit {
@@ -210,9 +210,9 @@ func (t *timeline) shorten(limit int) {
 	slices.SortStableFunc(t.events, byTime)
 }
 
-// fold merges nearby identical events, which must be sorted by time. Compactions are routine, so they are
+// mergeEvents merges nearby identical events, which must be sorted by time. Compactions are routine, so they are
 // merged across much longer gaps.
-func (t *timeline) fold() {
+func (t *timeline) mergeEvents() {
 	last := map[eventKey]int{}
 	folded := t.events[:0]
 	for _, e := range t.events {
@@ -222,7 +222,7 @@ func (t *timeline) fold() {
 		}
 		e.member = e.member.resolved()
 
-		if i, ok := last[e.eventKey]; ok && folded[i].absorb(e, gap) {
+		if i, ok := last[e.eventKey]; ok && folded[i].tryMerge(e, gap) {
 			continue
 		}
 		last[e.eventKey] = len(folded)
@@ -232,15 +232,15 @@ func (t *timeline) fold() {
 }
 
 func (a *Analysis) reportTimeline() []Event {
-	a.timeline.shorten(shownEvents)
+	a.timeline.shorten(maxShownEvents)
 	events := []Event{}
 	for _, e := range a.timeline.events {
 		text := e.typ.text
 		if strings.Contains(text, "%s") {
-			text = fmt.Sprintf(text, cmp.Or(a.members.peer(e.peer), "a peer"))
+			text = fmt.Sprintf(text, cmp.Or(a.members.peerLabel(e.peer), "a peer"))
 		}
 		events = append(events, Event{
-			From: e.from, To: e.to, Member: e.member.shown(), Kind: e.typ.kind, Text: text, Count: e.took.n, LongestSeconds: e.took.longest.Seconds(),
+			From: e.from, To: e.to, Member: e.member.displayLabel(), Kind: e.typ.kind, Text: text, Count: e.took.n, LongestSeconds: e.took.longest.Seconds(),
 		})
 	}
 	return events

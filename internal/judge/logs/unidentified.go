@@ -12,15 +12,15 @@ import (
 // etcd often exits before it logs its member ID. The code in this file prevents such a log from being counted
 // as an additional member.
 
-// joinUnidentified attributes each log without a member ID to a member with the same name or the same series
+// mergeUnidentified attributes each log without a member ID to a member with the same name or the same series
 // of rotated files.
-func (ms *members) joinUnidentified() {
+func (ms *members) mergeUnidentified() {
 	for _, m := range slices.Backward(ms.distinct()) {
 		if m.id != "" {
 			continue
 		}
 
-		candidates := slices.DeleteFunc(ms.distinct(), func(other *member) bool { return other == m || !m.continues(other) })
+		candidates := slices.DeleteFunc(ms.distinct(), func(other *member) bool { return other == m || !m.isSameMemberAs(other) })
 		if len(candidates) == 0 {
 			continue
 		}
@@ -29,12 +29,12 @@ func (ms *members) joinUnidentified() {
 		nearest := slices.MinFunc(candidates, func(a, b *member) int {
 			return cmp.Compare(a.lastAt.Sub(m.lastAt).Abs(), b.lastAt.Sub(m.lastAt).Abs())
 		})
-		nearest.absorb(m)
+		nearest.merge(m)
 	}
 }
 
-// continues reports whether there is evidence that two logs come from the same member, and none to the contrary.
-func (m *member) continues(other *member) bool {
+// isSameMemberAs reports whether there is evidence that two logs come from the same member, and none to the contrary.
+func (m *member) isSameMemberAs(other *member) bool {
 	differ := func(a, b string) bool { return a != "" && b != "" && a != b }
 	switch {
 	case differ(m.name, other.name), differ(m.source, other.source), differ(m.clusterID, other.clusterID):
@@ -42,23 +42,23 @@ func (m *member) continues(other *member) bool {
 	case m.name == other.name && m.name != "" && m.name != "default":
 		return true
 	}
-	return m.file != other.file && seriesOf(m.file) == seriesOf(other.file)
+	return m.file != other.file && logSeriesPath(m.file) == logSeriesPath(other.file)
 }
 
 var (
-	rotationSuffix = regexp.MustCompile(`\.log([.-][\d-]+)?(\.(gz|zst|bz2))?$`)
-	restartOfPod   = regexp.MustCompile(`(_[^/]+/[^/]+)/\d+\.log$`)
+	rotationSuffix   = regexp.MustCompile(`\.log([.-][\d-]+)?(\.(gz|zst|bz2))?$`)
+	podRestartSuffix = regexp.MustCompile(`(_[^/]+/[^/]+)/\d+\.log$`)
 )
 
-// seriesOf returns the part of a path that stays the same when a log is rotated or the kubelet restarts a container.
-func seriesOf(file string) string {
+// logSeriesPath returns the part of a path that stays the same when a log is rotated or the kubelet restarts a container.
+func logSeriesPath(file string) string {
 	file = rotationSuffix.ReplaceAllString(filepath.ToSlash(file), ".log")
-	return restartOfPod.ReplaceAllString(file, "$1")
+	return podRestartSuffix.ReplaceAllString(file, "$1")
 }
 
-// absorb merges other into m, so that its lines are reported under m.
-func (m *member) absorb(other *member) {
-	other.same = m
+// merge merges other into m, so that its lines are reported under m.
+func (m *member) merge(other *member) {
+	other.mergedInto = m
 	m.lines += other.lines
 	m.voters = max(m.voters, other.voters)
 

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestALogWithoutAnIDIsNoFurtherMember(t *testing.T) {
+func TestLogWithoutIDIsMergedIntoMatchingMember(t *testing.T) {
 	const pod = "/var/log/pods/kube-system_etcd-a_0f3a/etcd/"
 	a, b := begins("a", "3.7.3"), begins("b", "3.7.3")
 	id := func(id string) string { return line(0, "info", "x", `,"local-member-id":"`+id+`"`) }

@@ -16,11 +16,11 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
 
-// evidence accumulates the episodes in which one cause was found.
-type evidence struct {
+// causeEvidence accumulates the episodes in which one cause was found.
+type causeEvidence struct {
 	suspect
 
-	signs    episode
+	symptoms episode
 	episodes int64
 	weight   float64 // roughly the total delay to requests, in seconds
 
@@ -31,7 +31,7 @@ type evidence struct {
 // a finding too. It is returned in unknown, or at the start of named if those episodes did far more harm than
 // any known cause.
 func (a *Analysis) reportCauses() (named, unknown []Finding) {
-	bySuspect := map[suspect]*evidence{}
+	bySuspect := map[suspect]*causeEvidence{}
 	for ep := range a.periods.episodes {
 		total := ep.total()
 		for _, m := range ep.members() {
@@ -40,15 +40,15 @@ func (a *Analysis) reportCauses() (named, unknown []Finding) {
 			}
 		}
 
-		for _, s := range judge(ep) {
+		for _, s := range findCauses(ep) {
 			if bySuspect[s] == nil {
-				bySuspect[s] = &evidence{suspect: s, signs: episode{}}
+				bySuspect[s] = &causeEvidence{suspect: s, symptoms: episode{}}
 			}
 			bySuspect[s].add(ep, total)
 		}
 	}
 
-	all := slices.SortedFunc(maps.Values(bySuspect), func(x, y *evidence) int {
+	all := slices.SortedFunc(maps.Values(bySuspect), func(x, y *causeEvidence) int {
 		return cmp.Or(cmp.Compare(y.weight, x.weight), cmp.Compare(x.reason, y.reason), cmp.Compare(x.label(), y.label()))
 	})
 	for _, e := range all {
@@ -67,9 +67,9 @@ func (a *Analysis) reportCauses() (named, unknown []Finding) {
 	return named, []Finding{a.describe(rest)}
 }
 
-func (e *evidence) add(ep episode, total *signs) {
+func (e *causeEvidence) add(ep episode, total *symptoms) {
 	for m, s := range ep {
-		e.signs.add(m, s)
+		e.symptoms.add(m, s)
 	}
 	e.episodes++
 	e.weight += total.slow.sum + total.syncs.sum + total.heartbeats.sum + total.defrags.sum + float64(total.elections+total.readIndex+total.timeouts.n)
@@ -79,7 +79,7 @@ func (e *evidence) add(ep episode, total *signs) {
 	}
 }
 
-func (e *evidence) label() string {
+func (e *causeEvidence) label() string {
 	if e.member == nil {
 		return ""
 	}
@@ -87,11 +87,11 @@ func (e *evidence) label() string {
 }
 
 // describe converts the evidence for a cause into a finding.
-func (a *Analysis) describe(e *evidence) Finding {
-	total := e.signs.total()
+func (a *Analysis) describe(e *causeEvidence) Finding {
+	total := e.symptoms.total()
 	var f Finding
 	if e.member != nil {
-		kind, text := describeOnMember(e.reason, e.member.called(), e.signs[e.member])
+		kind, text := describeOnMember(e.reason, e.member.nounPhrase(), e.symptoms[e.member])
 		f = causeFinding(kind, text, total)
 		f.Member = e.member.identity()
 	} else {
@@ -100,13 +100,13 @@ func (a *Analysis) describe(e *evidence) Finding {
 
 	// The member with the cause comes first.
 	const shownMembers = 7
-	members := e.signs.members()
+	members := e.symptoms.members()
 	if i := slices.Index(members, e.member); i > 0 {
 		members = slices.Insert(slices.Delete(members, i, i+1), 0, e.member)
 	}
 	for _, m := range members {
-		if figures := e.signs[m].figures(); figures != "" && len(f.Figures) < shownMembers {
-			f.Figures = append(f.Figures, m.shown()+": "+figures)
+		if figures := e.symptoms[m].figures(); figures != "" && len(f.Figures) < shownMembers {
+			f.Figures = append(f.Figures, m.displayLabel()+": "+figures)
 		}
 	}
 	if e.episodes > 1 {
@@ -115,20 +115,20 @@ func (a *Analysis) describe(e *evidence) Finding {
 	return f
 }
 
-func causeFinding(kind cause.Kind, text string, total *signs) Finding {
+func causeFinding(kind cause.Kind, text string, total *symptoms) Finding {
 	f := newFinding(check.OfCause(kind), string(kind), cluster.Warning, total.from, total.to)
 	f.Text = text
 	return f
 }
 
-func describeOnMember(r reason, member string, s *signs) (kind cause.Kind, text string) {
+func describeOnMember(r reason, member string, s *symptoms) (kind cause.Kind, text string) {
 	switch r {
 	case byDefragmentation:
-		return cause.Maintenance, fmt.Sprintf("A defragmentation blocked %s: %s.", member, s.defrags.upTo("run"))
+		return cause.Maintenance, fmt.Sprintf("A defragmentation blocked %s: %s.", member, s.defrags.describeWithMax("run"))
 	case byCompaction:
-		return cause.Maintenance, fmt.Sprintf("A long compaction probably held up %s: %s.", member, s.compactions.upTo("run"))
+		return cause.Maintenance, fmt.Sprintf("A long compaction probably held up %s: %s.", member, s.compactions.describeWithMax("run"))
 	case bySlowSyncs:
-		return cause.Disk, fmt.Sprintf("The disk of %s stalled: %s.", member, s.syncs.upTo("fdatasync call"))
+		return cause.Disk, fmt.Sprintf("The disk of %s stalled: %s.", member, s.syncs.describeWithMax("fdatasync call"))
 	case bySlowCommits:
 		return cause.Disk, fmt.Sprintf("The disk of %s is probably slow: %s waited for database commits, up to %s.",
 			member, display.Count(s.applies.n+s.locked.n, "small request"), display.Seconds(max(s.applies.longest, s.locked.longest).Seconds()))
@@ -143,7 +143,7 @@ func describeOnMember(r reason, member string, s *signs) (kind cause.Kind, text 
 	}
 }
 
-func (a *Analysis) describeOnCluster(e *evidence, total *signs) Finding {
+func (a *Analysis) describeOnCluster(e *causeEvidence, total *symptoms) Finding {
 	switch e.reason {
 	case byFlood:
 		return causeFinding(cause.Writes, fmt.Sprintf("A flood of writes, mostly to %s, overloaded the cluster: "+
@@ -162,7 +162,7 @@ func (a *Analysis) describeOnCluster(e *evidence, total *signs) Finding {
 			detail, text = check.NameUnresolved, "The name of %s did not resolve. Its pod or host was gone, or DNS failed: %s."
 		}
 
-		f := causeFinding(cause.Network, fmt.Sprintf(text, calledPeer(a.members.peer(total.timeouts.peer)), printable(total.timeouts.text)), total)
+		f := causeFinding(cause.Network, fmt.Sprintf(text, peerNounPhrase(a.members.peerLabel(total.timeouts.peer)), printable(total.timeouts.text)), total)
 		f.To, f.Detail = total.timeouts.last, detail
 		f.Peers = a.failingPeers(byTimeouts)
 		if len(f.Peers) > 1 {
@@ -172,20 +172,20 @@ func (a *Analysis) describeOnCluster(e *evidence, total *signs) Finding {
 
 	case byRefusals:
 		f := newFinding(check.PeerDown, string(check.PeerDown), cluster.Warning, total.from, total.refusals.last)
-		f.Member = a.members.peer(total.refusals.peer)
+		f.Member = a.members.peerLabel(total.refusals.peer)
 		f.Peers = a.failingPeers(byRefusals)
-		f.Text = capitalised(calledPeer(f.Member)) + " was not running, is not listening on its peer URL, or is behind a firewall: " +
+		f.Text = capitalised(peerNounPhrase(f.Member)) + " was not running, is not listening on its peer URL, or is behind a firewall: " +
 			printable(total.refusals.text) + "."
 		return f
 
 	default:
 		f := causeFinding(cause.Unknown, a.describeUnknown(e, total), total)
-		f.onlyWaiting = total.slow.n == 0
+		f.noSlowRequests = total.slow.n == 0
 		return f
 	}
 }
 
-func calledPeer(label string) string {
+func peerNounPhrase(label string) string {
 	if label == "" {
 		return "a peer"
 	}
@@ -193,10 +193,10 @@ func calledPeer(label string) string {
 }
 
 // describeUnknown describes slowness that no pattern explains, and suggests which causes remain possible.
-func (a *Analysis) describeUnknown(e *evidence, total *signs) string {
+func (a *Analysis) describeUnknown(e *causeEvidence, total *symptoms) string {
 	var troubled []*member
-	for _, m := range e.signs.members() {
-		if e.signs[m].trouble() > 0 {
+	for _, m := range e.symptoms.members() {
+		if e.symptoms[m].symptomCount() > 0 {
 			troubled = append(troubled, m)
 		}
 	}
@@ -215,10 +215,10 @@ func (a *Analysis) describeUnknown(e *evidence, total *signs) string {
 	}
 
 	switch {
-	case total.cutOff > 0:
+	case total.truncated > 0:
 		text += " Lines are cut off before the sizes or durations that would show the cause. Save the log again with complete lines."
 	case all > 2 && len(troubled) == 1:
-		text += fmt.Sprintf(" Only %s was affected: suspect its CPU, its disk, or its link to the leader.", troubled[0].called())
+		text += fmt.Sprintf(" Only %s was affected: suspect its CPU, its disk, or its link to the leader.", troubled[0].nounPhrase())
 	case total.heartbeats.longest >= 2*time.Second:
 		text += " No slow sync was logged, although heartbeats were seconds late: suspect that the leader was paused or got no CPU time."
 	case total.heartbeats.n > 0:
@@ -234,8 +234,8 @@ func (a *Analysis) describeUnknown(e *evidence, total *signs) string {
 	return text
 }
 
-func (l load) describe(noun string) string {
-	text := l.upTo(noun)
+func (l requestLoad) describe(noun string) string {
+	text := l.describeWithMax(noun)
 	if l.largest >= sizeableBytes {
 		text += ", up to " + display.Bytes(float64(l.largest))
 	}
@@ -246,7 +246,7 @@ func (l load) describe(noun string) string {
 }
 
 // figures summarises a member's symptoms in one line.
-func (s *signs) figures() string {
+func (s *symptoms) figures() string {
 	var parts []string
 	add := func(n int64, text string) {
 		if n > 0 {
@@ -254,12 +254,12 @@ func (s *signs) figures() string {
 		}
 	}
 
-	add(s.syncs.n, s.syncs.upTo("slow sync"))
-	add(s.defrags.n, s.defrags.upTo("defragmentation"))
-	add(s.compactions.longest.Milliseconds()/100, s.compactions.upTo("compaction"))
-	add(s.slow.n, s.slow.upTo("slow request"))
+	add(s.syncs.n, s.syncs.describeWithMax("slow sync"))
+	add(s.defrags.n, s.defrags.describeWithMax("defragmentation"))
+	add(s.compactions.longest.Milliseconds()/100, s.compactions.describeWithMax("compaction"))
+	add(s.slow.n, s.slow.describeWithMax("slow request"))
 	add(s.largeReads.n+s.bigWrites.n, humanize.Comma(s.largeReads.n+s.bigWrites.n)+" large")
-	add(s.cutOff, display.Count(s.cutOff, "line")+" cut off")
+	add(s.truncated, display.Count(s.truncated, "line")+" cut off")
 	add(s.waits.n, humanize.Comma(s.waits.n)+" waited for raft")
 	add(s.applies.n+s.locked.n, humanize.Comma(s.applies.n+s.locked.n)+" held up in the database")
 	add(s.writes.n-1, "slow writes took "+display.Seconds(s.writes.mean())+" on average")

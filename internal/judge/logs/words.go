@@ -10,13 +10,13 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 )
 
-// maxText is the maximum number of bytes kept from a key, a name or an error.
-const maxText = 256
+// maxTextBytes is the maximum number of bytes kept from a key, a name or an error.
+const maxTextBytes = 256
 
-// clip returns a copy of text, truncated to maxText bytes.
+// clip returns a copy of text, truncated to maxTextBytes bytes.
 func clip(text []byte) string {
-	if len(text) > maxText {
-		return string(text[:maxText]) + "..."
+	if len(text) > maxTextBytes {
+		return string(text[:maxTextBytes]) + "..."
 	}
 	return string(text)
 }
@@ -28,8 +28,8 @@ func printable(text string) string { return lineBreaks.Replace(textfile.Visible(
 
 func capitalised(text string) string { return strings.ToUpper(text[:1]) + text[1:] }
 
-// upTo formats the count and the longest duration, for example "3 syncs of up to 1.5 s".
-func (t tally) upTo(noun string) string {
+// describeWithMax formats the count and the longest duration, for example "3 syncs of up to 1.5 s".
+func (t tally) describeWithMax(noun string) string {
 	if t.longest == 0 {
 		return display.Count(t.n, noun) + " of unknown length"
 	}
