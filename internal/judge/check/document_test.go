@@ -35,7 +35,7 @@ var sourceNames = map[check.Source]string{
 	check.Rules: "the alerting rules",
 }
 
-func TestDocument(t *testing.T) {
+func TestDocumentOfChecksIsUpToDate(t *testing.T) {
 	var page strings.Builder
 	page.WriteString(introduction)
 	all := check.All()
