@@ -8,9 +8,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// rankSources sorts the sources so that the one that preserves the most data comes first. It compares raft indexes
-// rather than revisions, because they also reflect leases, users and writes that are only in a member's log.
-// [conflict] decides whether two indexes are comparable at all.
+// rankSources sorts the sources so that the one that preserves the most data comes first. It compares raft
+// indexes rather than revisions, because indexes also reflect leases, users and writes that are only in a
+// member's log. [historyConflict] decides whether two indexes are comparable at all.
 func rankSources(sources []*Source) {
 	kinds := []Kind{RunningMember, Backup, DataDirectory, DatabaseFile}
 	index := func(s *Source) uint64 {
@@ -82,8 +82,8 @@ func hasImpossibleRevision(a, b *Source) bool {
 	return a.Revision != nil && b.Revision != nil && *a.Revision > *b.Revision && a.applied <= b.applied
 }
 
-// reasonToDistrust returns the reason, if any, that the related source s gives for distrusting the chosen source. It
-// returns "" if there is none.
+// reasonToDistrust returns a reason to distrust the chosen source, based on the related source s. It returns
+// "" if there is none.
 func (p *planner) reasonToDistrust(s *Source) string {
 	switch chosen := p.chosen; {
 	case s == chosen && s.Doubt != "":
@@ -98,7 +98,8 @@ func (p *planner) reasonToDistrust(s *Source) string {
 	return ""
 }
 
-// hasUninspectedMember reports whether a member is running but rejects the login, and no source provides that member's data.
+// hasUninspectedMember reports whether a member is running but rejects the login, and no source provides that
+// member's data. After a rejected login, it is also true if all the sources are backups or database files.
 func (p *planner) hasUninspectedMember() bool {
 	if p.Facts.QuorumUnknown != cluster.UnknownAuth {
 		return false
