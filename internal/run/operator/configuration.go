@@ -13,33 +13,33 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/api/etcd/v1alpha1"
 )
 
-// target is an EtcdCluster with the content of the Secret that it names.
+// target is an EtcdCluster together with the contents of the Secret that it references.
 type target struct {
 	v1alpha1.EtcdCluster
 
-	secret      *secret     // nil if it names none, or that was never read
-	readFailure readFailure // why the Secret could not be read the last time
-	fault       error       // why it is not monitored; nil if it is
+	secret      *secret     // nil if no Secret is referenced or it was never read
+	readFailure readFailure // why the last read of the Secret failed
+	fault       error       // why the cluster is not monitored; nil if it is
 
-	// The other fields are set when it is published.
-	remarks     []string  // the warnings of the configuration about it
-	version     int       // of the first configuration that has it like this
-	publishedAt time.Time // of that configuration
+	// The remaining fields are set when the target is published.
+	remarks     []string  // configuration warnings about this cluster
+	version     int       // the first configuration version with the target's current settings
+	publishedAt time.Time // when that version was published
 }
 
-// label is the cluster's name in etcd-monitor.
+// label returns the cluster's name in etcd-monitor, which is namespace/name.
 func (t *target) label() string { return t.Namespace + "/" + t.Name }
 
-// secretName returns the Secret that an object names; "" if it names none.
+// secretName returns the name of the Secret that an EtcdCluster references, or "" if there is none.
 func secretName(c *v1alpha1.EtcdCluster) string {
 	if s := c.Spec.SecureConfig; s != nil && s.TLSSecret.Name != "" {
 		return s.TLSSecret.Name
 	}
 	name := c.Annotations[v1alpha1.SecretAnnotation]
-	return name[strings.LastIndex(name, "/")+1:] // Secrets of other namespaces are not read
+	return name[strings.LastIndex(name, "/")+1:] // Drop any namespace: Secrets in other namespaces are never read.
 }
 
-// externalURLs returns the members' URLs in the annotation, by the members' IDs.
+// externalURLs parses the external URL annotation into a map from member ID to URL.
 func externalURLs(c *v1alpha1.EtcdCluster) map[string]string {
 	urls := map[string]string{}
 	for pair := range strings.SplitSeq(c.Annotations[v1alpha1.ExternalURLAnnotation], ",") {
@@ -50,7 +50,7 @@ func externalURLs(c *v1alpha1.EtcdCluster) map[string]string {
 	return urls
 }
 
-// endpoints returns the addresses of a cluster.
+// endpoints returns a cluster's endpoints from its spec, or from its annotations if the spec lists none.
 func endpoints(c *v1alpha1.EtcdCluster) []string {
 	if len(c.Spec.Endpoints) > 0 {
 		return c.Spec.Endpoints
@@ -68,8 +68,8 @@ func endpoints(c *v1alpha1.EtcdCluster) []string {
 
 var errNoCredentials = errors.New("the Secret contains no credentials: add a ca.crt, tls.crt or username key")
 
-// entry returns the element for a cluster in the list `clusters` of the configuration. It
-// adds the files that the element names.
+// entry returns the target's entry for the `clusters` list in the configuration. It adds the credential files
+// that the entry references to files.
 func (t *target) entry(files map[string][]byte) (map[string]any, error) {
 	entry := map[string]any{"name": t.label(), "endpoints": endpoints(&t.EtcdCluster), "labels": map[string]string{"namespace": t.Namespace}}
 	if t.secret == nil {
@@ -106,12 +106,13 @@ func (t *target) entry(files map[string][]byte) (map[string]any, error) {
 // configFile is the name of the exporter's configuration file in the volume.
 const configFile = "etcd-monitor.yml"
 
-// secretsFile says which Secrets the volume has, by cluster. No namespace has a dot in its name.
+// secretsFile is the file that records which Secret the volume holds for each cluster. Its name cannot
+// collide with a namespace directory, because namespace names contain no dots.
 const secretsFile = "secrets.json"
 
-// configuration returns the files of the volume: the configuration in base with the targets
-// added to its list of clusters, and the credentials of the targets. Targets with a fault
-// are left out. own is the number of clusters in base, which come first.
+// configuration returns the files for the volume: the base configuration with the targets appended to its
+// cluster list, and the targets' credentials. Invalid targets are omitted. own is the number of clusters that
+// base itself defines, which come first in the list.
 func configuration(base []byte, targets []*target) (files map[string][]byte, own int, err error) {
 	files = map[string][]byte{}
 	entries, secrets := []map[string]any{}, map[string]*secret{}
@@ -144,7 +145,7 @@ func configuration(base []byte, targets []*target) (files map[string][]byte, own
 	if i := slices.IndexFunc(top.Content, func(n *yaml.Node) bool { return n.Value == "clusters" }); i >= 0 && i%2 == 0 {
 		list := top.Content[i+1]
 		own = len(list.Content)
-		list.Kind, list.Tag, list.Value = yaml.SequenceNode, "", "" // may be null
+		list.Kind, list.Tag, list.Value = yaml.SequenceNode, "", "" // The value may have been null.
 		list.Content = append(list.Content, added.Content...)
 	} else {
 		top.Content = append(top.Content, &yaml.Node{Kind: yaml.ScalarNode, Value: "clusters"}, &added)

@@ -21,16 +21,16 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
 
-// Exporter is the etcd-monitor in our pod.
+// Exporter describes how to reach the etcd-monitor exporter that runs in the operator's pod.
 type Exporter struct {
 	URL       string // such as http://localhost:9379
-	TokenFile string // with a bearer token; "" if it requires none
-	// CAFile verifies its certificate, which must be for ServerName or else for the host of the
-	// URL. Without it, the certificate is not verified.
+	TokenFile string // file containing a bearer token; "" if none is required
+	// CAFile is the CA bundle used to verify the exporter's certificate, which must be valid for ServerName
+	// or, if that is empty, for the host in URL. Without CAFile, the certificate is not verified.
 	CAFile, ServerName string
 }
 
-// clusterReport is what the exporter's API says about a cluster. Nil means unknown.
+// clusterReport combines the exporter's API responses about one cluster. A nil field means that the value is unknown.
 type clusterReport struct {
 	State   string  `json:"state"`
 	Summary string  `json:"summary"`
@@ -63,21 +63,21 @@ type clusterReport struct {
 	} `json:"thresholds"`
 }
 
-// errNotLoaded means that the exporter does not know the cluster.
+// errNotLoaded means that the cluster is not in the configuration that the exporter is running.
 var errNotLoaded = errors.New("etcd-monitor has not loaded the cluster yet; if this persists, see the exporter's log")
 
-// errNotObserved means that the exporter knows the cluster, whose first turn has not come. With hundreds of
-// new ones, that takes a while.
+// errNotObserved means that the exporter has loaded the cluster but has not polled it yet. That can take a
+// while when hundreds of clusters are added at once.
 var errNotObserved = errors.New("etcd-monitor has not observed the cluster yet")
 
-// client asks the exporter.
+// client is an HTTP client for the exporter's API.
 type client struct {
 	Exporter
 
 	http *http.Client
 }
 
-// An observation without a quorum takes five seconds.
+// exporterTimeout limits each request to the exporter. Observing a cluster without a quorum takes five seconds.
 const exporterTimeout = 15 * time.Second
 
 func newClient(e Exporter, log *slog.Logger) (*client, error) {
@@ -93,7 +93,7 @@ func newClient(e Exporter, log *slog.Logger) (*client, error) {
 		return nil, err
 	}
 
-	// Only this pod can listen on its loopback address.
+	// Loopback addresses need no verification, because only this pod can listen on them.
 	ip := net.ParseIP(address.Hostname())
 	if local := address.Hostname() == "localhost" || ip.IsLoopback(); !local && e.CAFile == "" {
 		log.Warn("the exporter's identity is not verified, so the token could be intercepted: use https and --exporter.ca-file", "host", address.Host)
@@ -122,7 +122,7 @@ func (e Exporter) tlsConfig(address *url.URL) (*tls.Config, error) {
 	return &tls.Config{RootCAs: authorities, ServerName: e.ServerName}, nil
 }
 
-// configurationHash returns the hash of the configuration that the exporter runs.
+// configurationHash returns the hash of the configuration that the exporter is running.
 func (c *client) configurationHash(ctx context.Context) (string, error) {
 	var version struct {
 		Hash string `json:"configuration_hash"`
@@ -131,10 +131,11 @@ func (c *client) configurationHash(ctx context.Context) (string, error) {
 	return version.Hash, err
 }
 
-// cluster returns what is known about a cluster; errNotLoaded if it is not monitored yet. The
-// answer has the rate of errors and the thresholds only withRates.
+// cluster fetches the exporter's report on a cluster. It returns errNotLoaded if the cluster is not monitored
+// yet. The error rate and the thresholds are fetched only if withRates is true.
 func (c *client) cluster(ctx context.Context, name string, withRates bool) (*clusterReport, error) {
-	// Two have members. Those of the second have all the fields, and replace the others.
+	// The order matters: two of the responses contain members, and the later one, which has all the fields,
+	// overwrites the earlier one.
 	paths := []string{"thresholds", "metrics/current", "cluster/members", "cluster/status"}
 	if !withRates {
 		paths = paths[2:]
@@ -174,7 +175,7 @@ func (c *client) get(ctx context.Context, path string, to any) error {
 
 	if resp.StatusCode != http.StatusOK {
 		var problem struct{ Error, Code string }
-		_ = json.Unmarshal(text, &problem) // then only the status is known
+		_ = json.Unmarshal(text, &problem) // If this fails, only the HTTP status is reported.
 		switch problem.Code {
 		case "unknown_cluster":
 			return errNotLoaded

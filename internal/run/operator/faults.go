@@ -12,8 +12,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// assignFaults gives a fault to the targets that the problems of a configuration are about. It returns
-// false if all have one already. The configuration has own other clusters before the targets.
+// assignFaults marks the targets that cause a configuration's problems as invalid. It returns false if all
+// targets were invalid already. own is the number of base clusters that precede the targets in the
+// configuration.
 func (v *volume) assignFaults(problems config.Problems, base []byte, own int, targets []*target) bool {
 	written := configured(targets)
 	found := false
@@ -31,13 +32,15 @@ func (v *volume) assignFaults(problems config.Problems, base []byte, own int, ta
 		return true
 	}
 
-	// No target is wrong by itself, so the configuration allows no more clusters.
+	// Every target is valid on its own, so the configuration must have more clusters than it allows. Drop the
+	// last one.
 	written[len(written)-1].fault = errors.New(withoutVersion(problems.Error()))
 	return true
 }
 
-// bisect gives a fault to the targets that make a configuration invalid by themselves, and reports
-// whether there is one. Some problems name no key, such as a typographic quote in an endpoint.
+// bisect finds and marks the targets that make a configuration invalid on their own, and reports whether it
+// found any. It is needed because some problems, such as a typographic quote in an endpoint, do not identify
+// a key.
 func (v *volume) bisect(base []byte, targets []*target) bool {
 	files, _, err := configuration(base, targets)
 	if err == nil {
@@ -61,7 +64,7 @@ func (v *volume) bisect(base []byte, targets []*target) bool {
 	return first || second
 }
 
-// assignWarnings gives the warnings of the configuration to the targets that they are about.
+// assignWarnings attaches each configuration warning to the target that it concerns.
 func assignWarnings(warnings []config.Warning, own int, targets []*target) {
 	written := configured(targets)
 	for _, w := range warnings {
@@ -71,15 +74,16 @@ func assignWarnings(warnings []config.Warning, own int, targets []*target) {
 	}
 }
 
-// configured returns the targets that are in the configuration.
+// configured returns the targets without a fault, which are the ones written to the configuration.
 func configured(targets []*target) []*target {
 	return slices.DeleteFunc(slices.Clone(targets), func(t *target) bool { return t.fault != nil })
 }
 
-// element matches a key in an element of the list of clusters.
+// element matches a configuration key such as clusters[3].tls, and captures the index and the rest of the key.
 var element = regexp.MustCompile(`^clusters\[(\d+)\]\.?(.*)`)
 
-// owner returns the target that a key of the configuration belongs to, or nil, and the rest of the key.
+// owner returns the target that a configuration key belongs to, and the part of the key after the list index.
+// It returns nil if the key belongs to no target.
 func owner(key string, own int, written []*target) (*target, string) {
 	m := element.FindStringSubmatch(key)
 	if m == nil {
@@ -93,16 +97,16 @@ func owner(key string, own int, written []*target) (*target, string) {
 	return written[i], m[2]
 }
 
-// directory matches the path of a version of the volume, which is another one each time.
+// directory matches the path of a version directory in the volume, which changes with every write.
 var directory = regexp.MustCompile(`\S*/version-\d+/`)
 
 func withoutVersion(message string) string { return directory.ReplaceAllString(message, "") }
 
-// otherCluster matches the name of a cluster in a message about another one.
+// otherCluster matches a reference to another cluster by name in a configuration message.
 var otherCluster = regexp.MustCompile(`the cluster "[^"]*"`)
 
-// explain says what is wrong in terms of the object: files are parts of its Secret. Its readers
-// must not learn the names of other tenants.
+// explain rewrites a configuration message for the object's status. It replaces file paths with the keys of
+// the Secret, and removes other clusters' names, which must not be disclosed to this tenant.
 func (t *target) explain(key, message string) string {
 	message = otherCluster.ReplaceAllString(message, "another cluster")
 	if named := withoutVersion(message); named != message && t.secret != nil {

@@ -10,7 +10,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/checktest"
 )
 
-// A condition names every finding, and has the first step of the first fault, as the other faces do.
+// A condition lists every finding and the first step for the first fault, as the other user interfaces do.
 func TestConditionShowsFindings(t *testing.T) {
 	for _, e := range checktest.Examples {
 		findings := e.Cluster.Findings()

@@ -11,21 +11,22 @@ import (
 )
 
 const (
-	// maxCredentials limits the files of all Secrets. The chart's volume has 64 MiB, and holds
-	// two versions while one replaces the other.
+	// maxCredentials is the maximum total size of all Secret files, in bytes. The Helm chart's volume is 64
+	// MiB and must hold two versions during an update.
 	maxCredentials = 28 << 20
-	// page is the unit in which a file takes space there.
+	// page is the volume's allocation unit, in bytes.
 	page = 4 << 10
-	// entryOverhead is more than the keys and the indentation of a cluster in the configuration.
+	// entryOverhead is an upper bound on the bytes that YAML keys and indentation add to one cluster's
+	// configuration entry.
 	entryOverhead = 260
-	// maxEndpoints limits those of all objects together. Each is a node of YAML, and with the other
-	// nodes of 1,000 clusters, they must stay below the limit of the configuration.
+	// maxEndpoints is the maximum number of endpoints across all objects. Each endpoint is a YAML node, and
+	// together with the other nodes for 1,000 clusters they must stay below the configuration's node limit.
 	maxEndpoints = 15_000
 )
 
 var errSecretTooLarge = errors.New("adding this cluster's Secret would exceed the 28 MiB limit for all Secrets combined")
 
-// size returns the space that the files take in the volume; 0 for nil.
+// size returns how many bytes the Secret occupies in the volume, or 0 if s is nil.
 func (s *secret) size() (size int) {
 	if s == nil {
 		return 0
@@ -36,10 +37,11 @@ func (s *secret) size() (size int) {
 	return size + len(s.Username)
 }
 
-// usualSecret is the size up to which a Secret is kept in memory without asking.
+// usualSecret is the size in bytes up to which a Secret is always kept in memory, regardless of the total.
 const usualSecret = 8 * page
 
-// secretFits reports whether the memory has room for the Secret of a target. The caller holds mu.
+// secretFits reports whether the target's Secret can be kept in memory without large Secrets exceeding
+// maxCredentials in total. The caller must hold o.mu.
 func (o *operator) secretFits(t *target) bool {
 	total := t.secret.size()
 	if total <= usualSecret {
@@ -54,11 +56,12 @@ func (o *operator) secretFits(t *target) bool {
 	return total <= maxCredentials
 }
 
-// enforceLimits gives a fault to the targets for which there is no room, so that they cannot make the whole
-// configuration fail. The largest ones give way, and of too many the newest. The base has that
-// size, and own clusters.
+// enforceLimits marks the targets that exceed a global limit as invalid, so that they cannot invalidate the
+// whole configuration. Size limits exclude the largest targets first, and the limit on the number of clusters
+// excludes the newest. base is the size of the base configuration in bytes, and own is the number of clusters
+// in it.
 func enforceLimits(targets []*target, base, own int) {
-	// The number comes first, so that many new small objects cannot push out an established one.
+	// Limit the number of clusters first, so that many small new objects cannot push out an established one.
 	tooMany := fmt.Sprintf("too many clusters: an etcd-monitor instance supports at most %d clusters", config.MaxClusters)
 	evict(targets, config.MaxClusters-own, tooMany, func(*target) int { return 1 })
 
@@ -66,7 +69,7 @@ func enforceLimits(targets []*target, base, own int) {
 
 	evict(targets, config.MaxFile-base,
 		"the cluster's name or endpoints are too long: the configuration for all clusters is limited to 1 MiB", func(t *target) int {
-			// Quotes and escapes can take several bytes for one.
+			// Quoting and escaping can expand one byte into several.
 			size := entryOverhead + 6*len(t.label()) + len(fmt.Sprintf("%q", strings.Join(endpoints(&t.EtcdCluster), "\n      - ")))
 			if t.secret != nil {
 				size += len(fmt.Sprintf("%q", t.secret.Username))
@@ -77,7 +80,8 @@ func enforceLimits(targets []*target, base, own int) {
 	evict(targets, maxEndpoints, "the cluster has too many endpoints", func(t *target) int { return len(endpoints(&t.EtcdCluster)) })
 }
 
-// evict gives a fault to targets until the sizes of the others add up to at most the limit.
+// evict marks targets as invalid, largest first and then newest first, until the total size of the rest is
+// within limit.
 func evict(targets []*target, limit int, why string, sizeOf func(*target) int) {
 	sizes := map[*target]int{}
 	var candidates []*target

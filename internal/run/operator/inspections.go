@@ -16,8 +16,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/api/etcd/v1alpha1"
 )
 
-// createInspections creates the inspections that the annotation of a cluster turns on. It returns
-// a remark for the cluster's status about each one that cannot be created.
+// createInspections creates the EtcdInspections that a cluster's feature annotation enables. For each one
+// that cannot be created, it returns a message for the cluster's status.
 func (r *reporter) createInspections(ctx context.Context, t *target) (remarks []string) {
 	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
 	defer cancel()
@@ -41,20 +41,22 @@ func (r *reporter) createInspections(ctx context.Context, t *target) (remarks []
 	return remarks
 }
 
-// question returns the cluster and the type of an inspection.
+// question returns an inspection's cluster key and inspection type.
 func question(i *unstructured.Unstructured) [2]string {
 	kind, _, _ := unstructured.NestedString(i.Object, "spec", "inspectionType")
 	return [2]string{inspectedKey(i), kind}
 }
 
-// asksForRates reports whether the cluster has an inspection of its requests, or is about to get one.
+// asksForRates reports whether the cluster has, or is about to get, an inspection of type request, which
+// needs the error rate.
 func (r *reporter) asksForRates(t *target) bool {
 	ofRequests := func(i *unstructured.Unstructured) bool { return question(i)[1] == v1alpha1.InspectRequest }
 	return features(&t.EtcdCluster)[v1alpha1.InspectRequest] || slices.ContainsFunc(r.inspections.about(t.label()), ofRequests)
 }
 
-// inspect deletes the inspections of a cluster that its annotation no longer turns on, and writes
-// the status of all others. t is nil if there is no such cluster, and a if it has no answer.
+// inspect deletes the generated inspections that the cluster's annotation does not enable any more, and
+// updates the status of its other inspections. t is nil if the cluster does not exist, and a is nil if the
+// exporter has no report on it.
 func (r *reporter) inspect(ctx context.Context, key string, t *target, a *clusterReport) error {
 	var errs []error
 	for _, object := range r.inspections.about(key) {
@@ -86,7 +88,7 @@ func (r *reporter) deleteInspection(ctx context.Context, i *v1alpha1.EtcdInspect
 	return nil
 }
 
-// inspection returns a new EtcdInspection of a cluster, which is deleted with the cluster.
+// inspection returns a new EtcdInspection that is owned by the cluster, so that Kubernetes deletes both together.
 func inspection(c *v1alpha1.EtcdCluster, feature string) *unstructured.Unstructured {
 	i := &unstructured.Unstructured{Object: map[string]any{
 		"spec": map[string]any{"clusterName": c.Name, "inspectionType": feature, "inspectionProvider": "etcd-monitor"},
@@ -95,10 +97,10 @@ func inspection(c *v1alpha1.EtcdCluster, feature string) *unstructured.Unstructu
 	i.SetNamespace(c.Namespace)
 	i.SetName(c.Name + "-" + feature)
 
-	label := strings.TrimRight(c.Name[:min(len(c.Name), 63)], "-.") // no label is longer
+	label := strings.TrimRight(c.Name[:min(len(c.Name), 63)], "-.") // Label values are limited to 63 characters.
 	i.SetLabels(map[string]string{"cluster": label, "inspectionType": feature})
 	owner := metav1.NewControllerRef(c, v1alpha1.GroupVersion.WithKind("EtcdCluster"))
-	owner.BlockOwnerDeletion = nil // it needs more rights
+	owner.BlockOwnerDeletion = nil // Setting it would require additional RBAC permissions.
 	i.SetOwnerReferences([]metav1.OwnerReference{*owner})
 	return i
 }

@@ -11,25 +11,26 @@ import (
 	"k8s.io/client-go/tools/leaderelection/resourcelock"
 )
 
-// Lease is the object that decides which instance writes the status.
+// Lease identifies the Kubernetes Lease that elects the instance which writes object statuses.
 type Lease struct {
 	Namespace, Name string
-	Identity        string // of this instance, unique
+	Identity        string // unique name of this instance
 }
 
-// renewDeadline is how long the holder of the lease may fail to renew it.
+// renewDeadline is how long the leader keeps trying to renew the lease before it gives up leadership.
 const renewDeadline = 10 * time.Second
 
-// exporterGrace is how long an instance whose exporter does not respond leaves the lease to others.
+// exporterGrace is how long an instance stays out of the leader election while its exporter is not responding.
 const exporterGrace = 2 * time.Minute
 
-// lead reports the status of all objects whenever we hold the lease, until ctx ends. Without its
-// exporter, an instance takes the lease only once and late: if no other one has it by then, the
-// objects must not go on saying that their clusters are healthy.
+// lead takes part in the leader election until ctx is cancelled, and writes the status of all objects while
+// it holds the lease. If the exporter is down, the instance competes for the lease only once, after
+// exporterGrace. That way, objects do not keep reporting healthy clusters when no other instance has taken
+// over.
 func (o *operator) lead(ctx context.Context) {
 	reported, silentSince, toldSilence := "", time.Now(), false
 	for ctx.Err() == nil {
-		pause(ctx, retryInterval, nil) // also at first: the exporter is starting
+		pause(ctx, retryInterval, nil) // Also before the first attempt, while the exporter is starting.
 
 		_, err := o.exporter.configurationHash(ctx)
 		if err == nil || !toldSilence && time.Since(silentSince) > exporterGrace {
@@ -46,7 +47,7 @@ func (o *operator) lead(ctx context.Context) {
 	}
 }
 
-// term waits for the lease, and reports until it is lost or our exporter no longer responds.
+// term acquires the lease and writes statuses until the lease is lost or the exporter stops responding.
 func (o *operator) term(ctx context.Context) error {
 	lock, err := resourcelock.NewFromKubeconfig(resourcelock.LeasesResourceLock, o.Lease.Namespace, o.Lease.Name,
 		resourcelock.ResourceLockConfig{Identity: o.Lease.Identity}, o.API, renewDeadline)

@@ -20,18 +20,18 @@ import (
 )
 
 const (
-	// loaders is how many Secrets are read at a time.
+	// loaders is the number of workers that read Secrets concurrently.
 	loaders = 8
-	// secretTimeout is the timeout for reading one.
+	// secretTimeout is the timeout for reading one Secret.
 	secretTimeout = 10 * time.Second
-	// readsPerSecond limits how often Secrets are read again. We may not watch them, as that
-	// would give us all Secrets of their namespaces. Most of the client's rate limit stays free
-	// for objects that have changed.
+	// readsPerSecond limits the rate at which Secrets are polled. The operator is not allowed to watch them,
+	// because that would expose every Secret in their namespaces. The limit leaves most of the client's rate
+	// limit for objects that have changed.
 	readsPerSecond = 15
 )
 
-// load turns one object into a target. before is its Secret as an earlier process has left it in
-// the volume, or nil.
+// load converts one EtcdCluster into a target. before is the copy of its Secret that a previous operator
+// process left in the volume, or nil.
 func (o *operator) load(ctx context.Context, key string, before *secret) {
 	if ctx.Err() != nil {
 		return
@@ -79,8 +79,9 @@ func (o *operator) load(ctx context.Context, key string, before *secret) {
 	o.toLoad.AddAfter(key, jitteredPeriod(o.interval, count, readsPerSecond))
 }
 
-// jitteredPeriod returns the pause between two turns of one of count objects, so that all of them together
-// stay below a rate. It varies, because objects that began together should not stay together.
+// jitteredPeriod returns the polling period for each of count objects: least, or longer if that is needed to
+// keep their combined rate at about perSecond. It subtracts up to 20% at random to spread out objects that
+// started together.
 func jitteredPeriod(least time.Duration, count, perSecond int) time.Duration {
 	period := max(least, time.Duration(count)*time.Second/time.Duration(perSecond))
 	return period - rand.N(period/5)
@@ -106,8 +107,8 @@ func decode(object *unstructured.Unstructured) *target {
 	return t
 }
 
-// addSecret reads the Secret of a target. If that fails, the target keeps the content from before,
-// so that the cluster stays monitored while its Secret is replaced or the API server is down.
+// addSecret reads a target's Secret. If the read fails, the target keeps the cached copy in before, so that
+// the cluster stays monitored while its Secret is being replaced or the API server is down.
 func (o *operator) addSecret(ctx context.Context, t *target, before *secret, lastFailure readFailure) (err error) {
 	name := secretName(&t.EtcdCluster)
 	t.secret, err = o.readSecret(ctx, t.Namespace, name)
@@ -123,7 +124,7 @@ func (o *operator) addSecret(ctx context.Context, t *target, before *secret, las
 		t.readFailure.reason = "Forbidden"
 	}
 	if t.readFailure.reason == lastFailure.reason {
-		t.readFailure = lastFailure // The text may differ each time, and each change is published.
+		t.readFailure = lastFailure // The error text may vary, and every change would be published.
 	}
 
 	if before != nil && before.Name == name {
@@ -134,7 +135,7 @@ func (o *operator) addSecret(ctx context.Context, t *target, before *secret, las
 	return err
 }
 
-// definite reports whether an error about a Secret will last until somebody changes something.
+// definite reports whether a Secret read error will persist until a user fixes it.
 func definite(err error) bool { return apierrors.IsNotFound(err) || apierrors.IsForbidden(err) }
 
 func (o *operator) readSecret(ctx context.Context, namespace, name string) (*secret, error) {
@@ -152,7 +153,8 @@ func (o *operator) readSecret(ctx context.Context, namespace, name string) (*sec
 	return newSecret(name, string(content.UID), content.Data), nil
 }
 
-// store replaces the target of an object, or removes it with nil, and has it published if it differs.
+// store replaces an object's target, or removes it if t is nil. If that changes anything, it wakes the
+// goroutine that publishes the configuration.
 func (o *operator) store(key string, t *target) {
 	o.mu.Lock()
 	defer o.mu.Unlock()

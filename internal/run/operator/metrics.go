@@ -14,7 +14,8 @@ var (
 		"Whether this instance is the leader, which writes object status.", nil, nil)
 )
 
-// metrics are those of the operator itself. They name no object, so they need no login.
+// metrics collects the operator's own metrics. They contain no object names, so they are served without
+// authentication.
 type metrics struct {
 	of       *operator
 	registry *prometheus.Registry

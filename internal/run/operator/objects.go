@@ -22,14 +22,14 @@ var (
 	secretResource     = corev1.SchemeGroupVersion.WithResource("secrets")
 )
 
-// objects is a current copy of the objects of one resource, in some namespaces.
+// objects is an informer-backed cache of one resource in the watched namespaces.
 type objects struct {
 	informers []cache.SharedIndexInformer
-	denied    []*atomic.Bool // by informer: the API server refuses the list
+	denied    []*atomic.Bool // per informer: the last error was Forbidden or NotFound
 	began     time.Time
 }
 
-// watchAll begins to copy the objects that the operator needs.
+// watchAll starts the informers for EtcdClusters and EtcdInspections.
 func (o *operator) watchAll(ctx context.Context) (err error) {
 	reportSoon := func(key string) {
 		o.mu.Lock()
@@ -52,8 +52,8 @@ func (o *operator) watchAll(ctx context.Context) (err error) {
 	return err
 }
 
-// watch begins to copy objects, until ctx ends. It calls changed when one appears, changes
-// or goes, but not when only its status changes.
+// watch starts one informer per namespace for a resource. The informers run until ctx is cancelled, and call
+// changed when an object is added or deleted, or its spec or annotations change. Status updates are ignored.
 func (o *operator) watch(ctx context.Context, resource schema.GroupVersionResource, index cache.Indexers, changed func(*unstructured.Unstructured)) (*objects, error) {
 	copied := &objects{began: time.Now()}
 	for _, namespace := range o.Namespaces {
@@ -80,8 +80,8 @@ func (o *operator) watch(ctx context.Context, resource schema.GroupVersionResour
 	return copied, nil
 }
 
-// withoutManagedFields drops the largest part of an object, which we do not use. An update
-// without it leaves it as it is.
+// withoutManagedFields drops managedFields, which is the largest part of an object and is not used here. An
+// update that omits the field leaves it unchanged on the server.
 func withoutManagedFields(object any) (any, error) {
 	if o, ok := object.(*unstructured.Unstructured); ok {
 		o.SetManagedFields(nil)
@@ -111,12 +111,12 @@ func onChange(changed func(*unstructured.Unstructured)) cache.ResourceEventHandl
 	}
 }
 
-// startGrace is how long a refused list may still be a mistake of an API server that is
-// starting.
+// startGrace is how long after startup a rejected list request is treated as a transient error from an API
+// server that is still starting.
 const startGrace = time.Minute
 
-// complete reports whether the copy has all objects. Namespaces that we may not read count
-// as empty, unless we could read them before.
+// complete reports whether all informers have synced. After startGrace, a namespace that the operator has
+// never been allowed to list counts as synced and empty.
 func (o *objects) complete() bool {
 	for i, informer := range o.informers {
 		if !informer.HasSynced() && (!o.denied[i].Load() || time.Since(o.began) < startGrace) {
@@ -126,7 +126,7 @@ func (o *objects) complete() bool {
 	return true
 }
 
-// each calls do for every object, in no order.
+// each calls do for every object, in no particular order.
 func (o *objects) each(do func(*unstructured.Unstructured)) {
 	for _, informer := range o.informers {
 		for _, object := range informer.GetStore().List() {
@@ -135,7 +135,7 @@ func (o *objects) each(do func(*unstructured.Unstructured)) {
 	}
 }
 
-// get returns an object by its namespace/name; nil if there is none.
+// get returns the object with the given namespace/name key, or nil if there is none.
 func (o *objects) get(key string) *unstructured.Unstructured {
 	for _, informer := range o.informers {
 		if object, ok, err := informer.GetStore().GetByKey(key); ok && err == nil {
@@ -145,10 +145,10 @@ func (o *objects) get(key string) *unstructured.Unstructured {
 	return nil
 }
 
-// byCluster is the index of inspections by the key of their cluster.
+// byCluster is the name of the informer index that looks up inspections by their cluster's key.
 const byCluster = "cluster"
 
-// about returns the inspections of the cluster with that key.
+// about returns the inspections that reference the cluster with the given key.
 func (o *objects) about(key string) []*unstructured.Unstructured {
 	var list []*unstructured.Unstructured
 	for _, informer := range o.informers {
@@ -164,7 +164,7 @@ func keyOf(object *unstructured.Unstructured) string {
 	return object.GetNamespace() + "/" + object.GetName()
 }
 
-// inspectedKey returns the key of the cluster that an inspection names.
+// inspectedKey returns the key of the cluster that an inspection references.
 func inspectedKey(inspection *unstructured.Unstructured) string {
 	name, _, _ := unstructured.NestedString(inspection.Object, "spec", "clusterName")
 	return inspection.GetNamespace() + "/" + name

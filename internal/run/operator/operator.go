@@ -1,10 +1,10 @@
-// Package operator connects etcd-monitor with Kubernetes: it turns EtcdCluster objects into
-// the configuration of the exporter in the same pod, and what the exporter's API says into
-// the status of the objects.
+// Package operator integrates etcd-monitor with Kubernetes. It turns EtcdCluster objects into
+// the configuration of the exporter in the same pod, and writes the results from the exporter's
+// API to the status of those objects.
 //
-// Each object takes its own way through three stages, so that none can hold up another:
+// Each object passes through three stages independently, so that no object can delay another:
 //
-//   - load.go reads an object with its Secret, and makes a target of it.
+//   - load.go reads an object and its Secret, and builds a target from them.
 //   - publish.go writes the configuration with all targets to the exporter's volume.
 //   - report.go writes the status of the object and of its inspections.
 package operator
@@ -20,25 +20,25 @@ import (
 	"k8s.io/client-go/util/workqueue"
 )
 
-// Options of Run.
+// Options configures [Run].
 type Options struct {
 	Logger     *slog.Logger
-	API        *rest.Config // of Kubernetes
-	Namespaces []string     // with the objects; "" is all
-	Config     string       // file with the configuration that clusters are added to
+	API        *rest.Config // connection to the Kubernetes API server
+	Namespaces []string     // namespaces to watch; "" means all
+	Config     string       // path of the base configuration, to which clusters are added
 	Volume     string       // directory that the exporter reads, see ConfigFile
 	Exporter   Exporter
 	Lease      Lease
 	Listen     string // address for the health endpoints and the metrics; "" for none
 }
 
-// queue has keys of objects, as namespace/name.
+// queue is a work queue of object keys in the form namespace/name.
 type queue = workqueue.TypedRateLimitingInterface[string]
 
 type operator struct {
 	Options
 
-	// Each client has a rate limit of its own, so that statuses and Secrets do not wait for each other.
+	// Each client has its own rate limit, so that status updates and Secret reads do not delay each other.
 	reader, writer dynamic.Interface
 
 	exporter              *client
@@ -48,26 +48,26 @@ type operator struct {
 	interval              time.Duration // see defaultInterval
 	running               sync.WaitGroup
 	toLoad                queue
-	loadedMore            chan struct{} // receives a value when loaded has changed
+	loadedMore            chan struct{} // signalled when loaded changes
 
-	mu        sync.Mutex         // guards what follows; a target in a map is never changed
-	loaded    map[string]*target // by label
+	mu        sync.Mutex         // guards the fields below; targets in the maps are immutable
+	loaded    map[string]*target // by namespace/name
 	outdated  bool               // loaded has changed since it was last published
-	published map[string]*target // as in the configuration, or with a fault; nil before the first one
-	versions  versions           // of the configuration
+	published map[string]*target // as last published, including invalid targets; nil until then
+	versions  versions           // the recently published configurations
 	rejection error              // why the last configuration was not written
 	reporter  *reporter          // nil unless this instance holds the lease
 }
 
-// defaultInterval is how often the configuration file is read. So are Secrets, and the status of
-// clusters, unless there are too many for that.
+// defaultInterval is how often the base configuration file is read. Secrets are read and cluster statuses are
+// refreshed at the same interval, unless there are too many objects to stay within the rate limits.
 const defaultInterval = 10 * time.Second
 
-// retryInterval is the pause after something failed.
+// retryInterval is the delay between attempts to reach the exporter, and to acquire or renew the lease.
 const retryInterval = 2 * time.Second
 
-// Run keeps the configuration of the exporter up to date, until ctx ends. Among several
-// instances, one also writes the status of the objects.
+// Run keeps the exporter's configuration up to date until ctx is cancelled. The instance that holds the lease
+// also writes the status of the objects.
 func Run(ctx context.Context, options Options) error {
 	reader, err := dynamic.NewForConfig(options.API)
 	if err != nil {
@@ -109,7 +109,8 @@ func newOperator(options Options, reader, writer dynamic.Interface) (*operator, 
 	return o, nil
 }
 
-// start begins to turn the objects into the configuration, until ctx ends.
+// start launches the informers and workers that turn the objects into the configuration. They run until ctx
+// is cancelled.
 func (o *operator) start(ctx context.Context) error {
 	o.toLoad = o.newQueue(ctx)
 	if err := o.watchAll(ctx); err != nil {
@@ -125,15 +126,16 @@ func (o *operator) start(ctx context.Context) error {
 	return nil
 }
 
-// newQueue returns a queue that ends with ctx. What has failed is repeated after a second at first.
+// newQueue returns a queue that shuts down when ctx is cancelled. Failed items are retried with exponential
+// backoff, which starts at one second with the default interval.
 func (o *operator) newQueue(ctx context.Context) queue {
 	q := workqueue.NewTypedRateLimitingQueue(workqueue.NewTypedItemExponentialFailureRateLimiter[string](o.interval/10, 6*o.interval))
 	context.AfterFunc(ctx, q.ShutDown)
 	return q
 }
 
-// startWorkers starts workers that handle the keys of a queue until it ends. No two get the same key at
-// the same time.
+// startWorkers starts workers that process keys from a queue until it shuts down. No two workers process the
+// same key at the same time.
 func startWorkers(group *sync.WaitGroup, q queue, workers int, handle func(key string)) {
 	for range workers {
 		group.Go(func() {
@@ -149,7 +151,7 @@ func startWorkers(group *sync.WaitGroup, q queue, workers int, handle func(key s
 	}
 }
 
-// pause waits for that long, unless it is woken or ctx ends.
+// pause sleeps for d, or until woken is signalled or ctx is cancelled.
 func pause(ctx context.Context, d time.Duration, woken <-chan struct{}) {
 	select {
 	case <-ctx.Done():

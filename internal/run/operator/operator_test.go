@@ -209,7 +209,8 @@ func TestLifeOfAnObject(t *testing.T) {
 	p.says(inspectionResource, "billing-healthy", "There is no EtcdCluster billing")
 }
 
-// An answer that was asked for before the cluster was deleted may be written afterwards.
+// A report that was requested before the cluster was deleted may be written after the deletion, and must then
+// be corrected.
 func TestLateAnswerForADeletedCluster(t *testing.T) {
 	billing := etcdCluster("billing", "login")
 	billing.SetAnnotations(map[string]string{v1alpha1.FeatureAnnotation: "healthy=true"})
@@ -283,7 +284,7 @@ func TestSecretIsGone(t *testing.T) {
 	}
 }
 
-// A status is never the answer for credentials that the object no longer has.
+// A status never reports results that were obtained with the object's previous credentials.
 func TestStatusIsAboutNow(t *testing.T) {
 	p := newPod(t, etcdCluster("billing", "login"), login("secret"))
 	p.says(clusterResource, "billing", "Running")

@@ -15,7 +15,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// keepPublishing writes the configuration whenever a target or the base has changed, until ctx ends.
+// keepPublishing rewrites the configuration whenever a target or the base configuration changes, until ctx is
+// cancelled.
 func (o *operator) keepPublishing(ctx context.Context) {
 	for !o.allLoaded() {
 		pause(ctx, o.interval/50, nil)
@@ -24,7 +25,7 @@ func (o *operator) keepPublishing(ctx context.Context) {
 		}
 	}
 
-	var written []byte // the base of the last configuration; nil if it has failed
+	var written []byte // the base configuration last published; nil after a failure
 	for ctx.Err() == nil {
 		began, next := time.Now(), o.interval
 		base, err := textfile.ReadRegular(o.Config, config.MaxFile)
@@ -41,14 +42,14 @@ func (o *operator) keepPublishing(ctx context.Context) {
 		}
 		o.noteRejection(err)
 
-		// A burst of changes must not keep a processor busy.
+		// Sleep for as long as the update took, so that a burst of changes cannot saturate a CPU.
 		pause(ctx, time.Since(began), nil)
 		pause(ctx, next, o.loadedMore)
 	}
 }
 
-// allLoaded reports whether every object has had its first turn. A configuration before that would
-// take clusters away from an exporter that has outlasted the last operator.
+// allLoaded reports whether every object has been loaded at least once. Publishing earlier would remove
+// clusters from an exporter that kept running while the operator restarted.
 func (o *operator) allLoaded() bool {
 	if !o.clusters.complete() {
 		return false
@@ -71,7 +72,7 @@ func (o *operator) takeOutdated() bool {
 	return outdated
 }
 
-// noteRejection records why the configuration was not written, or nil if it was.
+// noteRejection records the result of the last attempt to write the configuration. err is nil if it succeeded.
 func (o *operator) noteRejection(err error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -84,13 +85,12 @@ func (o *operator) noteRejection(err error) {
 	o.rejection = err
 }
 
-// publish writes the configuration with all targets, and has the status of those written that
-// have changed.
+// publish writes the configuration with all targets, and queues a status update for each target that changed.
 func (o *operator) publish(base []byte) error {
 	o.mu.Lock()
 	var targets []*target
 	for _, t := range o.loaded {
-		targets = append(targets, new(*t)) // The volume may find a fault in it.
+		targets = append(targets, new(*t)) // Copied, because volume.write may modify the target.
 	}
 	o.mu.Unlock()
 
@@ -125,21 +125,22 @@ func (o *operator) publish(base []byte) error {
 	return nil
 }
 
-// sameEntry reports whether two targets are the same to the exporter.
+// sameEntry reports whether two targets are both valid and have the same endpoints and Secret.
 func sameEntry(a, b *target) bool {
 	return a.fault == nil && b.fault == nil && reflect.DeepEqual(a.secret, b.secret) && slices.Equal(endpoints(&a.EtcdCluster), endpoints(&b.EtcdCluster))
 }
 
-// versions numbers the configurations that were published, to tell which one the exporter runs.
+// versions numbers the published configurations, so that the hash reported by the exporter identifies the
+// version that it is running.
 type versions struct {
 	last   int
 	byHash map[string]int
 }
 
-// keptVersions is how many are remembered. The exporter loads a new one within seconds.
+// keptVersions is how many configuration versions are remembered. The exporter loads a new version within seconds.
 const keptVersions = 100
 
-// add returns the number of a new configuration.
+// add registers a new configuration by its hash and returns its version number.
 func (v *versions) add(hash string) int {
 	if v.byHash == nil {
 		v.byHash = map[string]int{}
@@ -150,6 +151,6 @@ func (v *versions) add(hash string) int {
 	return v.last
 }
 
-// has reports whether an exporter with that configuration has the target as it is now. An older
-// exporter reports no hash.
+// has reports whether the configuration with the given hash includes the target's current settings. Older
+// exporters report no hash and are assumed to be up to date.
 func (v *versions) has(hash string, t *target) bool { return hash == "" || v.byHash[hash] >= t.version }

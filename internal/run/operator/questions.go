@@ -12,8 +12,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
 
-// inspections answer the types of EtcdInspection from what the exporter knows. The result is
-// Unknown if it does not know enough.
+// inspections maps each inspection type to the function that evaluates it from the exporter's report. The
+// result is Unknown if the report lacks the necessary data.
 var inspections = map[string]func(*clusterReport) (metav1.ConditionStatus, string){
 	v1alpha1.InspectHealthy: func(a *clusterReport) (metav1.ConditionStatus, string) {
 		return healthy(a), a.message()
@@ -52,8 +52,8 @@ var inspections = map[string]func(*clusterReport) (metav1.ConditionStatus, strin
 	v1alpha1.InspectConsistency: consistency,
 }
 
-// consistency passes only if the hashes of all voting members were compared. Members that have
-// applied the same changes can still have different data.
+// consistency evaluates the consistency inspection. It passes only if the hashes of all voting members were
+// compared, because members that have applied the same entries can still have different data.
 func consistency(a *clusterReport) (metav1.ConditionStatus, string) {
 	for _, f := range a.Findings {
 		if f.ID.Has(check.Consistency) {
@@ -100,8 +100,8 @@ var results = map[metav1.ConditionStatus]string{
 	metav1.ConditionTrue: v1alpha1.PhasePassed, metav1.ConditionFalse: v1alpha1.PhaseFailed, metav1.ConditionUnknown: v1alpha1.PhaseUnknown,
 }
 
-// inspect returns the status of an EtcdInspection. cluster is the one that it names, nil if
-// there is none, and a its answer, nil if it is not known.
+// inspect returns the status of an EtcdInspection. cluster is the cluster that it references, or nil if that
+// does not exist. a is the exporter's report on the cluster, or nil if there is none.
 func inspect(i *v1alpha1.EtcdInspection, cluster *target, a *clusterReport) v1alpha1.EtcdInspectionStatus {
 	s := v1alpha1.EtcdInspectionStatus{Conditions: i.Status.Conditions}
 	passed, message := metav1.ConditionUnknown, "The cluster is not monitored. See the EtcdCluster's status for the reason."
@@ -123,7 +123,7 @@ func inspect(i *v1alpha1.EtcdInspection, cluster *target, a *clusterReport) v1al
 	return s
 }
 
-// features returns the types of inspection that the annotation of a cluster turns on.
+// features returns the inspection types that a cluster's feature annotation enables.
 func features(c *v1alpha1.EtcdCluster) map[string]bool {
 	on := map[string]bool{}
 	for pair := range strings.SplitSeq(c.Annotations[v1alpha1.FeatureAnnotation], ",") {

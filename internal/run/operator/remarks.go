@@ -7,7 +7,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/api/etcd/v1alpha1"
 )
 
-// ignored returns a sentence for each part of an object or its Secret that has no effect.
+// ignored returns a message for each setting in the object or its Secret that has no effect.
 func (t *target) ignored() []string {
 	var list []string
 	say := func(format string, args ...any) { list = append(list, fmt.Sprintf(format, args...)) }

@@ -19,14 +19,15 @@ import (
 )
 
 const (
-	// reporters is how many clusters each queue asks for at a time. The exporter takes seconds
-	// to answer for one that does not respond.
+	// reporters is the number of workers per queue that query the exporter concurrently. A query about an
+	// unresponsive cluster takes several seconds.
 	reporters = 16
-	// reportsPerSecond limits how often the status of unchanged objects is determined. Each time,
-	// the exporter observes the cluster.
+	// reportsPerSecond limits the rate at which the status of unchanged objects is refreshed. Each refresh
+	// makes the exporter observe the cluster.
 	reportsPerSecond = 20
-	// maxExporterFailures is how many times in a row the exporter may fail to respond before the status says
-	// so, and another instance takes over. It may be restarting.
+	// maxExporterFailures is the number of consecutive failed requests to the exporter after which the
+	// statuses report it as down and another instance can take over. A few failures are tolerated because the
+	// exporter may be restarting.
 	maxExporterFailures = 8
 	// writeTimeout is the timeout of a request that changes an object, including its wait for the
 	// rate limit.
@@ -37,23 +38,22 @@ const (
 type reporter struct {
 	*operator
 
-	// An object that has changed does not wait behind all those whose turn it is.
+	// Changed objects have their own queue, so that they do not wait behind the periodic refreshes.
 	changed, regular queue
 
 	exporterMu  sync.Mutex // guards the fields below
-	hash        string     // of the exporter's configuration
-	exporterErr error      // why the exporter has not responded maxExporterFailures times in a row
+	hash        string     // hash of the exporter's configuration
+	exporterErr error      // set after maxExporterFailures consecutive failures
 }
 
-// reportSoon has the status of a cluster and its inspections written. The caller holds mu.
+// reportSoon queues a status update for a cluster and its inspections. The caller must hold o.mu.
 func (o *operator) reportSoon(key string) {
 	if o.reporter != nil {
 		o.reporter.changed.Add(key)
 	}
 }
 
-// report writes the status of all objects again and again, until ctx ends or the exporter no
-// longer responds.
+// report keeps the status of all objects up to date until ctx is cancelled or the exporter stops responding.
 func (o *operator) report(ctx context.Context) {
 	var workers sync.WaitGroup
 	defer workers.Wait()
@@ -104,14 +104,14 @@ func (r *reporter) noteExporter(hash string, exporterErr error) {
 	r.hash, r.exporterErr = hash, exporterErr
 }
 
-// reportUnknown marks the health of all clusters as unknown, in case that no other instance takes over.
+// reportUnknown marks the health of all clusters as unknown, in case no other instance takes over.
 func (r *reporter) reportUnknown(ctx context.Context) {
 	for _, key := range r.keys() {
 		r.reconcile(ctx, key, r.regular)
 	}
 }
 
-// keys returns those of all clusters, and of those that inspections name.
+// keys returns the keys of all clusters, including non-existent clusters that inspections reference.
 func (o *operator) keys() []string {
 	var keys []string
 	o.clusters.each(func(object *unstructured.Unstructured) { keys = append(keys, keyOf(object)) })
@@ -123,11 +123,11 @@ func (o *operator) keys() []string {
 	return keys
 }
 
-// errEarly means that nothing can be said about an object yet, but soon.
+// errEarly means that an object's status cannot be determined yet and should be retried shortly.
 var errEarly = errors.New("the status is not available yet")
 
-// reconcile writes the status of a cluster and of its inspections, and plans their next turn. from
-// is the queue of this one.
+// reconcile updates the status of a cluster and its inspections, and schedules the next update. from is the
+// queue that the key was taken from.
 func (r *reporter) reconcile(ctx context.Context, key string, from queue) {
 	if ctx.Err() != nil {
 		return
@@ -137,7 +137,7 @@ func (r *reporter) reconcile(ctx context.Context, key string, from queue) {
 	switch {
 	case errors.Is(err, errEarly):
 		from.AddAfter(key, r.interval/10)
-	case apierrors.IsConflict(err): // Our copy of the object was outdated.
+	case apierrors.IsConflict(err): // The cached object was out of date.
 		from.AddRateLimited(key)
 	case err != nil && ctx.Err() == nil:
 		if from.NumRequeues(key) == 0 {
@@ -147,8 +147,8 @@ func (r *reporter) reconcile(ctx context.Context, key string, from queue) {
 		from.AddRateLimited(key)
 	default:
 		from.Forget(key)
-		// Inspections keep their turn without a cluster: the other queue may still write an answer
-		// from before its deletion, and our copy of them may not show that yet.
+		// Keep refreshing inspections even if their cluster is gone. The other queue may still write a result
+		// from before the deletion, and the cache may not show that write yet.
 		if r.clusters.get(key) != nil || len(r.inspections.about(key)) > 0 {
 			r.regular.AddAfter(key, jitteredPeriod(r.interval, r.count(), reportsPerSecond))
 		}
@@ -177,7 +177,7 @@ func (r *reporter) write(ctx context.Context, key string) error {
 	}
 
 	if before, ok := object.Object["status"].(map[string]any); ok {
-		// An error means that another program wrote it: then the new one replaces it.
+		// If the old status cannot be decoded, another program wrote it, and the new status replaces it.
 		_ = runtime.DefaultUnstructuredConverter.FromUnstructured(before, &t.Status)
 	}
 	t.remarks = append(slices.Clone(t.remarks), r.createInspections(ctx, t)...)
@@ -188,8 +188,8 @@ func (r *reporter) write(ctx context.Context, key string) error {
 	return errors.Join(saveErr, inspectErr)
 }
 
-// ask returns a copy of the target of an object, and what the exporter says about it. An answer is
-// never about the endpoints or the credentials that the object had before.
+// ask returns a copy of an object's target and the exporter's report on it. It never returns a report that is
+// based on the object's previous endpoints or credentials.
 func (r *reporter) ask(ctx context.Context, object *unstructured.Unstructured) (*target, *clusterReport, error) {
 	r.exporterMu.Lock()
 	hash, exporterErr := r.hash, r.exporterErr
@@ -219,8 +219,9 @@ func (r *reporter) ask(ctx context.Context, object *unstructured.Unstructured) (
 		a, err = r.exporter.cluster(ctx, t.label(), r.asksForRates(t))
 	}
 
-	// The exporter needs a moment for a restart and for a new configuration, and longer for the
-	// first observation. A status for that time would double the writes when they are most costly.
+	// The exporter needs a moment to restart or load a new configuration, and longer for its first
+	// observation. Writing an interim status would double the number of writes just when they are most
+	// expensive.
 	_, down := errors.AsType[*net.OpError](err)
 	age := time.Since(t.publishedAt)
 	loading := errors.Is(err, errNotLoaded) && age < r.interval || errors.Is(err, errNotObserved) && age < 12*r.interval
@@ -230,8 +231,8 @@ func (r *reporter) ask(ctx context.Context, object *unstructured.Unstructured) (
 	return t, a, err
 }
 
-// isOf reports whether the target was made of this version of an object. Annotations can have its
-// address and its Secret, and do not raise the generation.
+// isOf reports whether the target was built from this version of the object. Annotations are compared too,
+// because they can specify the address and the Secret but do not increment the generation.
 func (t *target) isOf(object *unstructured.Unstructured) bool {
 	return t != nil && t.UID == object.GetUID() && t.Generation == object.GetGeneration() && maps.Equal(t.Annotations, object.GetAnnotations())
 }
@@ -249,7 +250,7 @@ func (r *reporter) save(ctx context.Context, resource schema.GroupVersionResourc
 
 	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
 	defer cancel()
-	object = object.DeepCopy() // Others read it, too.
+	object = object.DeepCopy() // The cached object is shared with other goroutines.
 	object.Object["status"] = content
 	_, err = r.writer.Resource(resource).Namespace(object.GetNamespace()).UpdateStatus(ctx, object, metav1.UpdateOptions{})
 	if apierrors.IsNotFound(err) {

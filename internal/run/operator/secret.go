@@ -7,22 +7,22 @@ import (
 	"strings"
 )
 
-// secretKeys are the keys of a Secret that become files.
+// secretKeys lists the Secret keys that are written to the volume as files.
 var secretKeys = []string{"ca.crt", "tls.crt", "tls.key", "password"}
 
-// secret is what we use of a Secret. It is never changed.
+// secret holds the parts of a Kubernetes Secret that the operator uses. It is immutable.
 type secret struct {
 	Name     string `json:"name"`
 	Username string `json:"username,omitempty"`
-	// Version differs for each content. It is part of the files' paths, so that the exporter
-	// connects anew: an open connection would hide that the new credentials do not work.
+	// Version is a hash of the contents. It is part of the file paths, so that the exporter reconnects when
+	// the Secret changes. An existing connection would hide the fact that the new credentials do not work.
 	Version string `json:"version"`
 
-	files map[string][]byte // by key; none is empty
+	files map[string][]byte // contents by Secret key; empty values are omitted
 }
 
-// newSecret returns the secret with that content. The UID is hashed with it, so that no password
-// can be guessed from a path in a metric.
+// newSecret builds a secret from a Secret's data. The UID salts the version hash, so that the password cannot
+// be guessed from a file path that appears in a metric.
 func newSecret(name, uid string, data map[string][]byte) *secret {
 	s := &secret{Name: name, Username: strings.TrimSpace(string(data["username"])), files: map[string][]byte{}}
 	sum := sha256.New()
@@ -38,12 +38,12 @@ func newSecret(name, uid string, data map[string][]byte) *secret {
 	return s
 }
 
-// path returns where the volume has a key of the Secret of a cluster.
+// path returns the file path, relative to the version directory, for one key of a cluster's Secret.
 func (s *secret) path(label, key string) string { return label + "/" + s.Version + "/" + key }
 
-// readFailure is why a Secret could not be read. It is zero if it could.
+// readFailure describes why a Secret could not be read. The zero value means that the read succeeded.
 type readFailure struct {
-	reason string // for a condition
+	reason string // the Reason of the SecretCurrent condition
 	text   string
 }
 

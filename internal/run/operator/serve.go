@@ -11,7 +11,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 )
 
-// serve serves the health endpoints and the metrics, until ctx ends.
+// serve starts the HTTP server for the health endpoints and the metrics. The server runs until ctx is cancelled.
 func (o *operator) serve(ctx context.Context) error {
 	if o.Listen == "" {
 		return nil
@@ -35,16 +35,16 @@ func (o *operator) handler() http.Handler {
 	mux := http.NewServeMux()
 	mux.Handle("GET /metrics", promhttp.HandlerFor(o.metrics.registry, promhttp.HandlerOpts{MaxRequestsInFlight: 8}))
 	mux.HandleFunc("GET /-/healthy", func(w http.ResponseWriter, _ *http.Request) {
-		o.count() // It does not return if the operator is deadlocked.
+		o.count() // Takes o.mu, so the probe hangs if the operator is deadlocked.
 		_, _ = fmt.Fprintln(w, "The operator is running.")
 	})
 	mux.HandleFunc("GET /-/ready", o.ready)
 	return mux
 }
 
-// ready fails until the exporter's volume has the clusters, so that a new pod does not replace an
-// old one before. It never fails again in this pod, even if the operator restarts: the exporter is
-// needed most when the API server is down.
+// ready serves the readiness probe. It fails until the clusters have been written to the exporter's volume,
+// so that a new pod does not replace an old one too early. After that, it never fails again in this pod, even
+// if the operator restarts, because the exporter is needed most when the API server is down.
 func (o *operator) ready(w http.ResponseWriter, _ *http.Request) {
 	if !o.volume.complete() {
 		http.Error(w, "The EtcdClusters have not been written to the exporter's configuration yet. "+

@@ -30,7 +30,8 @@ func healthy(a *clusterReport) metav1.ConditionStatus {
 	return metav1.ConditionFalse
 }
 
-// message returns the summary, the IDs of the findings, and the first step.
+// message returns the text of the Healthy condition: the summary, the IDs of the findings and the first
+// recommended step.
 func (a *clusterReport) message() string {
 	var ids []string
 	for _, f := range a.Findings {
@@ -50,8 +51,9 @@ func (a *clusterReport) message() string {
 	return text
 }
 
-// status returns the status of an EtcdCluster: the answer of the exporter, or the error why
-// there is none. It depends on the previous status only for the times of its conditions.
+// status builds an EtcdCluster's status from the exporter's report a, or from err if there is no report. The
+// previous status only supplies the conditions' transition times, and messages that differ in nothing but
+// their measurements.
 func (t *target) status(a *clusterReport, err error) v1alpha1.EtcdClusterStatus {
 	s := v1alpha1.EtcdClusterStatus{Phase: v1alpha1.PhaseUnknown, Conditions: slices.Clone(t.Status.Conditions)}
 	set := func(kind string, is metav1.ConditionStatus, reason, message string) {
@@ -69,7 +71,7 @@ func (t *target) status(a *clusterReport, err error) v1alpha1.EtcdClusterStatus 
 		return s
 	}
 
-	s.ServiceName = endpoints(&t.EtcdCluster)[0] // a valid configuration has one
+	s.ServiceName = endpoints(&t.EtcdCluster)[0] // A valid target has at least one endpoint.
 	if err != nil {
 		set(v1alpha1.ConditionMonitored, metav1.ConditionUnknown, "NoResponse", "etcd-monitor is not responding: "+err.Error())
 		set(v1alpha1.ConditionHealthy, metav1.ConditionUnknown, "NoResponse", "etcd-monitor is not responding: "+err.Error())
@@ -88,8 +90,8 @@ func (t *target) status(a *clusterReport, err error) v1alpha1.EtcdClusterStatus 
 	return s
 }
 
-// secretCondition says whether the credentials in use are those that the Secret has now. An object
-// that names no Secret has no such condition.
+// secretCondition sets the SecretCurrent condition, which shows whether the credentials in use match the
+// Secret's current contents. The condition is removed if the object references no Secret.
 func (t *target) secretCondition(list *[]metav1.Condition) {
 	c := metav1.Condition{
 		Type: v1alpha1.ConditionSecretCurrent, Status: metav1.ConditionFalse,
@@ -132,7 +134,7 @@ func (t *target) addMembers(s *v1alpha1.EtcdClusterStatus, a *clusterReport) {
 	}
 }
 
-// decimal returns a hexadecimal ID as kstone writes it.
+// decimal converts a hexadecimal member ID to the decimal form that kstone uses. It returns "" if the ID is invalid.
 func decimal(id string) string {
 	n, err := strconv.ParseUint(id, 16, 64)
 	if err != nil {
@@ -141,8 +143,8 @@ func decimal(id string) string {
 	return strconv.FormatUint(n, 10)
 }
 
-// condition sets a condition. If only the measurements in its message are new, the old message
-// stays: a slow disk would change the object in each round.
+// condition sets a status condition. It keeps the old message if only the measurements in it have changed,
+// because a slow disk would otherwise cause an update in every round.
 func condition(list *[]metav1.Condition, c metav1.Condition) {
 	if len(c.Message) > maxMessage {
 		c.Message = strings.ToValidUTF8(c.Message[:maxMessage], "") + "..."
@@ -154,8 +156,8 @@ func condition(list *[]metav1.Condition, c metav1.Condition) {
 	meta.SetStatusCondition(list, c)
 }
 
-// maxMessage is the length to which a message is cut. The API server rejects a status with one
-// of more than 32 KiB.
+// maxMessage is the length in bytes at which a condition's message is truncated. The API server rejects a
+// status that contains a message longer than 32 KiB.
 const maxMessage = 4 << 10
 
 var measurement = regexp.MustCompile(`[0-9.]+ (ms|s|seconds|KiB|MiB|GiB|writes)\b`)

@@ -78,7 +78,7 @@ func TestMembersOutside(t *testing.T) {
 	}
 }
 
-// TestLatenciesChangeNothing: each round measures another latency.
+// TestLatenciesChangeNothing checks that the latency, which differs in every round, does not cause a status update.
 func TestLatenciesChangeNothing(t *testing.T) {
 	c := named("x", nil, "a:1")
 	slow := func(text string) string {
@@ -146,7 +146,7 @@ func TestFeatures(t *testing.T) {
 	}
 }
 
-// Nothing in an object is ignored without a word, and no word is too long for the API server.
+// The status mentions every ignored setting, and its message never exceeds the API server's limit.
 func TestIgnored(t *testing.T) {
 	c := named("x", map[string][]byte{"password": []byte("p")}, "a:1")
 	c.Annotations = map[string]string{

@@ -13,37 +13,36 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// volume is the directory that we share with the exporter. As the kubelet does, we write each
-// version to a directory of its own, and then redirect a symbolic link to it: the exporter
-// never finds a new certificate beside an old key.
+// volume is the directory that the operator shares with the exporter. Like the kubelet, the operator writes
+// each version to a new subdirectory and then switches a symbolic link to it, so that the exporter never sees
+// a new certificate with an old key.
 type volume struct {
 	dir   string
 	files map[string][]byte // the files of the current version; nil if not known
 }
 
-// current is the name of the symbolic link.
+// current is the name of the symbolic link to the current version's directory.
 const current = "current"
 
 // ConfigFile returns the path of the exporter's configuration file in a volume.
 func ConfigFile(dir string) string { return filepath.Join(dir, current, configFile) }
 
-// Prepare writes the configuration without any EtcdCluster, so that the exporter can start.
-// It does nothing if there is a configuration already: after a restart, the API server may
-// not be reachable.
+// Prepare writes the base configuration without any EtcdClusters, so that the exporter can start. It keeps an
+// existing configuration, because the API server may be unreachable after a restart.
 func Prepare(dir string, base []byte) error {
 	if _, err := os.Stat(ConfigFile(dir)); !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	files, _, err := configuration(base, nil)
 	if err != nil {
-		files = map[string][]byte{configFile: base} // the exporter reports what is wrong
+		files = map[string][]byte{configFile: base} // The exporter will report the error.
 	}
 	return (&volume{dir: dir}).publish(files)
 }
 
-// write writes the configuration with the targets. Those that the exporter would refuse are
-// left out, and get a fault. If base itself is invalid, the exporter gets only that, to
-// report it, and continues with the old configuration.
+// write publishes the base configuration with the targets added. Targets that the exporter would reject are
+// omitted and marked as invalid. If base itself is invalid, only base is written, so that the exporter
+// reports the error and keeps running its previous configuration.
 func (v *volume) write(base []byte, targets []*target) error {
 	alone, own, err := configuration(base, nil)
 	if err != nil {
@@ -75,7 +74,7 @@ func (v *volume) write(base []byte, targets []*target) error {
 	}
 }
 
-// check returns the warnings and the errors that the exporter would have with the files.
+// check validates the files as the exporter would, and returns the resulting warnings and errors.
 func (v *volume) check(files map[string][]byte) (warnings []config.Warning, err error) {
 	dir, err := v.stage(files)
 	if err == nil {
@@ -84,7 +83,7 @@ func (v *volume) check(files map[string][]byte) (warnings []config.Warning, err 
 	return warnings, errors.Join(err, os.RemoveAll(dir))
 }
 
-// secrets returns the Secrets that an earlier process has published, by cluster.
+// secrets returns the Secrets that a previous operator process wrote to the volume, keyed by cluster name.
 func (v *volume) secrets() (map[string]*secret, error) {
 	dir := filepath.Join(v.dir, current)
 	text, err := os.ReadFile(filepath.Join(dir, secretsFile))
@@ -116,7 +115,7 @@ func (v *volume) secrets() (map[string]*secret, error) {
 	return found, nil
 }
 
-// publish makes the files the current version.
+// publish atomically makes files the current version, unless they are unchanged.
 func (v *volume) publish(files map[string][]byte) error {
 	if v.files != nil && maps.EqualFunc(files, v.files, bytes.Equal) {
 		return nil
@@ -136,10 +135,10 @@ func (v *volume) publish(files map[string][]byte) error {
 	return v.removeAllBut(filepath.Base(dir))
 }
 
-// completeFile exists in the volume once a configuration had all objects.
+// completeFile is a marker file that is created once a configuration with all objects has been published.
 const completeFile = "complete"
 
-// markComplete notes that for later processes in this pod.
+// markComplete creates completeFile, so that the pod stays ready when the operator restarts.
 func (v *volume) markComplete() error {
 	return os.WriteFile(filepath.Join(v.dir, completeFile), nil, 0o600)
 }
@@ -149,7 +148,7 @@ func (v *volume) complete() bool {
 	return err == nil
 }
 
-// removeAllBut removes the other versions, also those that a killed process has left.
+// removeAllBut removes all other version directories, including any left behind by a killed process.
 func (v *volume) removeAllBut(version string) error {
 	entries, err := os.ReadDir(v.dir)
 	for _, entry := range entries {
@@ -160,8 +159,8 @@ func (v *volume) removeAllBut(version string) error {
 	return err
 }
 
-// replace replaces a file or a link by the one that create makes, but only if that succeeds. What
-// a killed process has left there is never used.
+// replace atomically replaces a file or link with the one that create writes at a temporary path, but only if
+// create succeeds. Anything that a killed process left at that path is removed first.
 func replace(name string, create func(next string) error) error {
 	next := name + ".next"
 	err := os.RemoveAll(next)
@@ -174,14 +173,14 @@ func replace(name string, create func(next string) error) error {
 	return errors.Join(err, os.RemoveAll(next))
 }
 
-// reject replaces only the configuration file, by an invalid one. The exporter still needs
-// the other files.
+// reject overwrites only the configuration file with an invalid configuration, for the exporter to report.
+// The credential files stay, because the exporter is still using them.
 func (v *volume) reject(file []byte) error {
 	v.files = nil
 	return replace(ConfigFile(v.dir), func(next string) error { return os.WriteFile(next, file, 0o600) })
 }
 
-// stage writes files to a new directory.
+// stage writes files to a new version directory and returns its path.
 func (v *volume) stage(files map[string][]byte) (dir string, err error) {
 	if dir, err = os.MkdirTemp(v.dir, "version-"); err != nil {
 		return "", err

@@ -228,7 +228,7 @@ func TestVolume(t *testing.T) {
 	}
 }
 
-// What one object brings must not take the room of all others.
+// An oversized object must not use up the space that all other objects need.
 func TestLargeObjectsGiveWay(t *testing.T) {
 	cert, _ := pair(t)
 	bundle := bytes.Repeat(cert, (1<<20)/len(cert))
