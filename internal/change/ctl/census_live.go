@@ -29,7 +29,7 @@ func (c *censusCommand) runLive(ctx context.Context, stdout, stderr io.Writer) e
 	defer cluster.Close()
 
 	counter := census.NewLiveCounter()
-	watched, err := cluster.WatchWrites(ctx, &facts, ops.WriteWatch{
+	watched, err := cluster.WatchWrites(ctx, &facts, ops.WatchOptions{
 		Duration: c.live, Count: counter.Count,
 		Started: func(member string) {
 			fmt.Fprintf(stderr, "etcd-monitor: watching all keys on %s for %s; Ctrl-C prints the result so far\n", member, config.FormatDuration(c.live))

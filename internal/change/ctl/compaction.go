@@ -26,10 +26,10 @@ func addCompaction(cmd *kingpin.CmdClause, t *target) cli.Action {
 	cmd.Arg("revision", "Delete revisions older than this one.").Int64Var(&c.UpTo)
 	var chosen bool
 	cmd.Flag("keep-revisions", fmt.Sprintf("Minimum number of revisions to keep. "+
-		"The default is %d, unless --keep or a revision is given.", ops.KeepRevisions)).IsSetByUser(&chosen).Int64Var(&c.Keep)
+		"The default is %d, unless --keep or a revision is given.", ops.DefaultKeepRevisions)).IsSetByUser(&chosen).Int64Var(&c.Keep)
 	cli.SetFlag(cmd, &keep, "keep", "", "Keep all revisions newer than this duration, such as 5m. "+
 		"The command waits that long because etcd does not record the age of revisions.", cli.Duration(0)).PlaceHolder("5m")
-	addIgnoreWatchersFlag(cmd, &c.Behind)
+	addIgnoreWatchersFlag(cmd, &c.IgnoreWatchers)
 	cmd.Flag("physical", "Accepted for compatibility with etcdctl. The command always waits until the revisions are removed.").Hidden().Bool()
 
 	return func(ctx context.Context, stdout, stderr io.Writer) error {
@@ -37,7 +37,7 @@ func addCompaction(cmd *kingpin.CmdClause, t *target) cli.Action {
 			return cli.UsageError(errors.New("the revision and --keep-revisions must not be negative"))
 		}
 		if !chosen && c.UpTo == 0 && keep == 0 {
-			c.Keep = ops.KeepRevisions
+			c.Keep = ops.DefaultKeepRevisions
 		}
 
 		if keep > 0 {

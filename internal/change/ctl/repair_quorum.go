@@ -211,7 +211,7 @@ func formatSources(sources []*recovery.Source) string {
 			index = fmt.Sprint(*s.Index)
 		}
 
-		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n", mark, ops.ShowKey(s.Name), s.Kind,
+		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n", mark, ops.FormatKey(s.Name), s.Kind,
 			cmp.Or(s.Member, "-"), cmp.Or(s.Role, "-"), cmp.Or(s.ClusterID, "unknown"), revision, index, integrityLabel(s))
 	}
 	return display.Aligned(t.String())

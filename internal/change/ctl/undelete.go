@@ -249,7 +249,7 @@ func (u *undeleteCommand) withBackup(ctx context.Context, name string, stderr io
 			fmt.Fprintln(stderr, "etcd-monitor: "+suspectDataWarning(name, record))
 		}
 
-		database, err := undelete.Open(ctx, file, "the backup "+ops.ShowKey(name))
+		database, err := undelete.Open(ctx, file, "the backup "+ops.FormatKey(name))
 		if err != nil {
 			return err
 		}

@@ -35,7 +35,7 @@ func (u *undeleteCommand) countMissing(
 
 	var compacted int
 	for _, key := range missing {
-		result.Missing = append(result.Missing, ops.ShowKey(key))
+		result.Missing = append(result.Missing, ops.FormatKey(key))
 		if unavailable[key] {
 			compacted++
 		}

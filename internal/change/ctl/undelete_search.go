@@ -34,7 +34,7 @@ func (u *undeleteCommand) findBackup(ctx context.Context, lacking undelete.Prepa
 	searched := names[:min(len(names), maxSearchedBackups)]
 	inHistory := false
 	for _, name := range searched {
-		fmt.Fprintln(stderr, "etcd-monitor: looking for the keys in "+ops.ShowKey(name))
+		fmt.Fprintln(stderr, "etcd-monitor: looking for the keys in "+ops.FormatKey(name))
 		var p undelete.Prepared
 		var end int64
 		err := u.withBackup(ctx, name, stderr, func(b *openBackup) (err error) {
@@ -58,7 +58,7 @@ func (u *undeleteCommand) findBackup(ctx context.Context, lacking undelete.Prepa
 			advice = append(advice, "A backup could not be searched: "+textfile.Visible(err.Error())+".")
 		case found == 0 && !deletion.IsZero(), found+len(p.Options) == 0:
 		case len(p.Refusals) > 0:
-			advice = append(advice, fmt.Sprintf("%s contains missing keys, but %s.", ops.ShowKey(name), p.Refusals[0]))
+			advice = append(advice, fmt.Sprintf("%s contains missing keys, but %s.", ops.FormatKey(name), p.Refusals[0]))
 		case p.Span.Last > end:
 			return append(advice, fmt.Sprintf("The newest backup that predates a deletion ends at revision %d: %s",
 				end, command))

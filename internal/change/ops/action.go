@@ -42,14 +42,14 @@ type clusterClient interface {
 	// attempts returns the remedy history, oldest first, and saveAttempts overwrites it.
 	attempts(context.Context) ([]Attempt, error)
 	saveAttempts(context.Context, []Attempt) error
-	// clients starts simulated clients that measure read latency until they are stopped.
-	clients(Facts) *clients
+	// startClients starts simulated clients that measure read latency until they are stopped.
+	startClients(Facts) *simulatedClients
 
 	defragment(context.Context, cluster.ID) error
 	moveLeader(ctx context.Context, from, to cluster.ID) error
 	compact(ctx context.Context, revision int64) error
 	disarm(context.Context, cluster.Alarm) error
-	raise(context.Context, cluster.Alarm) error
+	raiseAlarm(context.Context, cluster.Alarm) error
 	removeMember(context.Context, cluster.ID) error
 	addLearner(ctx context.Context, name string, peerURLs []string) (cluster.ID, error)
 	promote(context.Context, cluster.ID) error
@@ -77,10 +77,10 @@ type heldLock interface {
 type stepHandler struct {
 	// check returns an error if the step must not be done now.
 	check func(*Facts, *Step) error
-	// needless reports whether the step can be skipped because there is nothing left to do. If the field is
+	// skippable reports whether the step can be skipped because there is nothing left to do. If the field is
 	// nil, the step is never skipped.
-	needless func(*Facts, *Step) bool
-	do       func(context.Context, clusterClient, *Facts, *Step) error
+	skippable func(*Facts, *Step) bool
+	do        func(context.Context, clusterClient, *Facts, *Step) error
 	// unfinished reports whether do must be called again, after another check. If the field is nil, do is
 	// called once.
 	unfinished func(*Step) bool
@@ -91,48 +91,48 @@ type stepHandler struct {
 
 var stepHandlers = map[Action]stepHandler{
 	MoveLeader: {
-		check:    func(f *Facts, s *Step) error { return errors.Join(f.checkHours(s.hours), f.checkTransfer(s)) },
-		needless: func(f *Facts, s *Step) bool { return f.Leader.Leader != s.member || f.gainTooSmall(s) },
-		do:       transferLeadership,
+		check:     func(f *Facts, s *Step) error { return errors.Join(f.checkHours(s.hours), f.checkTransfer(s)) },
+		skippable: func(f *Facts, s *Step) bool { return f.Leader.Leader != s.member || f.gainTooSmall(s) },
+		do:        transferLeadership,
 		pending: func(f *Facts, s *Step) error {
 			return errorIf(f.Leader.Leader == s.member, s.Member+" is still the leader")
 		},
 	},
 	Defrag: {
 		check: func(f *Facts, s *Step) error {
-			return cmp.Or(f.checkHealthy(s), f.checkHours(s.hours), f.checkCanSpare(s.member, s.accepted))
+			return cmp.Or(f.checkHealthy(s), f.checkHours(s.hours), f.checkCanSpare(s.member, s.riskAccepted))
 		},
-		needless: (*Facts).gainTooSmall,
-		do:       defragment,
-		pending:  (*Facts).checkHealthy,
+		skippable: (*Facts).gainTooSmall,
+		do:        defragment,
+		pending:   (*Facts).checkHealthy,
 	},
 	Compact: {
-		check:   func(f *Facts, s *Step) error { return f.checkWatchers(s.accepted) },
+		check:   func(f *Facts, s *Step) error { return f.checkWatchers(s.riskAccepted) },
 		do:      func(ctx context.Context, c clusterClient, _ *Facts, s *Step) error { return c.compact(ctx, s.Revision) },
 		pending: checkCompactionDone,
 	},
 	Disarm: {
 		check: func(f *Facts, s *Step) error {
-			if s.earlier != nil {
-				return f.checkSpaceFreed(s.earlier)
+			if s.initialFacts != nil {
+				return f.checkSpaceFreed(s.initialFacts)
 			}
 			return f.checkSpace(s.repair)
 		},
-		needless: func(f *Facts, _ *Step) bool { return !f.NoSpace() },
-		do:       disarmAll,
-		pending:  func(f *Facts, _ *Step) error { return errorIf(f.NoSpace(), "the NOSPACE alarm is still active") },
+		skippable: func(f *Facts, _ *Step) bool { return !f.NoSpace() },
+		do:        disarmNoSpace,
+		pending:   func(f *Facts, _ *Step) error { return errorIf(f.NoSpace(), "the NOSPACE alarm is still active") },
 	},
 	DisarmCorrupt: {
-		check:    noCheck,
-		needless: func(f *Facts, _ *Step) bool { return !f.corrupt() },
-		do:       disarmCorrupt,
-		pending:  func(f *Facts, _ *Step) error { return errorIf(f.corrupt(), "the CORRUPT alarm is still active") },
+		check:     noCheck,
+		skippable: func(f *Facts, _ *Step) bool { return !f.corrupt() },
+		do:        disarmCorrupt,
+		pending:   func(f *Facts, _ *Step) error { return errorIf(f.corrupt(), "the CORRUPT alarm is still active") },
 	},
 	RemoveMember: {
 		check: func(f *Facts, s *Step) error {
 			return cmp.Or(f.checkDispensable(f.Member(s.member)), f.checkRemovable(s.member))
 		},
-		needless: func(f *Facts, s *Step) bool { m := f.Member(s.member); return m == nil || !m.Listed },
+		skippable: func(f *Facts, s *Step) bool { m := f.Member(s.member); return m == nil || !m.Listed },
 		do: func(ctx context.Context, c clusterClient, _ *Facts, s *Step) error {
 			return c.removeMember(ctx, s.member)
 		},
@@ -146,7 +146,7 @@ var stepHandlers = map[Action]stepHandler{
 		do: func(ctx context.Context, c clusterClient, f *Facts, s *Step) (err error) {
 			s.member, err = c.addLearner(ctx, s.Member, s.PeerURLs)
 			if errors.Is(err, rpctypes.ErrTooManyLearners) {
-				return errors.New(tooManyLearners(f.learners()))
+				return errors.New(tooManyLearners(f.describeLearners()))
 			}
 			s.ID = s.member.String()
 			if warning, ok := errors.AsType[warningError](err); ok {
@@ -178,7 +178,7 @@ var stepHandlers = map[Action]stepHandler{
 			}
 			return f.checkMovable(m)
 		},
-		needless: func(f *Facts, s *Step) bool { return f.hasPeerURLs(s.member, s.PeerURLs) },
+		skippable: func(f *Facts, s *Step) bool { return f.hasPeerURLs(s.member, s.PeerURLs) },
 		do: func(ctx context.Context, c clusterClient, _ *Facts, s *Step) error {
 			return c.updateMember(ctx, s.member, s.PeerURLs)
 		},
@@ -194,7 +194,7 @@ var stepHandlers = map[Action]stepHandler{
 		pending: func(f *Facts, s *Step) error { return f.checkStorageVersion(s.release) },
 	},
 	CreateKeys: {
-		check:      func(f *Facts, s *Step) error { return f.checkRoom(s.creation.space) },
+		check:      func(f *Facts, s *Step) error { return f.checkQuotaHeadroom(s.creation.space) },
 		do:         createKeys,
 		unfinished: func(s *Step) bool { return len(s.creation.waiting) > 0 },
 		pending:    noCheck,
@@ -230,7 +230,7 @@ func (f *Facts) gainTooSmall(s *Step) bool {
 	if m == nil || f.NoSpace() {
 		return false
 	}
-	d, known := databaseOf(m)
+	d, known := databaseSizesOf(m)
 	return known && d.gain() < s.minGain
 }
 
@@ -266,7 +266,7 @@ func promote(ctx context.Context, c clusterClient, f *Facts, s *Step) error {
 
 	err := c.promote(ctx, s.member)
 	if errors.Is(err, rpctypes.ErrMemberLearnerNotReady) {
-		return fmt.Errorf("%w: retry the promotion when %s is running and has caught up, or remove it with %s", err, s.Member, f.command("remove", s.ID))
+		return fmt.Errorf("%w: retry the promotion when %s is running and has caught up, or remove it with %s", err, s.Member, f.memberCommand("remove", s.ID))
 	}
 	return err
 }

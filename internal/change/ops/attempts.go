@@ -98,7 +98,7 @@ func readRecord(ctx context.Context, attempts func(context.Context) ([]Attempt, 
 	return r, err
 }
 
-var errBadRecord = errors.New("the stored remedy history is invalid; delete it with `etcd-monitor remedies reset`")
+var errBadHistory = errors.New("the stored remedy history is invalid; delete it with `etcd-monitor remedies reset`")
 
 // Forget deletes the remedy history, so that stopped policies can act again. It takes the lock, because a
 // running remedy would write the history back.
@@ -126,27 +126,27 @@ func (c *Cluster) attempts(ctx context.Context) ([]Attempt, error) {
 	if err != nil {
 		return nil, err
 	}
-	return newest(texts)
+	return newestHistory(texts)
 }
 
-// newest parses the stored copies of the remedy history and returns the most recent copy. Several copies
+// newestHistory parses the stored copies of the remedy history and returns the most recent copy. Several copies
 // exist if a process was killed while it was replacing the history.
-func newest(texts []string) (list []Attempt, err error) {
+func newestHistory(texts []string) (list []Attempt, err error) {
 	for _, text := range texts {
 		var one []Attempt
 		if json.Unmarshal([]byte(text), &one) != nil || len(one) == 0 {
-			return nil, errBadRecord
+			return nil, errBadHistory
 		}
-		if len(list) == 0 || later(one[len(one)-1], list[len(list)-1]) {
+		if len(list) == 0 || recordedAfter(one[len(one)-1], list[len(list)-1]) {
 			list = one
 		}
 	}
 	return list, nil
 }
 
-// later reports whether a was recorded after b. An attempt is recorded when it begins, when it ends, and once
+// recordedAfter reports whether a was recorded after b. An attempt is recorded when it begins, when it ends, and once
 // more if it is later found to have failed.
-func later(a, b Attempt) bool {
+func recordedAfter(a, b Attempt) bool {
 	return a.Begun.After(b.Begun) || a.Begun.Equal(b.Begun) && (b.Open() || a.Ended.After(b.Ended))
 }
 

@@ -7,7 +7,7 @@ import (
 )
 
 // A plan claims only what follows from the facts.
-func TestClaimsOfPlans(t *testing.T) {
+func TestPlansClaimOnlyWhatFactsSupport(t *testing.T) {
 	nested := func(f *Facts) {
 		f.Prefixes = []Prefix{{Prefix: "/jobs/a", Bytes: 151 << 20}, {Prefix: "/jobs/a/", Bytes: 150 << 20}}
 	}

@@ -9,12 +9,12 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// clientPause is the pause between two simulated client reads.
-const clientPause = 20 * time.Millisecond
+// clientReadInterval is the pause between two simulated client reads.
+const clientReadInterval = 20 * time.Millisecond
 
-// clients is a set of simulated clients that measure how long real clients have to wait during a step. There
+// simulatedClients is a set of simulated clients that measure how long real clients have to wait during a step. There
 // is one per member, and each makes one linearizable read at a time.
-type clients struct {
+type simulatedClients struct {
 	cancel context.CancelFunc
 	all    sync.WaitGroup
 
@@ -22,18 +22,18 @@ type clients struct {
 	waited []time.Duration // the longest read per member of ids; owned by its goroutine until stop
 }
 
-// newClients starts a simulated client for each member. read must perform a single read and return when the
+// newSimulatedClients starts a simulated client for each member. read must perform a single read and return when the
 // read completes or its context is cancelled.
-func newClients(ids []cluster.ID, read func(context.Context, cluster.ID)) *clients {
+func newSimulatedClients(ids []cluster.ID, read func(context.Context, cluster.ID)) *simulatedClients {
 	ctx, cancel := context.WithCancel(context.Background())
-	c := &clients{cancel: cancel, ids: ids, waited: make([]time.Duration, len(ids))}
+	c := &simulatedClients{cancel: cancel, ids: ids, waited: make([]time.Duration, len(ids))}
 	for i, id := range ids {
 		c.all.Go(func() {
 			for ctx.Err() == nil {
 				began := time.Now()
 				read(ctx, id)
 				c.waited[i] = max(c.waited[i], time.Since(began))
-				background.Sleep(ctx, clientPause)
+				background.Sleep(ctx, clientReadInterval)
 			}
 		})
 	}
@@ -42,7 +42,7 @@ func newClients(ids []cluster.ID, read func(context.Context, cluster.ID)) *clien
 
 // stop stops the clients. It returns the longest read through the member own and the longest read through any
 // other member, in seconds. Reads that were still in flight are included.
-func (c *clients) stop(own cluster.ID) (through, others float64) {
+func (c *simulatedClients) stop(own cluster.ID) (through, others float64) {
 	c.cancel()
 	c.all.Wait()
 	for i, d := range c.waited {

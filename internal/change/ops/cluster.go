@@ -27,13 +27,13 @@ import (
 const (
 	// callTimeout bounds a call that needs a quorum.
 	callTimeout = 7 * time.Second
-	// standstillTimeout bounds a defragmentation or compaction. It is long enough for hundreds of gigabytes.
+	// maintenanceTimeout bounds a defragmentation or compaction. It is long enough for hundreds of gigabytes.
 	// If the member dies during the call, keepalive pings detect the failure much sooner.
-	standstillTimeout = 2 * time.Hour
-	// findTimeout is how long to wait for the discovery of members that no configured endpoint reaches.
-	findTimeout = 5 * time.Second
-	// metricsAge is the maximum age of the members' own metrics.
-	metricsAge = 5 * time.Second
+	maintenanceTimeout = 2 * time.Hour
+	// discoveryTimeout is how long to wait for the discovery of members that no configured endpoint reaches.
+	discoveryTimeout = 5 * time.Second
+	// maxMetricsAge is the maximum age of the members' own metrics.
+	maxMetricsAge = 5 * time.Second
 )
 
 // Options specify which cluster to change, and on whose behalf.
@@ -54,13 +54,13 @@ type Cluster struct {
 	observer *observe.Observer
 	metrics  *membermetrics.Reader
 
-	mu         sync.Mutex // guards the fields below
-	conns      map[string]*etcd.Conn
-	last       Facts
-	kubernetes cluster.Opt[bool]
-	names      map[cluster.ID]string // see addedNames
-	stale      []cluster.ID          // see staleNames
-	compared   *Comparison           // the latest comparison; nil if there has been none
+	mu             sync.Mutex // guards the fields below
+	conns          map[string]*etcd.Conn
+	last           Facts
+	kubernetes     cluster.Opt[bool]
+	names          map[cluster.ID]string // see addedNames
+	undeletedNames []cluster.ID          // see deleteStaleNames
+	comparison     *Comparison           // the latest comparison; nil if there has been none
 }
 
 // Open returns a Cluster. It is not an error if the cluster cannot be reached.
@@ -99,7 +99,7 @@ func (c *Cluster) Close() {
 // Observe queries all members of the cluster. The first call also waits for members
 // that can only be found through the member list.
 func (c *Cluster) Observe(ctx context.Context) (Facts, error) {
-	end := time.Now().Add(findTimeout)
+	end := time.Now().Add(discoveryTimeout)
 	for {
 		f, err := c.observe(ctx)
 		unseen := slices.ContainsFunc(f.Members, func(m cluster.Member) bool { return m.Listed && m.Started && (m.Unreached || !m.Up.OK) })
@@ -123,7 +123,7 @@ func (c *Cluster) observe(ctx context.Context) (Facts, error) {
 	}
 
 	c.metrics.FollowMembers(c.opts.Cluster, c.observer)
-	c.metrics.Refresh(ctx, metricsAge, make(chan struct{}, 8))
+	c.metrics.Refresh(ctx, maxMetricsAge, make(chan struct{}, 8))
 	f := Facts{
 		Verdict: round.Verdict, Now: time.Now(), Digests: c.metrics.Digests(),
 		Quotas: c.metrics.Quotas(round.Verdict.Members, c.opts.Cluster.QuotaBytes),
@@ -136,7 +136,7 @@ func (c *Cluster) observe(ctx context.Context) (Facts, error) {
 	}
 
 	c.mu.Lock()
-	f.Data = c.compared
+	f.Data = c.comparison
 	c.last = f
 	usedByKubernetes := c.kubernetes
 	c.mu.Unlock()
@@ -158,7 +158,7 @@ func (c *Cluster) Plan(ctx context.Context, o Operation, f Facts, incomplete fun
 			incomplete(err)
 		}
 	}
-	if compares(o) {
+	if needsComparison(o) {
 		c.compare(ctx, &f)
 	}
 	return o.Plan(f)
@@ -301,13 +301,13 @@ func (c *Cluster) voters() []cluster.ID {
 	return append(healthy, others...)
 }
 
-// clients implements clusterClient.
-func (c *Cluster) clients(f Facts) *clients {
+// startClients implements clusterClient.
+func (c *Cluster) startClients(f Facts) *simulatedClients {
 	var ids []cluster.ID
 	for _, m := range f.healthyVoters() {
 		ids = append(ids, m.ID)
 	}
-	return newClients(ids, func(ctx context.Context, id cluster.ID) {
+	return newSimulatedClients(ids, func(ctx context.Context, id cluster.ID) {
 		if conn, err := c.conn(id); err == nil {
 			conn.ConfirmingRead(ctx)
 		}
@@ -315,7 +315,7 @@ func (c *Cluster) clients(f Facts) *clients {
 }
 
 func (c *Cluster) defragment(ctx context.Context, id cluster.ID) error {
-	return c.callMember(ctx, id, standstillTimeout, func(ctx context.Context, conn *etcd.Conn) error {
+	return c.callMember(ctx, id, maintenanceTimeout, func(ctx context.Context, conn *etcd.Conn) error {
 		_, err := conn.Maintenance.Defragment(ctx, &pb.DefragmentRequest{})
 		return err
 	})
@@ -335,7 +335,7 @@ func (c *Cluster) compact(ctx context.Context, revision int64) error {
 	if len(ids) == 0 {
 		return errors.New("no member of the cluster could be reached")
 	}
-	err := c.callMember(ctx, ids[0], standstillTimeout, func(ctx context.Context, conn *etcd.Conn) error {
+	err := c.callMember(ctx, ids[0], maintenanceTimeout, func(ctx context.Context, conn *etcd.Conn) error {
 		_, err := conn.KV.Compact(ctx, &pb.CompactionRequest{Revision: revision, Physical: true})
 		return err
 	})
@@ -349,7 +349,7 @@ func (c *Cluster) disarm(ctx context.Context, a cluster.Alarm) error {
 	return c.alarm(ctx, pb.AlarmRequest_DEACTIVATE, a)
 }
 
-func (c *Cluster) raise(ctx context.Context, a cluster.Alarm) error {
+func (c *Cluster) raiseAlarm(ctx context.Context, a cluster.Alarm) error {
 	return c.alarm(ctx, pb.AlarmRequest_ACTIVATE, a)
 }
 

@@ -10,9 +10,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// KeepRevisions is the number of revisions that a compaction keeps by default, so that briefly disconnected
+// DefaultKeepRevisions is the number of revisions that a compaction keeps by default, so that briefly disconnected
 // watchers can resume.
-const KeepRevisions = 1000
+const DefaultKeepRevisions = 1000
 
 // CompactHistory removes old revisions of the keys. Current values are not
 // affected.
@@ -21,8 +21,8 @@ type CompactHistory struct {
 	// UpTo is the highest revision to compact to, so this revision and all later ones are always kept. 0
 	// means no such limit.
 	UpTo int64
-	// Behind allows the compaction even if lagging watchers may lose events.
-	Behind bool
+	// IgnoreWatchers allows the compaction even if lagging watchers may lose events.
+	IgnoreWatchers bool
 }
 
 // Name implements Operation.
@@ -35,7 +35,7 @@ func (c CompactHistory) Plan(f Facts) Plan {
 		return p
 	}
 
-	if err := f.checkWatchers(c.Behind); err != nil {
+	if err := f.checkWatchers(c.IgnoreWatchers); err != nil {
 		p.refuse(err)
 		p.advise("A watcher that misses events gets an error and has to read its keys again. " +
 			"To accept that, add --ignore-watchers (over HTTP: ignore_watchers).")
@@ -49,16 +49,16 @@ func (c CompactHistory) Plan(f Facts) Plan {
 		return p
 	}
 
-	c.add(&p, &f)
-	if len(p.Steps) == 0 && f.compactable() < f.Revision() {
+	c.addStep(&p, &f)
+	if len(p.Steps) == 0 && f.compactableRevision() < f.Revision() {
 		p.refuse(errors.New("the members' revisions differ, so the members that are ahead cannot be compacted further"))
 	}
 	return p
 }
 
-// add adds the compaction step to the plan if there is anything to compact.
-func (c CompactHistory) add(p *Plan, f *Facts) {
-	now, before := f.compactable(), f.compacted()
+// addStep adds the compaction step to the plan if there is anything to compact.
+func (c CompactHistory) addStep(p *Plan, f *Facts) {
+	now, before := f.compactableRevision(), f.compactedRevision()
 	if now == 0 {
 		p.refuse(errors.New("no member reports the cluster's revision"))
 		return
@@ -86,7 +86,7 @@ func (c CompactHistory) add(p *Plan, f *Facts) {
 		text += fmt.Sprintf(", and keep the last %d", now-to)
 	}
 	s := p.step(Compact, nil, text)
-	s.Revision, s.accepted = to, c.Behind
+	s.Revision, s.riskAccepted = to, c.IgnoreWatchers
 }
 
 // Revision returns the highest revision of any member; 0 if unknown.
@@ -139,10 +139,10 @@ func checkCompactionDone(f *Facts, s *Step) error {
 			used += m.Status.DBInUse.Or(0) // A missing size only prolongs the wait.
 		}
 	}
-	if used < s.before || s.before == 0 {
+	if used < s.sizeBefore || s.sizeBefore == 0 {
 		s.stablePolls = 0
 	}
-	s.before = used
+	s.sizeBefore = used
 	s.stablePolls++
 
 	if s.stablePolls <= minStablePolls {

@@ -18,8 +18,8 @@ import (
 const (
 	// hashTimeout bounds the hashing of one member's data, which reads the whole database.
 	hashTimeout = 2 * time.Minute
-	// comparisons is the maximum number of attempts to compare the members when writes or compactions interfere.
-	comparisons = 3
+	// maxCompareAttempts is the maximum number of attempts to compare the members when writes or compactions interfere.
+	maxCompareAttempts = 3
 )
 
 // Comparison is the result of hashing the data of the voting members. Learners are not included, because they
@@ -30,9 +30,9 @@ type Comparison struct {
 	Alarm        bool                 // the CORRUPT alarm was already active when the comparison began
 }
 
-// compares reports whether an operation needs a [Comparison]. That is the case if the operation determines
+// needsComparison reports whether an operation needs a [Comparison]. That is the case if the operation determines
 // which copies of the data survive, or which copy is replicated to a new member.
-func compares(o Operation) bool {
+func needsComparison(o Operation) bool {
 	switch o.(type) {
 	case AddToCluster, Promote, RemoveFromCluster, Replace, RepairCorrupt:
 		return true
@@ -56,27 +56,27 @@ func (c *Cluster) compare(ctx context.Context, f *Facts) {
 	}
 
 	written := false
-	for range comparisons {
+	for range maxCompareAttempts {
 		f.Data = &Comparison{Fingerprints: map[cluster.ID]cluster.Fingerprint{}, Failed: map[cluster.ID]error{}, Alarm: f.corrupt()}
 		steady := c.fingerprints(ctx, f.Data, order, written && !f.corrupt())
 		if steady {
 			break
 		}
 
-		// Only errWritten indicates writes. Differing compaction revisions do not, because they persist
+		// Only errConcurrentWrite indicates writes. Differing compaction revisions do not, because they persist
 		// between members that have diverged.
 		for _, err := range f.Data.Failed {
-			written = written || errors.Is(err, errWritten)
+			written = written || errors.Is(err, errConcurrentWrite)
 		}
 	}
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.compared = f.Data
+	c.comparison = f.Data
 }
 
-// errWritten means that a member's revision changed between reading the revision and hashing the data.
-var errWritten = errors.New("the member received a write during the comparison")
+// errConcurrentWrite means that a member's revision changed between reading the revision and hashing the data.
+var errConcurrentWrite = errors.New("the member received a write during the comparison")
 
 // fingerprints hashes the members at the same point in their history and stores the results in d. It returns
 // false if a write or a compaction may have interfered. busy means that concurrent writes are expected.
@@ -115,7 +115,7 @@ func (c *Cluster) fingerprints(ctx context.Context, d *Comparison, order []clust
 
 		h, err := c.fingerprint(ctx, id, common)
 		if err == nil && common == 0 && h.Revision != revision {
-			err = errWritten
+			err = errConcurrentWrite
 		}
 		if err != nil && differs {
 			d.Fingerprints[id] = cluster.Fingerprint{Revision: revision}
@@ -123,7 +123,7 @@ func (c *Cluster) fingerprints(ctx context.Context, d *Comparison, order []clust
 		}
 		if err != nil {
 			d.Failed[id] = err
-			steady = steady && !errors.Is(err, errWritten) && !errors.Is(err, rpctypes.ErrCompacted)
+			steady = steady && !errors.Is(err, errConcurrentWrite) && !errors.Is(err, rpctypes.ErrCompacted)
 			continue
 		}
 		d.Fingerprints[id], compacted[h.Compacted] = h, true

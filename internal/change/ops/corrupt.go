@@ -37,11 +37,11 @@ func (f *Facts) fingerprints() map[cluster.ID]cluster.Fingerprint {
 	return fingerprints
 }
 
-// dataDiffer reports whether etcd or the comparison has found that members have different data.
-func (f *Facts) dataDiffer() bool { return f.corrupt() || len(f.groups()) > 1 }
+// dataDiffers reports whether etcd or the comparison has found that members have different data.
+func (f *Facts) dataDiffers() bool { return f.corrupt() || len(f.groupsByData()) > 1 }
 
-// groups returns the members that were compared, grouped by their data.
-func (f *Facts) groups() (groups [][]*cluster.Member) {
+// groupsByData returns the members that were compared, grouped by their data.
+func (f *Facts) groupsByData() (groups [][]*cluster.Member) {
 	var seen []cluster.Fingerprint
 	fingerprints := f.fingerprints()
 	for i := range f.Members {
@@ -58,8 +58,8 @@ func (f *Facts) groups() (groups [][]*cluster.Member) {
 	return groups
 }
 
-// enumerate formats the members' labels as a sorted list, such as "m1, m2 and m3". members must not be empty.
-func enumerate(members []*cluster.Member) string {
+// joinLabels formats the members' labels as a sorted list, such as "m1, m2 and m3". members must not be empty.
+func joinLabels(members []*cluster.Member) string {
 	var labels []string
 	for _, m := range members {
 		labels = append(labels, m.Label)
@@ -73,15 +73,15 @@ func enumerate(members []*cluster.Member) string {
 	return strings.Join(labels[:last], ", ") + " and " + labels[last]
 }
 
-// sides classifies the started members by whether their data is correct, wrong or unknown.
-type sides struct {
-	right, wrong []*cluster.Member
-	unknown      []*cluster.Member // learners, and voting members that could not be hashed
+// membersByData classifies the started members by whether their data is correct, wrong or unknown.
+type membersByData struct {
+	correct, wrong []*cluster.Member
+	unknown        []*cluster.Member // learners, and voting members that could not be hashed
 }
 
-// sides classifies the members by their data. It returns an error if the correct data cannot be determined.
-func (f *Facts) sides() (s sides, err error) {
-	reference, err := f.reference()
+// classifyByData classifies the members by their data. It returns an error if the correct data cannot be determined.
+func (f *Facts) classifyByData() (s membersByData, err error) {
+	reference, err := f.correctFingerprint()
 	if err != nil {
 		return s, err
 	}
@@ -94,7 +94,7 @@ func (f *Facts) sides() (s sides, err error) {
 		case !known:
 			s.unknown = append(s.unknown, m)
 		case h == reference:
-			s.right = append(s.right, m)
+			s.correct = append(s.correct, m)
 		default:
 			s.wrong = append(s.wrong, m)
 		}
@@ -102,12 +102,12 @@ func (f *Facts) sides() (s sides, err error) {
 	return s, nil
 }
 
-// reference returns the fingerprint of the correct data. This is the majority's fingerprint or, if there is
+// correctFingerprint returns the fingerprint of the correct data. This is the majority's fingerprint or, if there is
 // no majority, the fingerprint of the member named by --trust.
-func (f *Facts) reference() (cluster.Fingerprint, error) {
+func (f *Facts) correctFingerprint() (cluster.Fingerprint, error) {
 	if f.Data == nil || f.corrupt() && !f.Data.Alarm {
 		return cluster.Fingerprint{}, errors.New("the CORRUPT alarm was raised, and the members' data has not been compared since; run " +
-			f.quoted("repair corrupt") + " to compare it")
+			f.quotedCommand("repair corrupt") + " to compare it")
 	}
 
 	// A single member trivially agrees with itself, which does not disprove the alarm.
@@ -118,7 +118,7 @@ func (f *Facts) reference() (cluster.Fingerprint, error) {
 		return common, nil
 	}
 	if f.Trust == "" {
-		return common, f.noMajority()
+		return common, f.noMajorityError()
 	}
 
 	m, err := f.findMember(f.Trust)
@@ -128,7 +128,7 @@ func (f *Facts) reference() (cluster.Fingerprint, error) {
 	trusted, known := fingerprints[m.ID]
 	switch {
 	case !known:
-		return common, fmt.Errorf("--trust: %s; specify a voting member that is responding", f.uncompared(m))
+		return common, fmt.Errorf("--trust: %s; specify a voting member that is responding", f.describeUncompared(m))
 	case exists && trusted != common:
 		return common, fmt.Errorf("--trust: the data on %s does not match the data on a majority of the members. "+
 			"Omit the flag or, if the majority is wrong, restore the cluster from %[1]s: see %s",
@@ -137,17 +137,17 @@ func (f *Facts) reference() (cluster.Fingerprint, error) {
 	return trusted, nil
 }
 
-// noMajority returns the error for a comparison that found no majority. The error lists the different copies
+// noMajorityError returns the error for a comparison that found no majority. The error lists the different copies
 // of the data and explains how to choose one.
-func (f *Facts) noMajority() error {
+func (f *Facts) noMajorityError() error {
 	text := "found no majority of voting members with identical data"
 	if f.voters() == 1 {
 		text = "there is only one voting member, so its data cannot be compared"
 	}
-	if groups := f.groups(); len(groups) > 1 {
-		text += fmt.Sprintf(": there are %d different copies, one on %s", len(groups), enumerate(groups[0]))
+	if groups := f.groupsByData(); len(groups) > 1 {
+		text += fmt.Sprintf(": there are %d different copies, one on %s", len(groups), joinLabels(groups[0]))
 		for _, group := range groups[1:] {
-			text += ", one on " + enumerate(group)
+			text += ", one on " + joinLabels(group)
 		}
 	}
 
@@ -155,7 +155,7 @@ func (f *Facts) noMajority() error {
 	for i := range f.Members {
 		m := &f.Members[i]
 		if _, known := fingerprints[m.ID]; !known && m.Listed && m.Started && !m.Learner {
-			text, missing = text+"; "+f.uncompared(m), true
+			text, missing = text+"; "+f.describeUncompared(m), true
 		}
 	}
 	if missing {
@@ -163,11 +163,11 @@ func (f *Facts) noMajority() error {
 	} else {
 		text += ". Find"
 	}
-	return fmt.Errorf("%s out which member has the right data (see %s), then run %s", text, corruptRunbook, f.quoted("repair corrupt --trust=MEMBER"))
+	return fmt.Errorf("%s out which member has the right data (see %s), then run %s", text, corruptRunbook, f.quotedCommand("repair corrupt --trust=MEMBER"))
 }
 
-// uncompared returns a message that explains why a member has no fingerprint.
-func (f *Facts) uncompared(m *cluster.Member) string {
+// describeUncompared returns a message that explains why a member has no fingerprint.
+func (f *Facts) describeUncompared(m *cluster.Member) string {
 	why := cmp.Or(unhealthyReason(m), "it was not a healthy voting member at the time")
 	switch err := f.Data.Failed[m.ID]; {
 	case m.Learner:
@@ -180,42 +180,42 @@ func (f *Facts) uncompared(m *cluster.Member) string {
 	return "the data of " + m.Label + " could not be compared: " + why
 }
 
-// rightLeader classifies the members by their data, and returns an error unless the leader's data is known to
+// requireCorrectLeader classifies the members by their data, and returns an error unless the leader's data is known to
 // be correct. The leader matters because a new member copies its data.
-func (f *Facts) rightLeader() (sides, error) {
-	s, err := f.sides()
+func (f *Facts) requireCorrectLeader() (membersByData, error) {
+	s, err := f.classifyByData()
 	leader := f.Member(f.Leader.Leader)
-	if err != nil || slices.Contains(s.right, leader) {
+	if err != nil || slices.Contains(s.correct, leader) {
 		return s, err
 	}
 	if leader == nil {
 		return s, errNoLeader
 	}
 
-	why := s.against(leader)
+	why := s.describeMismatch(leader)
 	if !slices.Contains(s.wrong, leader) {
-		why = f.uncompared(leader)
+		why = f.describeUncompared(leader)
 	}
 	way := "stop it"
 	if endpoint := f.Endpoints[leader.ID]; endpoint != "" && unhealthyReason(leader) == "" {
 		// etcdctl sends the request only to the leader, and fails if any of its endpoints is down.
-		way = fmt.Sprintf("transfer leadership to %s with `%s move-leader %s`", s.right[0].Label, f.ctl(endpoint), s.right[0].ID)
+		way = fmt.Sprintf("transfer leadership to %s with `%s move-leader %s`", s.correct[0].Label, f.ctl(endpoint), s.correct[0].ID)
 	}
 	return s, fmt.Errorf("%s. That member is the leader, so a new member would copy its data: %s, then repeat the command", why, way)
 }
 
-func (s sides) against(m *cluster.Member) string {
-	return m.Label + " has different data from " + enumerate(s.right)
+func (s membersByData) describeMismatch(m *cluster.Member) string {
+	return m.Label + " has different data from " + joinLabels(s.correct)
 }
 
-// suspect returns an error about the first member whose data is not known to be correct, including how to fix
+// checkSuspectMembers returns an error about the first member whose data is not known to be correct, including how to fix
 // the problem. It returns nil if there is no such member.
-func (f *Facts) suspect(s sides) error {
+func (f *Facts) checkSuspectMembers(s membersByData) error {
 	switch {
 	case len(s.wrong) > 0 && f.checkRemovable(s.wrong[0].ID) == nil:
-		return fmt.Errorf("%s: replace it with %s", s.against(s.wrong[0]), f.replacement(s.wrong[0]))
+		return fmt.Errorf("%s: replace it with %s", s.describeMismatch(s.wrong[0]), f.replaceCommand(s.wrong[0]))
 	case len(s.wrong) > 0:
-		return fmt.Errorf("%s, but the quorum still needs that member. First, %s", s.against(s.wrong[0]), f.describeBlockingVoters())
+		return fmt.Errorf("%s, but the quorum still needs that member. First, %s", s.describeMismatch(s.wrong[0]), f.describeBlockingVoters())
 	case len(s.unknown) == 0:
 		return nil
 	}
@@ -223,65 +223,65 @@ func (f *Facts) suspect(s sides) error {
 	m := s.unknown[0]
 	switch {
 	case m.Learner:
-		return fmt.Errorf("%s. Remove it with %s, and add it again later", f.uncompared(m), f.command("remove", reference(m)))
+		return fmt.Errorf("%s. Remove it with %s, and add it again later", f.describeUncompared(m), f.memberCommand("remove", memberArg(m)))
 	case unhealthyReason(m) == "":
-		return fmt.Errorf("%s. Fix that error and repeat the command", f.uncompared(m))
+		return fmt.Errorf("%s. Fix that error and repeat the command", f.describeUncompared(m))
 	}
-	return fmt.Errorf("%s. Bring that member back and repeat the command, or replace it with %s", f.uncompared(m), f.replacement(m))
+	return fmt.Errorf("%s. Bring that member back and repeat the command, or replace it with %s", f.describeUncompared(m), f.replaceCommand(m))
 }
 
-// replacement returns the command that replaces a member with a new member of the same name and peer URLs.
-func (f *Facts) replacement(m *cluster.Member) string {
+// replaceCommand returns the command that replaces a member with a new member of the same name and peer URLs.
+func (f *Facts) replaceCommand(m *cluster.Member) string {
 	l := cluster.FindMember(f.List, m.ID)
-	return f.command("replace", reference(m), display.ShellQuote(cmp.Or(l.Name, m.Label)), peerURLsFlag(l.PeerURLs))
+	return f.memberCommand("replace", memberArg(m), display.ShellQuote(cmp.Or(l.Name, m.Label)), peerURLsFlag(l.PeerURLs))
 }
 
 // checkDispensable returns an error if the members' data differs and m's copy is not known to be safe to discard.
 func (f *Facts) checkDispensable(m *cluster.Member) error {
-	if !f.dataDiffer() || m.Learner || !m.Started {
+	if !f.dataDiffers() || m.Learner || !m.Started {
 		return nil // A learner or unstarted member is not part of any majority.
 	}
 
-	s, err := f.rightLeader()
-	if err != nil || !slices.Contains(s.right, m) {
+	s, err := f.requireCorrectLeader()
+	if err != nil || !slices.Contains(s.correct, m) {
 		return err
 	}
-	if err := f.suspect(s); err != nil {
+	if err := f.checkSuspectMembers(s); err != nil {
 		return fmt.Errorf("it has the right data, which the cluster still needs (a CORRUPT alarm can name a healthy member); %w", err)
 	}
 	if f.corrupt() {
-		return errors.New("all members have the same data, despite the CORRUPT alarm: disarm it with " + f.quoted("repair corrupt"))
+		return errors.New("all members have the same data, despite the CORRUPT alarm: disarm it with " + f.quotedCommand("repair corrupt"))
 	}
 	return nil
 }
 
 // checkLeaderData returns an error if a new member could get wrong data.
 func (f *Facts) checkLeaderData() error {
-	if !f.dataDiffer() {
+	if !f.dataDiffers() {
 		return nil
 	}
-	_, err := f.rightLeader()
+	_, err := f.requireCorrectLeader()
 	return err
 }
 
 // checkAllAgree returns an error unless every member's data is known to be correct. It ignores the member
 // gone, which an earlier step removes; 0 means no such member.
 func (f *Facts) checkAllAgree(gone cluster.ID) error {
-	s, err := f.rightLeader()
+	s, err := f.requireCorrectLeader()
 	if err != nil {
 		return err
 	}
 
 	removed := func(m *cluster.Member) bool { return m.ID == gone }
 	s.wrong, s.unknown = slices.DeleteFunc(s.wrong, removed), slices.DeleteFunc(s.unknown, removed)
-	return f.suspect(s)
+	return f.checkSuspectMembers(s)
 }
 
 // planCorruptAlarm adds the step that disarms the CORRUPT alarm, or advice on what remains to be done. If
 // there is no sign of differing data, it only warns about members that could not be compared. gone is a
 // member that an earlier step removes, or 0.
 func (f *Facts) planCorruptAlarm(p *Plan, gone cluster.ID) {
-	if !f.dataDiffer() {
+	if !f.dataDiffers() {
 		f.warnOfUncompared(p)
 		return
 	}
@@ -303,7 +303,7 @@ func (f *Facts) warnOfUncompared(p *Plan) {
 	}
 	for i := range f.Members {
 		if m := &f.Members[i]; f.Data != nil && f.Data.Failed[m.ID] != nil {
-			p.advise("Warning: " + f.uncompared(m) + ".")
+			p.advise("Warning: " + f.describeUncompared(m) + ".")
 		}
 	}
 }
@@ -322,7 +322,7 @@ func (r RepairCorrupt) Plan(f Facts) Plan {
 		return p
 	}
 
-	if f.dataDiffer() {
+	if f.dataDiffers() {
 		p.refuse(f.checkAllAgree(0))
 		if len(p.Refusals) == 0 {
 			f.planCorruptAlarm(&p, 0)
@@ -341,7 +341,7 @@ func (r RepairCorrupt) Plan(f Facts) Plan {
 		}
 		return p
 	case len(f.fingerprints()) > 1:
-		p.advise("The CORRUPT alarm is not active, and " + enumerate(f.groups()[0]) + " have the same data.")
+		p.advise("The CORRUPT alarm is not active, and " + joinLabels(f.groupsByData()[0]) + " have the same data.")
 	default:
 		p.advise("The CORRUPT alarm is not active, and there is no second voting member to compare with.")
 	}
@@ -363,9 +363,9 @@ func (f *Facts) checkAllCompared() error {
 		switch _, known := fingerprints[m.ID]; {
 		case known || !m.Listed || !m.Started:
 		case m.Learner:
-			missing = append(missing, f.uncompared(m)+". Repeat the command when it has been promoted or removed")
+			missing = append(missing, f.describeUncompared(m)+". Repeat the command when it has been promoted or removed")
 		case f.voters() > 1:
-			missing = append(missing, f.suspect(sides{unknown: []*cluster.Member{m}}).Error())
+			missing = append(missing, f.checkSuspectMembers(membersByData{unknown: []*cluster.Member{m}}).Error())
 		}
 	}
 	return errorIf(len(missing) > 0, strings.Join(missing, "; "))
@@ -395,7 +395,7 @@ func disarmCorrupt(ctx context.Context, c clusterClient, f *Facts, _ *Step) erro
 	if !slices.ContainsFunc(f.Members, old) {
 		return nil
 	}
-	for _, change := range []func(context.Context, cluster.Alarm) error{c.disarm, c.raise} {
+	for _, change := range []func(context.Context, cluster.Alarm) error{c.disarm, c.raiseAlarm} {
 		for _, a := range f.alarms(cluster.NoSpace) {
 			if err := change(ctx, a); err != nil {
 				return fmt.Errorf("re-raise the NOSPACE alarm: %w", err)

@@ -37,9 +37,9 @@ func unreached(id cluster.ID) change {
 	}
 }
 
-// TestCorruptPlans checks that the hashes decide which member is corrupt, although the alarm always names m2,
+// TestPlansUseHashesToFindCorruptMember checks that the hashes decide which member is corrupt, although the alarm always names m2,
 // and that every refusal explains what to do next.
-func TestCorruptPlans(t *testing.T) {
+func TestPlansUseHashesToFindCorruptMember(t *testing.T) {
 	again := func(name string) Replace {
 		return Replace{name, AddToCluster{Member: name, PeerURLs: []string{"http://" + name + ":2380"}}}
 	}
@@ -124,7 +124,7 @@ func TestCorruptPlans(t *testing.T) {
 }
 
 // A hash that cannot be read does not block the plan, but causes a warning rather than counting as a match.
-func TestUncomparedIsMentioned(t *testing.T) {
+func TestPlanWarnsAboutUncomparedMember(t *testing.T) {
 	f := healthy(3, hashed("aa-"))
 	f.Data.Failed = map[cluster.ID]error{3: errors.New("timeout")}
 	p := RemoveFromCluster{"m2"}.Plan(f)
@@ -133,8 +133,8 @@ func TestUncomparedIsMentioned(t *testing.T) {
 	}
 }
 
-// TestCorruptCluster compares real members, and locks them under the alarm.
-func TestCorruptCluster(t *testing.T) {
+// TestCompareAndLockOnCorruptCluster compares real members, and locks them under the alarm.
+func TestCompareAndLockOnCorruptCluster(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	ctx, c := t.Context(), etcdtest.New(t, etcdtest.Options{})
@@ -149,7 +149,7 @@ func TestCorruptCluster(t *testing.T) {
 			ours.compare(ctx, &f)
 			return len(f.healthyVoters()) == 3 && len(f.fingerprints()) == 3
 		})
-		if groups := f.groups(); len(groups) != want {
+		if groups := f.groupsByData(); len(groups) != want {
 			t.Errorf("%s, there are %d copies, want %d: %v", when, len(groups), want, f.fingerprints())
 		}
 	}

@@ -27,14 +27,14 @@ const (
 	// other clients are delayed less. A larger value is written in a dedicated transaction.
 	maxTxnBytes = 512 << 10
 
-	// A round of transactions ends after roundTime, or once its keys take up roundSpace bytes in the
+	// A round of transactions ends after maxRoundTime, or once its keys take up maxRoundBytes bytes in the
 	// database. The lock, the quota and the cluster's health are checked before each round.
-	roundTime  = 500 * time.Millisecond
-	roundSpace = 2 << 20
+	maxRoundTime  = 500 * time.Millisecond
+	maxRoundBytes = 2 << 20
 )
 
-// creation is the state of a step that creates keys.
-type creation struct {
+// keyCreation is the state of a step that creates keys.
+type keyCreation struct {
 	waiting      []NewKey
 	space        int64 // bytes that the waiting keys need; see spaceOf
 	withoutLease bool
@@ -42,7 +42,7 @@ type creation struct {
 	// maxKeys and maxBytes limit the size of a transaction. etcd does not report its own limits, so these are
 	// lowered whenever it rejects a transaction as too large.
 	maxKeys, maxBytes int
-	tooLarge          string // the first key that was too large even on its own
+	firstTooLarge     string // the first key that was too large even on its own
 }
 
 // keyValue is a key with its value in memory.
@@ -58,17 +58,17 @@ func requestSize(keySize, valueSize int) int { return 3*keySize + valueSize + 64
 // createKeys runs one round of a CreateKeys step. A round either waits for part of the pause or writes transactions.
 func createKeys(ctx context.Context, c clusterClient, f *Facts, s *Step) error {
 	if s.creation.pause > 0 {
-		background.Sleep(ctx, min(s.creation.pause, roundTime))
-		s.creation.pause -= roundTime
+		background.Sleep(ctx, min(s.creation.pause, maxRoundTime))
+		s.creation.pause -= maxRoundTime
 		return ctx.Err()
 	}
 
 	// Copy the counts, because other goroutines may be reading earlier results that point to them.
 	counts := *s.Keys
 	s.Keys = &counts
-	w := keyWriter{client: c, creation: &s.creation, counts: &counts, compare: f.quoted("endpoint hashkv --cluster")}
+	w := keyWriter{client: c, keyCreation: &s.creation, counts: &counts, compareCommand: f.quotedCommand("endpoint hashkv --cluster")}
 
-	end, floor := time.Now().Add(roundTime), w.space-roundSpace
+	end, floor := time.Now().Add(maxRoundTime), w.space-maxRoundBytes
 	for len(w.waiting) > 0 && w.space > floor && time.Now().Before(end) {
 		batch, err := w.nextBatch()
 		if err != nil {
@@ -81,18 +81,18 @@ func createKeys(ctx context.Context, c clusterClient, f *Facts, s *Step) error {
 
 	if len(w.waiting) == 0 && counts.TooLarge > 0 {
 		return fmt.Errorf("etcd rejected %s as too large (for example %s): raise etcd's %s",
-			display.Count(counts.TooLarge, "key"), ShowKey(w.tooLarge), f.style().Mention("max-request-bytes", ""))
+			display.Count(counts.TooLarge, "key"), FormatKey(w.firstTooLarge), f.style().Mention("max-request-bytes", ""))
 	}
 	return nil
 }
 
 // keyWriter writes the keys of a step.
 type keyWriter struct {
-	*creation
+	*keyCreation
 
-	client  clusterClient
-	counts  *KeyCounts
-	compare string // the command that compares the members
+	client         clusterClient
+	counts         *KeyCounts
+	compareCommand string // the command that compares the members
 }
 
 // nextBatch dequeues the keys for the next transaction and loads their values.
@@ -106,7 +106,7 @@ func (w *keyWriter) nextBatch() ([]keyValue, error) {
 		}
 		value, err := k.Value()
 		if err != nil {
-			return nil, fmt.Errorf("%s: %w", ShowKey(k.Key), err)
+			return nil, fmt.Errorf("%s: %w", FormatKey(k.Key), err)
 		}
 		batch = append(batch, keyValue{key: []byte(k.Key), value: value, lease: k.Lease})
 	}
@@ -121,7 +121,7 @@ func (w *keyWriter) write(ctx context.Context, batch []keyValue) error {
 	for len(batch) > 0 {
 		revision, existing, err := w.client.create(ctx, batch)
 		if err != nil {
-			return w.rejected(ctx, batch, err)
+			return w.handleRejection(ctx, batch, err)
 		}
 		if len(existing) == 0 {
 			w.counts.Created += len(batch)
@@ -134,9 +134,9 @@ func (w *keyWriter) write(ctx context.Context, batch []keyValue) error {
 	return nil
 }
 
-// rejected handles a failed transaction. If the cause is its size or a missing lease, the two halves of the
+// handleRejection handles a failed transaction. If the cause is its size or a missing lease, the two halves of the
 // batch are retried separately, so that one bad key does not block the others.
-func (w *keyWriter) rejected(ctx context.Context, batch []keyValue, err error) error {
+func (w *keyWriter) handleRejection(ctx context.Context, batch []keyValue, err error) error {
 	leaseGone := errors.Is(err, rpctypes.ErrLeaseNotFound)
 	switch {
 	case len(batch) == 1 && leaseGone && w.withoutLease && batch[0].lease != 0:
@@ -147,7 +147,7 @@ func (w *keyWriter) rejected(ctx context.Context, batch []keyValue, err error) e
 		return nil
 	case len(batch) == 1 && isTooLarge(err):
 		if w.counts.TooLarge == 0 {
-			w.tooLarge = string(batch[0].key)
+			w.firstTooLarge = string(batch[0].key)
 		}
 		w.counts.TooLarge++
 		return nil
@@ -194,7 +194,7 @@ func (w *keyWriter) verify(ctx context.Context, batch []keyValue, revision int64
 			continue // Another client has changed it since.
 		case len(stored) == 0, stored[0].ModRevision != revision, !bytes.Equal(stored[0].Value, kv.value), stored[0].Lease != kv.lease:
 			return fmt.Errorf("%s was written at revision %d, but reading it back returned a different result: compare the members with %s",
-				ShowKey(string(kv.key)), revision, w.compare)
+				FormatKey(string(kv.key)), revision, w.compareCommand)
 		}
 		w.counts.Verified++
 	}

@@ -52,7 +52,7 @@ func (d Defragment) Plan(f Facts) Plan {
 		p.advise("Wait for the allowed hours, or override them with --hours=''.")
 	}
 
-	needsOutage := d.addAll(&p, &f)
+	needsOutage := d.addSteps(&p, &f)
 	if needsOutage {
 		p.advise("Choose a quiet time, and accept the outage with --allow-outage (over HTTP: allow_outage).")
 	}
@@ -62,7 +62,7 @@ func (d Defragment) Plan(f Facts) Plan {
 
 	for _, db := range f.survey().Databases {
 		skipped := func(l LeftOut) bool { return l.Member == db.Label }
-		sizes, known := databaseOf(db.Member)
+		sizes, known := databaseSizesOf(db.Member)
 		if db.Learner && slices.ContainsFunc(p.LeftOut, skipped) && (db.Full() || known && sizes.gain() >= d.MinGain) {
 			p.advise(space.ShrinkLearner(db, f.Connection.SiteOf()).String())
 		}
@@ -75,16 +75,16 @@ func (d Defragment) Plan(f Facts) Plan {
 func (f *Facts) refuseUnmeasured(p *Plan) {
 	for _, l := range p.LeftOut {
 		m := &f.Members[slices.IndexFunc(f.Members, func(m cluster.Member) bool { return m.Label == l.Member })]
-		_, sized := databaseOf(m)
+		_, sized := databaseSizesOf(m)
 		if !m.Learner && m.Started && (unhealthyReason(m) != "" || !sized || l.Why == unknownQuota) {
 			p.refuse(fmt.Errorf("it is unknown whether %s needs to be defragmented, because %s", m.Label, l.Why))
 		}
 	}
 }
 
-// addAll adds the steps for the selected members, or refuses the plan. It reports whether accepting an outage
+// addSteps adds the steps for the selected members, or refuses the plan. It reports whether accepting an outage
 // would have avoided the refusal.
-func (d Defragment) addAll(p *Plan, f *Facts) (needsOutage bool) {
+func (d Defragment) addSteps(p *Plan, f *Facts) (needsOutage bool) {
 	members, err := f.selectMembers(d.Members)
 	if err != nil {
 		p.refuse(err)
@@ -106,7 +106,7 @@ func (d Defragment) addAll(p *Plan, f *Facts) (needsOutage bool) {
 			p.Advice = append(p.Advice, f.failedVoterAdvice()...)
 			return f.checkCanSpare(m.ID, true) == nil
 		}
-		d.add(p, f, m)
+		d.addMemberSteps(p, f, m)
 	}
 
 	long := func(s Step) bool { return s.Standstill != nil && *s.Standstill >= livenessThreshold }
@@ -127,7 +127,7 @@ func (f *Facts) failedVoterAdvice() (advice []string) {
 		failed := !m.Started || cluster.IsFalse(m.Up) && !m.Unreached
 		if !m.Learner && failed && f.checkRemovable(m.ID) == nil {
 			advice = append(advice, fmt.Sprintf("Start %s, and repeat this command. If it is lost for good, remove it first: %s.",
-				m.Label, f.quoted("member remove", display.ShellQuote(reference(m)))))
+				m.Label, f.quotedCommand("member remove", display.ShellQuote(memberArg(m)))))
 		}
 	}
 	return advice
@@ -158,11 +158,11 @@ func (f *Facts) checkHours(hours config.Hours) error {
 	return fmt.Errorf("the current time, %s, is outside the allowed hours %s", f.Now.Format("15:04"), hours)
 }
 
-// add adds the steps for one member.
-func (d Defragment) add(p *Plan, f *Facts, m *cluster.Member) {
-	db, _ := databaseOf(m) // Members with unknown sizes have already been skipped.
+// addMemberSteps adds the steps for one member.
+func (d Defragment) addMemberSteps(p *Plan, f *Facts, m *cluster.Member) {
+	db, _ := databaseSizesOf(m) // Members with unknown sizes have already been skipped.
 	gain := db.gain()
-	standstill, basis := f.standstill(m.ID, db)
+	standstill, basis := f.estimateDowntime(m.ID, db)
 
 	if m.ID == f.Leader.Leader && f.voters() > 1 && standstill >= transferThreshold {
 		if transferee := f.bestTransferee(m.ID); transferee != nil {
@@ -173,7 +173,7 @@ func (d Defragment) add(p *Plan, f *Facts, m *cluster.Member) {
 
 	s := p.step(Defrag, m, fmt.Sprintf("%s frees at least %s of %s, and does not respond for about %s (%s)",
 		m.Label, display.Bytes(float64(gain)), display.Bytes(float64(db.size)), display.Seconds(standstill), basis))
-	s.Gain, s.Standstill, s.accepted = &gain, &standstill, d.Outage
+	s.Gain, s.Standstill, s.riskAccepted = &gain, &standstill, d.Outage
 	s.hours, s.minGain = d.Hours, d.MinGain
 }
 
@@ -188,7 +188,7 @@ func (d Defragment) skipReason(f *Facts, m *cluster.Member) string {
 		return "learners cannot be defragmented"
 	}
 
-	db, sized := databaseOf(m)
+	db, sized := databaseSizesOf(m)
 	if !sized {
 		return "it does not report its database size"
 	}
@@ -211,25 +211,25 @@ func (d Defragment) skipReason(f *Facts, m *cluster.Member) string {
 	return ""
 }
 
-// database holds the allocated and in-use sizes of a member's database, in bytes.
-type database struct{ size, used int64 }
+// databaseSizes holds the allocated and in-use sizes of a member's database, in bytes.
+type databaseSizes struct{ size, used int64 }
 
-// databaseOf returns a member's database sizes and reports whether both are known.
-func databaseOf(m *cluster.Member) (database, bool) {
+// databaseSizesOf returns a member's database sizes and reports whether both are known.
+func databaseSizesOf(m *cluster.Member) (databaseSizes, bool) {
 	if m.Status == nil {
-		return database{}, false
+		return databaseSizes{}, false
 	}
 	size, sizeKnown := m.Status.DBSize.Get()
 	used, usedKnown := m.Status.DBInUse.Get()
-	return database{size, used}, sizeKnown && usedKnown
+	return databaseSizes{size, used}, sizeKnown && usedKnown
 }
 
 // gain returns the minimum number of bytes that a defragmentation would free.
-func (d database) gain() int64 { return max(d.size-d.used, 0) }
+func (d databaseSizes) gain() int64 { return max(d.size-d.used, 0) }
 
-// standstill estimates for how many seconds a member will be unresponsive while it is being defragmented. It
+// estimateDowntime estimates for how many seconds a member will be unresponsive while it is being defragmented. It
 // also returns a phrase that gives the basis of the estimate.
-func (f *Facts) standstill(id cluster.ID, db database) (seconds float64, basis string) {
+func (f *Facts) estimateDowntime(id cluster.ID, db databaseSizes) (seconds float64, basis string) {
 	bySize := math.Max(float64(db.used)/defragmentRate, 0.1)
 	earlier := f.Digests[id].HistogramIncrease(cluster.Digest{}, cluster.DigestDefrag)
 	// Ignore the earlier runs if their mean is far below the size-based estimate, because the member must

@@ -12,13 +12,13 @@ import (
 // compaction at the highest revision has no effect on the other members, which treat it as a future revision
 // and keep their history.
 
-// revisionRounds is the maximum number of extra observations used to detect diverged revisions. A single
+// maxRevisionRechecks is the maximum number of extra observations used to detect diverged revisions. A single
 // observation cannot distinguish divergence from lag.
-const revisionRounds = 3
+const maxRevisionRechecks = 3
 
 // confirmRevisions observes again while the revisions of the voters differ for an unknown reason.
 func (c *Cluster) confirmRevisions(ctx context.Context, f Facts) (_ Facts, err error) {
-	for range revisionRounds {
+	for range maxRevisionRechecks {
 		if err != nil || f.divergence() != "" || f.lowestRevision() == f.Revision() {
 			break
 		}
@@ -47,11 +47,11 @@ func (f *Facts) checkSameRevisions() error {
 		return nil
 	}
 	return errors.New("the members' revisions have diverged, and neither waiting nor restarting will fix that. " + found + ". " +
-		f.quoted("repair corrupt") + " shows which member to replace, and how")
+		f.quotedCommand("repair corrupt") + " shows which member to replace, and how")
 }
 
-// compactable returns the highest revision that every healthy voter can compact to, or 0 if it is unknown.
-func (f *Facts) compactable() int64 {
+// compactableRevision returns the highest revision that every healthy voter can compact to, or 0 if it is unknown.
+func (f *Facts) compactableRevision() int64 {
 	if f.divergence() == "" {
 		return f.Revision() // Members with a lower revision are only lagging.
 	}
@@ -69,9 +69,9 @@ func (f *Facts) lowestRevision() int64 {
 	return revision
 }
 
-// compacted returns the revision up to which all healthy voters have compacted, or 0 if it is unknown. Using
+// compactedRevision returns the revision up to which all healthy voters have compacted, or 0 if it is unknown. Using
 // the lowest value is safe, because repeating a compaction is harmless on members that have already done it.
-func (f *Facts) compacted() int64 {
+func (f *Facts) compactedRevision() int64 {
 	var lowest cluster.Opt[float64]
 	for _, m := range f.healthyVoters() {
 		at := f.Digests[m.ID].Value(cluster.DigestCompactRevision).Or(0)

@@ -16,7 +16,7 @@ import (
 
 // A compaction at the revision of a member that is ahead misses the others. Every operation gets a
 // new connection, as a command does, so it has to find the difference in its first round.
-func TestDivergedRevisions(t *testing.T) {
+func TestOperationsHandleDivergedRevisions(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	ctx, c := t.Context(), etcdtest.New(t, etcdtest.Options{LogLevel: "error"})
@@ -43,7 +43,7 @@ func TestDivergedRevisions(t *testing.T) {
 	}
 
 	etcdtest.OK(t, c.RaiseAlarm(ctx, pb.AlarmType_NOSPACE, 0)) // The lock then writes no key.
-	ours, o := open(t, c, "alice"), CompactHistory{Behind: true}
+	ours, o := open(t, c, "alice"), CompactHistory{IgnoreWatchers: true}
 	done(t, ours, o, compared(t, ours, o))
 	if _, err := c.Client(t, c.Endpoints()[1]).Get(ctx, "key", clientv3.WithRev(got.Header.Revision-11)); err == nil {
 		t.Error("the members with the lower revision still have their history")
@@ -58,7 +58,7 @@ func compactedAt(id cluster.ID, revision float64) change {
 }
 
 // A plan without steps or refusals says that there is nothing to do, and its command succeeds.
-func TestUncheckedIsNotNothingToDo(t *testing.T) {
+func TestPlanIsNotEmptyWhenStateIsUnknown(t *testing.T) {
 	failed := func(f *Facts) { f.Data.Failed = map[cluster.ID]error{3: errors.New("timeout")} }
 	unsized := func(f *Facts) { f.Member(3).Status.DBInUse = cluster.Opt[int64]{} }
 	third, byQuota := Defragment{Members: []string{"m3"}}, Defragment{}
@@ -77,7 +77,7 @@ func TestUncheckedIsNotNothingToDo(t *testing.T) {
 		{"its size is unknown", third, healthy(3, unsized), "refused: it is unknown whether m3"},
 		{"its quota is unknown", byQuota, healthy(3, func(f *Facts) { delete(f.Quotas, 3) }), "refused: it is unknown whether m3"},
 		{"a member has missed a compaction", CompactHistory{}, healthy(3, compactedAt(1, 50_000)), "compact"},
-		{"its last one is unknown", CompactHistory{Keep: 49_500, Behind: true}, healthy(3, func(f *Facts) { delete(f.Digests, 3) }), "compact"},
+		{"its last one is unknown", CompactHistory{Keep: 49_500, IgnoreWatchers: true}, healthy(3, func(f *Facts) { delete(f.Digests, 3) }), "compact"},
 		{"the leader is not listed", HandOver{"m2"}, healthy(3, func(f *Facts) { f.Leader.Leader = 9 }), "refused: the leader is unknown"},
 	} {
 		if got := in(c.do.Plan(c.facts)); !strings.HasPrefix(got, c.want) {
@@ -87,7 +87,7 @@ func TestUncheckedIsNotNothingToDo(t *testing.T) {
 }
 
 // Waiting does not shrink a healthy member that stores more than the others.
-func TestMoreDataIsNoReasonToWait(t *testing.T) {
+func TestCheckSpaceSuggestsComparingLargerMember(t *testing.T) {
 	f := healthy(3, sized(8, 8, 1), sized(399, 399, 2, 3))
 	if got := f.checkSpace(RepairNoSpace{}).Error(); strings.Contains(got, "Wait") || !strings.Contains(got, "`ctl repair corrupt`") {
 		t.Error(got)

@@ -36,11 +36,11 @@ func (o AllowDowngrade) Plan(f Facts) Plan {
 		return p
 	}
 
-	if f.downgrade() != to {
+	if f.downgradeTarget() != to {
 		p.step(EnableDowngrade, nil, fmt.Sprintf("switch the cluster to etcd %s and convert the members' data, "+
 			"so that they can be restarted with that version",
 			minor(to))).release = to
-		p.advise("Before you restart a member, take a backup with " + f.quoted("snapshot save FILE") +
+		p.advise("Before you restart a member, take a backup with " + f.quotedCommand("snapshot save FILE") +
 			", and remove the flags that the older version lacks: " + check.DowngradeGuide)
 	} else if err := f.checkStorageVersion(to); err != nil {
 		p.refuse(fmt.Errorf("the downgrade is enabled, but do not restart another member now: %w", err))
@@ -50,7 +50,7 @@ func (o AllowDowngrade) Plan(f Facts) Plan {
 	p.advise(fmt.Sprintf("Restart one member at a time with the latest etcd %s, while all others are healthy. "+
 		"The downgrade completes automatically after the last restart.",
 		minor(to)))
-	p.advise("Until then, no newer member can join. To cancel the downgrade: " + f.quoted("downgrade cancel") + ".")
+	p.advise("Until then, no newer member can join. To cancel the downgrade: " + f.quotedCommand("downgrade cancel") + ".")
 	return p
 }
 
@@ -66,9 +66,9 @@ func (o AllowDowngrade) release() (cluster.Release, bool) {
 // minor returns the minor version of a release, such as "3.5".
 func minor(r cluster.Release) string { return fmt.Sprintf("%d.%d", r[0], r[1]) }
 
-// downgrade returns the target minor version of the enabled downgrade, or 0.0.0 if no downgrade is enabled.
+// downgradeTarget returns the target minor version of the enabled downgrade, or 0.0.0 if no downgrade is enabled.
 // Members older than 3.6 do not report a downgrade.
-func (f *Facts) downgrade() (to cluster.Release) {
+func (f *Facts) downgradeTarget() (to cluster.Release) {
 	for i := range f.Members {
 		if st := f.Members[i].Status; st != nil && cluster.IsTrue(st.DowngradeEnabled) {
 			to, _ = cluster.ParseRelease(st.DowngradeTarget)
@@ -80,17 +80,17 @@ func (f *Facts) downgrade() (to cluster.Release) {
 // checkDowngrade returns an error if the cluster must not be downgraded to that minor version.
 // etcd itself checks only the version, and whether another downgrade is enabled.
 func (f *Facts) checkDowngrade(to cluster.Release) error {
-	if open := f.downgrade(); open == to {
+	if open := f.downgradeTarget(); open == to {
 		return nil
 	} else if open != (cluster.Release{}) {
 		return fmt.Errorf("a downgrade to etcd %s is enabled: complete it, or cancel it with %s",
-			minor(open), f.quoted("downgrade cancel"))
+			minor(open), f.quotedCommand("downgrade cancel"))
 	}
 
-	if list := f.learners(); len(list) > 0 {
+	if list := f.describeLearners(); len(list) > 0 {
 		return errors.New("cannot downgrade while there is a learner: " + strings.Join(list, "; "))
 	}
-	if list := f.Troubles(); len(list) > 0 {
+	if list := f.MemberProblems(); len(list) > 0 {
 		return errors.New("not every member is healthy: " + strings.Join(list, "; "))
 	}
 

@@ -31,7 +31,7 @@ func stored(version string) change {
 	return func(f *Facts) { f.Members[0].Status.StorageVersion = version }
 }
 
-func TestAllowDowngrade(t *testing.T) {
+func TestAllowDowngradePlan(t *testing.T) {
 	for _, c := range []struct {
 		name, to string
 		facts    Facts
@@ -71,9 +71,9 @@ func TestAllowDowngrade(t *testing.T) {
 	}
 }
 
-// TestDowngrade: as soon as the operation is done, members start with the older version. When
+// TestDowngradeLetsMembersRunOlderVersion: as soon as the operation is done, members start with the older version. When
 // all of them run it, the operation is refused.
-func TestDowngrade(t *testing.T) {
+func TestDowngradeLetsMembersRunOlderVersion(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	c := etcdtest.New(t, etcdtest.Options{Members: 2, Binary: etcdtest.Binary(t, "3.6")})

@@ -83,9 +83,9 @@ func unhealthyReason(m *cluster.Member) string {
 	return ""
 }
 
-// Troubles returns a "label: reason" entry for each member that the cluster cannot rely on, including
+// MemberProblems returns a "label: reason" entry for each member that the cluster cannot rely on, including
 // learners that are still catching up.
-func (f *Facts) Troubles() (list []string) {
+func (f *Facts) MemberProblems() (list []string) {
 	for _, m := range f.Members {
 		why := unhealthyReason(&m)
 		if why == "" && m.Learner {
@@ -134,10 +134,10 @@ func (f *Facts) checkChangeable() error {
 	return err
 }
 
-// checkFitFor returns an error if the state of the cluster rules out the operation. The CORRUPT alarm does
+// checkStateAllows returns an error if the state of the cluster rules out the operation. The CORRUPT alarm does
 // not rule out membership changes, because they are how a corrupt member is repaired.
-func (f *Facts) checkFitFor(o Operation) error {
-	if _, update := o.(UpdatePeerURLs); update || compares(o) {
+func (f *Facts) checkStateAllows(o Operation) error {
+	if _, update := o.(UpdatePeerURLs); update || needsComparison(o) {
 		return f.checkOperable()
 	}
 	return f.checkChangeable()
@@ -149,7 +149,7 @@ var errNoLeader = errors.New("the leader is unknown: repeat the command when the
 func (f *Facts) checkOperable() error {
 	switch {
 	case !f.Up:
-		return f.refusedFor(check.Unreachable, f.AfterFailures("no member is responding"))
+		return f.refusedFor(check.Unreachable, f.PrependFailures("no member is responding"))
 	case cluster.IsTrue(f.SplitBrain.ClusterID):
 		return f.refusedFor(check.ClusterIDMismatch, "the endpoints belong to different clusters: specify the endpoints of one cluster only")
 	case cluster.IsTrue(f.SplitBrain.Leaders):
@@ -157,7 +157,7 @@ func (f *Facts) checkOperable() error {
 	case cluster.IsFalse(f.HasQuorum):
 		return f.refusedFor(check.QuorumLost, "the cluster has lost its quorum")
 	case !f.HasQuorum.OK:
-		return f.refusedFor(check.QuorumUnknown, f.AfterFailures(fmt.Sprintf("it is unknown whether the cluster has a quorum (%s)", f.QuorumUnknown)))
+		return f.refusedFor(check.QuorumUnknown, f.PrependFailures(fmt.Sprintf("it is unknown whether the cluster has a quorum (%s)", f.QuorumUnknown)))
 	case !f.Voters.OK || !f.QuorumSize.OK || !cluster.IsFalse(f.MembershipStale):
 		return errors.New("cannot confirm the member list: specify the endpoint of a voting member and a user with permission to list members")
 	case f.Leader.Leader == 0:
@@ -180,9 +180,9 @@ func (f *Facts) CannotConnect() bool {
 	return !f.Up || !f.HasQuorum.OK && rejected
 }
 
-// AfterFailures prefixes the message consequence with the connection and login failures. The failures come
+// PrependFailures prefixes the message consequence with the connection and login failures. The failures come
 // first because they are what the user has to fix.
-func (f *Facts) AfterFailures(consequence string) string {
+func (f *Facts) PrependFailures(consequence string) string {
 	return strings.Join(append(cluster.DescribeFailures(&f.Verdict), consequence), "; ")
 }
 

@@ -12,16 +12,16 @@ import (
 type haltedError struct {
 	error
 
-	where string
+	progress string
 }
 
-func (e haltedError) Error() string { return e.error.Error() + ". " + e.where }
+func (e haltedError) Error() string { return e.error.Error() + ". " + e.progress }
 
 func (e haltedError) Unwrap() error { return e.error }
 
-// halted annotates err with how far a membership change got. For other operations, or if no step was started,
+// wrapWithProgress annotates err with how far a membership change got. For other operations, or if no step was started,
 // it returns err unchanged.
-func (r *runner) halted(ctx context.Context, p Plan, err error) error {
+func (r *runner) wrapWithProgress(ctx context.Context, p Plan, err error) error {
 	if !p.Membership() || len(r.result.Steps) == 0 {
 		return err // nothing was changed
 	}
@@ -29,14 +29,14 @@ func (r *runner) halted(ctx context.Context, p Plan, err error) error {
 	defer cancel()
 	f, observeErr := r.client.observe(ctx)
 	if observeErr != nil || f.checkOperable() != nil {
-		return haltedError{err, "The cluster's current membership is uncertain: check " + f.quoted("member list") + " before you continue"}
+		return haltedError{err, "The cluster's current membership is uncertain: check " + f.quotedCommand("member list") + " before you continue"}
 	}
-	return haltedError{err, f.remainder(p.Steps)}
+	return haltedError{err, f.describeProgress(p.Steps)}
 }
 
-// remainder describes which steps are complete according to the member list, and gives the commands for the
+// describeProgress describes which steps are complete according to the member list, and gives the commands for the
 // remaining steps.
-func (f *Facts) remainder(steps []Step) string {
+func (f *Facts) describeProgress(steps []Step) string {
 	var done, next []string
 	var old cluster.ID        // the removed member, whose URLs the new member may reuse
 	var added *cluster.Member // the new member, if it is in the member list
@@ -53,12 +53,12 @@ func (f *Facts) remainder(steps []Step) string {
 		switch s.Action {
 		case RemoveMember:
 			old = s.member
-			add(cluster.FindMember(f.List, s.member).ID == 0, s.Member+" was removed", f.command("remove", s.Member))
+			add(cluster.FindMember(f.List, s.member).ID == 0, s.Member+" was removed", f.memberCommand("remove", s.Member))
 		case DisarmCorrupt:
-			add(!f.corrupt(), "the CORRUPT alarm was disarmed", f.quoted("repair corrupt"))
+			add(!f.corrupt(), "the CORRUPT alarm was disarmed", f.quotedCommand("repair corrupt"))
 		case AddLearner:
-			added = f.withPeerURLs(s.PeerURLs, old)
-			add(added != nil, s.Member+" was added as a learner", f.command("add", s.Member, urls))
+			added = f.memberWithPeerURLs(s.PeerURLs, old)
+			add(added != nil, s.Member+" was added as a learner", f.memberCommand("add", s.Member, urls))
 		case AwaitMember:
 			add(added != nil && added.Started, s.Member+" has started", "start "+s.Member)
 		case PromoteMember:
@@ -66,9 +66,9 @@ func (f *Facts) remainder(steps []Step) string {
 			if s.member == 0 {
 				m = added
 			}
-			add(m != nil && !m.Learner, s.Member+" is a voting member", f.command("promote", s.Member))
+			add(m != nil && !m.Learner, s.Member+" is a voting member", f.memberCommand("promote", s.Member))
 		case UpdateMember:
-			add(f.hasPeerURLs(s.member, s.PeerURLs), s.Member+" has its new peer URLs", f.command("update", s.Member, urls))
+			add(f.hasPeerURLs(s.member, s.PeerURLs), s.Member+" has its new peer URLs", f.memberCommand("update", s.Member, urls))
 		}
 	}
 
@@ -81,8 +81,8 @@ func (f *Facts) remainder(steps []Step) string {
 	return "So far, " + strings.Join(done, ", ") + ". To continue: " + strings.Join(next, ", then ")
 }
 
-// withPeerURLs returns the member other than old that has the given peer URLs, or nil if there is none.
-func (f *Facts) withPeerURLs(urls []string, old cluster.ID) *cluster.Member {
+// memberWithPeerURLs returns the member other than old that has the given peer URLs, or nil if there is none.
+func (f *Facts) memberWithPeerURLs(urls []string, old cluster.ID) *cluster.Member {
 	for _, l := range f.List {
 		if l.ID != old && f.hasPeerURLs(l.ID, urls) {
 			return f.Member(l.ID)

@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	// keptJobs is the maximum number of jobs kept in memory. Running jobs are never dropped.
-	keptJobs = 50
+	// maxJobs is the maximum number of jobs kept in memory. Running jobs are never dropped.
+	maxJobs = 50
 	// MaxPlanAge is the age after which a plan can no longer be started, because the cluster may have changed
 	// since it was made.
 	MaxPlanAge = 15 * time.Minute
@@ -40,21 +40,21 @@ type Job struct {
 
 // Errors returned by the methods of [Jobs].
 var (
-	ErrNoJob        = errors.New("no such operation; it may have been deleted")
-	ErrNotPlanned   = errors.New("the operation was already started")
-	ErrTooOld       = errors.New("the plan is older than 15 minutes: create a new one")
-	ErrNoOperations = errors.New("no operations credentials are configured for the cluster")
-	ErrStopping     = errors.New("etcd-monitor is stopping")
+	ErrNoJob          = errors.New("no such operation; it may have been deleted")
+	ErrAlreadyStarted = errors.New("the operation was already started")
+	ErrPlanTooOld     = errors.New("the plan is older than 15 minutes: create a new one")
+	ErrNoOperations   = errors.New("no operations credentials are configured for the cluster")
+	ErrStopping       = errors.New("etcd-monitor is stopping")
 )
 
 // Jobs plans and runs the operations that are requested through the API. It is
 // safe for concurrent use. The lock in the cluster prevents them from running at
 // the same time as other operations or each other.
 type Jobs struct {
-	log  *slog.Logger
-	base context.Context // the parent context of all running jobs
-	end  context.CancelFunc
-	all  sync.WaitGroup
+	log    *slog.Logger
+	base   context.Context // the parent context of all running jobs
+	cancel context.CancelFunc
+	all    sync.WaitGroup
 
 	mu   sync.Mutex // guards jobs and the cancellation of base, after which no job starts
 	jobs []*Job     // oldest first
@@ -63,14 +63,14 @@ type Jobs struct {
 // NewJobs returns an empty Jobs.
 func NewJobs(log *slog.Logger) *Jobs {
 	j := &Jobs{log: log}
-	j.base, j.end = context.WithCancel(context.Background())
+	j.base, j.cancel = context.WithCancel(context.Background())
 	return j
 }
 
 // Stop cancels all running jobs and waits for each to finish its current step.
 func (j *Jobs) Stop() {
 	j.mu.Lock()
-	j.end()
+	j.cancel()
 	j.mu.Unlock()
 	j.all.Wait()
 }
@@ -110,7 +110,7 @@ func (j *Jobs) open(c config.Cluster, by string) (*Cluster, error) {
 
 // prune drops the oldest jobs that are not running. The caller holds mu.
 func (j *Jobs) prune() {
-	for i := 0; len(j.jobs) > keptJobs && i < len(j.jobs); {
+	for i := 0; len(j.jobs) > maxJobs && i < len(j.jobs); {
 		if j.jobs[i].State == Running {
 			i++
 			continue
@@ -136,9 +136,9 @@ func (j *Jobs) StartThen(c config.Cluster, id, by string, onDone func(error)) (J
 	case j.base.Err() != nil:
 		return Job{}, ErrStopping
 	case job.State != Planned:
-		return Job{}, ErrNotPlanned
+		return Job{}, ErrAlreadyStarted
 	case time.Since(job.Created) > MaxPlanAge:
-		return Job{}, ErrTooOld
+		return Job{}, ErrPlanTooOld
 	case !job.Plan.Allowed():
 		return Job{}, Refused{job.Plan}
 	}

@@ -9,53 +9,53 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// limits are the conditions under which an etcd release accepts another learner, provided that
+// learnerLimits are the conditions under which an etcd release accepts another learner, provided that
 // --strict-reconfig-check is true (the default). They come from mayAddMember (etcdserver/server.go),
 // isConnectedToQuorumAfterAddingNewMemberSince (etcdserver/util.go) and ValidateConfigurationChange
 // (membership/cluster.go) in etcd 3.4.0 to 3.7.5. The conditions for removing or promoting a member are the
 // same in all these releases, and are weaker than checkRemovable and checkPromotable.
-type limits struct {
-	// allVoters is true if all voting members must be connected. Otherwise, enough must be connected to form
+type learnerLimits struct {
+	// needsAllVoters is true if all voting members must be connected. Otherwise, enough must be connected to form
 	// a quorum in a cluster with one more voter.
-	allVoters bool
-	// learners is the maximum number of learners; 0 if it can be configured with
+	needsAllVoters bool
+	// maxLearners is the maximum number of learners; 0 if it can be configured with
 	// --max-learners, whose default is 1.
-	learners int
+	maxLearners int
 }
 
-// limitsOf returns the limits of an etcd version, or the strictest limits if the version is unknown.
-func limitsOf(version string) limits {
-	l := limits{allVoters: true, learners: 1}
+// learnerLimitsOf returns the limits of an etcd version, or the strictest limits if the version is unknown.
+func learnerLimitsOf(version string) learnerLimits {
+	l := learnerLimits{needsAllVoters: true, maxLearners: 1}
 	if cluster.VersionAtLeast(version, 3, 6, 0) {
-		l.allVoters, l.learners = !cluster.VersionAtLeast(version, 3, 6, 11), 0
+		l.needsAllVoters, l.maxLearners = !cluster.VersionAtLeast(version, 3, 6, 11), 0
 	} else if cluster.VersionAtLeast(version, 3, 5, 30) {
-		l.allVoters = false
+		l.needsAllVoters = false
 	}
 	return l
 }
 
-// connected returns how many of the voters must be connected for etcd to accept a learner. A cluster with a
+// minConnected returns how many of the voters must be connected for etcd to accept a learner. A cluster with a
 // single voter always meets this condition.
-func (l limits) connected(voters int) int {
-	if l.allVoters || voters == 1 {
+func (l learnerLimits) minConnected(voters int) int {
+	if l.needsAllVoters || voters == 1 {
 		return voters
 	}
 	return cluster.QuorumSize(voters + 1)
 }
 
-// limits returns the strictest limits among the responding voters, because the request may go to any of them.
+// learnerLimits returns the strictest limits among the responding voters, because the request may go to any of them.
 // It also returns the etcd version that has those limits.
-func (f *Facts) limits() (l limits, version string) {
+func (f *Facts) learnerLimits() (l learnerLimits, version string) {
 	for _, m := range f.Members {
 		if m.Learner || m.Status == nil {
 			continue
 		}
-		if one := limitsOf(m.Status.Version); version == "" || one.allVoters && !l.allVoters || one.learners > l.learners {
+		if one := learnerLimitsOf(m.Status.Version); version == "" || one.needsAllVoters && !l.needsAllVoters || one.maxLearners > l.maxLearners {
 			l, version = one, m.Status.Version
 		}
 	}
 	if version == "" {
-		return limitsOf(""), "of an unknown version"
+		return learnerLimitsOf(""), "of an unknown version"
 	}
 	return l, version
 }
@@ -65,7 +65,7 @@ func (f *Facts) limits() (l limits, version string) {
 // certain that etcd accepts the learner. Without a removal, uncertain cases are left to etcd, because a
 // rejected request changes nothing.
 func (f *Facts) checkAddable(gone cluster.ID) error {
-	l, version := f.limits()
+	l, version := f.learnerLimits()
 	voters, absent, learners := 0, []string{}, []string{}
 	for _, m := range f.Members {
 		switch {
@@ -82,11 +82,11 @@ func (f *Facts) checkAddable(gone cluster.ID) error {
 		}
 	}
 
-	if need := l.connected(voters); voters-len(absent) < need {
+	if need := l.minConnected(voters); voters-len(absent) < need {
 		return fmt.Errorf("etcd %s accepts a new member only if %d of %d voting members are connected, but %s",
 			version, need, voters, strings.Join(absent, "; "))
 	}
-	if n := len(learners); n > 0 && (l.learners > 0 || gone != 0 && n >= f.Learners.Or(n)) {
+	if n := len(learners); n > 0 && (l.maxLearners > 0 || gone != 0 && n >= f.Learners.Or(n)) {
 		return errors.New(tooManyLearners(learners))
 	}
 	return nil
@@ -97,8 +97,8 @@ func tooManyLearners(learners []string) string {
 	return "etcd accepts one learner at a time (in 3.6 and later, up to --max-learners): " + strings.Join(learners, "; ")
 }
 
-// learners describes the learners of the cluster, and what to do about them.
-func (f *Facts) learners() (list []string) {
+// describeLearners describes the learners of the cluster, and what to do about them.
+func (f *Facts) describeLearners() (list []string) {
 	for i := range f.Members {
 		if m := &f.Members[i]; m.Listed && m.Learner {
 			list = append(list, f.describeBlocker(m))
@@ -110,19 +110,19 @@ func (f *Facts) learners() (list []string) {
 // describeBlocker describes a member that blocks a membership change, and how to resolve the problem.
 func (f *Facts) describeBlocker(m *cluster.Member) string {
 	why, help := unhealthyReason(m), "repair it"
-	remove := "remove it with " + f.command("remove", reference(m))
+	remove := "remove it with " + f.memberCommand("remove", memberArg(m))
 
 	switch {
 	case !m.Started:
 		help = "start it, or " + remove
-	case m.Learner && f.dataDiffer():
+	case m.Learner && f.dataDiffers():
 		why, help = "it is a learner", remove
 	case m.Learner && cluster.IsFalse(m.Up) && !m.Unreached:
 		why, help = "it is a learner and is not responding", remove
 	case m.Learner && m.Unreached:
-		why, help = "it is a learner that no endpoint reaches", remove+" or, if it is running, promote it with "+f.command("promote", reference(m))
+		why, help = "it is a learner that no endpoint reaches", remove+" or, if it is running, promote it with "+f.memberCommand("promote", memberArg(m))
 	case m.Learner:
-		why, help = "it is a learner", "promote it with "+f.command("promote", reference(m))+", or "+remove
+		why, help = "it is a learner", "promote it with "+f.memberCommand("promote", memberArg(m))+", or "+remove
 	case why == "" && len(f.healthyVoters(m.ID)) < f.quorum():
 		return f.describe(m) + ", which the quorum needs: choose another name and peer URL"
 	case why == "": // a healthy voter

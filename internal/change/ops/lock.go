@@ -66,7 +66,7 @@ type Locked struct {
 // Error implements error.
 func (l Locked) Error() string {
 	return "another operation holds the cluster lock: " +
-		l.Holder.String() + "; if it has crashed, release the lock with " + cmp.Or(l.unlock, new(Facts).quoted("unlock"))
+		l.Holder.String() + "; if it has crashed, release the lock with " + cmp.Or(l.unlock, new(Facts).quotedCommand("unlock"))
 }
 
 var errNeedsRoot = errors.New("permission denied: operations need an etcd user with the root role: " +
@@ -101,7 +101,7 @@ func (c *Cluster) lock(ctx context.Context, operation string) (heldLock, error) 
 
 	// The cleanup also verifies that etcd accepts our requests. If it fails, no lock has been created, so
 	// there is nothing to release.
-	err = c.retry(ctx, func(ctx context.Context, conn *etcd.Conn) error { return sweep(ctx, conn, lockKey) })
+	err = c.retry(ctx, func(ctx context.Context, conn *etcd.Conn) error { return sweepTombstones(ctx, conn, lockKey) })
 	if err != nil {
 		return nil, c.explainReadError(err)
 	}
@@ -168,7 +168,7 @@ func (l *lock) checkHeld(ctx context.Context) error {
 	}
 	for _, text := range all {
 		if text != l.text {
-			return Locked{holderOf(text), l.c.quoted("unlock")}
+			return Locked{holderOf(text), l.c.quotedCommand("unlock")}
 		}
 	}
 	if len(all) == 0 {
@@ -182,7 +182,7 @@ func (l *lock) release(ctx context.Context) error {
 	if err := l.c.unlock(ctx, l.text); err != nil {
 		return releaseError{fmt.Errorf("release the cluster lock: %w; the lock may still be held: "+
 			"once the cluster has a quorum, release it with %s",
-			err, l.c.quoted("unlock"))}
+			err, l.c.quotedCommand("unlock"))}
 	}
 	return nil
 }
@@ -194,9 +194,9 @@ func (l *lock) leftovers(ctx context.Context) ([]string, error) {
 		return nil, err
 	}
 
-	left := l.c.staleNames(ctx)
+	left := l.c.deleteStaleNames(ctx)
 	if slices.Contains(all, l.text) {
-		left = append(left, "this operation's lock is still held: release it with "+l.c.quoted("unlock"))
+		left = append(left, "this operation's lock is still held: release it with "+l.c.quotedCommand("unlock"))
 	}
 	return left, nil
 }
@@ -216,7 +216,7 @@ func (c *Cluster) unlock(ctx context.Context, text string) error {
 		if err := dropRoles(ctx, conn, func(name string) bool { return name == lockRole+text }); err != nil {
 			return err
 		}
-		return sweep(ctx, conn, lockKey)
+		return sweepTombstones(ctx, conn, lockKey)
 	})
 }
 
@@ -240,8 +240,10 @@ func (c *Cluster) explainReadError(err error) error {
 	return fmt.Errorf("read the cluster lock: %w", err)
 }
 
-// quoted formats a ctl command for this cluster in backticks, for use in a message.
-func (c *Cluster) quoted(command string) string { return (&Facts{Ctl: c.opts.Ctl}).quoted(command) }
+// quotedCommand formats a ctl command for this cluster in backticks, for use in a message.
+func (c *Cluster) quotedCommand(command string) string {
+	return (&Facts{Ctl: c.opts.Ctl}).quotedCommand(command)
+}
 
 // Holders returns the holders of the cluster lock. The result is empty if the lock is free.
 func (c *Cluster) Holders(ctx context.Context) ([]Holder, error) {

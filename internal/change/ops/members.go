@@ -63,7 +63,7 @@ func (f *Facts) checkPromotable(id cluster.ID) error {
 		return errors.New("it is already a voting member, not a learner")
 	}
 	if err := f.checkCaughtUp(id); err != nil {
-		return fmt.Errorf("%w: repeat the command when it is running and has caught up, or remove it with %s", err, f.command("remove", reference(m)))
+		return fmt.Errorf("%w: repeat the command when it is running and has caught up, or remove it with %s", err, f.memberCommand("remove", memberArg(m)))
 	}
 	return f.checkExtraVoter(0)
 }
@@ -100,20 +100,20 @@ func (r RemoveFromCluster) Plan(f Facts) Plan {
 	if err != nil {
 		p.refuse(err)
 		if f.corrupt() {
-			p.advise("If it was already removed, disarm the CORRUPT alarm with " + f.quoted("repair corrupt") + ".")
+			p.advise("If it was already removed, disarm the CORRUPT alarm with " + f.quotedCommand("repair corrupt") + ".")
 		}
 		return p
 	}
 
-	f.remove(&p, m)
+	f.planRemoval(&p, m)
 	if after := f.voters() - 1; p.Allowed() && !m.Learner && len(f.healthyVoters(m.ID)) == cluster.QuorumSize(after) {
 		p.advise(fmt.Sprintf("Afterwards, the cluster will lose its quorum if any voting member fails (%d remaining).", after))
 	}
 	return p
 }
 
-// remove adds the steps that remove a member, or refuses the plan and advises what to do first.
-func (f *Facts) remove(p *Plan, m *cluster.Member) {
+// planRemoval adds the steps that remove a member, or refuses the plan and advises what to do first.
+func (f *Facts) planRemoval(p *Plan, m *cluster.Member) {
 	if err := f.checkDispensable(m); err != nil {
 		p.refuse(fmt.Errorf("%s cannot be removed: %w", f.describe(m), err))
 		return
@@ -130,7 +130,7 @@ func (f *Facts) remove(p *Plan, m *cluster.Member) {
 	p.step(RemoveMember, m, "remove "+f.describe(m)+" from the cluster")
 	f.planCorruptAlarm(p, m.ID)
 	if f.NoSpace() {
-		p.advise("The NOSPACE alarm stays active, even if it names " + m.Label + ": clear it afterwards with " + f.quoted("repair nospace") + ".")
+		p.advise("The NOSPACE alarm stays active, even if it names " + m.Label + ": clear it afterwards with " + f.quotedCommand("repair nospace") + ".")
 	}
 }
 
@@ -151,7 +151,7 @@ func (f *Facts) adviseRemoval(p *Plan, m *cluster.Member) {
 	case !m.Listed:
 		p.advise("It is no longer a member: stop its process, and take it out of the endpoints.")
 	case f.voters() == 1:
-		p.advise("To move the cluster to another machine, use " + f.command("replace", reference(m), "NAME", "--peer-urls=URL") + ".")
+		p.advise("To move the cluster to another machine, use " + f.memberCommand("replace", memberArg(m), "NAME", "--peer-urls=URL") + ".")
 	default:
 		p.advise("First, " + f.describeBlockingVoters() + ".")
 	}
@@ -182,11 +182,11 @@ func (a AddToCluster) Plan(f Facts) Plan {
 		return p
 	}
 	p.Advice = append(p.Advice, advice...)
-	if list := f.learners(); len(list) > 0 {
+	if list := f.describeLearners(); len(list) > 0 {
 		p.advise(tooManyLearners(list) + ".")
 	}
 	f.planCorruptAlarm(&p, 0)
-	a.add(&p, &f, 0)
+	a.addSteps(&p, &f, 0)
 	if !a.Promote {
 		p.advise("Once it is running and has caught up, promote it: " + f.ctl() + " member promote " + display.ShellQuote(a.Member))
 	}
@@ -199,10 +199,10 @@ func (a AddToCluster) validate(f *Facts, gone cluster.ID) (advice []string, err 
 	if a.Member == "" {
 		return nil, errors.New("the new member needs a name")
 	}
-	if f.downgrade() != (cluster.Release{}) {
+	if f.downgradeTarget() != (cluster.Release{}) {
 		return nil, errors.New("a downgrade is enabled, so only members running the older version can join: " +
 			"complete the downgrade, or cancel it with " +
-			f.quoted("downgrade cancel"))
+			f.quotedCommand("downgrade cancel"))
 	}
 	if err := f.checkLeaderData(); err != nil {
 		return nil, err
@@ -214,7 +214,7 @@ func (a AddToCluster) validate(f *Facts, gone cluster.ID) (advice []string, err 
 	}
 	for _, l := range f.List {
 		if l.ID != gone && (l.Name == a.Member || f.AddedNames[l.ID] == a.Member) {
-			return nil, fmt.Errorf("there is already a member %s", f.owner(l.ID))
+			return nil, fmt.Errorf("there is already a member %s", f.describeOwner(l.ID))
 		}
 	}
 
@@ -231,9 +231,9 @@ func (a AddToCluster) validate(f *Facts, gone cluster.ID) (advice []string, err 
 	return advice, nil
 }
 
-// add adds the steps that add the member, and advice on how to start it. gone is a member that an earlier
+// addSteps adds the steps that add the member, and advice on how to start it. gone is a member that an earlier
 // step removes, or 0.
-func (a AddToCluster) add(p *Plan, f *Facts, gone cluster.ID) {
+func (a AddToCluster) addSteps(p *Plan, f *Facts, gone cluster.ID) {
 	initial := []string{}
 	for _, l := range f.List {
 		if l.ID == gone {
@@ -276,9 +276,9 @@ func (o Promote) Plan(f Facts) Plan {
 	}
 
 	err = f.checkPromotable(m.ID)
-	if m.Learner && f.dataDiffer() {
+	if m.Learner && f.dataDiffers() {
 		err = errors.New("the learner may have copied corrupt data, because the members have different data or the CORRUPT alarm is active: " +
-			"remove the learner with " + f.command("remove", reference(m)) + ", and add it again once the cluster is repaired")
+			"remove the learner with " + f.memberCommand("remove", memberArg(m)) + ", and add it again once the cluster is repaired")
 	}
 	if err == nil && m.Unreached && len(f.healthyVoters()) < cluster.QuorumSize(f.voters()+1) {
 		// On an idle cluster, etcd considers even a dead learner to have caught up.

@@ -41,9 +41,9 @@ func at(id cluster.ID, url string) change {
 	return func(f *Facts) { f.List[id-1].PeerURLs = []string{url} }
 }
 
-// TestMembershipLimits: what etcd would reject is refused before anything is changed,
+// TestMembershipPlansRefuseWhatEtcdWouldReject: what etcd would reject is refused before anything is changed,
 // with the member that is in the way and the command that helps.
-func TestMembershipLimits(t *testing.T) {
+func TestMembershipPlansRefuseWhatEtcdWouldReject(t *testing.T) {
 	added := AddToCluster{Member: "new", PeerURLs: []string{"http://new:2380"}}
 	const replaced = "remove_member m4, add_learner new, await_member new, promote_member new"
 	for _, c := range []struct {
@@ -101,9 +101,9 @@ func TestMembershipLimits(t *testing.T) {
 	}
 }
 
-// TestPeerURLAdvice: what works, but is probably a mistake, is mentioned. A member without
+// TestAddMemberWarnsAboutUnusualPeerURL: what works, but is probably a mistake, is mentioned. A member without
 // peer URLs does no harm.
-func TestPeerURLAdvice(t *testing.T) {
+func TestAddMemberWarnsAboutUnusualPeerURL(t *testing.T) {
 	for url, want := range map[string]string{
 		"http://new:2380": "", "https://new:2380": "peer URLs like http://m3:2380", "http://new:2379": "standard client port",
 	} {
@@ -132,7 +132,7 @@ func TestCheckPeerURLs(t *testing.T) {
 }
 
 // A member can be found by its name, its hexadecimal or decimal ID, or its peer URL.
-func TestNamed(t *testing.T) {
+func TestFindMemberByNameIDOrPeerURL(t *testing.T) {
 	f := healthy(17, learner(17), unstarted(17))
 	f.AddedNames[17] = "spare"
 	for name, want := range map[string]cluster.ID{
@@ -164,9 +164,9 @@ func (s *scripted) addLearner(_ context.Context, name string, _ []string) (clust
 	return 0, s.act("add " + name)
 }
 
-// TestHalted: if a replacement ends halfway, the error says what was done and which
+// TestFailedReplaceListsRemainingCommands: if a replacement ends halfway, the error says what was done and which
 // commands complete it.
-func TestHalted(t *testing.T) {
+func TestFailedReplaceListsRemainingCommands(t *testing.T) {
 	s := &scripted{facts: healthy(3, down(3)), before: func(what string) error {
 		if strings.HasPrefix(what, "add") {
 			return errors.New("connection lost")
@@ -182,9 +182,9 @@ func TestHalted(t *testing.T) {
 	}
 }
 
-// TestReplaceMember replaces dead members of real clusters, whose checks have etcd's
+// TestReplaceMemberSucceedsOrChangesNothing replaces dead members of real clusters, whose checks have etcd's
 // defaults. Either that succeeds, or nothing is changed.
-func TestReplaceMember(t *testing.T) {
+func TestReplaceMemberSucceedsOrChangesNothing(t *testing.T) {
 	suite.Integration(t)
 	for _, release := range []string{"3.4", "3.5", "3.6", "3.7"} {
 		t.Run(release, func(t *testing.T) {
@@ -259,8 +259,8 @@ func unchanged(t *testing.T, c *etcdtest.Cluster, ours *Cluster, old, why string
 	}
 }
 
-// TestRequests: every operation of the API can be requested.
-func TestRequests(t *testing.T) {
+// TestRequestParsesEveryOperation: every operation of the API can be requested.
+func TestRequestParsesEveryOperation(t *testing.T) {
 	for _, operation := range Requests {
 		r := Request{Operation: operation, Members: []string{"m1"}, Name: "new", PeerURLs: []string{"http://new:2380"}}
 		o, err := r.Parse(config.Defragment{})
@@ -275,7 +275,7 @@ func TestRequests(t *testing.T) {
 }
 
 // etcd gives a member that is added again within the same second the ID of the removed one.
-func TestAddAgainAtOnce(t *testing.T) {
+func TestAddLearnerImmediatelyAfterRemoval(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	c := open(t, etcdtest.New(t, etcdtest.Options{Members: 1}), "alice")
@@ -290,7 +290,7 @@ func TestAddAgainAtOnce(t *testing.T) {
 }
 
 // The member is still added, but later commands can refer to it only by its ID.
-func TestNameNotStored(t *testing.T) {
+func TestAddMemberWarnsIfNameCannotBeStored(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	c := open(t, etcdtest.New(t, etcdtest.Options{Members: 1}), "alice")

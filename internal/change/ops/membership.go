@@ -113,14 +113,14 @@ func (c *Cluster) updateMember(ctx context.Context, id cluster.ID, peerURLs []st
 	})
 }
 
-// nameRole returns the prefix of the role that stores a member's name when no key can be written.
-func nameRole(id cluster.ID) string { return "etcd-monitor-member " + id.String() + " " }
+// nameRolePrefix returns the prefix of the role that stores a member's name when no key can be written.
+func nameRolePrefix(id cluster.ID) string { return "etcd-monitor-member " + id.String() + " " }
 
 // storeName stores the name with which a member was added.
 func (c *Cluster) storeName(ctx context.Context, id cluster.ID, name string) error {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	_, err := c.storeNote(ctx, putKey(namePrefix+id.String(), name), nameRole(id)+name)
+	_, err := c.storeNote(ctx, putKey(namePrefix+id.String(), name), nameRolePrefix(id)+name)
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -128,7 +128,7 @@ func (c *Cluster) storeName(ctx context.Context, id cluster.ID, name string) err
 	return err
 }
 
-// forgetName deletes the name with which a member was added. If that fails, staleNames tries again.
+// forgetName deletes the name with which a member was added. If that fails, deleteStaleNames tries again.
 func (c *Cluster) forgetName(ctx context.Context, id cluster.ID) {
 	err := c.dropName(ctx, id)
 
@@ -136,13 +136,13 @@ func (c *Cluster) forgetName(ctx context.Context, id cluster.ID) {
 	defer c.mu.Unlock()
 	c.names[id] = ""
 	if err != nil {
-		c.stale = append(c.stale, id)
+		c.undeletedNames = append(c.undeletedNames, id)
 	}
 }
 
 func (c *Cluster) dropName(ctx context.Context, id cluster.ID) error {
 	return c.retryFor(ctx, callTimeout, func(ctx context.Context, conn *etcd.Conn) error {
-		if err := dropRoles(ctx, conn, func(role string) bool { return strings.HasPrefix(role, nameRole(id)) }); err != nil {
+		if err := dropRoles(ctx, conn, func(role string) bool { return strings.HasPrefix(role, nameRolePrefix(id)) }); err != nil {
 			return err
 		}
 		_, err := conn.KV.DeleteRange(ctx, &pb.DeleteRangeRequest{Key: []byte(namePrefix + id.String())})
@@ -150,12 +150,12 @@ func (c *Cluster) dropName(ctx context.Context, id cluster.ID) error {
 	})
 }
 
-// staleNames retries deleting the names that forgetName failed to delete, and describes any that may remain.
+// deleteStaleNames retries deleting the names that forgetName failed to delete, and describes any that may remain.
 // It ignores ErrCorrupt: no key can be deleted while the CORRUPT alarm is active, and that must not fail the
 // operation that repairs the corruption.
-func (c *Cluster) staleNames(ctx context.Context) (left []string) {
+func (c *Cluster) deleteStaleNames(ctx context.Context) (left []string) {
 	c.mu.Lock()
-	stale := c.stale
+	stale := c.undeletedNames
 	c.mu.Unlock()
 
 	var remain []cluster.ID
@@ -164,13 +164,13 @@ func (c *Cluster) staleNames(ctx context.Context) (left []string) {
 			remain = append(remain, id)
 			left = append(left, fmt.Sprintf("the stored name of member %s could not be deleted (%v): "+
 				"delete it with %s or, if it was stored as a role, find it with %s",
-				id, err, c.quoted("del "+namePrefix+id.String()), c.quoted("role list")))
+				id, err, c.quotedCommand("del "+namePrefix+id.String()), c.quotedCommand("role list")))
 		}
 	}
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.stale = remain
+	c.undeletedNames = remain
 	return left
 }
 
@@ -205,7 +205,7 @@ func (c *Cluster) readName(ctx context.Context, id cluster.ID) (name string) {
 
 		roles, err := conn.Auth.RoleList(ctx, &pb.AuthRoleListRequest{})
 		for _, role := range roles.GetRoles() {
-			if given, ours := strings.CutPrefix(role, nameRole(id)); ours {
+			if given, ours := strings.CutPrefix(role, nameRolePrefix(id)); ours {
 				name = given
 			}
 		}

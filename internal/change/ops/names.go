@@ -23,27 +23,27 @@ func (f *Facts) ctl(endpoints ...string) string {
 	return "etcd-monitor ctl"
 }
 
-// quoted formats a ctl command in backticks, for use in a message.
-func (f *Facts) quoted(words ...string) string {
+// quotedCommand formats a ctl command in backticks, for use in a message.
+func (f *Facts) quotedCommand(words ...string) string {
 	return "`" + f.ctl() + " " + strings.Join(words, " ") + "`"
 }
 
-// command formats a "ctl member" command in backticks. It carries over the operator's --trust flag if the
+// memberCommand formats a "ctl member" command in backticks. It carries over the operator's --trust flag if the
 // command needs it.
-func (f *Facts) command(verb, member string, more ...string) string {
-	if f.Trust != "" && f.dataDiffer() && verb != "promote" && verb != "update" {
+func (f *Facts) memberCommand(verb, member string, more ...string) string {
+	if f.Trust != "" && f.dataDiffers() && verb != "promote" && verb != "update" {
 		more = append(slices.Clone(more), "--trust="+display.ShellQuote(f.Trust))
 	}
-	return f.quoted(append([]string{"member", verb, display.ShellQuote(member)}, more...)...)
+	return f.quotedCommand(append([]string{"member", verb, display.ShellQuote(member)}, more...)...)
 }
 
 func peerURLsFlag(urls []string) string {
 	return "--peer-urls=" + display.ShellQuote(strings.Join(urls, ","))
 }
 
-// reference returns the argument that identifies a member in a command. This is its label, or its ID if it
+// memberArg returns the argument that identifies a member in a command. This is its label, or its ID if it
 // has never started and so has no name.
-func reference(m *cluster.Member) string {
+func memberArg(m *cluster.Member) string {
 	if !m.Started {
 		return m.ID.String()
 	}

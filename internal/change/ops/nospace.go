@@ -17,9 +17,9 @@ import (
 // history, defragments the members, and disarms the alarm if that has freed enough space. It does not pause
 // between members, because clients cannot write until the repair is complete.
 type RepairNoSpace struct {
-	Keep   int64 // revisions to keep; 0 is best, as a few large ones may be what fills the quota
-	Outage bool  // see Defragment
-	Behind bool  // see CompactHistory
+	Keep           int64 // revisions to keep; 0 is best, as a few large ones may be what fills the quota
+	Outage         bool  // see Defragment
+	IgnoreWatchers bool  // see CompactHistory
 }
 
 // Name implements Operation.
@@ -37,9 +37,9 @@ func (r RepairNoSpace) Plan(f Facts) Plan {
 
 	// Try the alternatives with the fewest extra flags first.
 	alternatives := []RepairNoSpace{
-		{Keep: r.Keep, Outage: true, Behind: r.Behind},
-		{Keep: r.Keep, Outage: r.Outage, Behind: true},
-		{Keep: r.Keep, Outage: true, Behind: true},
+		{Keep: r.Keep, Outage: true, IgnoreWatchers: r.IgnoreWatchers},
+		{Keep: r.Keep, Outage: r.Outage, IgnoreWatchers: true},
+		{Keep: r.Keep, Outage: true, IgnoreWatchers: true},
 	}
 	for _, more := range alternatives {
 		if len(more.plan(&f).Refusals) == 0 {
@@ -68,8 +68,8 @@ func (r RepairNoSpace) plan(f *Facts) Plan {
 			p.advise("The alarm is still active, but its cause is gone.")
 		}
 	} else {
-		r.free(&p, f)
-		p.Advice = append(p.Advice, f.forecast()...)
+		r.planFreeingSpace(&p, f)
+		p.Advice = append(p.Advice, f.predictProblems()...)
 	}
 	if err := checkQuotasKnown(survey); err != nil {
 		p.advise("The alarm will stay active because " + err.Error() + ".")
@@ -77,20 +77,20 @@ func (r RepairNoSpace) plan(f *Facts) Plan {
 	for _, m := range survey.Down {
 		p.advise(space.Returning(m) + " Then repeat this command.")
 	}
-	p.advise(f.preventNoSpace())
+	p.advise(f.adviceToPreventNoSpace())
 
 	p.step(Disarm, nil, "disarm the NOSPACE alarm, if every database is well below its quota by then").repair = r
 	return p
 }
 
-// free adds the steps that free space.
-func (r RepairNoSpace) free(p *Plan, f *Facts) {
-	CompactHistory{Keep: r.Keep, Behind: r.Behind}.add(p, f)
+// planFreeingSpace adds the steps that free space.
+func (r RepairNoSpace) planFreeingSpace(p *Plan, f *Facts) {
+	CompactHistory{Keep: r.Keep, IgnoreWatchers: r.IgnoreWatchers}.addStep(p, f)
 	if len(p.Steps) > 0 {
-		p.refuse(f.checkWatchers(r.Behind))
-		p.advise("The compaction makes earlier deletions final. If you may need deleted keys again, first save a backup with " + f.quoted(space.SaveBackup) + ".")
+		p.refuse(f.checkWatchers(r.IgnoreWatchers))
+		p.advise("The compaction makes earlier deletions final. If you may need deleted keys again, first save a backup with " + f.quotedCommand(space.SaveBackup) + ".")
 	}
-	Defragment{Outage: r.Outage}.addAll(p, f)
+	Defragment{Outage: r.Outage}.addSteps(p, f)
 }
 
 // command returns the command line that repeats this repair, in backticks, with the flags in more appended.
@@ -102,16 +102,16 @@ func (r RepairNoSpace) command(f *Facts, more ...string) string {
 	if r.Outage {
 		words += " --allow-outage"
 	}
-	if r.Behind {
+	if r.IgnoreWatchers {
 		words += " --ignore-watchers"
 	}
-	return f.quoted(append([]string{words + space.QuotaFlag(f.Quotas)}, more...)...)
+	return f.quotedCommand(append([]string{words + space.QuotaFlag(f.Quotas)}, more...)...)
 }
 
 func (f *Facts) survey() space.Survey { return space.Of(&f.Verdict, f.Quotas) }
 
-// forecast returns warnings about foreseeable problems that the repair will probably not solve.
-func (f *Facts) forecast() (advice []string) {
+// predictProblems returns warnings about foreseeable problems that the repair will probably not solve.
+func (f *Facts) predictProblems() (advice []string) {
 	survey := f.survey()
 	if len(survey.Databases) == 0 {
 		return nil
@@ -181,7 +181,7 @@ func (f *Facts) checkSpace(r RepairNoSpace) error {
 	if len(survey.Unknown) > 0 {
 		m := survey.Unknown[0]
 		return fmt.Errorf("the database size of %s is unknown, because %s. If that member has enough space or is not running, run %s",
-			m.Label, cmp.Or(unhealthyReason(m), "it does not report it"), f.quoted("alarm disarm"))
+			m.Label, cmp.Or(unhealthyReason(m), "it does not report it"), f.quotedCommand("alarm disarm"))
 	}
 	if err := checkQuotasKnown(survey); err != nil {
 		return finalError{fmt.Errorf("%w. Run %s", err, r.command(f, "--db-quota-bytes=SIZE"))}
@@ -230,12 +230,12 @@ func (f *Facts) adviceToFree(survey space.Survey, d space.Database, r RepairNoSp
 	case cause == space.SmallQuota:
 		return f.style().Rewrite(survey.RaiseQuota(d, f.Connection.SiteOf(), f.style()).String())
 	case cause == space.FreePages && d.Learner:
-		return space.ShrinkLearner(d, f.Connection.SiteOf()).String() + "Or remove it instead: " + f.quoted("member remove", display.ShellQuote(reference(d.Member))) + "."
+		return space.ShrinkLearner(d, f.Connection.SiteOf()).String() + "Or remove it instead: " + f.quotedCommand("member remove", display.ShellQuote(memberArg(d.Member))) + "."
 	case cause == space.FreePages && f.divergence() != "":
 		return d.Usage() + ", and " + f.checkSameRevisions().Error() + "."
 	case cause == space.FreePages && unhealthyReason(d.Member) == "" && float64(d.Status.DBInUse.Or(0)) > space.Full*d.Quota:
 		return d.Usage() + ", and it stores more than another member: " +
-			"it was defragmented before it had finished the compaction, or their data differs. Compare them with " + f.quoted("repair corrupt") + "."
+			"it was defragmented before it had finished the compaction, or their data differs. Compare them with " + f.quotedCommand("repair corrupt") + "."
 	case cause == space.FreePages:
 		return d.Usage() + ", although its data needs less space: it was skipped, or defragmented before it had finished the compaction. " +
 			"Wait until it is healthy and has caught up."
@@ -247,29 +247,29 @@ func (f *Facts) adviceToFree(survey space.Survey, d space.Database, r RepairNoSp
 		" " + f.adviceToDelete()
 }
 
-// backupElsewhere is the advice for when the backup that precedes a deletion cannot be stored locally.
-const backupElsewhere = "If the backup's directory is read-only or full, name another one. " +
+// backupLocationAdvice is the advice for when the backup that precedes a deletion cannot be stored locally.
+const backupLocationAdvice = "If the backup's directory is read-only or full, name another one. " +
 	"A backup in a pod is lost with the pod, so replace the directory with - there, and redirect the output to a new file on your machine."
 
 // adviceToDelete returns advice on how to delete live keys after saving a backup from which they can be restored.
 func (f *Facts) adviceToDelete() string {
 	if f.Kubernetes {
 		return "If you cannot raise the quota, see the EtcdAlarmActive runbook. Otherwise, repeat this repair so that writes work again, " +
-			"save a backup with " + f.quoted(space.SaveBackup) + ", and delete unneeded objects with kubectl: " +
-			"deleting their keys in etcd would skip their finalizers. " + backupElsewhere
+			"save a backup with " + f.quotedCommand(space.SaveBackup) + ", and delete unneeded objects with kubectl: " +
+			"deleting their keys in etcd would skip their finalizers. " + backupLocationAdvice
 	}
 
 	advice := "Or save a backup and delete keys that are no longer needed (etcd still accepts deletions): " +
-		f.quoted(space.SaveBackup, "&&", f.ctl(), "del --prefix PREFIX") + ". That deletes every key below the prefix, so keep its trailing slash. " +
-		"After the next compaction, only the backup has those keys. " + backupElsewhere
+		f.quotedCommand(space.SaveBackup, "&&", f.ctl(), "del --prefix PREFIX") + ". That deletes every key below the prefix, so keep its trailing slash. " +
+		"After the next compaction, only the backup has those keys. " + backupLocationAdvice
 	if f.KubernetesUnknown {
 		advice += " If the keys belong to Kubernetes, delete the objects with kubectl instead."
 	}
 	return advice
 }
 
-// disarmAll disarms every NOSPACE alarm, including those of removed members.
-func disarmAll(ctx context.Context, c clusterClient, f *Facts, _ *Step) error {
+// disarmNoSpace disarms every NOSPACE alarm, including those of removed members.
+func disarmNoSpace(ctx context.Context, c clusterClient, f *Facts, _ *Step) error {
 	for _, a := range f.alarms(cluster.NoSpace) {
 		if err := c.disarm(ctx, a); err != nil {
 			return err

@@ -25,9 +25,9 @@ func quota(id cluster.ID, mib float64) change {
 	return func(f *Facts) { f.Quotas[id] = cluster.Quota{Bytes: mib * (1 << 20)} }
 }
 
-// TestWhyTheAlarmStays: after the compaction and the defragmentations, the advice names the cause
+// TestCheckSpaceExplainsWhyAlarmStaysActive: after the compaction and the defragmentations, the advice names the cause
 // that is left, and no other.
-func TestWhyTheAlarmStays(t *testing.T) {
+func TestCheckSpaceExplainsWhyAlarmStaysActive(t *testing.T) {
 	const again = "Then run `CTL repair nospace --allow-outage`"
 	cures := []string{"etcdutl defrag", "del --prefix", "--quota-backend-bytes=", "Compact those too", "has caught up", "alarm disarm"}
 	for _, c := range []struct {
@@ -70,7 +70,7 @@ func TestWhyTheAlarmStays(t *testing.T) {
 }
 
 // If a plan is refused or skips a member, its advice explains what to do next.
-func TestWayOn(t *testing.T) {
+func TestPlanAdviceGivesNextStep(t *testing.T) {
 	night, err := config.ParseHours("22:00-05:30")
 	if err != nil {
 		t.Fatal(err)
@@ -114,7 +114,7 @@ func (fullDisk) defragment(context.Context, cluster.ID) error {
 	return errors.New("write /var/lib/etcd/member/snap/db.tmp.1: no space left on device")
 }
 
-func TestFullDiskIsNoFullQuota(t *testing.T) {
+func TestDefragmentErrorExplainsFullDisk(t *testing.T) {
 	f := healthy(3)
 	err := defragment(t.Context(), fullDisk{}, &f, &Step{Member: "m2"})
 	if err == nil || !strings.Contains(err.Error(), "The disk of m2 has no space for a copy of its data, up to 200.0 MiB") {

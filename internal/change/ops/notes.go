@@ -119,9 +119,9 @@ func dropKeyAtQuota(ctx context.Context, conn *etcd.Conn, key, text string) erro
 	return err
 }
 
-// sweep deletes the key if it has a tombstone, and then deletes the key's tombstones. While the CORRUPT alarm
+// sweepTombstones deletes the key if it has a tombstone, and then deletes the key's tombstones. While the CORRUPT alarm
 // is active, a tombstoned key and its tombstones remain.
-func sweep(ctx context.Context, conn *etcd.Conn, key string) error {
+func sweepTombstones(ctx context.Context, conn *etcd.Conn, key string) error {
 	// Read the roles before the key, so that the tombstone of a key written later is never deleted.
 	roles, err := conn.Auth.RoleList(ctx, &pb.AuthRoleListRequest{})
 	marks := slices.DeleteFunc(roles.GetRoles(), func(name string) bool { return !strings.HasPrefix(name, tombstoneRole+key+" ") })

@@ -51,9 +51,9 @@ func overfill(t *testing.T, e *etcdtest.Cluster, client *clientv3.Client) {
 	etcdtest.OK(t, err)
 }
 
-// TestNotesAtTheQuota: no note raises NOSPACE. If the configured quota is wrong, so that the lock
+// TestLockAndHistoryAvoidRaisingNoSpace: no note raises NOSPACE. If the configured quota is wrong, so that the lock
 // does, an operation either ends the alarm or fails.
-func TestNotesAtTheQuota(t *testing.T) {
+func TestLockAndHistoryAvoidRaisingNoSpace(t *testing.T) {
 	suite.Integration(t)
 	for _, release := range []string{"3.4", "3.5", "3.6", "3.7"} {
 		t.Run(release, func(t *testing.T) {
@@ -145,8 +145,8 @@ func writeAllNotes(t *testing.T, e *etcdtest.Cluster, client *clientv3.Client) {
 	}
 }
 
-// TestMemberLostAtTheEnd: all steps succeed, but a member that they did not touch has died.
-func TestMemberLostAtTheEnd(t *testing.T) {
+// TestRunFailsIfUntouchedMemberDies: all steps succeed, but a member that they did not touch has died.
+func TestRunFailsIfUntouchedMemberDies(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	e := etcdtest.New(t, etcdtest.Options{})

@@ -66,9 +66,9 @@ func done(t testing.TB, c *Cluster, o Operation, p Plan) Result {
 	return r
 }
 
-// TestRealCluster takes one cluster through the operations, up to its quota and
+// TestOperationsOnRealCluster takes one cluster through the operations, up to its quota and
 // back.
-func TestRealCluster(t *testing.T) {
+func TestOperationsOnRealCluster(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	c := etcdtest.New(t, etcdtest.Options{QuotaBytes: 64 << 20})
@@ -227,7 +227,7 @@ func testJobs(t *testing.T, ours *Cluster) {
 	etcdtest.OK(t, err)
 	_, err = j.Start(c, job.ID, "carol")
 	etcdtest.OK(t, err)
-	if _, err := j.Start(c, job.ID, "carol"); !errors.Is(err, ErrNotPlanned) {
+	if _, err := j.Start(c, job.ID, "carol"); !errors.Is(err, ErrAlreadyStarted) {
 		t.Errorf("a second start: %v", err)
 	}
 	etcdtest.Eventually(t, time.Minute, "the operation has ended", func() bool { return j.List()[0].State != Running })
@@ -259,9 +259,9 @@ func TestLockNeedsRoot(t *testing.T) {
 	}
 }
 
-// TestWithheldPassword: a password is not sent to a discovered address without TLS. The
+// TestPlanExplainsPasswordWithheldWithoutTLS: a password is not sent to a discovered address without TLS. The
 // plan says that, and does not call the members unreachable.
-func TestWithheldPassword(t *testing.T) {
+func TestPlanExplainsPasswordWithheldWithoutTLS(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	c := etcdtest.New(t, etcdtest.Options{Members: 3, Auth: etcdtest.Auth{RootPassword: "secret"}})

@@ -84,7 +84,7 @@ func (f *Facts) checkNewPeerURLs(urls []string, own cluster.ID) (advice []string
 		for _, l := range f.List {
 			switch {
 			case l.ID != own && slices.ContainsFunc(l.PeerURLs, same):
-				return nil, fmt.Errorf("%s already belongs to member %s", u, f.owner(l.ID))
+				return nil, fmt.Errorf("%s already belongs to member %s", u, f.describeOwner(l.ID))
 			case slices.ContainsFunc(l.ClientURLs, same):
 				return nil, fmt.Errorf("%s is a client URL of %s: specify a peer URL, usually on port 2380", u, f.LabelOf(l.ID))
 			}
@@ -120,8 +120,8 @@ func otherScheme(peerURL string, others []cluster.ListedMember) (other string) {
 	return other
 }
 
-// owner describes the member that already uses a requested name or peer URL.
-func (f *Facts) owner(id cluster.ID) string {
+// describeOwner describes the member that already uses a requested name or peer URL.
+func (f *Facts) describeOwner(id cluster.ID) string {
 	if m := f.Member(id); m != nil {
 		return f.describeBlocker(m)
 	}
@@ -153,7 +153,7 @@ func (f *Facts) checkLoopbackPeers(urls []string, gone cluster.ID) error {
 		return fmt.Errorf("%s has the peer URL %s, which other machines cannot reach, so members on other machines cannot join. "+
 			"Restart that member with a reachable address in %s, then run %s",
 			f.LabelOf(l.ID), cluster.SafeEndpoint(l.PeerURLs[0]), f.style().Rewrite(display.List(flags)),
-			f.command("update", f.LabelOf(l.ID), "--peer-urls="+scheme+"://ADDRESS:"+port))
+			f.memberCommand("update", f.LabelOf(l.ID), "--peer-urls="+scheme+"://ADDRESS:"+port))
 	}
 	return nil
 }

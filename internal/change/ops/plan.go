@@ -65,19 +65,19 @@ type Step struct {
 	// Keys counts the step's keys by outcome. It is nil unless the step creates keys.
 	Keys *KeyCounts `json:"keys,omitempty"`
 
-	member      cluster.ID
-	transferee  cluster.ID // the next leader, for MoveLeader; 0 for the best member
-	hours       config.Hours
-	release     cluster.Release // minor version, for EnableDowngrade
-	minGain     int64           // see config.Defragment; in bytes
-	accepted    bool            // the operator accepted an outage (Defrag) or lost watch events (Compact)
-	unreached   bool            // for PromoteMember: no endpoint leads to the learner, which may be dead
-	before      int64           // the earlier file size (Defrag) or space in use (Compact), in bytes
-	repair      RepairNoSpace   // for Disarm: the repair, used to print the command that repeats it
-	earlier     *Facts          // for Disarm: the initial facts, if the alarm was raised mid-operation
-	stablePolls int             // consecutive checks without a change
-	warning     string          // see StepResult.Warning
-	creation    creation        // for CreateKeys
+	member       cluster.ID
+	transferee   cluster.ID // the next leader, for MoveLeader; 0 for the best member
+	hours        config.Hours
+	release      cluster.Release // minor version, for EnableDowngrade
+	minGain      int64           // see config.Defragment; in bytes
+	riskAccepted bool            // the operator accepted an outage (Defrag) or lost watch events (Compact)
+	unreached    bool            // for PromoteMember: no endpoint leads to the learner, which may be dead
+	sizeBefore   int64           // the earlier file size (Defrag) or space in use (Compact), in bytes
+	repair       RepairNoSpace   // for Disarm: the repair, used to print the command that repeats it
+	initialFacts *Facts          // for Disarm: the initial facts, if the alarm was raised mid-operation
+	stablePolls  int             // consecutive checks without a change
+	warning      string          // see StepResult.Warning
+	creation     keyCreation     // for CreateKeys
 }
 
 // LeftOut is a member that an operation does not change.
@@ -93,10 +93,10 @@ func newPlan(o Operation, f *Facts) Plan {
 		Operation: o.Name(), Cluster: f.Cluster, Time: f.Now.UTC().Truncate(time.Second),
 		Steps: []Step{}, LeftOut: []LeftOut{}, Refusals: []string{}, Advice: []string{},
 	}
-	p.refuse(f.checkFitFor(o))
+	p.refuse(f.checkStateAllows(o))
 
 	// Operations that compare the members' data report a divergence in more detail themselves.
-	if err := f.checkSameRevisions(); err != nil && !compares(o) {
+	if err := f.checkSameRevisions(); err != nil && !needsComparison(o) {
 		p.advise("Warning: " + err.Error() + ".")
 	}
 	return p

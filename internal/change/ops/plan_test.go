@@ -96,7 +96,7 @@ func in(p Plan) string {
 	return strings.Join(steps, ", ")
 }
 
-func TestPlans(t *testing.T) {
+func TestOperationPlanStepsAndRefusals(t *testing.T) {
 	night, err := config.ParseHours("22:00-05:30")
 	if err != nil {
 		t.Fatal(err)
@@ -138,7 +138,7 @@ func TestPlans(t *testing.T) {
 		{"compacted already", CompactHistory{Keep: 49_500}, healthy(3), ""},
 		{"watchers are behind", CompactHistory{Keep: 1000}, healthy(3, slowWatcher), "refused: found 3 watchers lagging behind on m2: a compaction could drop events"},
 		{"the state of the watchers is unknown", CompactHistory{}, healthy(3, func(f *Facts) { delete(f.Digests, 3) }), "refused: cannot read the metrics of m3"},
-		{"watchers are ignored", CompactHistory{Behind: true}, healthy(3, slowWatcher), "compact"},
+		{"watchers are ignored", CompactHistory{IgnoreWatchers: true}, healthy(3, slowWatcher), "compact"},
 
 		{"a member is removed", RemoveFromCluster{"m3"}, healthy(3), "remove_member m3"},
 		{"the leader is removed", RemoveFromCluster{"m1"}, healthy(3), "move_leader m1, remove_member m1"},
@@ -194,20 +194,20 @@ func TestDisarmRequiresSpace(t *testing.T) {
 }
 
 // The estimate uses earlier defragmentations unless the member had far less data then.
-func TestStandstill(t *testing.T) {
+func TestDowntimeEstimateUsesComparableEarlierRuns(t *testing.T) {
 	for sum, want := range map[float64]string{3: "1.5 s, the mean of 2 earlier runs", 0.2: "4.0 s, estimated from its size"} {
 		f := healthy(3)
 		f.Digests[2] = cluster.Digest{Histograms: []cluster.DigestHistogram{{Name: "defrag_duration_seconds", Count: 2, Sum: sum}}}
-		db, _ := databaseOf(f.Member(2))
-		still, basis := f.standstill(2, db)
+		db, _ := databaseSizesOf(f.Member(2))
+		still, basis := f.estimateDowntime(2, db)
 		if got := display.Seconds(still) + ", " + basis; got != want {
 			t.Errorf("%s, want %s", got, want)
 		}
 	}
 }
 
-// TestProbe: on large Kubernetes clusters, the plan mentions the liveness probe.
-func TestProbe(t *testing.T) {
+// TestDefragmentWarnsAboutLivenessProbe: on large Kubernetes clusters, the plan mentions the liveness probe.
+func TestDefragmentWarnsAboutLivenessProbe(t *testing.T) {
 	for size, want := range map[int64]bool{200 << 20: false, 4 << 30: true} {
 		f := healthy(3, func(f *Facts) { f.Kubernetes, f.Members[1].Status.DBInUse.V = true, size })
 		if p := (Defragment{}).Plan(f); strings.Contains(strings.Join(p.Advice, ""), "liveness") != want {
@@ -216,8 +216,8 @@ func TestProbe(t *testing.T) {
 	}
 }
 
-// TestCompactKubernetes: the plan calls a compaction useless only as long as Kubernetes does it.
-func TestCompactKubernetes(t *testing.T) {
+// TestCompactPlanNotesWhenKubernetesCompacts: the plan calls a compaction useless only as long as Kubernetes does it.
+func TestCompactPlanNotesWhenKubernetesCompacts(t *testing.T) {
 	for name, c := range map[string]struct {
 		ago  time.Duration // since the last compaction; 0 if there was none since the start a day ago
 		want bool

@@ -16,7 +16,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 )
 
-func TestLargestPrefixSparesOtherKindsOrIsMarkedAsMixed(t *testing.T) {
+func TestLargestPrefixExcludesOtherKeysOrIsMixed(t *testing.T) {
 	const group, count = "/registry/guard.example.io/", 3000
 	plain := func(string) string { return strings.Repeat("x", 200) }
 	encrypted := func(key string) string { return "k8s:enc:aescbc:v1:key1:" + plain(key) }

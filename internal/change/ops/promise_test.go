@@ -10,9 +10,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/promise"
 )
 
-// TestPromiseOfNotes: during an upgrade, two versions share a cluster. Each must find the lock and
+// TestPromiseLockAndHistoryFormatIsStable: during an upgrade, two versions share a cluster. Each must find the lock and
 // the remedies of the other, or both would act at once.
-func TestPromiseOfNotes(t *testing.T) {
+func TestPromiseLockAndHistoryFormatIsStable(t *testing.T) {
 	notes := promise.Offer{}
 	notes.Add("key of the lock", lockKey)
 	notes.Add("role of the lock", lockRole+"JSON")
@@ -23,8 +23,8 @@ func TestPromiseOfNotes(t *testing.T) {
 	promise.Check(t, "notes", notes)
 }
 
-// TestPromiseOfAttempts: the remedies that a released version has recorded still count against the limits.
-func TestPromiseOfAttempts(t *testing.T) {
+// TestPromiseOldRemedyHistoryIsReadable: the remedies that a released version has recorded still count against the limits.
+func TestPromiseOldRemedyHistoryIsReadable(t *testing.T) {
 	released := promise.Samples(t, "remedies.json", func() []byte {
 		noon := time.Date(2026, 1, 2, 12, 0, 0, 0, time.UTC)
 		text, err := json.Marshal([]Attempt{
@@ -39,7 +39,7 @@ func TestPromiseOfAttempts(t *testing.T) {
 	for _, file := range released {
 		stored, err := os.ReadFile(file)
 		etcdtest.OK(t, err)
-		attempts, err := newest([]string{string(stored)})
+		attempts, err := newestHistory([]string{string(stored)})
 		if err != nil {
 			t.Fatalf("%s: %v", file, err)
 		}

@@ -6,7 +6,7 @@ import (
 )
 
 // A remedy that ends while the record is being read does not look as if it had been killed.
-func TestRemedyEndsWhileRecordIsRead(t *testing.T) {
+func TestReadRecordSeesRemedyThatEndsMidRead(t *testing.T) {
 	for _, next := range [][]Holder{nil, {{ID: "another operation"}}} {
 		ended := false
 		attempts := func(context.Context) ([]Attempt, error) { return []Attempt{{Helped: ended}}, nil }

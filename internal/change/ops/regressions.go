@@ -39,7 +39,7 @@ func (a *beforeAndAfter) regressions() []regression {
 	}
 	if a.notesErr != nil {
 		list = append(list, regression{text: fmt.Sprintf("it is unknown whether the lock was released (%v): check and release it with %s",
-			a.notesErr, a.before.quoted("unlock"))})
+			a.notesErr, a.before.quotedCommand("unlock"))})
 	}
 	return list
 }
@@ -52,7 +52,7 @@ func (a *beforeAndAfter) lostQuorum() []regression {
 	case why == nil:
 		return nil
 	case errors.Is(why, errNoLeader):
-		return []regression{{text: "no leader is known: see " + a.before.quoted("endpoint status")}}
+		return []regression{{text: "no leader is known: see " + a.before.quotedCommand("endpoint status")}}
 	}
 	return []regression{{text: why.Error()}}
 }
@@ -71,11 +71,11 @@ func (a *beforeAndAfter) newAlarms() (list []regression) {
 		text := "the " + cluster.SafeLabel(alarm.Type) + " alarm was raised"
 		switch alarm.Type {
 		case cluster.NoSpace:
-			text += ", and the cluster rejects writes: run " + a.before.quoted("repair nospace")
+			text += ", and the cluster rejects writes: run " + a.before.quotedCommand("repair nospace")
 		case cluster.Corrupt:
-			text += ", and the cluster rejects writes: run " + a.before.quoted("repair corrupt")
+			text += ", and the cluster rejects writes: run " + a.before.quotedCommand("repair corrupt")
 		default:
-			text += ": see " + a.before.quoted("alarm list")
+			text += ": see " + a.before.quotedCommand("alarm list")
 		}
 		list = append(list, regression{text: text, permanent: true})
 	}
@@ -98,7 +98,7 @@ func (a *beforeAndAfter) lostMembers() (list []regression) {
 		switch {
 		case unhealthyReason(was) != "", gone && slices.ContainsFunc(a.steps, removes):
 		case gone:
-			list = append(list, regression{text: was.Label + " is no longer in the member list: see " + a.before.quoted("member list")})
+			list = append(list, regression{text: was.Label + " is no longer in the member list: see " + a.before.quotedCommand("member list")})
 		case unhealthyReason(now) != "":
 			list = append(list, regression{text: fmt.Sprintf("%s was healthy, but now %s: read its log, and start it if it has stopped",
 				was.Label, unhealthyReason(now))})

@@ -17,7 +17,7 @@ func without(id cluster.ID) change {
 	}
 }
 
-func TestHarms(t *testing.T) {
+func TestRegressionsListOnlyNewProblems(t *testing.T) {
 	defragmented := []StepResult{{Step: Step{Action: Defrag, member: 3}}}
 	removed := []StepResult{{Step: Step{Action: RemoveMember, member: 3}}}
 	well := healthy(3)
@@ -80,7 +80,7 @@ func (e *electing) observe(ctx context.Context) (Facts, error) {
 	return f, err
 }
 
-func TestElectionAtTheEnd(t *testing.T) {
+func TestRunWaitsForElectionAfterLastStep(t *testing.T) {
 	e := &electing{&scripted{facts: healthy(3)}, 2}
 	r := runner{client: e, timeouts: Timeouts{Check: time.Minute}}
 	o := HandOver{"m2"}
@@ -91,7 +91,7 @@ func TestElectionAtTheEnd(t *testing.T) {
 
 // If the cluster ends up worse than before, both the result and the remedy history report a failure, whatever
 // else happened.
-func TestWorseIsFailed(t *testing.T) {
+func TestRunFailsIfClusterEndsUpWorse(t *testing.T) {
 	for name, c := range map[string]struct {
 		during func(s *scripted, cancel func())
 		want   string
@@ -134,7 +134,7 @@ func TestWorseIsFailed(t *testing.T) {
 }
 
 // In every case, the database files were 300 MiB when the alarm was raised.
-func TestRoomMade(t *testing.T) {
+func TestCheckSpaceFreedRequiresSmallerFiles(t *testing.T) {
 	sizes := func(mib ...int64) change {
 		return func(f *Facts) {
 			for i, size := range mib {

@@ -25,9 +25,9 @@ type Remedy struct {
 	Helped func(context.Context) error
 }
 
-// carryOut runs the steps if the remedy is still wanted, and records the attempt and its result. If the start
+// runAndRecord runs the steps if the remedy is still wanted, and records the attempt and its result. If the start
 // of the attempt cannot be recorded, no step is run.
-func (r *Remedy) carryOut(ctx context.Context, c clusterClient, steps func() error) error {
+func (r *Remedy) runAndRecord(ctx context.Context, c clusterClient, steps func() error) error {
 	past, err := c.attempts(ctx)
 	if err != nil {
 		return fmt.Errorf("read the remedy history: %w", err)
@@ -48,24 +48,24 @@ func (r *Remedy) carryOut(ctx context.Context, c clusterClient, steps func() err
 	}
 
 	attempt := &past[len(past)-1]
-	attempt.Ended, attempt.Helped, attempt.Failure = recordTime(), err == nil, FailureOf(err)
+	attempt.Ended, attempt.Helped, attempt.Failure = recordTime(), err == nil, FailureMessage(err)
 	if unrecorded := c.saveAttempts(context.WithoutCancel(ctx), past); unrecorded != nil {
 		return errors.Join(err, fmt.Errorf("record the result of the remedy: %w", unrecorded))
 	}
 	return err
 }
 
-// retract changes a recorded success to a failure that was detected only after the lock was released. It
+// retractSuccess changes a recorded success to a failure that was detected only after the lock was released. It
 // changes the history only if the last attempt belongs to this run, which means that it has the same policy
 // and did not begin before started.
-func (r *Remedy) retract(ctx context.Context, c clusterClient, started time.Time, failure error) error {
+func (r *Remedy) retractSuccess(ctx context.Context, c clusterClient, started time.Time, failure error) error {
 	past, err := c.attempts(ctx)
 	if n := len(past); err == nil && n > 0 {
 		attempt := &past[n-1]
 		if attempt.Policy != r.Policy || attempt.Begun.Before(started) || !attempt.Helped {
 			return nil
 		}
-		attempt.Ended, attempt.Helped, attempt.Failure = recordTime(), false, FailureOf(failure)
+		attempt.Ended, attempt.Helped, attempt.Failure = recordTime(), false, FailureMessage(failure)
 		err = c.saveAttempts(ctx, past)
 	}
 	if err != nil {
@@ -84,19 +84,19 @@ func recordTime() time.Time {
 	return time.Now().UTC().Add(time.Millisecond).Truncate(time.Millisecond)
 }
 
-// maxFailure is the length, in bytes, to which a failure message is truncated in the remedy history. While
+// maxFailureLength is the length, in bytes, to which a failure message is truncated in the remedy history. While
 // the NOSPACE alarm is active, the whole history is stored in a role name.
-const maxFailure = 600
+const maxFailureLength = 600
 
-// FailureOf returns the failure message that the remedy history stores for err, or "" if err is nil.
-func FailureOf(err error) string {
+// FailureMessage returns the failure message that the remedy history stores for err, or "" if err is nil.
+func FailureMessage(err error) string {
 	switch {
 	case err == nil:
 		return ""
 	case errors.Is(err, context.Canceled):
 		return "it was stopped; completed steps were not undone"
-	case len(err.Error()) > maxFailure:
-		return strings.ToValidUTF8(err.Error()[:maxFailure], "") + "..."
+	case len(err.Error()) > maxFailureLength:
+		return strings.ToValidUTF8(err.Error()[:maxFailureLength], "") + "..."
 	}
 	return err.Error()
 }

@@ -9,7 +9,7 @@ import (
 )
 
 // The record keeps all that the daily limit and the limit on failures need, and no more.
-func TestWithAttempt(t *testing.T) {
+func TestWithAttemptPrunesOldAttempts(t *testing.T) {
 	now := time.Date(2026, 1, 2, 12, 0, 0, 0, time.UTC)
 	var past []Attempt
 	for hour := range 100 {
@@ -27,10 +27,10 @@ func TestWithAttempt(t *testing.T) {
 }
 
 // A record of release 0.1.0 is read. Of two records of one attempt, that with the result counts.
-func TestNewest(t *testing.T) {
+func TestNewestHistoryPrefersFinishedAttempt(t *testing.T) {
 	const open, ended = `[{"policy":"x","begun":"2026-01-02T12:00:00Z","helped":false}]`, `[{"policy":"x","begun":"2026-01-02T12:00:00Z","helped":true}]`
 	for _, texts := range [][]string{{open, ended}, {ended, open}} {
-		if list, err := newest(texts); err != nil || len(list) != 1 || list[0].Open() {
+		if list, err := newestHistory(texts); err != nil || len(list) != 1 || list[0].Open() {
 			t.Errorf("%v: %+v, %v", texts, list, err)
 		}
 	}
@@ -42,9 +42,9 @@ func (s *scripted) saveAttempts(_ context.Context, list []Attempt) error {
 	return s.act("remember")
 }
 
-// TestRemedy: under the lock, a remedy is checked again and recorded before anything is done.
+// TestRemedyIsRecheckedAndRecorded: under the lock, a remedy is checked again and recorded before anything is done.
 // One that did not help has failed.
-func TestRemedy(t *testing.T) {
+func TestRemedyIsRecheckedAndRecorded(t *testing.T) {
 	no := errors.New("no")
 	for _, c := range []struct {
 		name           string

@@ -30,7 +30,7 @@ func (r Replace) Plan(f Facts) Plan {
 	r.By.Promote = true
 	old, err := f.findMember(r.Member)
 	if _, missing := errors.AsType[noMemberError](err); missing {
-		return r.removedAlready(f, p, err)
+		return r.planAfterRemoval(f, p, err)
 	}
 	if err != nil {
 		p.refuse(err)
@@ -38,9 +38,9 @@ func (r Replace) Plan(f Facts) Plan {
 	}
 
 	gone := cluster.ID(0)
-	if unhealthyReason(old) != "" || old.Learner || f.dataDiffer() { // its name and addresses become available
+	if unhealthyReason(old) != "" || old.Learner || f.dataDiffers() { // its name and addresses become available
 		gone = old.ID
-		f.remove(&p, old)
+		f.planRemoval(&p, old)
 	} else {
 		f.warnOfUncompared(&p)
 	}
@@ -56,7 +56,7 @@ func (r Replace) Plan(f Facts) Plan {
 	}
 
 	p.Advice = append(p.Advice, advice...)
-	r.By.add(&p, &f, gone)
+	r.By.addSteps(&p, &f, gone)
 	if gone != 0 {
 		return p
 	}
@@ -68,14 +68,14 @@ func (r Replace) Plan(f Facts) Plan {
 	return p
 }
 
-// removedAlready plans the rest of a replacement whose old member is not in the member list. The name could
+// planAfterRemoval plans the rest of a replacement whose old member is not in the member list. The name could
 // simply be a typo, so the plan is refused unless the CORRUPT alarm is active and either the alarm names the
 // old member or the new member has the same name.
-func (r Replace) removedAlready(f Facts, p Plan, missing error) Plan {
+func (r Replace) planAfterRemoval(f Facts, p Plan, missing error) Plan {
 	named := slices.ContainsFunc(f.alarms(cluster.Corrupt), func(a cluster.Alarm) bool { return a.Member.String() == r.Member })
 	if meant := named || f.corrupt() && r.Member == r.By.Member; !meant {
 		p.refuse(missing)
-		p.advise("If it was already removed, add the new member with " + f.command("add", r.By.Member, peerURLsFlag(r.By.PeerURLs), "--promote") + ".")
+		p.advise("If it was already removed, add the new member with " + f.memberCommand("add", r.By.Member, peerURLsFlag(r.By.PeerURLs), "--promote") + ".")
 		return p
 	}
 

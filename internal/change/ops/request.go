@@ -15,13 +15,13 @@ type Request struct {
 	Members   []string `json:"members"`   // names or IDs; for defragment, empty means all
 	// MinGain is in bytes, and MinQuotaShare is a fraction from 0 to 1. If either is omitted, its configured
 	// value applies.
-	MinGain       *int64   `json:"min_gain_bytes"`
-	MinQuotaShare *float64 `json:"min_quota_share"`
-	Keep          *int64   `json:"keep_revisions"`
-	Outage        bool     `json:"allow_outage"`
-	Behind        bool     `json:"ignore_watchers"`
-	Name          string   `json:"name"`      // the new member's name
-	PeerURLs      []string `json:"peer_urls"` // the peer URLs of the new or updated member
+	MinGain        *int64   `json:"min_gain_bytes"`
+	MinQuotaShare  *float64 `json:"min_quota_share"`
+	Keep           *int64   `json:"keep_revisions"`
+	Outage         bool     `json:"allow_outage"`
+	IgnoreWatchers bool     `json:"ignore_watchers"`
+	Name           string   `json:"name"`      // the new member's name
+	PeerURLs       []string `json:"peer_urls"` // the peer URLs of the new or updated member
 }
 
 // Requests lists the operations that can be requested.
@@ -32,7 +32,7 @@ func (r *Request) Membership() bool { return strings.HasSuffix(r.Operation, "_me
 
 // Parse converts the request to an Operation.
 func (r *Request) Parse(defaults config.Defragment) (Operation, error) {
-	keep := int64(KeepRevisions)
+	keep := int64(DefaultKeepRevisions)
 	if r.Operation == "repair_nospace" {
 		keep = 0 // a few large revisions may be what fills the quota
 	}
@@ -55,14 +55,14 @@ func (r *Request) Parse(defaults config.Defragment) (Operation, error) {
 	case "defragment":
 		return Defragment{Defragment: defaults, Members: r.Members, Outage: r.Outage}, nil
 	case "compact":
-		return CompactHistory{Keep: keep, Behind: r.Behind}, nil
+		return CompactHistory{Keep: keep, IgnoreWatchers: r.IgnoreWatchers}, nil
 	case "repair_nospace":
-		return RepairNoSpace{Keep: keep, Outage: r.Outage, Behind: r.Behind}, nil
+		return RepairNoSpace{Keep: keep, Outage: r.Outage, IgnoreWatchers: r.IgnoreWatchers}, nil
 	}
-	return r.membership()
+	return r.parseMembershipChange()
 }
 
-func (r *Request) membership() (Operation, error) {
+func (r *Request) parseMembershipChange() (Operation, error) {
 	added := AddToCluster{Member: r.Name, PeerURLs: r.PeerURLs}
 	switch {
 	case r.Operation == "add_member":

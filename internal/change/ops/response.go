@@ -57,16 +57,16 @@ func (c *Cluster) Response(o Operation, p Plan, result *Result) *Response {
 
 	switch o := o.(type) {
 	case UpdatePeerURLs:
-		r.Text = line(f.subject(o.Member, p), "updated in")
+		r.Text = line(f.targetMember(o.Member, p), "updated in")
 		r.message = &pb.MemberUpdateResponse{Header: header, Members: r.Members}
 	case Promote:
-		r.Text = line(f.subject(o.Member, p), "promoted in")
+		r.Text = line(f.targetMember(o.Member, p), "promoted in")
 		r.message = &pb.MemberPromoteResponse{Header: header, Members: r.Members}
 	case RemoveFromCluster:
-		r.Text = line(f.subject(o.Member, p), "removed from")
+		r.Text = line(f.targetMember(o.Member, p), "removed from")
 		r.message = &pb.MemberRemoveResponse{Header: header, Members: r.Members}
 	case AddToCluster:
-		if r.Member = r.added(&f, o, result); r.Member == nil {
+		if r.Member = r.addedMember(&f, o, result); r.Member == nil {
 			return nil
 		}
 		r.Text = line(cluster.ID(r.Member.GetID()), "added to")
@@ -85,9 +85,9 @@ func (c *Cluster) Response(o Operation, p Plan, result *Result) *Response {
 	return r
 }
 
-// subject returns the ID of the member that an operation acted on, or 0 if it is unknown. The name may no
+// targetMember returns the ID of the member that an operation acted on, or 0 if it is unknown. The name may no
 // longer resolve after the change, so the last step that has a member takes precedence.
-func (f *Facts) subject(name string, p Plan) cluster.ID {
+func (f *Facts) targetMember(name string, p Plan) cluster.ID {
 	for _, s := range slices.Backward(p.Steps) {
 		if s.member != 0 {
 			return s.member
@@ -99,9 +99,9 @@ func (f *Facts) subject(name string, p Plan) cluster.ID {
 	return 0
 }
 
-// added returns the newly added member, or nil if it is unknown. If the member list came from a member that
+// addedMember returns the newly added member, or nil if it is unknown. If the member list came from a member that
 // had not yet applied the change, the new member is also appended to r.Members.
-func (r *Response) added(f *Facts, o AddToCluster, result *Result) *pb.Member {
+func (r *Response) addedMember(f *Facts, o AddToCluster, result *Result) *pb.Member {
 	if i := slices.IndexFunc(f.List, func(l cluster.ListedMember) bool { return f.hasPeerURLs(l.ID, o.PeerURLs) }); i >= 0 {
 		return r.Members[i]
 	}

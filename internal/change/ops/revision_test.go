@@ -9,7 +9,7 @@ import (
 )
 
 // A revision finding stays active for an hour. Repairs are made during that hour, so the finding must not block them.
-func TestRevisionBlocksNoRepair(t *testing.T) {
+func TestRevisionFindingDoesNotBlockReplace(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	ctx := t.Context()
@@ -20,7 +20,7 @@ func TestRevisionBlocksNoRepair(t *testing.T) {
 		etcdtest.Eventually(t, time.Minute, "the findings", func() bool {
 			f, err := ours.Observe(ctx)
 			mark := ours.observer.Mark()
-			return err == nil && len(f.Troubles()) == 0 && len(mark.Read) == 3 && len(mark.Findings) == n
+			return err == nil && len(f.MemberProblems()) == 0 && len(mark.Read) == 3 && len(mark.Findings) == n
 		})
 	}
 

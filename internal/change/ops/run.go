@@ -102,7 +102,7 @@ func (r *runner) run(ctx context.Context, o Operation, p Plan) (Result, error) {
 	case err == nil:
 		r.result.State = Done
 	case errors.Is(err, context.Canceled):
-		r.result.State, r.result.Error = Cancelled, cancellation(err)
+		r.result.State, r.result.Error = Cancelled, describeCancellation(err)
 	default:
 		r.result.State, r.result.Error = Failed, err.Error()
 	}
@@ -110,11 +110,11 @@ func (r *runner) run(ctx context.Context, o Operation, p Plan) (Result, error) {
 	return r.result, err
 }
 
-// cancellation describes where a cancelled operation has stopped.
-func cancellation(err error) string {
+// describeCancellation describes where a cancelled operation has stopped.
+func describeCancellation(err error) string {
 	text := "cancelled; completed steps were not undone"
 	if at, ok := errors.AsType[haltedError](err); ok {
-		text += ". " + at.where
+		text += ". " + at.progress
 	}
 	if kept, ok := errors.AsType[releaseError](err); ok {
 		text += "; " + kept.Error()
@@ -134,13 +134,13 @@ func (r *runner) notify() {
 func (r *runner) runAndVerify(ctx context.Context, o Operation, p Plan) error {
 	err := r.runLocked(ctx, o, p)
 	if err != nil {
-		err = r.halted(ctx, p, err)
+		err = r.wrapWithProgress(ctx, p, err)
 	}
 
 	succeeded := err == nil
 	err = r.verify(ctx, r.lock, err)
 	if remedy, ok := o.(Remedy); ok && succeeded && err != nil {
-		retractErr := remedy.retract(context.WithoutCancel(ctx), r.client, r.result.Started, err)
+		retractErr := remedy.retractSuccess(context.WithoutCancel(ctx), r.client, r.result.Started, err)
 		return errors.Join(err, retractErr)
 	}
 	return err
@@ -166,7 +166,7 @@ func (r *runner) runLocked(ctx context.Context, o Operation, p Plan) (err error)
 		return err
 	}
 	f.Prefixes = p.Prefixes
-	if compares(o) {
+	if needsComparison(o) {
 		r.client.compare(ctx, &f)
 	}
 	if now := o.Plan(f); len(now.Refusals) > 0 {
@@ -176,7 +176,7 @@ func (r *runner) runLocked(ctx context.Context, o Operation, p Plan) (err error)
 	if remedy, ok := o.(Remedy); ok {
 		// Verify before recording the result. Other processes read the history immediately, so it must not
 		// report success even briefly for a remedy that failed.
-		return remedy.carryOut(ctx, r.client, func() error { return r.verify(ctx, nil, r.runPlan(ctx, p)) })
+		return remedy.runAndRecord(ctx, r.client, func() error { return r.verify(ctx, nil, r.runPlan(ctx, p)) })
 	}
 	return r.runPlan(ctx, p)
 }
@@ -189,7 +189,7 @@ func (r *runner) runPlan(ctx context.Context, p Plan) error {
 		return err
 	}
 
-	disarmErr := r.disarmNew(ctx)
+	disarmErr := r.disarmNewNoSpace(ctx)
 	return errors.Join(err, disarmErr)
 }
 
@@ -226,7 +226,7 @@ func (r *runner) runSteps(ctx context.Context, p Plan) error {
 // hash counts towards the majority.
 func (r *runner) compareAgain(ctx context.Context) error {
 	f, err := r.waitFor(ctx, r.timeouts.Check, func(f *Facts) error {
-		return errorIf(f.dataDiffer() && len(f.healthyVoters()) < f.voters(), "not all voting members can be compared")
+		return errorIf(f.dataDiffers() && len(f.healthyVoters()) < f.voters(), "not all voting members can be compared")
 	})
 	if ctx.Err() != nil {
 		return err
@@ -234,7 +234,7 @@ func (r *runner) compareAgain(ctx context.Context) error {
 
 	// A timeout is ignored here. If a voter still cannot be compared, the next step's check decides whether
 	// that matters.
-	if f.dataDiffer() {
+	if f.dataDiffers() {
 		r.client.compare(ctx, &f)
 	}
 	return nil
@@ -254,7 +254,7 @@ func (r *runner) step(ctx context.Context, s Step) error {
 
 	r.result.Steps = append(r.result.Steps, StepResult{Step: s, State: Running})
 	result := &r.result.Steps[len(r.result.Steps)-1]
-	if handler.needless != nil && handler.needless(&f, &s) {
+	if handler.skippable != nil && handler.skippable(&f, &s) {
 		result.State = Needless
 		r.notify()
 		return nil
@@ -262,7 +262,7 @@ func (r *runner) step(ctx context.Context, s Step) error {
 	r.notify()
 
 	began := time.Now()
-	clients := r.client.clients(f)
+	clients := r.client.startClients(f)
 	err = r.doRounds(ctx, handler, &f, &s)
 	if err == nil {
 		f, err = r.awaitSettled(ctx, handler, &s)
@@ -298,10 +298,10 @@ func (r *runner) step(ctx context.Context, s Step) error {
 // step, or if the size before or after is unknown.
 func (f *Facts) gained(s *Step) cluster.Opt[int64] {
 	m := f.Member(s.member)
-	if s.Gain == nil || m == nil || s.before == 0 {
+	if s.Gain == nil || m == nil || s.sizeBefore == 0 {
 		return cluster.Opt[int64]{}
 	}
-	return cluster.Map(m.DBSize(), func(after int64) int64 { return max(s.before-after, 0) })
+	return cluster.Map(m.DBSize(), func(after int64) int64 { return max(s.sizeBefore-after, 0) })
 }
 
 // waitFor polls the cluster until its state allows the operation and done returns nil. If the timeout expires
@@ -310,7 +310,7 @@ func (r *runner) waitFor(ctx context.Context, timeout time.Duration, done func(*
 	for limit := time.Now().Add(timeout); ; background.Sleep(ctx, pollInterval) {
 		f, err = r.client.observe(ctx)
 		if err == nil {
-			err = f.checkFitFor(r.operation)
+			err = f.checkStateAllows(r.operation)
 		}
 		if err == nil {
 			err = done(&f)
@@ -332,7 +332,7 @@ func (r *runner) waitFor(ctx context.Context, timeout time.Duration, done func(*
 // after the timeout, it returns the reason.
 func (r *runner) awaitAllowed(ctx context.Context, handler stepHandler, s *Step) (Facts, error) {
 	return r.waitFor(ctx, r.timeouts.Check, func(f *Facts) error {
-		if handler.needless != nil && handler.needless(f, s) {
+		if handler.skippable != nil && handler.skippable(f, s) {
 			return nil
 		}
 		if err := handler.check(f, s); err != nil {
@@ -369,7 +369,7 @@ func (r *runner) do(ctx context.Context, handler stepHandler, f *Facts, s *Step)
 		return handler.do(ctx, r.client, f, s)
 	}
 
-	if f.Leader.Leader == s.member && f.voters() > 1 && f.bestTransferee(s.member) != nil && r.standstill(s) >= transferThreshold {
+	if f.Leader.Leader == s.member && f.voters() > 1 && f.bestTransferee(s.member) != nil && r.expectedDowntime(s) >= transferThreshold {
 		move := Step{Action: MoveLeader, Member: s.Member, member: s.member}
 		if err := transferLeadership(ctx, r.client, f, &move); err != nil {
 			return fmt.Errorf("transfer leadership: %w", err)
@@ -382,18 +382,18 @@ func (r *runner) do(ctx context.Context, handler stepHandler, f *Facts, s *Step)
 	}
 
 	if m := f.Member(s.member); m != nil {
-		s.before = m.DBSize().Or(0) // 0 if unknown, in which case no gain is reported
+		s.sizeBefore = m.DBSize().Or(0) // 0 if unknown, in which case no gain is reported
 	}
 	err := handler.do(ctx, r.client, f, s)
 	if err == nil {
 		return nil
 	}
-	return r.awaitEnd(ctx, s, err)
+	return r.awaitUnblocked(ctx, s, err)
 }
 
-// standstill returns the expected duration of a defragmentation, in seconds. This is the planned estimate or
+// expectedDowntime returns the expected duration of a defragmentation, in seconds. This is the planned estimate or
 // the longest downtime measured so far in this operation, whichever is greater.
-func (r *runner) standstill(s *Step) float64 {
+func (r *runner) expectedDowntime(s *Step) float64 {
 	var longest float64
 	if s.Standstill != nil {
 		longest = *s.Standstill
@@ -406,19 +406,19 @@ func (r *runner) standstill(s *Step) float64 {
 	return longest
 }
 
-// awaitEnd waits until a member is no longer blocked, after its defragmentation failed or the response was
-// lost. The member counts as unblocked if it responds or refuses connections. awaitEnd then returns cause, or
+// awaitUnblocked waits until a member is no longer blocked, after its defragmentation failed or the response was
+// lost. The member counts as unblocked if it responds or refuses connections. awaitUnblocked then returns cause, or
 // a blockedError if the wait times out.
-func (r *runner) awaitEnd(ctx context.Context, s *Step, cause error) error {
+func (r *runner) awaitUnblocked(ctx context.Context, s *Step, cause error) error {
 	limit := time.Now().Add(r.timeouts.Settle)
-	unlock := new(Facts).quoted("unlock")
+	unlock := new(Facts).quotedCommand("unlock")
 	for unblockedPolls := 0; time.Now().Before(limit); background.Sleep(ctx, pollInterval) {
 		f, err := r.client.observe(ctx)
 		if err != nil {
 			continue
 		}
 
-		unlock = f.quoted("unlock")
+		unlock = f.quotedCommand("unlock")
 		m := f.Member(s.member)
 		if m == nil || cluster.IsTrue(m.Up) || f.refusesConnections(s.member) {
 			unblockedPolls++

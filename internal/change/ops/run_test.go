@@ -45,8 +45,8 @@ func (s *scripted) observe(ctx context.Context) (Facts, error) {
 	f.Members = slices.Clone(f.Members)
 	return f, ctx.Err()
 }
-func (s *scripted) compare(context.Context, *Facts) {}
-func (s *scripted) clients(Facts) *clients          { return newClients(nil, nil) }
+func (s *scripted) compare(context.Context, *Facts)      {}
+func (s *scripted) startClients(Facts) *simulatedClients { return newSimulatedClients(nil, nil) }
 func (s *scripted) lock(context.Context, string) (heldLock, error) {
 	s.locked = true
 	return s, nil
@@ -83,8 +83,8 @@ func (s *scripted) moveLeader(_ context.Context, _, to cluster.ID) error {
 	return s.act("lead " + to.String())
 }
 
-// TestRun covers what can happen while a plan is carried out.
-func TestRun(t *testing.T) {
+// TestRunHandlesFailuresAndLeaderChanges covers what can happen while a plan is carried out.
+func TestRunHandlesFailuresAndLeaderChanges(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	for _, c := range []struct {
@@ -143,9 +143,9 @@ func TestRun(t *testing.T) {
 	}
 }
 
-// TestRunHours: no member is defragmented after the allowed hours, although the
+// TestRunStopsWhenAllowedHoursEnd: no member is defragmented after the allowed hours, although the
 // operation began before their end.
-func TestRunHours(t *testing.T) {
+func TestRunStopsWhenAllowedHoursEnd(t *testing.T) {
 	hours, err := config.ParseHours("11:00-13:00")
 	if err != nil {
 		t.Fatal(err)
@@ -160,8 +160,8 @@ func TestRunHours(t *testing.T) {
 	}
 }
 
-// TestRunKeptLock: a lock that remains is a failure, even after a cancellation.
-func TestRunKeptLock(t *testing.T) {
+// TestRunFailsIfLockCannotBeReleased: a lock that remains is a failure, even after a cancellation.
+func TestRunFailsIfLockCannotBeReleased(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	s := &scripted{facts: healthy(3), stuck: true, before: func(string) error { cancel(); return nil }}
@@ -172,9 +172,9 @@ func TestRunKeptLock(t *testing.T) {
 	}
 }
 
-// TestRunSlowMembers: a leader that was not planned to hand over the leadership does
+// TestRunTransfersLeadershipAfterSlowDefrag: a leader that was not planned to hand over the leadership does
 // so if the other members took longer than expected.
-func TestRunSlowMembers(t *testing.T) {
+func TestRunTransfersLeadershipAfterSlowDefrag(t *testing.T) {
 	for slowest, want := range map[float64]string{0.2: "defragment 1", 20: "lead 2, defragment 1"} {
 		s := &scripted{facts: healthy(3, small)}
 		r := runner{client: s, result: Result{Steps: []StepResult{{OwnClients: &slowest}}}}
@@ -188,9 +188,9 @@ func TestRunSlowMembers(t *testing.T) {
 	}
 }
 
-// TestRunTwice: a plan from before another defragmentation does not defragment the
+// TestRunSkipsAlreadyDefragmentedMembers: a plan from before another defragmentation does not defragment the
 // members again.
-func TestRunTwice(t *testing.T) {
+func TestRunSkipsAlreadyDefragmentedMembers(t *testing.T) {
 	s := &scripted{facts: healthy(3)}
 	o := Defragment{Defragment: config.Defragment{MinGain: 64 << 20}}
 	p := o.Plan(s.facts)
@@ -204,9 +204,9 @@ func TestRunTwice(t *testing.T) {
 	}
 }
 
-// TestRetriedErrors: a lock must not remain because its release was attempted during an
+// TestRetryableAcceptsOnlyTransientErrors: a lock must not remain because its release was attempted during an
 // election, or while a member was catching up.
-func TestRetriedErrors(t *testing.T) {
+func TestRetryableAcceptsOnlyTransientErrors(t *testing.T) {
 	for err, want := range map[error]bool{
 		rpctypes.ErrGRPCTimeout: true, rpctypes.ErrGRPCLeaderChanged: true, rpctypes.ErrGRPCRequestTooManyRequests: true,
 		rpctypes.ErrGRPCAuthOldRevision: true, status.Error(codes.Unknown, "raft proposal dropped"): true,

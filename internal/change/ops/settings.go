@@ -75,8 +75,8 @@ func hostsOf(urls []string) (hosts []string) {
 	return hosts
 }
 
-// preventNoSpace returns advice on how to keep the database from filling up again.
-func (f *Facts) preventNoSpace() string {
+// adviceToPreventNoSpace returns advice on how to keep the database from filling up again.
+func (f *Facts) adviceToPreventNoSpace() string {
 	compactors := space.Compactors{Now: f.Now, Digests: f.Digests, Local: f.Local}
 	if !f.KubernetesUnknown {
 		compactors.Kubernetes = cluster.Known(f.Kubernetes)

@@ -8,7 +8,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
-func TestSettingsOfANewMember(t *testing.T) {
+func TestNewMemberSettingsMatchHostFormat(t *testing.T) {
 	const released = "usual flags: --name=7 --initial-advertise-peer-urls=http://new:2380 --initial-cluster-state=existing " +
 		"--initial-cluster=m1=http://m1:2380,7=http://new:2380"
 	asVariables := []string{

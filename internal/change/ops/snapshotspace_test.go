@@ -8,7 +8,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-func TestCopyable(t *testing.T) {
+func TestCheckSnapshotSpace(t *testing.T) {
 	quota := func(id cluster.ID, bytes float64) change {
 		return func(f *Facts) { f.Quotas[id] = cluster.Quota{Bytes: bytes} }
 	}

@@ -215,13 +215,13 @@ func restart(t *testing.T, c *etcdtest.Cluster, m *etcdtest.Member) error {
 	return err
 }
 
-// TestSoakClientsWait compares for how long no client can write during our defragmentation and
+// TestSoakDefragOutageComparedWithEtcdctl compares for how long no client can write during our defragmentation and
 // during etcdctl defrag --cluster. The latter takes the members in the order of the list. By
 // default it waits 5 s for each and then continues with the next one, even if the previous one is
 // still blocked. Then all writes fail, whatever member they use. With smaller databases than here,
 // or faster disks, there is hardly a difference. Clients of a single member wait until it is
 // defragmented, either way.
-func TestSoakClientsWait(t *testing.T) {
+func TestSoakDefragOutageComparedWithEtcdctl(t *testing.T) {
 	suite.Soak(t, "takes measurements")
 	c := etcdtest.New(t, etcdtest.Options{QuotaBytes: 4 << 30})
 	ours := open(t, c, "alice")

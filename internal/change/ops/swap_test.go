@@ -7,7 +7,7 @@ import (
 )
 
 // Unless the error proves that the swap failed, the user is told that it may have succeeded.
-func TestUnclear(t *testing.T) {
+func TestSwapOutcomeIsUnknownAfterTimeoutOrStop(t *testing.T) {
 	for err, want := range map[error]bool{
 		rpctypes.ErrGRPCTimeout: true, rpctypes.ErrGRPCStopped: true,
 		rpctypes.ErrGRPCNoSpace: false, rpctypes.ErrGRPCPermissionDenied: false,

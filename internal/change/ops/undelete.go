@@ -58,7 +58,7 @@ type NewKey struct {
 	Value func() ([]byte, error)
 }
 
-// KeyPlan is the part of a plan that describes keys. All key names in it are formatted by [ShowKey].
+// KeyPlan is the part of a plan that describes keys. All key names in it are formatted by [FormatKey].
 type KeyPlan struct {
 	// Source is a human-readable description of where the values come from.
 	Source string `json:"source"`
@@ -113,8 +113,8 @@ type KeyCounts struct {
 // Handled returns the number of keys that have been created or skipped.
 func (c KeyCounts) Handled() int { return c.Created + c.Existed + c.LeaseGone + c.TooLarge }
 
-// ShowKey formats a key for display. Plain text is returned unchanged, and anything else as a quoted Go string.
-func ShowKey(key string) string {
+// FormatKey formats a key for display. Plain text is returned unchanged, and anything else as a quoted Go string.
+func FormatKey(key string) string {
 	special := func(r rune) bool { return !strconv.IsPrint(r) || r == ' ' || r == '"' }
 	if key == "" || !utf8.ValidString(key) || strings.ContainsFunc(key, special) {
 		return strconv.Quote(key)
@@ -142,14 +142,14 @@ func (u Undelete) Plan(f Facts) Plan {
 		}
 		s := p.step(CreateKeys, nil, stage.describe())
 		s.Keys = &KeyCounts{Planned: len(stage.Keys)}
-		s.creation = creation{waiting: stage.Keys, pause: stage.Pause, space: spaceOf(stage.Keys), withoutLease: u.WithoutLease, maxKeys: maxTxnKeys, maxBytes: maxTxnBytes}
+		s.creation = keyCreation{waiting: stage.Keys, pause: stage.Pause, space: spaceOf(stage.Keys), withoutLease: u.WithoutLease, maxKeys: maxTxnKeys, maxBytes: maxTxnBytes}
 		space += s.creation.space
 	}
 	if len(p.Steps) == 0 {
 		return p
 	}
 
-	p.refuse(f.checkRoom(space))
+	p.refuse(f.checkQuotaHeadroom(space))
 	if i := slices.IndexFunc(f.Members, func(m cluster.Member) bool { return m.Status != nil && f.Quotas[m.ID].Bytes == 0 }); i >= 0 {
 		p.advise(fmt.Sprintf("The quota of %s is unknown, so etcd's default of %s is assumed. "+
 			"If that is wrong, set db_quota_bytes in the cluster's configuration.",
@@ -186,10 +186,10 @@ func spaceOf(keys []NewKey) (space int64) {
 	return space
 }
 
-// checkRoom returns an error if a member cannot store that many more bytes within its quota.
-func (f *Facts) checkRoom(space int64) error {
-	remedy := "Freeing space compacts the history, so first save a backup with " + f.quoted("snapshot save FILE") +
-		", then run " + f.quoted("repair nospace") + " or raise the quota, and then undelete with --from=FILE"
+// checkQuotaHeadroom returns an error if a member cannot store that many more bytes within its quota.
+func (f *Facts) checkQuotaHeadroom(space int64) error {
+	remedy := "Freeing space compacts the history, so first save a backup with " + f.quotedCommand("snapshot save FILE") +
+		", then run " + f.quotedCommand("repair nospace") + " or raise the quota, and then undelete with --from=FILE"
 	if f.NoSpace() {
 		return errors.New("the NOSPACE alarm is active, so etcd is rejecting writes. " + remedy)
 	}
@@ -206,7 +206,7 @@ func (f *Facts) checkRoom(space int64) error {
 		// Free pages may be too fragmented for large values, so the file must also have room to grow until
 		// the next check. Allow for two rounds, because the reported size can lag behind the writes by a
 		// round.
-		needed := max(m.Status.DBInUse.Or(size)+space, size+min(space, 2*roundSpace))
+		needed := max(m.Status.DBInUse.Or(size)+space, size+min(space, 2*maxRoundBytes))
 		quota := f.Quotas[m.ID].Bytes
 		switch {
 		case float64(needed) < cmp.Or(quota, cluster.DefaultQuota):

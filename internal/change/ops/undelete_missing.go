@@ -14,7 +14,7 @@ import (
 // KeyResult lists the keys from the selected deletions that are still missing after [Undelete]. It excludes
 // keys that were skipped for a reported reason.
 type KeyResult struct {
-	// Missing lists the keys, formatted by [ShowKey]. It is null if the cluster could not be read.
+	// Missing lists the keys, formatted by [FormatKey]. It is null if the cluster could not be read.
 	Missing []string `json:"missing"`
 	// Uncounted explains why more keys may be missing than are listed. It is empty if the list is complete.
 	Uncounted string `json:"uncounted,omitempty"`
@@ -35,7 +35,7 @@ func (c *Cluster) MissingKeys(ctx context.Context, keys []NewKey) ([]string, err
 		if _, asked := ended[k.Lease]; !asked {
 			ended[k.Lease], err = c.leaseEnded(ctx, k.Lease)
 			if err != nil {
-				return nil, fmt.Errorf("read the lease of %s: %w", ShowKey(k.Key), err)
+				return nil, fmt.Errorf("read the lease of %s: %w", FormatKey(k.Key), err)
 			}
 		}
 		if !ended[k.Lease] {

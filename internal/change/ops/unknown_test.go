@@ -7,7 +7,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-func TestUnknownLagIsNotTheSmallest(t *testing.T) {
+func TestBestTransfereePrefersKnownLag(t *testing.T) {
 	f := healthy(3)
 	f.Member(3).Lag = cluster.Known[uint64](2)
 	if got := f.bestTransferee(1); got.Label != "m3" {
@@ -15,7 +15,7 @@ func TestUnknownLagIsNotTheSmallest(t *testing.T) {
 	}
 }
 
-func TestUnknownReadIsNotAFailedOne(t *testing.T) {
+func TestUnhealthyReasonReportsUnknownRead(t *testing.T) {
 	f := healthy(3)
 	f.Member(2).Confirmed = cluster.Opt[bool]{}
 	if got := unhealthyReason(f.Member(2)); !strings.Contains(got, "unknown") {
@@ -23,7 +23,7 @@ func TestUnknownReadIsNotAFailedOne(t *testing.T) {
 	}
 }
 
-func TestUnknownRevisionRefusesACompaction(t *testing.T) {
+func TestCompactIsRefusedIfRevisionIsUnknown(t *testing.T) {
 	f := healthy(1)
 	f.Member(1).Status.Revision = cluster.Opt[int64]{}
 	if got := in(CompactHistory{}.Plan(f)); got != "refused: no member reports the cluster's revision" {
@@ -31,8 +31,8 @@ func TestUnknownRevisionRefusesACompaction(t *testing.T) {
 	}
 }
 
-func TestUnknownSizeIsNoGain(t *testing.T) {
-	f, s := healthy(1), Step{Gain: new(int64(1)), member: 1, before: 400 << 20}
+func TestGainIsUnknownIfSizeIsUnknown(t *testing.T) {
+	f, s := healthy(1), Step{Gain: new(int64(1)), member: 1, sizeBefore: 400 << 20}
 	if got := f.gained(&s); got != cluster.Known[int64](100<<20) {
 		t.Errorf("got %v, want 100 MiB", got)
 	}
@@ -43,7 +43,7 @@ func TestUnknownSizeIsNoGain(t *testing.T) {
 	}
 }
 
-func TestUnknownUseLeavesNoRoomForACopy(t *testing.T) {
+func TestCheckSnapshotSpaceFallsBackToFileSize(t *testing.T) {
 	f := healthy(1)
 	st := f.Member(1).Status
 	st.DBSize, st.DBInUse = cluster.Known[int64](399<<20), cluster.Opt[int64]{}
@@ -52,7 +52,7 @@ func TestUnknownUseLeavesNoRoomForACopy(t *testing.T) {
 	}
 }
 
-func TestUnknownKubernetesIsWarnedOfProbes(t *testing.T) {
+func TestDefragmentWarnsOfProbeIfKubernetesUnknown(t *testing.T) {
 	f := healthy(3)
 	f.KubernetesUnknown = true
 	st := f.Member(2).Status

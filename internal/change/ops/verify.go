@@ -10,16 +10,16 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
 )
 
-// worseError is returned if an operation has left the cluster in a worse state than before. It does not wrap
+// regressionError is returned if an operation has left the cluster in a worse state than before. It does not wrap
 // the operation's earlier error, so that the operation counts as failed even if it was cancelled or refused.
 // The exception is a blockedError, which is wrapped because it causes the lock to be kept.
-type worseError struct {
+type regressionError struct {
 	blocked     error  // the earlier blockedError, if there was one
 	earlier     string // why the operation had already failed; "" if it had not
 	regressions string
 }
 
-func (e worseError) Error() string {
+func (e regressionError) Error() string {
 	text := "the cluster is in a worse state than before the operation: " + e.regressions
 	if e.earlier == "" {
 		return text
@@ -27,13 +27,13 @@ func (e worseError) Error() string {
 	return text + ". Earlier error: " + e.earlier
 }
 
-func (e worseError) Unwrap() error { return e.blocked }
+func (e regressionError) Unwrap() error { return e.blocked }
 
-// disarmNew disarms a NOSPACE alarm that was raised during the operation, provided that the steps have freed
+// disarmNewNoSpace disarms a NOSPACE alarm that was raised during the operation, provided that the steps have freed
 // enough space. Writing our own notes can raise the alarm despite the precautions, because a file may grow
 // after the last observation or the configured quota may be wrong. If the alarm stays active, verify reports
 // it.
-func (r *runner) disarmNew(ctx context.Context) error {
+func (r *runner) disarmNewNoSpace(ctx context.Context) error {
 	defragmented := func(s StepResult) bool { return s.Action == Defrag && s.State == Done }
 	if r.before.NoSpace() || !slices.ContainsFunc(r.result.Steps, defragmented) {
 		return nil
@@ -45,16 +45,16 @@ func (r *runner) disarmNew(ctx context.Context) error {
 		return err
 	}
 	if f.NoSpace() && f.checkChangeable() == nil && f.checkSpaceFreed(&r.before) == nil {
-		return r.step(ctx, Step{Action: Disarm, Text: "disarm the NOSPACE alarm, which was raised during the operation", earlier: &r.before})
+		return r.step(ctx, Step{Action: Disarm, Text: "disarm the NOSPACE alarm, which was raised during the operation", initialFacts: &r.before})
 	}
 	return nil
 }
 
-// verify returns a worseError if the cluster is worse than before the operation. Otherwise, it returns err,
+// verify returns a regressionError if the cluster is worse than before the operation. Otherwise, it returns err,
 // the operation's error so far. It allows enough time for an election, even if ctx has been cancelled.
 // released is our lock if we have already tried to release it, and nil otherwise.
 func (r *runner) verify(ctx context.Context, released heldLock, err error) error {
-	var worse worseError
+	var worse regressionError
 	timeout := r.timeouts.Check
 	if err != nil && !errors.Is(err, context.Canceled) {
 		timeout /= 3 // The failed step has already waited, so report the failure promptly.
@@ -63,7 +63,7 @@ func (r *runner) verify(ctx context.Context, released heldLock, err error) error
 		worse.blocked, released, timeout = blocked, nil, 0 // The step has already waited for the member.
 	}
 
-	previous, verified := errors.AsType[worseError](err)
+	previous, verified := errors.AsType[regressionError](err)
 	if verified {
 		timeout = 0
 	}
@@ -73,7 +73,7 @@ func (r *runner) verify(ctx context.Context, released heldLock, err error) error
 	case worse.regressions == "" || worse.regressions == previous.regressions:
 		return err
 	case errors.Is(err, context.Canceled):
-		worse.earlier = cancellation(err)
+		worse.earlier = describeCancellation(err)
 	case err != nil:
 		worse.earlier = err.Error()
 	}
@@ -93,7 +93,7 @@ func (r *runner) regressions(ctx context.Context, released heldLock, timeout tim
 
 		var err error
 		if a.after, err = r.client.observe(ctx); err != nil {
-			return "its state is unknown (" + err.Error() + "): see " + r.before.quoted("endpoint status")
+			return "its state is unknown (" + err.Error() + "): see " + r.before.quotedCommand("endpoint status")
 		}
 
 		var texts []string

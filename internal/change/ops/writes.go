@@ -30,12 +30,12 @@ const (
 	revisionInterval = 200 * time.Millisecond
 )
 
-// ErrBehind is returned by WatchWrites if it stopped because the watch fell too far behind.
-var ErrBehind = fmt.Errorf("the watch fell more than %s behind and was stopped, because catching up could stall the member", maxWatchLag)
+// ErrWatchBehind is returned by WatchWrites if it stopped because the watch fell too far behind.
+var ErrWatchBehind = fmt.Errorf("the watch fell more than %s behind and was stopped, because catching up could stall the member", maxWatchLag)
 
-// WriteWatch holds the options of [Cluster.WatchWrites]: how long to watch, and the callbacks that receive
+// WatchOptions holds the options of [Cluster.WatchWrites]: how long to watch, and the callbacks that receive
 // the changes.
-type WriteWatch struct {
+type WatchOptions struct {
 	Duration time.Duration
 	// Started is called once, when the member has accepted the watch.
 	Started func(member string)
@@ -59,7 +59,7 @@ type Watched struct {
 
 // WatchWrites reports changes to all keys, starting at the current revision. It uses a single watch and never
 // resumes it. If the watch ends early, it returns the range covered so far together with the error.
-func (c *Cluster) WatchWrites(ctx context.Context, f *Facts, o WriteWatch) (Watched, error) {
+func (c *Cluster) WatchWrites(ctx context.Context, f *Facts, o WatchOptions) (Watched, error) {
 	id, err := f.memberToWatch()
 	if err != nil {
 		return Watched{}, err
@@ -136,7 +136,7 @@ type revisionSample struct {
 
 // writeWatcher is a running watch. Only run changes its fields.
 type writeWatcher struct {
-	options WriteWatch
+	options WatchOptions
 	Watched
 
 	responses chan *pb.WatchResponse
@@ -201,7 +201,7 @@ func (w *writeWatcher) run(ctx context.Context) error {
 		select {
 		case resp = <-w.responses:
 		case s := <-w.samples:
-			w.note(s)
+			w.recordSample(s)
 		case err = <-w.failures:
 			err = watchError(w.Member, err)
 		case <-tick.C:
@@ -216,7 +216,7 @@ func (w *writeWatcher) run(ctx context.Context) error {
 		}
 		w.Duration, awake = current.Sub(w.Started), now
 		if now.Sub(current) > maxWatchLag {
-			return ErrBehind
+			return ErrWatchBehind
 		}
 
 		if err := cmp.Or(ctx.Err(), err); err != nil {
@@ -231,8 +231,8 @@ func (w *writeWatcher) run(ctx context.Context) error {
 	return nil
 }
 
-// note records a sample. The first final sample sets the revision at which the watch ends.
-func (w *writeWatcher) note(s revisionSample) {
+// recordSample records a sample. The first final sample sets the revision at which the watch ends.
+func (w *writeWatcher) recordSample(s revisionSample) {
 	if w.end.final {
 		return
 	}

@@ -18,8 +18,8 @@ func changesAt(fragment bool, revisions ...int64) *pb.WatchResponse {
 	return resp
 }
 
-// TestWriteWatcher gives a watch that began after revision 10 its responses and samples in a fixed order.
-func TestWriteWatcher(t *testing.T) {
+// TestWriteWatcherTracksDeliveredRevisions gives a watch that began after revision 10 its responses and samples in a fixed order.
+func TestWriteWatcherTracksDeliveredRevisions(t *testing.T) {
 	final := revisionSample{revision: 11, at: time.Now().Add(time.Hour), final: true}
 	for name, e := range map[string]struct {
 		steps       []any
@@ -34,7 +34,7 @@ func TestWriteWatcher(t *testing.T) {
 	} {
 		var counted int64
 		w := &writeWatcher{
-			options:   WriteWatch{Count: func(_, _ []byte, _ int, _ bool) { counted++ }},
+			options:   WatchOptions{Count: func(_, _ []byte, _ int, _ bool) { counted++ }},
 			Watched:   Watched{Started: time.Now(), From: 10, To: 10},
 			responses: make(chan *pb.WatchResponse), samples: make(chan revisionSample), failures: make(chan error),
 		}

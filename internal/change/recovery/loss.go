@@ -179,7 +179,7 @@ func describeLostKeys(keys []string) string {
 
 	var shown []string
 	for _, key := range keys[:min(len(keys), maxShownKeys)] {
-		shown = append(shown, ops.ShowKey(key))
+		shown = append(shown, ops.FormatKey(key))
 	}
 	if more := len(keys) - len(shown); more > 0 {
 		shown = append(shown, fmt.Sprintf("and %d more, which -w json lists", more))

@@ -165,7 +165,7 @@ func (p *planner) checkCluster() {
 	case cluster.IsTrue(f.SplitBrain.ClusterID):
 		p.refuse("the endpoints belong to different clusters: specify the endpoints of one cluster only")
 	case f.QuorumUnknown == cluster.UnknownTLS:
-		p.refuse(f.AfterFailures("TLS connections to the members are failing, so the cluster may still have a quorum: correct the certificates first"))
+		p.refuse(f.PrependFailures("TLS connections to the members are failing, so the cluster may still have a quorum: correct the certificates first"))
 	}
 }
 
@@ -191,9 +191,9 @@ func (p *planner) chooseSource() {
 		}
 		p.refuse("specify the data directory of another member (--data-dir), or a backup (--snapshot)")
 	case p.Facts.QuorumUnknown == cluster.UnknownAuth:
-		p.refuse(p.Facts.AfterFailures(loginRejectedMessage))
+		p.refuse(p.Facts.PrependFailures(loginRejectedMessage))
 	default:
-		p.refuse(p.Facts.AfterFailures("no member is responding, and no data directory was given: " +
+		p.refuse(p.Facts.PrependFailures("no member is responding, and no data directory was given: " +
 			"copy the directory of a stopped member to this machine (--data-dir), or specify a snapshot (--snapshot)"))
 	}
 }

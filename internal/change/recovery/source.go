@@ -76,7 +76,7 @@ type Source struct {
 }
 
 // String returns a noun phrase for use in messages, such as "the backup b.db".
-func (s *Source) String() string { return "the " + string(s.Kind) + " " + ops.ShowKey(s.Name) }
+func (s *Source) String() string { return "the " + string(s.Kind) + " " + ops.FormatKey(s.Name) }
 
 // runningSources returns a source for each member that responded to the status request.
 func runningSources(f *ops.Facts) (sources []*Source) {

@@ -199,7 +199,7 @@ func (ctrl *Controller) ended(ctx context.Context, login config.Cluster, r *run,
 		ctrl.Logger.Info("remedy not started", "cluster", login.Name, "policy", r.proposal.Policy.Name, "reason", err)
 		return
 	}
-	event, change := r.outcome(ops.FailureOf(err), now)
+	event, change := r.outcome(ops.FailureMessage(err), now)
 	ctrl.Audit(change)
 	ctrl.Events.Add(event)
 }
@@ -214,7 +214,7 @@ func (r *run) conclude(err error, now time.Time, interval time.Duration) (report
 		return true
 	}
 
-	failure := ops.FailureOf(err)
+	failure := ops.FailureMessage(err)
 	_, locked := errors.AsType[ops.Locked](err)
 	_, refused := errors.AsType[ops.Refused](err)
 	_, unwanted := errors.AsType[unwantedError](err)

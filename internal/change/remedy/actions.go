@@ -100,7 +100,9 @@ var actions = map[string]action{
 		subcommand: "defrag", irreversible: true, defragments: true,
 	},
 	"compact": {
-		operation:  func(config.Defragment, cluster.ID) ops.Operation { return ops.CompactHistory{Keep: ops.KeepRevisions} },
+		operation: func(config.Defragment, cluster.ID) ops.Operation {
+			return ops.CompactHistory{Keep: ops.DefaultKeepRevisions}
+		},
 		subcommand: "compaction", irreversible: true, compacts: true,
 	},
 	"move_leader": {

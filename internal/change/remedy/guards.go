@@ -39,7 +39,7 @@ func guards(c *Case, f *ops.Facts, a action, plan ops.Plan) []blocker {
 	for _, refusal := range plan.Refusals {
 		block(refusal)
 	}
-	if troubles := f.Troubles(); len(troubles) > 0 { // This includes members that are still being added.
+	if troubles := f.MemberProblems(); len(troubles) > 0 { // This includes members that are still being added.
 		block("not every member is healthy: " + troubles[0])
 	}
 	if t, known := c.View.Verdict.FailureTolerance.Get(); !known || t < 1 {

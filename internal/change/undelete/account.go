@@ -60,7 +60,7 @@ func (p *Prepared) account(r Request, c *Choice) []ops.KeyList {
 func keyList(name, title string, keys []string) ops.KeyList {
 	list := ops.KeyList{Name: name, Title: title}
 	for _, key := range slices.Sorted(slices.Values(keys)) {
-		list.Keys = append(list.Keys, ops.ShowKey(key))
+		list.Keys = append(list.Keys, ops.FormatKey(key))
 	}
 	return list
 }

@@ -201,7 +201,7 @@ func (p *Prepared) addStages(ctx context.Context, r Request, stages []Stage) ([]
 	for _, stage := range stages {
 		var keys []ops.NewKey
 		for _, e := range stage.Entries {
-			key, name := ops.NewKey{Key: e.Key, Lease: e.Version.Lease, Size: e.Version.Size(), Value: e.Version.Value}, ops.ShowKey(e.Key)
+			key, name := ops.NewKey{Key: e.Key, Lease: e.Version.Lease, Size: e.Version.Size(), Value: e.Version.Value}, ops.FormatKey(e.Key)
 			if now, exists := live.Find(e.Key).Latest(); exists {
 				existing, p.Existing = append(existing, name), append(p.Existing, ops.NewKey{Key: e.Key, Lease: now.Lease})
 				continue

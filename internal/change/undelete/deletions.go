@@ -237,7 +237,7 @@ func (c *Choice) groups() []ops.KeyGroup {
 	for _, d := range c.deletions {
 		g := ops.KeyGroup{
 			Revision: d.First, Keys: d.keys, Missing: len(d.missing),
-			First: ops.ShowKey(d.firstKey), Chosen: d.overlaps(c.Span),
+			First: ops.FormatKey(d.firstKey), Chosen: d.overlaps(c.Span),
 		}
 		if d.undated {
 			g.UndatedUntil = d.Last

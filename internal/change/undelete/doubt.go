@@ -205,6 +205,6 @@ func (c *Choice) offer(within Span) {
 		return
 	}
 
-	text := fmt.Sprintf("%s from %s (first key %s)", display.Count(open, "missing key"), s.describe(), ops.ShowKey(example))
+	text := fmt.Sprintf("%s from %s (first key %s)", display.Count(open, "missing key"), s.describe(), ops.FormatKey(example))
 	c.Options = append(c.Options, Option{Span: s, Text: text})
 }

@@ -40,9 +40,9 @@ func (b ByKey) selects(key []byte) bool {
 
 func (b ByKey) describe() string {
 	if b.Prefix {
-		return "a key with the prefix " + ops.ShowKey(b.Key)
+		return "a key with the prefix " + ops.FormatKey(b.Key)
 	}
-	return "the key " + ops.ShowKey(b.Key)
+	return "the key " + ops.FormatKey(b.Key)
 }
 
 // Choose implements Chooser.

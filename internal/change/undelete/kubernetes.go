@@ -223,7 +223,7 @@ func sensitiveList(objects []cascade.Object) ops.KeyList {
 
 func shown(objects []cascade.Object) (keys []string) {
 	for _, o := range objects {
-		keys = append(keys, ops.ShowKey(o.Key))
+		keys = append(keys, ops.FormatKey(o.Key))
 	}
 	return keys
 }
@@ -233,7 +233,7 @@ func resourcesOf(stage []cascade.Object) string {
 	const most = 4
 	var names []string
 	for _, o := range stage {
-		name := ops.ShowKey(o.Resource.Name)
+		name := ops.FormatKey(o.Resource.Name)
 		switch {
 		case slices.Contains(names, name):
 		case len(names) == most:

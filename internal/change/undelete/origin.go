@@ -27,7 +27,7 @@ type Origin struct {
 func OriginOf(r Request, file string, record backup.Record, v *cluster.Verdict) Origin {
 	switch id := v.MainCluster.String(); {
 	case record.ClusterID != "" && record.ClusterID != id:
-		return Origin{Foreign: fmt.Sprintf("its record has the cluster ID %s, not %s", ops.ShowKey(record.ClusterID), id)}
+		return Origin{Foreign: fmt.Sprintf("its record has the cluster ID %s, not %s", ops.FormatKey(record.ClusterID), id)}
 	case r.Backup.Revision > r.Live.Revision:
 		return Origin{Foreign: fmt.Sprintf("it ends at revision %d, but the cluster is only at %d", r.Backup.Revision, r.Live.Revision)}
 	case record.ClusterID != "":

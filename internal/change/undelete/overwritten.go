@@ -40,7 +40,7 @@ func (c *Choice) adviseOfOverwritten(r Request, live, saved Keys) {
 
 	c.Advice = append(c.Advice, fmt.Sprintf("Found %s with an overwritten value, most recently %s at revision %d. "+
 		"undelete never changes an existing key; its documentation shows how to restore the old value.",
-		display.Count(count, "key"), ops.ShowKey(example), changed),
+		display.Count(count, "key"), ops.FormatKey(example), changed),
 		whereIs(r, live.Find(example), old))
 }
 
