@@ -22,7 +22,7 @@ type target struct {
 	fault       error       // why the cluster is not monitored; nil if it is
 
 	// The remaining fields are set when the target is published.
-	remarks     []string  // configuration warnings about this cluster
+	warnings    []string  // configuration warnings about this cluster
 	version     int       // the first configuration version with the target's current settings
 	publishedAt time.Time // when that version was published
 }
@@ -110,10 +110,10 @@ const configFile = "etcd-monitor.yml"
 // collide with a namespace directory, because namespace names contain no dots.
 const secretsFile = "secrets.json"
 
-// configuration returns the files for the volume: the base configuration with the targets appended to its
+// renderFiles returns the files for the volume: the base configuration with the targets appended to its
 // cluster list, and the targets' credentials. Invalid targets are omitted. own is the number of clusters that
 // base itself defines, which come first in the list.
-func configuration(base []byte, targets []*target) (files map[string][]byte, own int, err error) {
+func renderFiles(base []byte, targets []*target) (files map[string][]byte, own int, err error) {
 	files = map[string][]byte{}
 	entries, secrets := []map[string]any{}, map[string]*secret{}
 	for _, t := range targets {

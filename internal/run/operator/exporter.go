@@ -88,7 +88,7 @@ func newClient(e Exporter, log *slog.Logger) (*client, error) {
 	e.URL = strings.TrimSuffix(e.URL, "/")
 
 	transport := http.DefaultTransport.(*http.Transport).Clone()
-	transport.Proxy, transport.MaxIdleConnsPerHost = nil, 2*reporters
+	transport.Proxy, transport.MaxIdleConnsPerHost = nil, 2*reportWorkers
 	if transport.TLSClientConfig, err = e.tlsConfig(address); err != nil {
 		return nil, err
 	}

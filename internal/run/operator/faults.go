@@ -16,10 +16,10 @@ import (
 // targets were invalid already. own is the number of base clusters that precede the targets in the
 // configuration.
 func (v *volume) assignFaults(problems config.Problems, base []byte, own int, targets []*target) bool {
-	written := configured(targets)
+	written := validTargets(targets)
 	found := false
 	for _, p := range problems {
-		if t, key := owner(p.Key, own, written); t != nil {
+		if t, key := targetForKey(p.Key, own, written); t != nil {
 			t.fault, found = errors.Join(t.fault, errors.New(t.explain(key, p.Message))), true
 		}
 	}
@@ -34,7 +34,7 @@ func (v *volume) assignFaults(problems config.Problems, base []byte, own int, ta
 
 	// Every target is valid on its own, so the configuration must have more clusters than it allows. Drop the
 	// last one.
-	written[len(written)-1].fault = errors.New(withoutVersion(problems.Error()))
+	written[len(written)-1].fault = errors.New(stripVersionDir(problems.Error()))
 	return true
 }
 
@@ -42,7 +42,7 @@ func (v *volume) assignFaults(problems config.Problems, base []byte, own int, ta
 // found any. It is needed because some problems, such as a typographic quote in an endpoint, do not identify
 // a key.
 func (v *volume) bisect(base []byte, targets []*target) bool {
-	files, _, err := configuration(base, targets)
+	files, _, err := renderFiles(base, targets)
 	if err == nil {
 		_, err = v.check(files)
 	}
@@ -66,26 +66,26 @@ func (v *volume) bisect(base []byte, targets []*target) bool {
 
 // assignWarnings attaches each configuration warning to the target that it concerns.
 func assignWarnings(warnings []config.Warning, own int, targets []*target) {
-	written := configured(targets)
+	written := validTargets(targets)
 	for _, w := range warnings {
-		if t, key := owner(w.Key, own, written); t != nil {
-			t.remarks = append(t.remarks, "Warning: "+t.explain(key, w.Message)+".")
+		if t, key := targetForKey(w.Key, own, written); t != nil {
+			t.warnings = append(t.warnings, "Warning: "+t.explain(key, w.Message)+".")
 		}
 	}
 }
 
-// configured returns the targets without a fault, which are the ones written to the configuration.
-func configured(targets []*target) []*target {
+// validTargets returns the targets without a fault, which are the ones written to the configuration.
+func validTargets(targets []*target) []*target {
 	return slices.DeleteFunc(slices.Clone(targets), func(t *target) bool { return t.fault != nil })
 }
 
-// element matches a configuration key such as clusters[3].tls, and captures the index and the rest of the key.
-var element = regexp.MustCompile(`^clusters\[(\d+)\]\.?(.*)`)
+// clusterKeyPattern matches a configuration key such as clusters[3].tls, and captures the index and the rest of the key.
+var clusterKeyPattern = regexp.MustCompile(`^clusters\[(\d+)\]\.?(.*)`)
 
-// owner returns the target that a configuration key belongs to, and the part of the key after the list index.
+// targetForKey returns the target that a configuration key belongs to, and the part of the key after the list index.
 // It returns nil if the key belongs to no target.
-func owner(key string, own int, written []*target) (*target, string) {
-	m := element.FindStringSubmatch(key)
+func targetForKey(key string, own int, written []*target) (*target, string) {
+	m := clusterKeyPattern.FindStringSubmatch(key)
 	if m == nil {
 		return nil, ""
 	}
@@ -97,20 +97,20 @@ func owner(key string, own int, written []*target) (*target, string) {
 	return written[i], m[2]
 }
 
-// directory matches the path of a version directory in the volume, which changes with every write.
-var directory = regexp.MustCompile(`\S*/version-\d+/`)
+// versionDirPattern matches the path of a version directory in the volume, which changes with every write.
+var versionDirPattern = regexp.MustCompile(`\S*/version-\d+/`)
 
-func withoutVersion(message string) string { return directory.ReplaceAllString(message, "") }
+func stripVersionDir(message string) string { return versionDirPattern.ReplaceAllString(message, "") }
 
-// otherCluster matches a reference to another cluster by name in a configuration message.
-var otherCluster = regexp.MustCompile(`the cluster "[^"]*"`)
+// otherClusterPattern matches a reference to another cluster by name in a configuration message.
+var otherClusterPattern = regexp.MustCompile(`the cluster "[^"]*"`)
 
 // explain rewrites a configuration message for the object's status. It replaces file paths with the keys of
 // the Secret, and removes other clusters' names, which must not be disclosed to this tenant.
 func (t *target) explain(key, message string) string {
-	message = otherCluster.ReplaceAllString(message, "another cluster")
-	if named := withoutVersion(message); named != message && t.secret != nil {
+	message = otherClusterPattern.ReplaceAllString(message, "another cluster")
+	if named := stripVersionDir(message); named != message && t.secret != nil {
 		return fmt.Sprintf("the Secret %s: %s", t.secret.Name, strings.ReplaceAll(named, t.secret.path(t.label(), ""), ""))
 	}
-	return key + ": " + withoutVersion(message)
+	return key + ": " + stripVersionDir(message)
 }

@@ -11,11 +11,11 @@ import (
 )
 
 const (
-	// maxCredentials is the maximum total size of all Secret files, in bytes. The Helm chart's volume is 64
+	// maxCredentialBytes is the maximum total size of all Secret files, in bytes. The Helm chart's volume is 64
 	// MiB and must hold two versions during an update.
-	maxCredentials = 28 << 20
-	// page is the volume's allocation unit, in bytes.
-	page = 4 << 10
+	maxCredentialBytes = 28 << 20
+	// pageSize is the volume's allocation unit, in bytes.
+	pageSize = 4 << 10
 	// entryOverhead is an upper bound on the bytes that YAML keys and indentation add to one cluster's
 	// configuration entry.
 	entryOverhead = 260
@@ -32,28 +32,28 @@ func (s *secret) size() (size int) {
 		return 0
 	}
 	for _, content := range s.files {
-		size += (len(content) + page - 1) / page * page
+		size += (len(content) + pageSize - 1) / pageSize * pageSize
 	}
 	return size + len(s.Username)
 }
 
-// usualSecret is the size in bytes up to which a Secret is always kept in memory, regardless of the total.
-const usualSecret = 8 * page
+// smallSecretSize is the size in bytes up to which a Secret is always kept in memory, regardless of the total.
+const smallSecretSize = 8 * pageSize
 
 // secretFits reports whether the target's Secret can be kept in memory without large Secrets exceeding
-// maxCredentials in total. The caller must hold o.mu.
+// maxCredentialBytes in total. The caller must hold o.mu.
 func (o *operator) secretFits(t *target) bool {
 	total := t.secret.size()
-	if total <= usualSecret {
+	if total <= smallSecretSize {
 		return true
 	}
 
 	for label, other := range o.loaded {
-		if label != t.label() && other.secret.size() > usualSecret {
+		if label != t.label() && other.secret.size() > smallSecretSize {
 			total += other.secret.size()
 		}
 	}
-	return total <= maxCredentials
+	return total <= maxCredentialBytes
 }
 
 // enforceLimits marks the targets that exceed a global limit as invalid, so that they cannot invalidate the
@@ -65,7 +65,7 @@ func enforceLimits(targets []*target, base, own int) {
 	tooMany := fmt.Sprintf("too many clusters: an etcd-monitor instance supports at most %d clusters", config.MaxClusters)
 	evict(targets, config.MaxClusters-own, tooMany, func(*target) int { return 1 })
 
-	evict(targets, maxCredentials, errSecretTooLarge.Error(), func(t *target) int { return t.secret.size() })
+	evict(targets, maxCredentialBytes, errSecretTooLarge.Error(), func(t *target) int { return t.secret.size() })
 
 	evict(targets, config.MaxFile-base,
 		"the cluster's name or endpoints are too long: the configuration for all clusters is limited to 1 MiB", func(t *target) int {

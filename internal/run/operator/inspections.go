@@ -22,10 +22,10 @@ func (r *reporter) createInspections(ctx context.Context, t *target) (remarks []
 	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
 	defer cancel()
 
-	for _, feature := range slices.Sorted(maps.Keys(features(&t.EtcdCluster))) {
-		wanted := inspection(&t.EtcdCluster, feature)
+	for _, feature := range slices.Sorted(maps.Keys(enabledInspections(&t.EtcdCluster))) {
+		wanted := newInspection(&t.EtcdCluster, feature)
 		if existing := r.inspections.get(keyOf(wanted)); existing != nil {
-			if question(existing) != question(wanted) {
+			if clusterAndType(existing) != clusterAndType(wanted) {
 				remarks = append(remarks, fmt.Sprintf("Inspection %s was not created, "+
 					"because one with that name already exists for a different cluster or inspection type.", wanted.GetName()))
 			}
@@ -41,25 +41,25 @@ func (r *reporter) createInspections(ctx context.Context, t *target) (remarks []
 	return remarks
 }
 
-// question returns an inspection's cluster key and inspection type.
-func question(i *unstructured.Unstructured) [2]string {
+// clusterAndType returns an inspection's cluster key and inspection type.
+func clusterAndType(i *unstructured.Unstructured) [2]string {
 	kind, _, _ := unstructured.NestedString(i.Object, "spec", "inspectionType")
 	return [2]string{inspectedKey(i), kind}
 }
 
-// asksForRates reports whether the cluster has, or is about to get, an inspection of type request, which
+// needsErrorRate reports whether the cluster has, or is about to get, an inspection of type request, which
 // needs the error rate.
-func (r *reporter) asksForRates(t *target) bool {
-	ofRequests := func(i *unstructured.Unstructured) bool { return question(i)[1] == v1alpha1.InspectRequest }
-	return features(&t.EtcdCluster)[v1alpha1.InspectRequest] || slices.ContainsFunc(r.inspections.about(t.label()), ofRequests)
+func (r *reporter) needsErrorRate(t *target) bool {
+	ofRequests := func(i *unstructured.Unstructured) bool { return clusterAndType(i)[1] == v1alpha1.InspectRequest }
+	return enabledInspections(&t.EtcdCluster)[v1alpha1.InspectRequest] || slices.ContainsFunc(r.inspections.forCluster(t.label()), ofRequests)
 }
 
-// inspect deletes the generated inspections that the cluster's annotation does not enable any more, and
+// syncInspections deletes the generated inspections that the cluster's annotation does not enable any more, and
 // updates the status of its other inspections. t is nil if the cluster does not exist, and a is nil if the
 // exporter has no report on it.
-func (r *reporter) inspect(ctx context.Context, key string, t *target, a *clusterReport) error {
+func (r *reporter) syncInspections(ctx context.Context, key string, t *target, a *clusterReport) error {
 	var errs []error
-	for _, object := range r.inspections.about(key) {
+	for _, object := range r.inspections.forCluster(key) {
 		var i v1alpha1.EtcdInspection
 		if err := runtime.DefaultUnstructuredConverter.FromUnstructured(object.Object, &i); err != nil {
 			errs = append(errs, fmt.Errorf("inspection %s: %w", object.GetName(), err))
@@ -67,12 +67,12 @@ func (r *reporter) inspect(ctx context.Context, key string, t *target, a *cluste
 		}
 
 		feature, ours := strings.CutPrefix(i.Name, i.Spec.ClusterName+"-")
-		if t != nil && metav1.IsControlledBy(&i, t) && (!ours || !features(&t.EtcdCluster)[feature]) {
+		if t != nil && metav1.IsControlledBy(&i, t) && (!ours || !enabledInspections(&t.EtcdCluster)[feature]) {
 			errs = append(errs, r.deleteInspection(ctx, &i))
 			continue
 		}
 
-		status := inspect(&i, t, a)
+		status := inspectionStatus(&i, t, a)
 		errs = append(errs, r.save(ctx, inspectionResource, object, &status))
 	}
 	return errors.Join(errs...)
@@ -88,8 +88,8 @@ func (r *reporter) deleteInspection(ctx context.Context, i *v1alpha1.EtcdInspect
 	return nil
 }
 
-// inspection returns a new EtcdInspection that is owned by the cluster, so that Kubernetes deletes both together.
-func inspection(c *v1alpha1.EtcdCluster, feature string) *unstructured.Unstructured {
+// newInspection returns a new EtcdInspection that is owned by the cluster, so that Kubernetes deletes both together.
+func newInspection(c *v1alpha1.EtcdCluster, feature string) *unstructured.Unstructured {
 	i := &unstructured.Unstructured{Object: map[string]any{
 		"spec": map[string]any{"clusterName": c.Name, "inspectionType": feature, "inspectionProvider": "etcd-monitor"},
 	}}

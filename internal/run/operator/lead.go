@@ -35,7 +35,7 @@ func (o *operator) lead(ctx context.Context) {
 		_, err := o.exporter.configurationHash(ctx)
 		if err == nil || !toldSilence && time.Since(silentSince) > exporterGrace {
 			toldSilence = err != nil
-			err = errors.Join(err, o.term(ctx))
+			err = errors.Join(err, o.runLeaderTerm(ctx))
 			silentSince = time.Now()
 		}
 
@@ -47,8 +47,8 @@ func (o *operator) lead(ctx context.Context) {
 	}
 }
 
-// term acquires the lease and writes statuses until the lease is lost or the exporter stops responding.
-func (o *operator) term(ctx context.Context) error {
+// runLeaderTerm acquires the lease and writes statuses until the lease is lost or the exporter stops responding.
+func (o *operator) runLeaderTerm(ctx context.Context) error {
 	lock, err := resourcelock.NewFromKubeconfig(resourcelock.LeasesResourceLock, o.Lease.Namespace, o.Lease.Name,
 		resourcelock.ResourceLockConfig{Identity: o.Lease.Identity}, o.API, renewDeadline)
 	if err != nil {

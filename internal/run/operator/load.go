@@ -20,8 +20,8 @@ import (
 )
 
 const (
-	// loaders is the number of workers that read Secrets concurrently.
-	loaders = 8
+	// loadWorkers is the number of workers that read Secrets concurrently.
+	loadWorkers = 8
 	// secretTimeout is the timeout for reading one Secret.
 	secretTimeout = 10 * time.Second
 	// readsPerSecond limits the rate at which Secrets are polled. The operator is not allowed to watch them,
@@ -70,7 +70,7 @@ func (o *operator) load(ctx context.Context, key string, before *secret) {
 	}
 	o.store(key, t)
 
-	if err != nil && !definite(err) {
+	if err != nil && !isPermanent(err) {
 		o.metrics.errors.WithLabelValues("read_secret").Inc()
 		o.toLoad.AddRateLimited(key)
 		return
@@ -135,8 +135,8 @@ func (o *operator) addSecret(ctx context.Context, t *target, before *secret, las
 	return err
 }
 
-// definite reports whether a Secret read error will persist until a user fixes it.
-func definite(err error) bool { return apierrors.IsNotFound(err) || apierrors.IsForbidden(err) }
+// isPermanent reports whether a Secret read error will persist until a user fixes it.
+func isPermanent(err error) bool { return apierrors.IsNotFound(err) || apierrors.IsForbidden(err) }
 
 func (o *operator) readSecret(ctx context.Context, namespace, name string) (*secret, error) {
 	ctx, cancel := context.WithTimeout(ctx, secretTimeout)
@@ -176,5 +176,5 @@ func (o *operator) store(key string, t *target) {
 	}
 
 	o.outdated = true
-	background.Wake(o.loadedMore)
+	background.Wake(o.loadedChanged)
 }

@@ -17,13 +17,13 @@ var (
 // metrics collects the operator's own metrics. They contain no object names, so they are served without
 // authentication.
 type metrics struct {
-	of       *operator
+	operator *operator
 	registry *prometheus.Registry
 	errors   *prometheus.CounterVec
 }
 
 func newMetrics(o *operator) *metrics {
-	m := &metrics{of: o, registry: prometheus.NewRegistry()}
+	m := &metrics{operator: o, registry: prometheus.NewRegistry()}
 	m.errors = prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "etcd_monitor_operator_errors_total",
 		Help: "Operator failures, by operation.",
@@ -45,9 +45,9 @@ func (m *metrics) Describe(descs chan<- *prometheus.Desc) {
 
 // Collect implements prometheus.Collector.
 func (m *metrics) Collect(samples chan<- prometheus.Metric) {
-	o := m.of
+	o := m.operator
 	o.mu.Lock()
-	published, current, leads := o.published, o.published != nil && o.rejection == nil, o.reporter != nil
+	published, current, leads := o.published, o.published != nil && o.publishErr == nil, o.reporter != nil
 	o.mu.Unlock()
 
 	bit := map[bool]float64{true: 1}

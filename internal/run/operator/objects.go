@@ -22,8 +22,8 @@ var (
 	secretResource     = corev1.SchemeGroupVersion.WithResource("secrets")
 )
 
-// objects is an informer-backed cache of one resource in the watched namespaces.
-type objects struct {
+// objectCache is an informer-backed cache of one resource in the watched namespaces.
+type objectCache struct {
 	informers []cache.SharedIndexInformer
 	denied    []*atomic.Bool // per informer: the last error was Forbidden or NotFound
 	began     time.Time
@@ -34,7 +34,7 @@ func (o *operator) watchAll(ctx context.Context) (err error) {
 	reportSoon := func(key string) {
 		o.mu.Lock()
 		defer o.mu.Unlock()
-		o.reportSoon(key)
+		o.queueStatusUpdate(key)
 	}
 
 	o.clusters, err = o.watch(ctx, clusterResource, nil, func(cluster *unstructured.Unstructured) {
@@ -54,8 +54,8 @@ func (o *operator) watchAll(ctx context.Context) (err error) {
 
 // watch starts one informer per namespace for a resource. The informers run until ctx is cancelled, and call
 // changed when an object is added or deleted, or its spec or annotations change. Status updates are ignored.
-func (o *operator) watch(ctx context.Context, resource schema.GroupVersionResource, index cache.Indexers, changed func(*unstructured.Unstructured)) (*objects, error) {
-	copied := &objects{began: time.Now()}
+func (o *operator) watch(ctx context.Context, resource schema.GroupVersionResource, index cache.Indexers, changed func(*unstructured.Unstructured)) (*objectCache, error) {
+	copied := &objectCache{began: time.Now()}
 	for _, namespace := range o.Namespaces {
 		informer := dynamicinformer.NewFilteredDynamicInformer(o.reader, resource, namespace, 0, maps.Clone(index), nil).Informer()
 		denied := new(atomic.Bool)
@@ -115,9 +115,9 @@ func onChange(changed func(*unstructured.Unstructured)) cache.ResourceEventHandl
 // server that is still starting.
 const startGrace = time.Minute
 
-// complete reports whether all informers have synced. After startGrace, a namespace that the operator has
+// synced reports whether all informers have synced. After startGrace, a namespace that the operator has
 // never been allowed to list counts as synced and empty.
-func (o *objects) complete() bool {
+func (o *objectCache) synced() bool {
 	for i, informer := range o.informers {
 		if !informer.HasSynced() && (!o.denied[i].Load() || time.Since(o.began) < startGrace) {
 			return false
@@ -127,7 +127,7 @@ func (o *objects) complete() bool {
 }
 
 // each calls do for every object, in no particular order.
-func (o *objects) each(do func(*unstructured.Unstructured)) {
+func (o *objectCache) each(do func(*unstructured.Unstructured)) {
 	for _, informer := range o.informers {
 		for _, object := range informer.GetStore().List() {
 			do(object.(*unstructured.Unstructured))
@@ -136,7 +136,7 @@ func (o *objects) each(do func(*unstructured.Unstructured)) {
 }
 
 // get returns the object with the given namespace/name key, or nil if there is none.
-func (o *objects) get(key string) *unstructured.Unstructured {
+func (o *objectCache) get(key string) *unstructured.Unstructured {
 	for _, informer := range o.informers {
 		if object, ok, err := informer.GetStore().GetByKey(key); ok && err == nil {
 			return object.(*unstructured.Unstructured)
@@ -148,8 +148,8 @@ func (o *objects) get(key string) *unstructured.Unstructured {
 // byCluster is the name of the informer index that looks up inspections by their cluster's key.
 const byCluster = "cluster"
 
-// about returns the inspections that reference the cluster with the given key.
-func (o *objects) about(key string) []*unstructured.Unstructured {
+// forCluster returns the inspections that reference the cluster with the given key.
+func (o *objectCache) forCluster(key string) []*unstructured.Unstructured {
 	var list []*unstructured.Unstructured
 	for _, informer := range o.informers {
 		found, _ := informer.GetIndexer().ByIndex(byCluster, key) // It fails only if there is no such index.

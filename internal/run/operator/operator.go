@@ -42,21 +42,21 @@ type operator struct {
 	reader, writer dynamic.Interface
 
 	exporter              *client
-	clusters, inspections *objects
+	clusters, inspections *objectCache
 	volume                volume
 	metrics               *metrics
 	interval              time.Duration // see defaultInterval
 	running               sync.WaitGroup
 	toLoad                queue
-	loadedMore            chan struct{} // signalled when loaded changes
+	loadedChanged         chan struct{} // signalled when loaded changes
 
-	mu        sync.Mutex         // guards the fields below; targets in the maps are immutable
-	loaded    map[string]*target // by namespace/name
-	outdated  bool               // loaded has changed since it was last published
-	published map[string]*target // as last published, including invalid targets; nil until then
-	versions  versions           // the recently published configurations
-	rejection error              // why the last configuration was not written
-	reporter  *reporter          // nil unless this instance holds the lease
+	mu         sync.Mutex         // guards the fields below; targets in the maps are immutable
+	loaded     map[string]*target // by namespace/name
+	outdated   bool               // loaded has changed since it was last published
+	published  map[string]*target // as last published, including invalid targets; nil until then
+	versions   versions           // the recently published configurations
+	publishErr error              // why the last configuration was not written
+	reporter   *reporter          // nil unless this instance holds the lease
 }
 
 // defaultInterval is how often the base configuration file is read. Secrets are read and cluster statuses are
@@ -103,7 +103,7 @@ func newOperator(options Options, reader, writer dynamic.Interface) (*operator, 
 
 	o := &operator{
 		Options: options, reader: reader, writer: writer, exporter: exporter, volume: volume{dir: options.Volume},
-		interval: defaultInterval, loadedMore: make(chan struct{}, 1), loaded: map[string]*target{},
+		interval: defaultInterval, loadedChanged: make(chan struct{}, 1), loaded: map[string]*target{},
 	}
 	o.metrics = newMetrics(o)
 	return o, nil
@@ -121,7 +121,7 @@ func (o *operator) start(ctx context.Context) error {
 	if err != nil {
 		o.Logger.Warn("cannot restore cached Secrets from the previous configuration", "err", err)
 	}
-	startWorkers(&o.running, o.toLoad, loaders, func(key string) { o.load(ctx, key, before[key]) })
+	startWorkers(&o.running, o.toLoad, loadWorkers, func(key string) { o.load(ctx, key, before[key]) })
 	o.running.Go(func() { o.keepPublishing(ctx) })
 	return nil
 }

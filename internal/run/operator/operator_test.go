@@ -176,7 +176,7 @@ func await(t *testing.T, text string, get func() string) {
 
 // Objects become a configuration, and answers of the exporter their status, which is written only
 // when it changes.
-func TestLifeOfAnObject(t *testing.T) {
+func TestOperatorReconcilesClusterUntilDeleted(t *testing.T) {
 	billing := etcdCluster("billing", "login")
 	billing.SetAnnotations(map[string]string{v1alpha1.FeatureAnnotation: "healthy=true,alarm=true"})
 	p := newPod(t, billing, login("secret"))
@@ -211,7 +211,7 @@ func TestLifeOfAnObject(t *testing.T) {
 
 // A report that was requested before the cluster was deleted may be written after the deletion, and must then
 // be corrected.
-func TestLateAnswerForADeletedCluster(t *testing.T) {
+func TestStaleStatusIsCorrectedAfterDeletion(t *testing.T) {
 	billing := etcdCluster("billing", "login")
 	billing.SetAnnotations(map[string]string{v1alpha1.FeatureAnnotation: "healthy=true"})
 	p := newPod(t, billing, login("secret"))
@@ -240,7 +240,7 @@ func count[T clienttesting.Action](actions []clienttesting.Action) (n int) {
 	return n
 }
 
-func TestEachObjectStandsAlone(t *testing.T) {
+func TestBadSecretAffectsOnlyItsOwnCluster(t *testing.T) {
 	faults := map[string]string{
 		"team/login":    `invalid Secret name "team/login": omit the namespace`,
 		"Login":         `"Login" is not a valid Secret name`,
@@ -266,7 +266,7 @@ func TestEachObjectStandsAlone(t *testing.T) {
 }
 
 // The cluster stays monitored without its Secret, also by the next process, and its status says so.
-func TestSecretIsGone(t *testing.T) {
+func TestCachedSecretKeepsClusterMonitored(t *testing.T) {
 	p := newPod(t, etcdCluster("billing", "login"), login("secret"))
 	p.says(clusterResource, "billing", "Running SecretCurrent=True")
 	before := hashIn(p.Volume)
@@ -285,7 +285,7 @@ func TestSecretIsGone(t *testing.T) {
 }
 
 // A status never reports results that were obtained with the object's previous credentials.
-func TestStatusIsAboutNow(t *testing.T) {
+func TestStatusNeverReflectsOldCredentials(t *testing.T) {
 	p := newPod(t, etcdCluster("billing", "login"), login("secret"))
 	p.says(clusterResource, "billing", "Running")
 
@@ -306,7 +306,7 @@ func TestStatusIsAboutNow(t *testing.T) {
 }
 
 // Many objects that name a large Secret do not exhaust the memory.
-func TestLargeSecretsAreNotKept(t *testing.T) {
+func TestStoreLimitsMemoryForLargeSecrets(t *testing.T) {
 	o := &operator{Options: Options{Logger: slog.New(slog.DiscardHandler)}, loaded: map[string]*target{}}
 	large := map[string][]byte{"ca.crt": make([]byte, 1<<20)}
 	for i := range 50 {
@@ -315,12 +315,12 @@ func TestLargeSecretsAreNotKept(t *testing.T) {
 	}
 	o.store("team/small", named("small", map[string][]byte{"ca.crt": {1}}, "a:1"))
 
-	if kept := configured(slices.Collect(maps.Values(o.loaded))); len(kept) != 29 || o.loaded["team/49"].secret != nil {
+	if kept := validTargets(slices.Collect(maps.Values(o.loaded))); len(kept) != 29 || o.loaded["team/49"].secret != nil {
 		t.Errorf("%d are kept", len(kept))
 	}
 }
 
-func TestExporterIsVerified(t *testing.T) {
+func TestClientVerifiesExporterCertificate(t *testing.T) {
 	server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "{}") }))
 	server.Config.ErrorLog = slog.NewLogLogger(slog.DiscardHandler, slog.LevelError)
 	server.StartTLS()

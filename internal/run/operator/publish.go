@@ -40,18 +40,18 @@ func (o *operator) keepPublishing(ctx context.Context) {
 		if err != nil {
 			written, next = nil, o.interval/5
 		}
-		o.noteRejection(err)
+		o.recordPublishResult(err)
 
 		// Sleep for as long as the update took, so that a burst of changes cannot saturate a CPU.
 		pause(ctx, time.Since(began), nil)
-		pause(ctx, next, o.loadedMore)
+		pause(ctx, next, o.loadedChanged)
 	}
 }
 
 // allLoaded reports whether every object has been loaded at least once. Publishing earlier would remove
 // clusters from an exporter that kept running while the operator restarted.
 func (o *operator) allLoaded() bool {
-	if !o.clusters.complete() {
+	if !o.clusters.synced() {
 		return false
 	}
 
@@ -72,17 +72,17 @@ func (o *operator) takeOutdated() bool {
 	return outdated
 }
 
-// noteRejection records the result of the last attempt to write the configuration. err is nil if it succeeded.
-func (o *operator) noteRejection(err error) {
+// recordPublishResult records the result of the last attempt to write the configuration. err is nil if it succeeded.
+func (o *operator) recordPublishResult(err error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if err != nil {
 		o.metrics.errors.WithLabelValues("write_configuration").Inc()
 	}
-	if err != nil && (o.rejection == nil || withoutVersion(o.rejection.Error()) != withoutVersion(err.Error())) {
+	if err != nil && (o.publishErr == nil || stripVersionDir(o.publishErr.Error()) != stripVersionDir(err.Error())) {
 		o.Logger.Error("cannot update the exporter configuration", "err", err)
 	}
-	o.rejection = err
+	o.publishErr = err
 }
 
 // publish writes the configuration with all targets, and queues a status update for each target that changed.
@@ -118,7 +118,7 @@ func (o *operator) publish(base []byte) error {
 			o.Logger.Warn("cluster is not monitored", "cluster", t.label(), "err", t.fault)
 		}
 		if !reflect.DeepEqual(before, t) {
-			o.reportSoon(t.label())
+			o.queueStatusUpdate(t.label())
 		}
 	}
 	o.published = published
@@ -151,6 +151,8 @@ func (v *versions) add(hash string) int {
 	return v.last
 }
 
-// has reports whether the configuration with the given hash includes the target's current settings. Older
+// includes reports whether the configuration with the given hash includes the target's current settings. Older
 // exporters report no hash and are assumed to be up to date.
-func (v *versions) has(hash string, t *target) bool { return hash == "" || v.byHash[hash] >= t.version }
+func (v *versions) includes(hash string, t *target) bool {
+	return hash == "" || v.byHash[hash] >= t.version
+}

@@ -12,11 +12,11 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
 
-// inspections maps each inspection type to the function that evaluates it from the exporter's report. The
+// inspectors maps each inspection type to the function that evaluates it from the exporter's report. The
 // result is Unknown if the report lacks the necessary data.
-var inspections = map[string]func(*clusterReport) (metav1.ConditionStatus, string){
+var inspectors = map[string]func(*clusterReport) (metav1.ConditionStatus, string){
 	v1alpha1.InspectHealthy: func(a *clusterReport) (metav1.ConditionStatus, string) {
-		return healthy(a), a.message()
+		return healthStatus(a), a.message()
 	},
 	v1alpha1.InspectAlarm: func(a *clusterReport) (metav1.ConditionStatus, string) {
 		var active []string
@@ -49,12 +49,12 @@ var inspections = map[string]func(*clusterReport) (metav1.ConditionStatus, strin
 		}
 		return metav1.ConditionUnknown, "No error rate threshold (max_error_rate) is configured."
 	},
-	v1alpha1.InspectConsistency: consistency,
+	v1alpha1.InspectConsistency: inspectConsistency,
 }
 
-// consistency evaluates the consistency inspection. It passes only if the hashes of all voting members were
+// inspectConsistency evaluates the consistency inspection. It passes only if the hashes of all voting members were
 // compared, because members that have applied the same entries can still have different data.
-func consistency(a *clusterReport) (metav1.ConditionStatus, string) {
+func inspectConsistency(a *clusterReport) (metav1.ConditionStatus, string) {
 	for _, f := range a.Findings {
 		if f.ID.Has(check.Consistency) {
 			return metav1.ConditionFalse, f.Text
@@ -96,16 +96,16 @@ func consistency(a *clusterReport) (metav1.ConditionStatus, string) {
 	return metav1.ConditionTrue, "No member is behind, and all voting members had the same data at the last comparison."
 }
 
-var results = map[metav1.ConditionStatus]string{
+var inspectionPhases = map[metav1.ConditionStatus]string{
 	metav1.ConditionTrue: v1alpha1.PhasePassed, metav1.ConditionFalse: v1alpha1.PhaseFailed, metav1.ConditionUnknown: v1alpha1.PhaseUnknown,
 }
 
-// inspect returns the status of an EtcdInspection. cluster is the cluster that it references, or nil if that
+// inspectionStatus returns the status of an EtcdInspection. cluster is the cluster that it references, or nil if that
 // does not exist. a is the exporter's report on the cluster, or nil if there is none.
-func inspect(i *v1alpha1.EtcdInspection, cluster *target, a *clusterReport) v1alpha1.EtcdInspectionStatus {
+func inspectionStatus(i *v1alpha1.EtcdInspection, cluster *target, a *clusterReport) v1alpha1.EtcdInspectionStatus {
 	s := v1alpha1.EtcdInspectionStatus{Conditions: i.Status.Conditions}
 	passed, message := metav1.ConditionUnknown, "The cluster is not monitored. See the EtcdCluster's status for the reason."
-	question := inspections[i.Spec.InspectionType]
+	question := inspectors[i.Spec.InspectionType]
 	switch {
 	case cluster == nil:
 		message = fmt.Sprintf("There is no EtcdCluster %s in this namespace.", i.Spec.ClusterName)
@@ -115,20 +115,20 @@ func inspect(i *v1alpha1.EtcdInspection, cluster *target, a *clusterReport) v1al
 		passed, message = question(a)
 	}
 
-	s.Phase = results[passed]
-	condition(&s.Conditions, metav1.Condition{
+	s.Phase = inspectionPhases[passed]
+	setCondition(&s.Conditions, metav1.Condition{
 		Type: v1alpha1.ConditionPassed, Status: passed, Reason: s.Phase,
 		Message: message, ObservedGeneration: i.Generation,
 	})
 	return s
 }
 
-// features returns the inspection types that a cluster's feature annotation enables.
-func features(c *v1alpha1.EtcdCluster) map[string]bool {
+// enabledInspections returns the inspection types that a cluster's feature annotation enables.
+func enabledInspections(c *v1alpha1.EtcdCluster) map[string]bool {
 	on := map[string]bool{}
 	for pair := range strings.SplitSeq(c.Annotations[v1alpha1.FeatureAnnotation], ",") {
 		name, value, _ := strings.Cut(strings.TrimSpace(pair), "=")
-		if inspections[name] != nil && value == "true" {
+		if inspectors[name] != nil && value == "true" {
 			on[name] = true
 		}
 	}

@@ -7,8 +7,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/api/etcd/v1alpha1"
 )
 
-// ignored returns a message for each setting in the object or its Secret that has no effect.
-func (t *target) ignored() []string {
+// ignoredSettings returns a message for each setting in the object or its Secret that has no effect.
+func (t *target) ignoredSettings() []string {
 	var list []string
 	say := func(format string, args ...any) { list = append(list, fmt.Sprintf(format, args...)) }
 
@@ -31,7 +31,7 @@ func (t *target) ignored() []string {
 	for pair := range strings.SplitSeq(t.Annotations[v1alpha1.FeatureAnnotation], ",") {
 		pair = strings.TrimSpace(pair)
 		name, value, _ := strings.Cut(pair, "=")
-		if pair != "" && value != "false" && (inspections[name] == nil || value != "true") {
+		if pair != "" && value != "false" && (inspectors[name] == nil || value != "true") {
 			say("%q in the %s annotation is ignored: use healthy=true, alarm=true, request=true or consistency=true.",
 				pair, v1alpha1.FeatureAnnotation)
 		}

@@ -19,9 +19,9 @@ import (
 )
 
 const (
-	// reporters is the number of workers per queue that query the exporter concurrently. A query about an
+	// reportWorkers is the number of workers per queue that query the exporter concurrently. A query about an
 	// unresponsive cluster takes several seconds.
-	reporters = 16
+	reportWorkers = 16
 	// reportsPerSecond limits the rate at which the status of unchanged objects is refreshed. Each refresh
 	// makes the exporter observe the cluster.
 	reportsPerSecond = 20
@@ -39,15 +39,15 @@ type reporter struct {
 	*operator
 
 	// Changed objects have their own queue, so that they do not wait behind the periodic refreshes.
-	changed, regular queue
+	changed, periodic queue
 
 	exporterMu  sync.Mutex // guards the fields below
 	hash        string     // hash of the exporter's configuration
 	exporterErr error      // set after maxExporterFailures consecutive failures
 }
 
-// reportSoon queues a status update for a cluster and its inspections. The caller must hold o.mu.
-func (o *operator) reportSoon(key string) {
+// queueStatusUpdate queues a status update for a cluster and its inspections. The caller must hold o.mu.
+func (o *operator) queueStatusUpdate(key string) {
 	if o.reporter != nil {
 		o.reporter.changed.Add(key)
 	}
@@ -60,7 +60,7 @@ func (o *operator) report(ctx context.Context) {
 	ctx, end := context.WithCancel(ctx)
 	defer end()
 
-	r := &reporter{operator: o, changed: o.newQueue(ctx), regular: o.newQueue(ctx)}
+	r := &reporter{operator: o, changed: o.newQueue(ctx), periodic: o.newQueue(ctx)}
 	o.setReporter(r)
 	defer o.setReporter(nil)
 
@@ -71,21 +71,21 @@ func (o *operator) report(ctx context.Context) {
 			failures++
 		} else {
 			failures = 0
-			r.noteExporter(hash, nil)
+			r.setExporterState(hash, nil)
 		}
 		if failures == maxExporterFailures {
-			r.noteExporter("", err)
+			r.setExporterState("", err)
 			r.reportUnknown(ctx)
 			return
 		}
 
 		if err == nil && !started {
 			started = true
-			for _, key := range o.keys() {
-				r.regular.Add(key)
+			for _, key := range o.clusterKeys() {
+				r.periodic.Add(key)
 			}
-			startWorkers(&workers, r.changed, reporters, func(key string) { r.reconcile(ctx, key, r.changed) })
-			startWorkers(&workers, r.regular, reporters, func(key string) { r.reconcile(ctx, key, r.regular) })
+			startWorkers(&workers, r.changed, reportWorkers, func(key string) { r.reconcile(ctx, key, r.changed) })
+			startWorkers(&workers, r.periodic, reportWorkers, func(key string) { r.reconcile(ctx, key, r.periodic) })
 		}
 
 		pause(ctx, o.interval/10, nil)
@@ -98,7 +98,7 @@ func (o *operator) setReporter(r *reporter) {
 	o.reporter = r
 }
 
-func (r *reporter) noteExporter(hash string, exporterErr error) {
+func (r *reporter) setExporterState(hash string, exporterErr error) {
 	r.exporterMu.Lock()
 	defer r.exporterMu.Unlock()
 	r.hash, r.exporterErr = hash, exporterErr
@@ -106,13 +106,13 @@ func (r *reporter) noteExporter(hash string, exporterErr error) {
 
 // reportUnknown marks the health of all clusters as unknown, in case no other instance takes over.
 func (r *reporter) reportUnknown(ctx context.Context) {
-	for _, key := range r.keys() {
-		r.reconcile(ctx, key, r.regular)
+	for _, key := range r.clusterKeys() {
+		r.reconcile(ctx, key, r.periodic)
 	}
 }
 
-// keys returns the keys of all clusters, including non-existent clusters that inspections reference.
-func (o *operator) keys() []string {
+// clusterKeys returns the keys of all clusters, including non-existent clusters that inspections reference.
+func (o *operator) clusterKeys() []string {
 	var keys []string
 	o.clusters.each(func(object *unstructured.Unstructured) { keys = append(keys, keyOf(object)) })
 	o.inspections.each(func(object *unstructured.Unstructured) {
@@ -123,8 +123,8 @@ func (o *operator) keys() []string {
 	return keys
 }
 
-// errEarly means that an object's status cannot be determined yet and should be retried shortly.
-var errEarly = errors.New("the status is not available yet")
+// errStatusPending means that an object's status cannot be determined yet and should be retried shortly.
+var errStatusPending = errors.New("the status is not available yet")
 
 // reconcile updates the status of a cluster and its inspections, and schedules the next update. from is the
 // queue that the key was taken from.
@@ -135,7 +135,7 @@ func (r *reporter) reconcile(ctx context.Context, key string, from queue) {
 
 	err := r.write(ctx, key)
 	switch {
-	case errors.Is(err, errEarly):
+	case errors.Is(err, errStatusPending):
 		from.AddAfter(key, r.interval/10)
 	case apierrors.IsConflict(err): // The cached object was out of date.
 		from.AddRateLimited(key)
@@ -149,13 +149,13 @@ func (r *reporter) reconcile(ctx context.Context, key string, from queue) {
 		from.Forget(key)
 		// Keep refreshing inspections even if their cluster is gone. The other queue may still write a result
 		// from before the deletion, and the cache may not show that write yet.
-		if r.clusters.get(key) != nil || len(r.inspections.about(key)) > 0 {
-			r.regular.AddAfter(key, jitteredPeriod(r.interval, r.count(), reportsPerSecond))
+		if r.clusters.get(key) != nil || len(r.inspections.forCluster(key)) > 0 {
+			r.periodic.AddAfter(key, jitteredPeriod(r.interval, r.loadedCount(), reportsPerSecond))
 		}
 	}
 }
 
-func (o *operator) count() int {
+func (o *operator) loadedCount() int {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return len(o.loaded)
@@ -164,15 +164,15 @@ func (o *operator) count() int {
 // write writes the status of a cluster and of its inspections.
 func (r *reporter) write(ctx context.Context, key string) error {
 	object := r.clusters.get(key)
-	if object == nil && !r.clusters.complete() {
-		return errEarly
+	if object == nil && !r.clusters.synced() {
+		return errStatusPending
 	}
 	if object == nil {
-		return r.inspect(ctx, key, nil, nil)
+		return r.syncInspections(ctx, key, nil, nil)
 	}
 
-	t, a, err := r.ask(ctx, object)
-	if errors.Is(err, errEarly) {
+	t, a, err := r.fetchReport(ctx, object)
+	if errors.Is(err, errStatusPending) {
 		return err
 	}
 
@@ -180,32 +180,32 @@ func (r *reporter) write(ctx context.Context, key string) error {
 		// If the old status cannot be decoded, another program wrote it, and the new status replaces it.
 		_ = runtime.DefaultUnstructuredConverter.FromUnstructured(before, &t.Status)
 	}
-	t.remarks = append(slices.Clone(t.remarks), r.createInspections(ctx, t)...)
+	t.warnings = append(slices.Clone(t.warnings), r.createInspections(ctx, t)...)
 	status := t.status(a, err)
 
 	saveErr := r.save(ctx, clusterResource, object, &status)
-	inspectErr := r.inspect(ctx, key, t, a)
+	inspectErr := r.syncInspections(ctx, key, t, a)
 	return errors.Join(saveErr, inspectErr)
 }
 
-// ask returns a copy of an object's target and the exporter's report on it. It never returns a report that is
+// fetchReport returns a copy of an object's target and the exporter's report on it. It never returns a report that is
 // based on the object's previous endpoints or credentials.
-func (r *reporter) ask(ctx context.Context, object *unstructured.Unstructured) (*target, *clusterReport, error) {
+func (r *reporter) fetchReport(ctx context.Context, object *unstructured.Unstructured) (*target, *clusterReport, error) {
 	r.exporterMu.Lock()
 	hash, exporterErr := r.hash, r.exporterErr
 	r.exporterMu.Unlock()
 
 	r.mu.Lock()
-	published, rejection := r.published[keyOf(object)], r.rejection
-	current := published.isOf(object) && (rejection == nil || published.hasSecretOf(r.loaded[keyOf(object)]))
-	loaded := current && r.versions.has(hash, published)
+	published, rejection := r.published[keyOf(object)], r.publishErr
+	current := published.matchesObject(object) && (rejection == nil || published.hasSameSecret(r.loaded[keyOf(object)]))
+	loaded := current && r.versions.includes(hash, published)
 	r.mu.Unlock()
 
 	switch {
 	case !current && rejection != nil:
 		return decode(object), nil, fmt.Errorf("%w (the operator cannot write the configuration; see the operator's log)", errNotLoaded)
 	case !current:
-		return nil, nil, errEarly
+		return nil, nil, errStatusPending
 	}
 
 	t := new(*published)
@@ -216,7 +216,7 @@ func (r *reporter) ask(ctx context.Context, object *unstructured.Unstructured) (
 	var a *clusterReport
 	err := errNotLoaded
 	if loaded {
-		a, err = r.exporter.cluster(ctx, t.label(), r.asksForRates(t))
+		a, err = r.exporter.cluster(ctx, t.label(), r.needsErrorRate(t))
 	}
 
 	// The exporter needs a moment to restart or load a new configuration, and longer for its first
@@ -226,18 +226,18 @@ func (r *reporter) ask(ctx context.Context, object *unstructured.Unstructured) (
 	age := time.Since(t.publishedAt)
 	loading := errors.Is(err, errNotLoaded) && age < r.interval || errors.Is(err, errNotObserved) && age < 12*r.interval
 	if down || loading || ctx.Err() != nil {
-		return nil, nil, errEarly
+		return nil, nil, errStatusPending
 	}
 	return t, a, err
 }
 
-// isOf reports whether the target was built from this version of the object. Annotations are compared too,
+// matchesObject reports whether the target was built from this version of the object. Annotations are compared too,
 // because they can specify the address and the Secret but do not increment the generation.
-func (t *target) isOf(object *unstructured.Unstructured) bool {
+func (t *target) matchesObject(object *unstructured.Unstructured) bool {
 	return t != nil && t.UID == object.GetUID() && t.Generation == object.GetGeneration() && maps.Equal(t.Annotations, object.GetAnnotations())
 }
 
-func (t *target) hasSecretOf(other *target) bool {
+func (t *target) hasSameSecret(other *target) bool {
 	return other != nil && t.readFailure == other.readFailure && reflect.DeepEqual(t.secret, other.secret)
 }
 

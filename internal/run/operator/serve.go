@@ -35,7 +35,7 @@ func (o *operator) handler() http.Handler {
 	mux := http.NewServeMux()
 	mux.Handle("GET /metrics", promhttp.HandlerFor(o.metrics.registry, promhttp.HandlerOpts{MaxRequestsInFlight: 8}))
 	mux.HandleFunc("GET /-/healthy", func(w http.ResponseWriter, _ *http.Request) {
-		o.count() // Takes o.mu, so the probe hangs if the operator is deadlocked.
+		o.loadedCount() // Takes o.mu, so the probe hangs if the operator is deadlocked.
 		_, _ = fmt.Fprintln(w, "The operator is running.")
 	})
 	mux.HandleFunc("GET /-/ready", o.ready)

@@ -20,7 +20,7 @@ var phases = map[string]string{
 	"healthy": v1alpha1.PhaseRunning, "degraded": v1alpha1.PhaseDegraded, "unhealthy": v1alpha1.PhaseUnhealthy,
 }
 
-func healthy(a *clusterReport) metav1.ConditionStatus {
+func healthStatus(a *clusterReport) metav1.ConditionStatus {
 	switch phases[a.State] {
 	case v1alpha1.PhaseRunning:
 		return metav1.ConditionTrue
@@ -57,9 +57,9 @@ func (a *clusterReport) message() string {
 func (t *target) status(a *clusterReport, err error) v1alpha1.EtcdClusterStatus {
 	s := v1alpha1.EtcdClusterStatus{Phase: v1alpha1.PhaseUnknown, Conditions: slices.Clone(t.Status.Conditions)}
 	set := func(kind string, is metav1.ConditionStatus, reason, message string) {
-		condition(&s.Conditions, metav1.Condition{Type: kind, Status: is, Reason: reason, Message: message, ObservedGeneration: t.Generation})
+		setCondition(&s.Conditions, metav1.Condition{Type: kind, Status: is, Reason: reason, Message: message, ObservedGeneration: t.Generation})
 	}
-	t.secretCondition(&s.Conditions)
+	t.setSecretCondition(&s.Conditions)
 	switch {
 	case t.fault != nil:
 		set(v1alpha1.ConditionMonitored, metav1.ConditionFalse, "Invalid", t.fault.Error())
@@ -78,21 +78,21 @@ func (t *target) status(a *clusterReport, err error) v1alpha1.EtcdClusterStatus 
 		return s
 	}
 
-	sentences := slices.Concat([]string{"The cluster is monitored under the name " + t.label() + "."}, t.ignored(), t.remarks)
+	sentences := slices.Concat([]string{"The cluster is monitored under the name " + t.label() + "."}, t.ignoredSettings(), t.warnings)
 	set(v1alpha1.ConditionMonitored, metav1.ConditionTrue, "Valid", strings.Join(sentences, " "))
 	s.Phase = cmp.Or(phases[a.State], v1alpha1.PhaseUnknown)
 	reason := s.Phase
 	if len(a.Reasons) > 0 {
 		reason = cmp.Or(a.Reasons[0].Alert, reason)
 	}
-	set(v1alpha1.ConditionHealthy, healthy(a), reason, a.message())
+	set(v1alpha1.ConditionHealthy, healthStatus(a), reason, a.message())
 	t.addMembers(&s, a)
 	return s
 }
 
-// secretCondition sets the SecretCurrent condition, which shows whether the credentials in use match the
+// setSecretCondition sets the SecretCurrent condition, which shows whether the credentials in use match the
 // Secret's current contents. The condition is removed if the object references no Secret.
-func (t *target) secretCondition(list *[]metav1.Condition) {
+func (t *target) setSecretCondition(list *[]metav1.Condition) {
 	c := metav1.Condition{
 		Type: v1alpha1.ConditionSecretCurrent, Status: metav1.ConditionFalse,
 		Reason: t.readFailure.reason, Message: t.readFailure.text, ObservedGeneration: t.Generation,
@@ -110,14 +110,14 @@ func (t *target) secretCondition(list *[]metav1.Condition) {
 	if t.secret != nil && c.Status != metav1.ConditionTrue {
 		c.Message += ". A cached copy is still in use, but it will be lost when the etcd-monitor pod is replaced."
 	}
-	condition(list, c)
+	setCondition(list, c)
 }
 
 func (t *target) addMembers(s *v1alpha1.EtcdClusterStatus, a *clusterReport) {
 	urls, healthyMembers := externalURLs(&t.EtcdCluster), 0
 	for _, m := range a.Members {
 		member := v1alpha1.EtcdMember{MemberID: m.ID, Name: m.Name, State: m.State, IsLearner: m.IsLearner}
-		member.ExtensionClientURL = cmp.Or(urls[m.ID], urls[decimal(m.ID)])
+		member.ExtensionClientURL = cmp.Or(urls[m.ID], urls[decimalID(m.ID)])
 		if len(m.ClientURLs) > 0 {
 			member.Endpoint = m.ClientURLs[0]
 		}
@@ -134,8 +134,8 @@ func (t *target) addMembers(s *v1alpha1.EtcdClusterStatus, a *clusterReport) {
 	}
 }
 
-// decimal converts a hexadecimal member ID to the decimal form that kstone uses. It returns "" if the ID is invalid.
-func decimal(id string) string {
+// decimalID converts a hexadecimal member ID to the decimal form that kstone uses. It returns "" if the ID is invalid.
+func decimalID(id string) string {
 	n, err := strconv.ParseUint(id, 16, 64)
 	if err != nil {
 		return ""
@@ -143,21 +143,21 @@ func decimal(id string) string {
 	return strconv.FormatUint(n, 10)
 }
 
-// condition sets a status condition. It keeps the old message if only the measurements in it have changed,
+// setCondition sets a status condition. It keeps the old message if only the measurements in it have changed,
 // because a slow disk would otherwise cause an update in every round.
-func condition(list *[]metav1.Condition, c metav1.Condition) {
-	if len(c.Message) > maxMessage {
-		c.Message = strings.ToValidUTF8(c.Message[:maxMessage], "") + "..."
+func setCondition(list *[]metav1.Condition, c metav1.Condition) {
+	if len(c.Message) > maxMessageBytes {
+		c.Message = strings.ToValidUTF8(c.Message[:maxMessageBytes], "") + "..."
 	}
 	if old := meta.FindStatusCondition(*list, c.Type); old != nil && old.Status == c.Status && old.Reason == c.Reason &&
-		measurement.ReplaceAllString(old.Message, "") == measurement.ReplaceAllString(c.Message, "") {
+		measurementPattern.ReplaceAllString(old.Message, "") == measurementPattern.ReplaceAllString(c.Message, "") {
 		c.Message = old.Message
 	}
 	meta.SetStatusCondition(list, c)
 }
 
-// maxMessage is the length in bytes at which a condition's message is truncated. The API server rejects a
+// maxMessageBytes is the length in bytes at which a condition's message is truncated. The API server rejects a
 // status that contains a message longer than 32 KiB.
-const maxMessage = 4 << 10
+const maxMessageBytes = 4 << 10
 
-var measurement = regexp.MustCompile(`[0-9.]+ (ms|s|seconds|KiB|MiB|GiB|writes)\b`)
+var measurementPattern = regexp.MustCompile(`[0-9.]+ (ms|s|seconds|KiB|MiB|GiB|writes)\b`)

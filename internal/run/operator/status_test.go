@@ -27,7 +27,7 @@ const twoOfThree = `{"state": "degraded", "summary": "Member m3 does not answer.
 		{"id": "2", "name": "m2", "client_urls": [], "state": "healthy", "version": "3.6.5", "is_learner": true, "raft_lag_entries": 3},
 		{"id": "3", "name": "m3", "client_urls": [], "state": "unhealthy", "version": null, "raft_lag_entries": null}]}`
 
-func TestStatus(t *testing.T) {
+func TestClusterStatusReflectsExporterReport(t *testing.T) {
 	wrong := named("x", nil, "a:1")
 	wrong.fault = errors.New("endpoints: wrong")
 	for _, tt := range []struct {
@@ -67,9 +67,9 @@ func TestStatus(t *testing.T) {
 	}
 }
 
-// TestMembersOutside: the annotation has the IDs of members in decimal, as kstone writes
+// TestExternalURLsAcceptDecimalAndHexIDs: the annotation has the IDs of members in decimal, as kstone writes
 // them, or as etcdctl does.
-func TestMembersOutside(t *testing.T) {
+func TestExternalURLsAcceptDecimalAndHexIDs(t *testing.T) {
 	c := named("x", nil, "a:1")
 	c.Annotations = map[string]string{v1alpha1.ExternalURLAnnotation: "31:https://out:1,2:https://out:2"}
 	s := c.status(parse(t, twoOfThree), nil)
@@ -78,8 +78,8 @@ func TestMembersOutside(t *testing.T) {
 	}
 }
 
-// TestLatenciesChangeNothing checks that the latency, which differs in every round, does not cause a status update.
-func TestLatenciesChangeNothing(t *testing.T) {
+// TestLatencyChangeKeepsConditionMessage checks that the latency, which differs in every round, does not cause a status update.
+func TestLatencyChangeKeepsConditionMessage(t *testing.T) {
 	c := named("x", nil, "a:1")
 	slow := func(text string) string {
 		c.Status = c.status(parse(t, `{"state": "degraded", "summary": "`+text+`"}`), nil)
@@ -97,7 +97,7 @@ func TestLatenciesChangeNothing(t *testing.T) {
 	}
 }
 
-func TestInspections(t *testing.T) {
+func TestInspectionStatusForEachType(t *testing.T) {
 	const two = `"members": [{"name": "m1", "raft_lag_entries": 0}, {"name": "m2", "raft_lag_entries": 5000}]`
 	const limit = `"thresholds": [{"name": "watchers", "value": 1}, {"name": "max_error_ratio", "value": 0.05}]`
 	for _, tt := range []struct{ kind, answer, phase, message string }{
@@ -124,30 +124,30 @@ func TestInspections(t *testing.T) {
 		{"", twoOfThree, "Unknown", "inspectionType is missing."},
 	} {
 		i := &v1alpha1.EtcdInspection{Spec: v1alpha1.EtcdInspectionSpec{ClusterName: "x", InspectionType: tt.kind}}
-		s := inspect(i, named("x", nil), parse(t, tt.answer))
+		s := inspectionStatus(i, named("x", nil), parse(t, tt.answer))
 		if s.Phase != tt.phase || s.Conditions[0].Message != tt.message {
 			t.Errorf("%s of %s: %+v", tt.kind, tt.answer, s)
 		}
 	}
 	i := &v1alpha1.EtcdInspection{Spec: v1alpha1.EtcdInspectionSpec{ClusterName: "x", InspectionType: "alarm"}}
-	if s := inspect(i, nil, nil); s.Phase != "Unknown" || s.Conditions[0].Message != "There is no EtcdCluster x in this namespace." {
+	if s := inspectionStatus(i, nil, nil); s.Phase != "Unknown" || s.Conditions[0].Message != "There is no EtcdCluster x in this namespace." {
 		t.Errorf("%+v", s)
 	}
-	if s := inspect(i, named("x", nil), nil); s.Phase != "Unknown" || s.Conditions[0].Message != "The cluster is not monitored. See the EtcdCluster's status for the reason." {
+	if s := inspectionStatus(i, named("x", nil), nil); s.Phase != "Unknown" || s.Conditions[0].Message != "The cluster is not monitored. See the EtcdCluster's status for the reason." {
 		t.Errorf("%+v", s)
 	}
 }
 
-func TestFeatures(t *testing.T) {
+func TestFeatureAnnotationEnablesInspections(t *testing.T) {
 	c := &v1alpha1.EtcdCluster{}
 	c.Annotations = map[string]string{v1alpha1.FeatureAnnotation: "healthy=true, alarm=false,request,backup=true,consistency=true"}
-	if got := features(c); !reflect.DeepEqual(got, map[string]bool{"healthy": true, "consistency": true}) {
+	if got := enabledInspections(c); !reflect.DeepEqual(got, map[string]bool{"healthy": true, "consistency": true}) {
 		t.Error(got)
 	}
 }
 
 // The status mentions every ignored setting, and its message never exceeds the API server's limit.
-func TestIgnored(t *testing.T) {
+func TestStatusListsIgnoredSettings(t *testing.T) {
 	c := named("x", map[string][]byte{"password": []byte("p")}, "a:1")
 	c.Annotations = map[string]string{
 		v1alpha1.FeatureAnnotation: "healthy=true,backup=false,alarms=true", v1alpha1.SecretAnnotation: "other", v1alpha1.AddressAnnotation: "b:1",

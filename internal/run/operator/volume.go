@@ -21,11 +21,11 @@ type volume struct {
 	files map[string][]byte // the files of the current version; nil if not known
 }
 
-// current is the name of the symbolic link to the current version's directory.
-const current = "current"
+// currentLink is the name of the symbolic link to the current version's directory.
+const currentLink = "current"
 
 // ConfigFile returns the path of the exporter's configuration file in a volume.
-func ConfigFile(dir string) string { return filepath.Join(dir, current, configFile) }
+func ConfigFile(dir string) string { return filepath.Join(dir, currentLink, configFile) }
 
 // Prepare writes the base configuration without any EtcdClusters, so that the exporter can start. It keeps an
 // existing configuration, because the API server may be unreachable after a restart.
@@ -33,7 +33,7 @@ func Prepare(dir string, base []byte) error {
 	if _, err := os.Stat(ConfigFile(dir)); !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	files, _, err := configuration(base, nil)
+	files, _, err := renderFiles(base, nil)
 	if err != nil {
 		files = map[string][]byte{configFile: base} // The exporter will report the error.
 	}
@@ -44,21 +44,21 @@ func Prepare(dir string, base []byte) error {
 // omitted and marked as invalid. If base itself is invalid, only base is written, so that the exporter
 // reports the error and keeps running its previous configuration.
 func (v *volume) write(base []byte, targets []*target) error {
-	alone, own, err := configuration(base, nil)
+	alone, own, err := renderFiles(base, nil)
 	if err != nil {
-		return errors.Join(err, v.reject(base))
+		return errors.Join(err, v.writeInvalidConfig(base))
 	}
 	if _, err := v.check(alone); err != nil {
 		if _, invalid := errors.AsType[config.Problems](err); !invalid {
 			return err // The volume may be full.
 		}
-		return errors.Join(err, v.reject(alone[configFile]))
+		return errors.Join(err, v.writeInvalidConfig(alone[configFile]))
 	}
 
 	enforceLimits(targets, len(alone[configFile]), own)
 	for {
 		var warnings []config.Warning
-		files, _, err := configuration(base, targets)
+		files, _, err := renderFiles(base, targets)
 		if err == nil {
 			warnings, err = v.check(files)
 		}
@@ -85,7 +85,7 @@ func (v *volume) check(files map[string][]byte) (warnings []config.Warning, err 
 
 // secrets returns the Secrets that a previous operator process wrote to the volume, keyed by cluster name.
 func (v *volume) secrets() (map[string]*secret, error) {
-	dir := filepath.Join(v.dir, current)
+	dir := filepath.Join(v.dir, currentLink)
 	text, err := os.ReadFile(filepath.Join(dir, secretsFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
@@ -126,7 +126,7 @@ func (v *volume) publish(files map[string][]byte) error {
 		return errors.Join(err, os.RemoveAll(dir))
 	}
 
-	link := filepath.Join(v.dir, current)
+	link := filepath.Join(v.dir, currentLink)
 	if err := replace(link, func(next string) error { return os.Symlink(filepath.Base(dir), next) }); err != nil {
 		return errors.Join(err, os.RemoveAll(dir))
 	}
@@ -173,9 +173,9 @@ func replace(name string, create func(next string) error) error {
 	return errors.Join(err, os.RemoveAll(next))
 }
 
-// reject overwrites only the configuration file with an invalid configuration, for the exporter to report.
+// writeInvalidConfig overwrites only the configuration file with an invalid configuration, for the exporter to report.
 // The credential files stay, because the exporter is still using them.
-func (v *volume) reject(file []byte) error {
+func (v *volume) writeInvalidConfig(file []byte) error {
 	v.files = nil
 	return replace(ConfigFile(v.dir), func(next string) error { return os.WriteFile(next, file, 0o600) })
 }

@@ -85,9 +85,9 @@ func names(clusters []config.Cluster) string {
 
 const ownCluster = "logging: {level: debug}\nclusters:\n  - {name: own, endpoints: [own:2379]}\n"
 
-// TestConfiguration: clusters are added to those of the configuration, with the parts of
+// TestWriteAddsClustersAndCredentialsToBase: clusters are added to those of the configuration, with the parts of
 // their Secret.
-func TestConfiguration(t *testing.T) {
+func TestWriteAddsClustersAndCredentialsToBase(t *testing.T) {
 	cert, key := pair(t)
 	for _, base := range []string{ownCluster, "clusters: []", "clusters:", "logging: {level: debug}", "{}"} {
 		v := prepared(t, base)
@@ -149,8 +149,8 @@ func TestFaults(t *testing.T) {
 	}
 }
 
-// TestTooMany: if the configuration allows no more clusters, the last objects have a fault.
-func TestTooMany(t *testing.T) {
+// TestWriteRejectsTargetsWithoutMultiCluster: if the configuration allows no more clusters, the last objects have a fault.
+func TestWriteRejectsTargetsWithoutMultiCluster(t *testing.T) {
 	const base = ownCluster + "features: {multi_cluster: false}\n"
 	v := prepared(t, base)
 	targets := []*target{named("a", nil, "a:1"), named("b", nil, "b:1")}
@@ -160,9 +160,9 @@ func TestTooMany(t *testing.T) {
 	}
 }
 
-// TestInvalidBase: the exporter gets an invalid configuration, to report it, but keeps the
+// TestInvalidBaseKeepsCredentialFiles: the exporter gets an invalid configuration, to report it, but keeps the
 // credentials that it is using.
-func TestInvalidBase(t *testing.T) {
+func TestInvalidBaseKeepsCredentialFiles(t *testing.T) {
 	cert, key := pair(t)
 	billing := named("billing", map[string][]byte{"tls.crt": cert, "tls.key": key}, "a:2379")
 	for _, base := range []string{
@@ -177,7 +177,7 @@ func TestInvalidBase(t *testing.T) {
 		if _, _, err := config.Load(ConfigFile(v.dir), config.Overrides{}); err == nil {
 			t.Errorf("%s: the exporter does not notice", base)
 		}
-		if _, err := os.Stat(filepath.Join(v.dir, current, billing.secret.path("team/billing", "tls.key"))); err != nil {
+		if _, err := os.Stat(filepath.Join(v.dir, currentLink, billing.secret.path("team/billing", "tls.key"))); err != nil {
 			t.Error(err)
 		}
 		ok(t, v.write([]byte(ownCluster), []*target{billing}))
@@ -187,15 +187,15 @@ func TestInvalidBase(t *testing.T) {
 	}
 }
 
-// TestVolume: only we can read the files, no version but the last is left, and nothing is
+// TestVolumeKeepsOnePrivateVersion: only we can read the files, no version but the last is left, and nothing is
 // written when nothing has changed.
-func TestVolume(t *testing.T) {
+func TestVolumeKeepsOnePrivateVersion(t *testing.T) {
 	cert, key := pair(t)
 	v := prepared(t, ownCluster)
 	write := func(targets ...*target) string {
 		t.Helper()
 		ok(t, v.write([]byte(ownCluster), targets))
-		version, err := os.Readlink(filepath.Join(v.dir, current))
+		version, err := os.Readlink(filepath.Join(v.dir, currentLink))
 		ok(t, err)
 		return version
 	}
@@ -216,7 +216,7 @@ func TestVolume(t *testing.T) {
 		files = append(files, d.Name())
 		return err
 	}))
-	if want := []string{current, configFile, secretsFile, "tls.crt", "tls.key"}; !slices.Equal(files, want) {
+	if want := []string{currentLink, configFile, secretsFile, "tls.crt", "tls.key"}; !slices.Equal(files, want) {
 		t.Errorf("%s, want %s", files, want)
 	}
 	ok(t, Prepare(v.dir, []byte("{}")))
@@ -229,7 +229,7 @@ func TestVolume(t *testing.T) {
 }
 
 // An oversized object must not use up the space that all other objects need.
-func TestLargeObjectsGiveWay(t *testing.T) {
+func TestEnforceLimitsEvictsLargestTargets(t *testing.T) {
 	cert, _ := pair(t)
 	bundle := bytes.Repeat(cert, (1<<20)/len(cert))
 	targets := []*target{named("small", map[string][]byte{"ca.crt": cert}, "a:1"), named("long", nil, slices.Repeat([]string{"a:1"}, 200_000)...)}
@@ -238,13 +238,13 @@ func TestLargeObjectsGiveWay(t *testing.T) {
 	}
 
 	enforceLimits(targets, 100, 0)
-	if kept := configured(targets); len(kept) != 28 || kept[0].Name != "small" || !strings.Contains(targets[1].fault.Error(), "too long") {
+	if kept := validTargets(targets); len(kept) != 28 || kept[0].Name != "small" || !strings.Contains(targets[1].fault.Error(), "too long") {
 		t.Errorf("%d are kept, the first is %s; the long one: %v", len(kept), kept[0].Name, targets[1].fault)
 	}
 }
 
 // If there are too many objects, the newest one is left out, whatever its name is.
-func TestNewestGivesWay(t *testing.T) {
+func TestClusterLimitEvictsNewestTargets(t *testing.T) {
 	var targets []*target
 	for i := range config.MaxClusters {
 		targets = append(targets, named(fmt.Sprintf("%s%04d", strings.Repeat("c", 40), i), nil, "https://etcd.example:2379"))
@@ -263,7 +263,7 @@ func TestNewestGivesWay(t *testing.T) {
 }
 
 // A file whose writing has failed is never renamed, and neither is one that a killed process has left.
-func TestReplace(t *testing.T) {
+func TestReplaceNeverInstallsPartialFiles(t *testing.T) {
 	name := filepath.Join(t.TempDir(), "file")
 	ok(t, os.WriteFile(name, []byte("old"), 0o600))
 	err := replace(name, func(next string) error {
@@ -281,10 +281,10 @@ func TestReplace(t *testing.T) {
 	}
 }
 
-func TestWarningsNameNoOtherTenant(t *testing.T) {
+func TestWarningsHideOtherTenantsNames(t *testing.T) {
 	first, second := named("private", nil, "same:1"), named("second", nil, "same:1")
 	ok(t, prepared(t, ownCluster).write([]byte(ownCluster), []*target{first, second}))
-	if got := strings.Join(second.remarks, " "); !strings.Contains(got, "also an endpoint of another cluster") || strings.Contains(got, "private") {
+	if got := strings.Join(second.warnings, " "); !strings.Contains(got, "also an endpoint of another cluster") || strings.Contains(got, "private") {
 		t.Error(got)
 	}
 }
