@@ -65,7 +65,7 @@ func (s *settings) discoverLocalClusters(ctx context.Context, file *config.File)
 		return file, map[string]*localCluster{base.Name: {Host: localHost.With(nil)}}
 	}
 
-	clusters, byName := host.Reach(hosts, base), map[string]*localCluster{}
+	clusters, byName := host.ClusterConfigs(hosts, base), map[string]*localCluster{}
 	for i, c := range clusters {
 		h := &localCluster{Host: hosts[i], discovered: true}
 		// For a stopped member, --local reads the peers from the data directory. The suggested steps may move that

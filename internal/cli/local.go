@@ -38,7 +38,7 @@ func LocalMembers(ctx context.Context, file *config.File) (_ *config.File, _ map
 		return nil, nil, "", fmt.Errorf("--local: %w", NoMemberError(here))
 	}
 
-	clusters := host.Reach(hosts, file.Clusters()[0])
+	clusters := host.ClusterConfigs(hosts, file.Clusters()[0])
 	members := map[string]*host.Member{}
 	for i, h := range hosts {
 		m := h.Members[0]
@@ -52,7 +52,7 @@ func LocalMembers(ctx context.Context, file *config.File) (_ *config.File, _ map
 			return nil, nil, "", fmt.Errorf("--local: permission denied reading the files of %s: use sudo", m.Describe())
 		case m.Connection.Endpoint == "" && m.Voters().Or(0) < 2:
 			return nil, nil, "", fmt.Errorf("--local: no reachable address is configured for %s: run etcd-monitor diagnose", m.Describe())
-		case m.Foreign, strings.HasPrefix(clusters[i].TLS.CAFile, host.Pinned):
+		case m.Foreign, strings.HasPrefix(clusters[i].TLS.CAFile, host.OwnFDPrefix):
 			return nil, nil, "", fmt.Errorf("--local: no systemd unit or manifest was found for %s: to connect to it anyway, use --endpoints=%s", m.Describe(), m.Connection.Endpoint)
 		}
 		found = strings.TrimSpace(found + " " + h.Summary(clusters[i]) + Doubts(h))

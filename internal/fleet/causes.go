@@ -218,7 +218,7 @@ func explainLastStall(v *View) *cause.Verdict {
 		for i := range v.Verdict.Members {
 			m := &v.Verdict.Members[i]
 			if m.Label == f.Member && (f.ID == check.MemberStalled || f.ID == check.MemberStallsRepeatedly) {
-				return new(cause.OfStall(m.Label, v.Stalls[m.ID].Last, f.Text))
+				return new(cause.ExplainStall(m.Label, v.Stalls[m.ID].Last, f.Text))
 			}
 		}
 	}

@@ -40,5 +40,5 @@ func shouldSkipWrite(v *cluster.Verdict, quotas map[cluster.ID]cluster.Quota, qu
 	}
 
 	survey.Unknown = nil // Do not wait for unreachable members.
-	return quotasPending && survey.Tight(), nil
+	return quotasPending && survey.MayBeNearQuota(), nil
 }

@@ -7,12 +7,12 @@ import (
 	"time"
 )
 
-// Pinned is the path prefix for file descriptors of this process. Such a path is useless in a printed command.
-const Pinned = "/proc/self/fd/"
+// OwnFDPrefix is the path prefix for file descriptors of this process. Such a path is useless in a printed command.
+const OwnFDPrefix = "/proc/self/fd/"
 
-// Signed reports whether one of the authorities signed the first certificate in chain, directly or through
+// IsSignedBy reports whether one of the authorities signed the first certificate in chain, directly or through
 // the intermediates that follow it. Validity dates are ignored.
-func Signed(chain, authorities []*x509.Certificate) bool {
+func IsSignedBy(chain, authorities []*x509.Certificate) bool {
 	const maxChain = 10 // Real chains have about three, and each is checked against every CA.
 	for i, c := range chain[:min(len(chain), maxChain)] {
 		vouches := func(a *x509.Certificate) bool { return a.Equal(c) || c.CheckSignatureFrom(a) == nil }
@@ -26,20 +26,20 @@ func Signed(chain, authorities []*x509.Certificate) bool {
 	return false
 }
 
-// Allows reports whether a certificate permits an extended key usage.
-func Allows(c *x509.Certificate, usage x509.ExtKeyUsage) bool {
+// AllowsUsage reports whether a certificate permits an extended key usage.
+func AllowsUsage(c *x509.Certificate, usage x509.ExtKeyUsage) bool {
 	return len(c.ExtKeyUsage) == 0 || slices.Contains(c.ExtKeyUsage, usage) || slices.Contains(c.ExtKeyUsage, x509.ExtKeyUsageAny)
 }
 
-// Valid reports whether a time is within a certificate's validity period.
-func Valid(c *x509.Certificate, at time.Time) bool {
+// IsValidAt reports whether a time is within a certificate's validity period.
+func IsValidAt(c *x509.Certificate, at time.Time) bool {
 	return !at.Before(c.NotBefore) && !at.After(c.NotAfter)
 }
 
-// Accepted reports whether etcd would accept this client certificate chain. allowed is the value of
+// AcceptsClientCert reports whether etcd would accept this client certificate chain. allowed is the value of
 // --client-cert-allowed-hostname.
-func Accepted(chain, authorities []*x509.Certificate, allowed string, now time.Time) bool {
+func AcceptsClientCert(chain, authorities []*x509.Certificate, allowed string, now time.Time) bool {
 	named := func(name string) bool { return allowed == "" || chain[0].VerifyHostname(name) == nil }
-	return Signed(chain, authorities) && Valid(chain[0], now) && Allows(chain[0], x509.ExtKeyUsageClientAuth) &&
+	return IsSignedBy(chain, authorities) && IsValidAt(chain[0], now) && AllowsUsage(chain[0], x509.ExtKeyUsageClientAuth) &&
 		slices.ContainsFunc(strings.Split(allowed, ","), named)
 }

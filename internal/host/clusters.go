@@ -19,14 +19,14 @@ var DefaultSocket = netip.MustParseAddrPort("127.0.0.1:2379")
 // Clusters returns one copy of the host for each cluster that a user of this machine is likely to mean.
 // Members of the remaining clusters are placed in Others.
 func (h *Host) Clusters() (clusters []*Host) {
-	best := unreachable
+	best := rankUnreachable
 	for _, m := range h.Members {
 		best = min(best, h.rank(m))
 	}
 
 	var taken []*Member
 	for _, m := range h.Members {
-		if best < unreachable && h.rank(m) == best && !slices.Contains(taken, m) {
+		if best < rankUnreachable && h.rank(m) == best && !slices.Contains(taken, m) {
 			clusters = append(clusters, h.With(m))
 			taken = append(taken, clusters[len(clusters)-1].Members...)
 		}
@@ -44,7 +44,7 @@ func (h *Host) With(member *Member) *Host {
 	chosen := *h
 	chosen.Members, chosen.Others = nil, nil
 	for _, m := range h.Members {
-		if m == member || member != nil && together(m, member) {
+		if m == member || member != nil && inSameCluster(m, member) {
 			chosen.Members = append(chosen.Members, m)
 		} else {
 			chosen.Others = append(chosen.Others, m)
@@ -55,25 +55,25 @@ func (h *Host) With(member *Member) *Host {
 
 // These ranks order members by how likely the user is to mean them, the most likely first.
 const (
-	ofTheHost = iota
-	inAContainer
-	ofAnotherUser
-	leftOver
-	unreachable
+	rankOnHost = iota
+	rankInContainer
+	rankOtherUser
+	rankLeftover
+	rankUnreachable
 )
 
 func (h *Host) rank(m *Member) int {
 	switch {
 	case m.Definition == "" && m.Connection.Endpoint == "":
-		return unreachable
+		return rankUnreachable
 	case m.Foreign:
-		return ofAnotherUser
+		return rankOtherUser
 	case m.InContainer:
-		return inAContainer
+		return rankInContainer
 	case m.Process == nil && (!m.Wanted || h.displaced(m)):
-		return leftOver
+		return rankLeftover
 	}
-	return ofTheHost
+	return rankOnHost
 }
 
 // displaced reports whether another local member is already listening on one of m's client addresses.
@@ -109,10 +109,10 @@ func (m *Member) ServesPlainly(socket netip.AddrPort) bool {
 	})
 }
 
-// together reports whether two members belong to the same cluster, according to their --initial-cluster settings.
-func together(a, b *Member) bool {
+// inSameCluster reports whether two members belong to the same cluster, according to their --initial-cluster settings.
+func inSameCluster(a, b *Member) bool {
 	lists := func(a, b *Member) bool {
-		initial, own := a.InUse().InitialCluster(), Texts(b.InUse().URLs("initial-advertise-peer-urls"))
+		initial, own := a.InUse().InitialCluster(), URLStrings(b.InUse().URLs("initial-advertise-peer-urls"))
 		return len(initial) > 1 && len(own) > 0 && slices.Contains(initial[b.InUse().Value("name")], own[0])
 	}
 	return !a.Foreign && !b.Foreign && a.OwnNetwork == b.OwnNetwork && a.Name() != b.Name() && (lists(a, b) || lists(b, a))
@@ -133,7 +133,7 @@ func (h *Host) Running(member *Member) *Host {
 // the member list, a stopped member could be a leftover from an earlier cluster.
 func (h *Host) Claim(v *cluster.Verdict) {
 	missed := func(m *Member) bool {
-		own := Texts(m.Settings.URLs("initial-advertise-peer-urls"))
+		own := URLStrings(m.Settings.URLs("initial-advertise-peer-urls"))
 		return m.Process == nil && len(own) > 0 && slices.ContainsFunc(v.List, func(listed cluster.ListedMember) bool {
 			live := v.Member(listed.ID)
 			return listed.Name == m.Name() && slices.Contains(listed.PeerURLs, own[0]) && live != nil && !cluster.IsTrue(live.Up)
@@ -166,11 +166,11 @@ func ClientEndpoint(advertised []string) (endpoint []string) {
 	return endpoint
 }
 
-// Reach returns, for each host, a copy of base that is configured to connect to that host's members. The
+// ClusterConfigs returns, for each host, a copy of base that is configured to connect to that host's members. The
 // first copy keeps the name of base.
-func Reach(hosts []*Host, base config.Cluster) (clusters []config.Cluster) {
+func ClusterConfigs(hosts []*Host, base config.Cluster) (clusters []config.Cluster) {
 	for i, h := range hosts {
-		c := h.reach(base)
+		c := h.clusterConfig(base)
 		if unit := h.Members[0].Site.Unit; i > 0 && unit != "" && unit != "etcd" && !strings.ContainsAny(unit, `@\`) {
 			c.Name = unit
 		} else if i > 0 {
@@ -181,20 +181,20 @@ func Reach(hosts []*Host, base config.Cluster) (clusters []config.Cluster) {
 	return clusters
 }
 
-// reach configures c to connect to the host's members. TLS and metrics settings from the user take precedence.
-func (h *Host) reach(c config.Cluster) config.Cluster {
+// clusterConfig configures c to connect to the host's members. TLS and metrics settings from the user take precedence.
+func (h *Host) clusterConfig(c config.Cluster) config.Cluster {
 	lead := h.Members[0]
 	var endpoints, metrics []string
 	for _, m := range h.Members {
-		endpoints, metrics = withNew(endpoints, m.Connection.Endpoint), withNew(metrics, m.Connection.MetricsURL)
+		endpoints, metrics = appendUnique(endpoints, m.Connection.Endpoint), appendUnique(metrics, m.Connection.MetricsURL)
 		if lead.Process == nil && m.Process != nil {
 			lead = m
 		}
 	}
-	if peers := lead.peers(); lead.Process == nil && len(peers) > 0 {
+	if peers := lead.peerEndpoints(); lead.Process == nil && len(peers) > 0 {
 		// Use the advertised URL, by which the other members know this one. If nothing responds there, the
 		// member is down and not merely unreachable.
-		endpoints = withNew(nil, slices.Concat(Texts(lead.Settings.URLs("advertise-client-urls")), endpoints[min(len(endpoints), 1):], peers)...)
+		endpoints = appendUnique(nil, slices.Concat(URLStrings(lead.Settings.URLs("advertise-client-urls")), endpoints[min(len(endpoints), 1):], peers)...)
 	}
 
 	if !lead.GetsLogin() {
@@ -250,25 +250,25 @@ func (h *Host) Summary(c config.Cluster) string {
 // which other processes cannot open, with placeholders.
 func Printable(c config.Cluster) config.Cluster {
 	for placeholder, file := range map[string]*string{"CA": &c.TLS.CAFile, "CERTIFICATE": &c.TLS.CertFile, "KEY": &c.TLS.KeyFile} {
-		if strings.HasPrefix(*file, Pinned) {
+		if strings.HasPrefix(*file, OwnFDPrefix) {
 			*file = "ITS_" + placeholder
 		}
 	}
 	return c
 }
 
-// peers returns the client endpoints of a stopped member's peers, because the advice depends on whether they
+// peerEndpoints returns the client endpoints of a stopped member's peers, because the advice depends on whether they
 // have a quorum. If the member has never started, the peers are assumed to use its scheme and port.
-func (m *Member) peers() (endpoints []string) {
+func (m *Member) peerEndpoints() (endpoints []string) {
 	stored, known := m.Data.Stored.Get()
 	for _, other := range stored.Members {
 		if other.ID != stored.ID && other.Name != m.Settings.Value("name") {
-			endpoints = withNew(endpoints, ClientEndpoint(other.ClientURLs)...)
+			endpoints = appendUnique(endpoints, ClientEndpoint(other.ClientURLs)...)
 		}
 	}
 
 	// Prefer the advertised URL, because the member may use a different scheme or port on the loopback interface.
-	own, err := ParseURL(append(ClientEndpoint(Texts(m.Settings.URLs("advertise-client-urls"))), m.Connection.Endpoint)[0])
+	own, err := ParseURL(append(ClientEndpoint(URLStrings(m.Settings.URLs("advertise-client-urls"))), m.Connection.Endpoint)[0])
 	if known && len(stored.Members) > 0 || err != nil {
 		return endpoints
 	}
@@ -278,13 +278,13 @@ func (m *Member) peers() (endpoints []string) {
 		u, err := ParseURL(initial[name][0])
 		if err == nil && len(initial) > 1 && name != m.Settings.Value("name") && !slices.Contains(here, u) {
 			guess := URL{Scheme: own.Scheme, Host: u.Host, Port: own.Port}
-			endpoints = withNew(endpoints, ClientEndpoint([]string{guess.String()})...)
+			endpoints = appendUnique(endpoints, ClientEndpoint([]string{guess.String()})...)
 		}
 	}
 	return endpoints
 }
 
-func withNew(all []string, more ...string) []string {
+func appendUnique(all []string, more ...string) []string {
 	for _, text := range more {
 		if text != "" && !slices.Contains(all, text) {
 			all = append(all, text)

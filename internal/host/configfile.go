@@ -30,15 +30,15 @@ var tlsSections = map[string]string{"client-transport-security": "", "peer-trans
 
 var tlsKeys = []string{"cert-file", "key-file", "client-cert-file", "client-key-file", "client-cert-auth", "trusted-ca-file", "auto-tls"}
 
-// onlyInFile lists the keys that have no flag of the same name. They are not checked.
-var onlyInFile = []string{
+// fileOnlyKeys lists the keys that have no flag of the same name. They are not checked.
+var fileOnlyKeys = []string{
 	"socket-options", "discovery-config", "experimental-snapshot-catch-up-entries", "backend-bbolt-freelist-type",
 	"allowed-cn", "allowed-hostname", "skip-client-san-verification",
 }
 
-// onlyFlags lists the flags that have no top-level key in the configuration file, at least in later versions.
+// flagOnlySettings lists the flags that have no top-level key in the configuration file, at least in later versions.
 // etcd ignores such a key, and we do not report it.
-var onlyFlags = strings.Fields(`client-cert-allowed-hostname client-crl-file peer-cert-allowed-cn peer-cert-allowed-hostname peer-crl-file
+var flagOnlySettings = strings.Fields(`client-cert-allowed-hostname client-crl-file peer-cert-allowed-cn peer-cert-allowed-hostname peer-crl-file
 	peer-skip-client-san-verification experimental-peer-skip-client-san-verification experimental-snapshot-catchup-entries
 	raft-read-timeout raft-write-timeout socket-reuse-address socket-reuse-port config-file version
 	discovery-cacert discovery-cert discovery-dial-timeout discovery-endpoints discovery-fallback discovery-insecure-skip-tls-verify
@@ -63,11 +63,11 @@ func Keys(file string, text []byte) (keys []Setting, err error) {
 		name := strings.ToLower(key.Value)
 		prefix, isTLS := tlsSections[name]
 		if spellings[name]++; spellings[name] > 1 && (isTLS || KindOf(name) != "") {
-			return nil, fmt.Errorf("%w: %s is set twice, with different spellings", ErrUnread, name)
+			return nil, fmt.Errorf("%w: %s is set twice, with different spellings", ErrUnsupportedYAML, name)
 		}
 
 		if !isTLS {
-			s := keyOf(file, key, value)
+			s := settingFromKey(file, key, value)
 			if slices.Contains(tlsKeys, strings.TrimPrefix(s.Name, "peer-")) {
 				s.Shape = Misplaced
 			}
@@ -81,34 +81,36 @@ func Keys(file string, text []byte) (keys []Setting, err error) {
 			return nil, fmt.Errorf("%s (%s) has no nested keys", key.Value, Origin{File: file, Line: key.Line})
 		}
 		for key, value := range Pairs(value) {
-			s := keyOf(file, key, value)
+			s := settingFromKey(file, key, value)
 			if spellings[name+"."+s.Name]++; spellings[name+"."+s.Name] > 1 {
 				s.Value = Value{}
 			}
 			if slices.Contains(tlsKeys, s.Name) {
 				s.Name = prefix + s.Name
-			} else if !slices.Contains(onlyInFile, s.Name) {
+			} else if !slices.Contains(fileOnlyKeys, s.Name) {
 				s.Shape = Misplaced
 			}
 			keys = append(keys, s)
 		}
 	}
 
-	passedOver := func(s Setting) bool { return slices.Contains(onlyInFile, s.Name) || slices.Contains(onlyFlags, s.Name) }
-	return bounded(slices.DeleteFunc(keys, passedOver)), nil
+	ignored := func(s Setting) bool {
+		return slices.Contains(fileOnlyKeys, s.Name) || slices.Contains(flagOnlySettings, s.Name)
+	}
+	return limitSettings(slices.DeleteFunc(keys, ignored)), nil
 }
 
-// TakesLines reports whether etcd would read a key appended to this configuration file. It would not if the
+// CanAppendKeys reports whether etcd would read a key appended to this configuration file. It would not if the
 // file is JSON, has indented top-level keys, or ends its first document explicitly.
-func TakesLines(text []byte) bool {
+func CanAppendKeys(text []byte) bool {
 	const value = "in the last line"
 	keys, err := Keys("", slices.Concat(text, []byte("\nname: "+value+"\n")))
 	return err == nil && len(keys) > 0 && keys[len(keys)-1].Value.Is(value)
 }
 
-// keyOf converts a YAML key and value to a Setting. The key is case-insensitive, because etcd decodes the
+// settingFromKey converts a YAML key and value to a Setting. The key is case-insensitive, because etcd decodes the
 // file through encoding/json.
-func keyOf(file string, key, value *yaml.Node) Setting {
+func settingFromKey(file string, key, value *yaml.Node) Setting {
 	s := Setting{Name: strings.ToLower(key.Value), Written: key.Value, Form: Key, Origin: Origin{File: file, Line: key.Line}}
 	if KindOf(s.Name) == "" {
 		return s

@@ -24,7 +24,7 @@ func (h *Host) Doubts() (doubts []Doubt) {
 	}
 
 	for _, m := range h.Others {
-		if why := h.whyMissed(m); why != "" {
+		if why := h.whyExpectedToRun(m); why != "" {
 			doubts = append(doubts, Doubt{
 				Text: "The member " + m.Describe() + " " + why + " but is not running. It is not part of this cluster.", Stopped: m,
 			})
@@ -38,9 +38,9 @@ func (h *Host) onlyInContainers() bool {
 	return len(h.Members) > 0 && !slices.ContainsFunc(h.Members, func(m *Member) bool { return !m.InContainer })
 }
 
-// whyMissed explains why a user might expect this member of another cluster to be running. It returns "" if
+// whyExpectedToRun explains why a user might expect this member of another cluster to be running. It returns "" if
 // the member is running or is only a leftover.
-func (h *Host) whyMissed(m *Member) string {
+func (h *Host) whyExpectedToRun(m *Member) string {
 	if m.Process != nil || m.Active || m.Data.LockedBy != 0 || slices.ContainsFunc(h.Members, m.replacedBy) {
 		return ""
 	}

@@ -22,7 +22,7 @@ const (
 )
 
 // flagTable has one line per flag, with its name, its kind, and the minor versions whose latest pinned
-// release supports it. TestFlags generates it by querying real etcd binaries.
+// release supports it. TestFlagTableMatchesEtcdBinaries generates it by querying real etcd binaries.
 //
 //go:embed flags.txt
 var flagTable string

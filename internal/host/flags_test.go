@@ -22,9 +22,9 @@ var unlisted = strings.Fields(`cluster-active-size cluster-remove-delay cluster-
 	max-retry-attempts peer-election-timeout peer-heartbeat-interval retry-interval snapshot test.coverprofile test.outputdir v vv
 	experimental-backend-bbolt-freelist-type`)
 
-// TestFlags asks each version of etcd which flags it has, and what their values must be. With --version,
+// TestFlagTableMatchesEtcdBinaries asks each version of etcd which flags it has, and what their values must be. With --version,
 // etcd ends as soon as it has parsed them.
-func TestFlags(t *testing.T) {
+func TestFlagTableMatchesEtcdBinaries(t *testing.T) {
 	suite.Rules(t) // It starts a thousand processes, none of which serves.
 	binaries := map[string]string{"3.7": buildtest.Program(t, "go.etcd.io/etcd/server/v3")}
 	for _, minor := range Minors[:3] {

@@ -91,7 +91,7 @@ func RepairLines(r *Replay, site platform.Site) []string {
 		install := platform.Call("install -m 600", r.Backup, db)
 		commands = append(commands, platform.Writing(display.ShellQuote(db), install, platform.Call("chown --reference="+log, db))...)
 	}
-	if files := r.aside(site); len(files) > 0 {
+	if files := r.filesToMoveAside(site); len(files) > 0 {
 		commands = append(commands, "mv "+strings.Join(files, " ")+" "+platform.NewDirectory(data+".aside"))
 	}
 
@@ -132,7 +132,7 @@ func (r *Replay) requireRoom(site platform.Site) []string {
 // was planned.
 func (r *Replay) requireUnchanged(site platform.Site) []string {
 	var tests []string
-	if files := r.aside(site); len(files) > 0 {
+	if files := r.filesToMoveAside(site); len(files) > 0 {
 		tests = append(tests, "[ -e "+files[0]+" ] || return 1")
 	}
 
@@ -145,8 +145,8 @@ func (r *Replay) requireUnchanged(site platform.Site) []string {
 	return append(lines, platform.Backup{File: r.Backup, SHA256: r.BackupSHA256}.Require(site)...)
 }
 
-// aside returns the shell-quoted paths of the files to move aside.
-func (r *Replay) aside(site platform.Site) (files []string) {
+// filesToMoveAside returns the shell-quoted paths of the files to move aside.
+func (r *Replay) filesToMoveAside(site platform.Site) (files []string) {
 	for _, name := range r.Snapshots {
 		files = append(files, display.ShellQuote(site.Data()+"/member/snap/"+name))
 	}

@@ -111,7 +111,7 @@ func NewSettings(args, environment []Word) Settings {
 	}
 
 	for len(args) > 0 {
-		flag, length := flagAt(args)
+		flag, length := parseFirstFlag(args)
 		if args[0].Unresolved && KindOf(flag.Name) == "" { // It may expand to any flags, including --config-file.
 			s.Partial, s.Presumed = true, true
 		} else if args[0].Text != "--" {
@@ -120,7 +120,7 @@ func NewSettings(args, environment []Word) Settings {
 		args = args[length:]
 	}
 
-	s.All = bounded(given)
+	s.All = limitSettings(given)
 	if file, named := s.ConfigFile(); named && file.Value.Unknown() {
 		s.Partial, s.Presumed = true, true
 	}
@@ -131,9 +131,9 @@ func NewSettings(args, environment []Word) Settings {
 // of etcd's flags.
 const maxSettings = 400
 
-// bounded drops the settings that etcd would not use if there are more than maxSettings, so that a bogus file
+// limitSettings drops the settings that etcd would not use if there are more than maxSettings, so that a bogus file
 // cannot slow down the checks.
-func bounded(all []Setting) []Setting {
+func limitSettings(all []Setting) []Setting {
 	if len(all) <= maxSettings {
 		return all
 	}
@@ -154,9 +154,9 @@ func lastOfEach[T any, K comparable](all []T, key func(T) K) (last []T) {
 	return last
 }
 
-// flagAt parses the first flag in args as Go's flag package does, and returns the number of arguments that it
+// parseFirstFlag parses the first flag in args as Go's flag package does, and returns the number of arguments that it
 // consumes.
-func flagAt(args []Word) (s Setting, length int) {
+func parseFirstFlag(args []Word) (s Setting, length int) {
 	first := args[0]
 	s = Setting{Origin: first.Origin}
 	if len(first.Text) < 2 || first.Text[0] != '-' {

@@ -19,7 +19,7 @@ func settingsOf(args, environment, file string) Settings {
 	return s
 }
 
-func TestWhichSettingCounts(t *testing.T) {
+func TestSettingsGetFollowsEtcdPrecedence(t *testing.T) {
 	for _, c := range []struct{ args, environment, file, flag, want string }{
 		{"", "", "", "data-dir", "default.etcd at etcd's default"},
 		{"-name a", "", "", "data-dir", "a.etcd at etcd's default"},
@@ -37,7 +37,7 @@ func TestWhichSettingCounts(t *testing.T) {
 	}
 }
 
-func TestWhichFilesTakeLines(t *testing.T) {
+func TestCanAppendKeys(t *testing.T) {
 	for text, want := range map[string]bool{
 		"":                        true,
 		"name: a":                 true,
@@ -49,7 +49,7 @@ func TestWhichFilesTakeLines(t *testing.T) {
 		"name: a\n...\n":    false,
 		"name: a\n---\n":    false,
 	} {
-		if got := TakesLines([]byte(text)); got != want {
+		if got := CanAppendKeys([]byte(text)); got != want {
 			t.Errorf("%q: got %t", text, got)
 		}
 	}
@@ -70,6 +70,6 @@ func FuzzSettings(f *testing.F) {
 				t.Errorf("Used and Lookup differ on %v", given)
 			}
 		}
-		(&Member{Settings: s, Connection: Connection{Endpoint: "http://127.0.0.1:1"}}).peers()
+		(&Member{Settings: s, Connection: Connection{Endpoint: "http://127.0.0.1:1"}}).peerEndpoints()
 	})
 }

@@ -40,7 +40,7 @@ func UnlistedPeers(h *Host, list []cluster.ListedMember) (peers []cluster.Unlist
 func (m *Member) locatePeer(name, peerURL string) (_ cluster.UnlistedPeer, ok bool) {
 	settings := m.InUse()
 	peer, peerErr := ParseURL(peerURL)
-	client, clientErr := ParseURL(append(ClientEndpoint(Texts(settings.URLs("advertise-client-urls"))), m.Connection.Endpoint)[0])
+	client, clientErr := ParseURL(append(ClientEndpoint(URLStrings(settings.URLs("advertise-client-urls"))), m.Connection.Endpoint)[0])
 	if peerErr != nil || clientErr != nil || peer.Unix() || client.Unix() {
 		return cluster.UnlistedPeer{}, false
 	}

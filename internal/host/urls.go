@@ -93,8 +93,8 @@ func (s Settings) InitialCluster() map[string][]string {
 	return members
 }
 
-// Texts returns the URLs as sorted strings.
-func Texts(urls []URL) (texts []string) {
+// URLStrings returns the URLs as sorted strings.
+func URLStrings(urls []URL) (texts []string) {
 	for _, u := range urls {
 		texts = append(texts, u.String())
 	}

@@ -7,14 +7,14 @@ type Value struct {
 	known bool
 }
 
-// maxValue is the maximum length of a value in bytes, which bounds the cost of comparing its parts. It is far
+// maxValueBytes is the maximum length of a value in bytes, which bounds the cost of comparing its parts. It is far
 // above the longest realistic value, a member list.
-const maxValue = 8 << 10
+const maxValueBytes = 8 << 10
 
 // Known returns a known Value, or an unknown one if text is too long. Empty text counts as absent, as it does
 // for etcd.
 func Known(text string) Value {
-	if len(text) > maxValue {
+	if len(text) > maxValueBytes {
 		return Value{}
 	}
 	return Value{text: text, known: true}

@@ -15,8 +15,8 @@ import (
 // file therefore uses version 4 to locate keys, and version 2 to decide what is invalid and which type a
 // value has.
 
-// ErrUnread is returned for YAML that may be valid but that we cannot interpret.
-var ErrUnread = errors.New("the file uses YAML features that etcd-monitor cannot check")
+// ErrUnsupportedYAML is returned for YAML that may be valid but that we cannot interpret.
+var ErrUnsupportedYAML = errors.New("the file uses YAML features that etcd-monitor cannot check")
 
 // ParseYAML returns the root node of the first document in a file, with aliases and merges resolved and
 // overridden keys removed. Its errors never quote the file's content.
@@ -24,7 +24,7 @@ func ParseYAML(file string, text []byte) (*yaml.Node, error) {
 	docs, err := config.Documents(text, 1)
 	if err != nil {
 		if yaml2.Unmarshal(text, new(any)) == nil {
-			return nil, ErrUnread
+			return nil, ErrUnsupportedYAML
 		}
 		line, _, _ := config.InvalidYAML(text, err)
 		return nil, fmt.Errorf("%s is not valid YAML", Origin{File: file, Line: line})
@@ -33,10 +33,10 @@ func ParseYAML(file string, text []byte) (*yaml.Node, error) {
 		return &yaml.Node{Kind: yaml.MappingNode}, nil
 	}
 
-	r := resolver{left: 2*len(text) + 64<<10}
+	r := resolver{budget: 2*len(text) + 64<<10}
 	top := r.resolve(docs[0].Content[0], 0)
-	if r.left < 0 {
-		return nil, ErrUnread
+	if r.budget < 0 {
+		return nil, ErrUnsupportedYAML
 	}
 	return top, nil
 }
@@ -44,7 +44,7 @@ func ParseYAML(file string, text []byte) (*yaml.Node, error) {
 // resolver copies a document and expands its aliases. It has a size budget, because aliases can make a small
 // document huge or infinite.
 type resolver struct {
-	left int // the remaining budget; a node costs 1 plus the length of its value
+	budget int // the remaining budget; a node costs 1 plus the length of its value
 }
 
 func (r *resolver) resolve(n *yaml.Node, depth int) *yaml.Node {
@@ -52,29 +52,29 @@ func (r *resolver) resolve(n *yaml.Node, depth int) *yaml.Node {
 	if n.Alias != nil {
 		n = n.Alias
 	}
-	if r.left -= 1 + len(n.Value); depth > maxDepth {
-		r.left = -1
+	if r.budget -= 1 + len(n.Value); depth > maxDepth {
+		r.budget = -1
 	}
-	if r.left < 0 || len(n.Content) == 0 {
+	if r.budget < 0 || len(n.Content) == 0 {
 		return n
 	}
 
 	copied := *n
 	copied.Content = nil
 	for _, child := range n.Content {
-		if r.left >= 0 {
+		if r.budget >= 0 {
 			copied.Content = append(copied.Content, r.resolve(child, depth+1))
 		}
 	}
-	if n.Kind == yaml.MappingNode && r.left >= 0 {
-		copied.Content = merged(&copied)
+	if n.Kind == yaml.MappingNode && r.budget >= 0 {
+		copied.Content = applyMerges(&copied)
 	}
 	return &copied
 }
 
-// merged returns the content of a mapping with merges applied and duplicate keys removed. As in yaml v2, the
+// applyMerges returns the content of a mapping with merges applied and duplicate keys removed. As in yaml v2, the
 // last occurrence of a key wins, even if it comes from a merge. Within a list of merges, the first one wins.
-func merged(mapping *yaml.Node) []*yaml.Node {
+func applyMerges(mapping *yaml.Node) []*yaml.Node {
 	var pairs [][]*yaml.Node
 	for key, value := range Pairs(mapping) {
 		if key.Value != "<<" || key.Style&(yaml.SingleQuotedStyle|yaml.DoubleQuotedStyle) != 0 {

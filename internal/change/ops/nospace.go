@@ -75,7 +75,7 @@ func (r RepairNoSpace) plan(f *Facts) Plan {
 		p.advise("The alarm will stay active because " + err.Error() + ".")
 	}
 	for _, m := range survey.Down {
-		p.advise(space.Returning(m) + " Then repeat this command.")
+		p.advise(space.DownMemberWarning(m) + " Then repeat this command.")
 	}
 	p.advise(f.adviceToPreventNoSpace())
 
@@ -124,7 +124,7 @@ func (f *Facts) predictProblems() (advice []string) {
 			keys += float64(p.Bytes)
 		}
 	}
-	largest := survey.Largest()
+	largest := survey.WithLargestQuota()
 	if largest.Quota > 0 && keys > largest.Quota/2 {
 		advice = append(advice, fmt.Sprintf("The current keys take about %s of a quota of %s (an estimate from a sample, which may be far off). "+
 			"Neither compaction nor defragmentation can free that space.",

@@ -35,7 +35,7 @@ func (c *Cluster) nearQuota() bool {
 	c.mu.Lock()
 	f := c.last
 	c.mu.Unlock()
-	return f.survey().Tight()
+	return f.survey().MayBeNearQuota()
 }
 
 // storeNote stores a note as a key by calling put. If the cluster is near its quota or an alarm blocks the

@@ -77,11 +77,11 @@ func hostsOf(urls []string) (hosts []string) {
 
 // adviceToPreventNoSpace returns advice on how to keep the database from filling up again.
 func (f *Facts) adviceToPreventNoSpace() string {
-	compactors := space.Compactors{Now: f.Now, Digests: f.Digests, Local: f.Local}
+	compactors := space.CompactionEvidence{Now: f.Now, Digests: f.Digests, Local: f.Local}
 	if !f.KubernetesUnknown {
 		compactors.Kubernetes = cluster.Known(f.Kubernetes)
 	}
 
 	style := f.style()
-	return strings.TrimSpace(style.Rewrite(compactors.Prevention()) + " " + style.Where())
+	return strings.TrimSpace(style.Rewrite(compactors.PreventionAdvice()) + " " + style.Where())
 }

@@ -203,7 +203,7 @@ func (c *candidate) authority(certFile string, chain []*x509.Certificate) string
 	named := []string{c.at(s.Value("trusted-ca-file")), c.at(s.Value("peer-trusted-ca-file"))}
 	for _, file := range slices.Concat(named, beside(certFile)) {
 		roots := c.certificates(file)
-		if len(chain) > 0 && len(roots) > 0 && roots[0].IsCA && host.Signed(chain, roots) {
+		if len(chain) > 0 && len(roots) > 0 && roots[0].IsCA && host.IsSignedBy(chain, roots) {
 			return file
 		}
 	}
@@ -254,7 +254,7 @@ func (c *candidate) clientPair(certFile string, trusted []*x509.Certificate) (fa
 			continue
 		}
 
-		if host.Accepted(c.certificates(p.cert), trusted, s.Value("client-cert-allowed-hostname"), time.Now()) {
+		if host.AcceptsClientCert(c.certificates(p.cert), trusted, s.Value("client-cert-allowed-hostname"), time.Now()) {
 			return p, true
 		}
 		fallback = cmp.Or(fallback, p)
@@ -282,5 +282,5 @@ func (c *candidate) pin(path string) string {
 	pinned.Lock()
 	defer pinned.Unlock()
 	pinned.files = append(pinned.files, f)
-	return host.Pinned + strconv.Itoa(int(f.Fd()))
+	return host.OwnFDPrefix + strconv.Itoa(int(f.Fd()))
 }

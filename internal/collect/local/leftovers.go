@@ -39,7 +39,7 @@ func (c *candidate) findForced(defined host.Settings, inSystemd remembered) {
 	case c.InContainer:
 		c.Forced = &host.Leftover{Setting: running, Keeper: host.KeptInContainer}
 	case c.Definition == "", next.Value.Unknown(), defined.Presumed, inSystemd.unknown:
-		c.Forced = &host.Leftover{Setting: running, Keeper: host.KeeperNotVisible}
+		c.Forced = &host.Leftover{Setting: running, Keeper: host.PersistenceUnknown}
 	}
 }
 

@@ -157,7 +157,7 @@ func (m *machine) readConfigFiles(c *candidate) {
 	c.Files = map[string]host.File{}
 	if file, text, ok := m.addKeys(c, &c.Settings); ok {
 		c.Files["config-file"] = file
-		if !c.Generated && !c.confined() && host.TakesLines(text) && m.mayLend(c, file.OnHost, toChange) {
+		if !c.Generated && !c.confined() && host.CanAppendKeys(text) && m.mayLend(c, file.OnHost, toChange) {
 			c.Site.ConfigFile = file.OnHost
 		}
 	}
@@ -188,7 +188,7 @@ func (m *machine) addKeys(c *candidate, s *host.Settings) (_ host.File, content 
 		text = nil
 	}
 	keys, err := host.Keys(name, text)
-	if errors.Is(err, host.ErrUnread) {
+	if errors.Is(err, host.ErrUnsupportedYAML) {
 		file.Unchecked = err.Error()
 	} else if err != nil {
 		file.Invalid = err.Error()

@@ -95,7 +95,7 @@ func (m *machine) readManifest(file string) (_ *candidate, pod string) {
 	c.Definition, c.Wanted, c.Site = file, true, platform.Site{Name: platformOfManifest(content), Manifest: file}
 	c.User = cluster.Known(host.User{Name: "root"})
 	top, err := host.ParseYAML(file, content)
-	if errors.Is(err, host.ErrUnread) {
+	if errors.Is(err, host.ErrUnsupportedYAML) {
 		m.unread(file, err)
 		return nil, ""
 	} else if err != nil {

@@ -11,13 +11,13 @@ import (
 
 const (
 	rangeMethod = "KV/Range"
-	// ownPolls is an upper bound on our own calls per second to any of polledMethods.
-	ownPolls = 10
+	// maxOwnPollRate is an upper bound on our own calls per second to any of polledMethods.
+	maxOwnPollRate = 10
 	// manyEvents is the number of watch events per second that keeps a member busy.
 	manyEvents = 1000
-	// shownMethods is the number of methods listed in a figure. Several are listed because the most frequent
+	// maxShownMethods is the number of methods listed in a figure. Several are listed because the most frequent
 	// call is not always the most expensive.
-	shownMethods = 3
+	maxShownMethods = 3
 )
 
 var polledMethods = []string{"Maintenance/Status", "Cluster/MemberList", "Health/Check"}
@@ -36,7 +36,7 @@ func callsBetween(before, after cluster.Digest, ranges float64) []cluster.Rate {
 		if method == rangeMethod {
 			rate = ranges
 		}
-		if rate > 0 && (rate > ownPolls || !slices.Contains(polledMethods, method)) {
+		if rate > 0 && (rate > maxOwnPollRate || !slices.Contains(polledMethods, method)) {
 			calls = append(calls, cluster.Rate{Name: method, PerSecond: rate})
 		}
 	}
@@ -60,20 +60,20 @@ func callCounts(d cluster.Digest) map[string]float64 {
 	return counts
 }
 
-// calls returns how many times per second clients called a method.
-func (l Load) calls(method string) float64 {
+// callRate returns how many times per second clients called a method.
+func (l Load) callRate(method string) float64 {
 	if i := slices.IndexFunc(l.Calls, func(r cluster.Rate) bool { return r.Name == method }); i >= 0 {
 		return l.Calls[i].PerSecond
 	}
 	return 0
 }
 
-// checksPasswords reports whether clients keep logging in. Each login takes some 50 ms of CPU time.
-func checksPasswords(s suspect) bool { return s.load.calls("Auth/Authenticate") >= 1 }
+// hasFrequentLogins reports whether clients keep logging in. Each login takes some 50 ms of CPU time.
+func hasFrequentLogins(s suspect) bool { return s.load.callRate("Auth/Authenticate") >= 1 }
 
 // listsLeases reports whether clients keep listing all leases, which produces large responses without reading
 // any keys.
-func listsLeases(s suspect) bool { return s.load.calls("Lease/LeaseLeases") >= 1 }
+func listsLeases(s suspect) bool { return s.load.callRate("Lease/LeaseLeases") >= 1 }
 
 func sendsManyEvents(s suspect) bool { return s.load.WatchEvents.Or(0) >= manyEvents }
 
@@ -81,7 +81,7 @@ func sendsManyEvents(s suspect) bool { return s.load.WatchEvents.Or(0) >= manyEv
 func workFigures(m Member) []string {
 	l := m.load()
 	var figures, busiest []string
-	for _, call := range l.Calls[:min(len(l.Calls), shownMethods)] {
+	for _, call := range l.Calls[:min(len(l.Calls), maxShownMethods)] {
 		if call.PerSecond >= 1 {
 			busiest = append(busiest, fmt.Sprintf("%s %.0f", call.Name, call.PerSecond))
 		}

@@ -52,15 +52,15 @@ type Verdict struct {
 // Named reports whether the cause is known.
 func (v Verdict) Named() bool { return v.Findings[0].Kind != Unknown }
 
-// sign recognises one cause in the measurements of a member.
+// pattern recognises one cause in the measurements of a member.
 //
 // A pattern can be ruled out by another one that produces the same measurements. Two patterns cannot
 // rule each other out, because the compiler rejects initialisation cycles.
-type sign struct {
-	kind    Kind
-	seen    condition   // the evidence that the pattern requires
-	unless  []condition // any of these rules the pattern out
-	ofRound bool        // see Finding.FromLastRound
+type pattern struct {
+	kind          Kind
+	requires      condition   // the evidence that the pattern requires
+	unless        []condition // any of these rules the pattern out
+	fromLastRound bool        // see Finding.FromLastRound
 	// describe builds the finding. The caller sets its kind.
 	describe func(suspect) Finding
 }
@@ -78,21 +78,21 @@ type suspect struct {
 
 func (e Evidence) suspect(m Member) suspect { return suspect{Member: m, load: m.load(), cluster: e} }
 
-// holds reports whether the member shows the required evidence and nothing rules the pattern out.
-func (g sign) holds(s suspect) bool { return g.seen(s) && !anyOf(g.unless...)(s) }
+// matches reports whether the member shows the required evidence and nothing rules the pattern out.
+func (g pattern) matches(s suspect) bool { return g.requires(s) && !anyOf(g.unless...)(s) }
 
 func anyOf(conditions ...condition) condition {
 	return func(s suspect) bool { return slices.ContainsFunc(conditions, func(c condition) bool { return c(s) }) }
 }
 
-// signs lists all patterns in reporting order. The order does not affect which causes are found.
-var signs = []sign{
+// patterns lists all patterns in reporting order. The order does not affect which causes are found.
+var patterns = []pattern{
 	defragmenting, longMaintenance, backup,
-	slowDisk, stoppedDisk, hangingDisk, slowSyncPercentile, syncSpikes, saturatedDisk,
+	slowDisk, stalledDisk, hangingDisk, slowSyncPercentile, syncSpikes, saturatedDisk,
 	largeResponses, longReads, costlyReads,
 	starvedProcess, saturatedCPU,
 	writeFlood,
-	cutOff, distantQuorum, distantFollower, distantFromMonitor,
+	partitionedMember, distantQuorum, distantFollower, distantFromMonitor,
 }
 
 // Find returns all causes that the evidence supports, each at most once per member. It returns nil if no
@@ -101,15 +101,15 @@ func Find(e Evidence) []Finding {
 	members := worstFirst(e.Members, func(m Member) float64 { return m.Linearizable.P90 })
 
 	var found []Finding
-	for _, g := range signs {
+	for _, g := range patterns {
 		for _, m := range members {
 			s := e.suspect(m)
-			if !g.holds(s) {
+			if !g.matches(s) {
 				continue
 			}
 
 			f := g.describe(s)
-			f.Kind, f.OfRound = g.kind, g.ofRound
+			f.Kind, f.OfRound = g.kind, g.fromLastRound
 			if !slices.ContainsFunc(found, f.sameCause) {
 				found = append(found, f)
 			}

@@ -299,9 +299,9 @@ func TestJudge(t *testing.T) {
 			}
 
 			// No cause wins by its place in the list.
-			slices.Reverse(signs)
+			slices.Reverse(patterns)
 			reversed, _ := judgeScene(c.change)
-			slices.Reverse(signs)
+			slices.Reverse(patterns)
 			missing := func(f Finding) bool { return !slices.ContainsFunc(reversed.Findings, f.sameCause) }
 			if len(reversed.Findings) != len(v.Findings) || slices.ContainsFunc(v.Findings, missing) {
 				t.Errorf("in another order, the signs give %+v", reversed)
@@ -310,7 +310,7 @@ func TestJudge(t *testing.T) {
 	}
 }
 
-func TestCallsAreThoseOfClients(t *testing.T) {
+func TestLoadCallsExcludeOurOwnRequests(t *testing.T) {
 	digest := func(at time.Time, n float64) cluster.Digest {
 		d := cluster.Digest{At: at, Values: []cluster.DigestValue{{Name: cluster.DigestRanges, Value: 3 * n}}}
 		for _, labels := range [][]string{
@@ -333,11 +333,11 @@ func TestCallsAreThoseOfClients(t *testing.T) {
 }
 
 // Whatever LoadBetween reads must survive Counters.
-func TestCountersKeepWhatIsCompared(t *testing.T) {
+func TestCountersKeepMetricsNeededForLoad(t *testing.T) {
 	at := time.Now()
 	digest := func(at time.Time, value float64) cluster.Digest {
 		d := cluster.Digest{At: at, Values: []cluster.DigestValue{{Name: cluster.DigestOpenFDs, Value: 1}}}
-		for _, name := range counted {
+		for _, name := range loadMetrics {
 			d.Values = append(d.Values, cluster.DigestValue{Name: name, Value: value})
 		}
 		return Counters(d)

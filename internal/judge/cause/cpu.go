@@ -18,13 +18,13 @@ const (
 
 // starvedProcess matches a member whose process is often descheduled, because its container is throttled or
 // because other processes or virtual machines are using the CPU. etcd has no metric for that.
-var starvedProcess = sign{
-	kind:   CPU,
-	seen:   suspect.starved,
-	unless: []condition{maintained, diskHoldsUp, servesLargeReads, othersAreDelayedToo, measuredNoDelay, aloneUnderLoad},
+var starvedProcess = pattern{
+	kind:     CPU,
+	requires: suspect.starved,
+	unless:   []condition{underMaintenance, isDelayedByDisk, servesLargeReads, othersAreDelayedToo, measuredNoDelay, isBusySingleMember},
 	describe: func(s suspect) Finding {
 		p := s.Serializable
-		delayed := s.figure("%d of %d serializable reads waited for %s or longer", p.Delayed, p.Count, display.Seconds(noticeable))
+		delayed := s.figure("%d of %d serializable reads waited for %s or longer", p.Delayed, p.Count, display.Seconds(noticeableDelay))
 		return s.finding(slices.Concat([]string{delayed}, workFigures(s.Member), syncFigures(s.Member)),
 			"Member %s is slow because it is not getting enough CPU time: "+
 				"1 in 10 reads that need neither its disk nor its peers takes %s or longer, instead of %s.",
@@ -33,10 +33,10 @@ var starvedProcess = sign{
 }
 
 // saturatedCPU matches a member that is using all its cores for work that no other pattern explains.
-var saturatedCPU = sign{
-	kind:   CPU,
-	seen:   func(s suspect) bool { return s.load.Cores.OK && s.load.CPU.Or(0) > busyCPU*s.load.Cores.Or(0) },
-	unless: []condition{maintained, servesLargeReads, flooded},
+var saturatedCPU = pattern{
+	kind:     CPU,
+	requires: func(s suspect) bool { return s.load.Cores.OK && s.load.CPU.Or(0) > busyCPU*s.load.Cores.Or(0) },
+	unless:   []condition{underMaintenance, servesLargeReads, flooded},
 	describe: func(s suspect) Finding {
 		return s.finding(workFigures(s.Member), "Member %s has no CPU time to spare: it is keeping %.1f of its %.0f cores busy.",
 			s.Label, s.load.CPU.Or(0), s.load.Cores.Or(0))
@@ -48,22 +48,22 @@ var saturatedCPU = sign{
 // not affect the result.
 func (s suspect) starved() bool {
 	p := s.Serializable
-	if !s.Load.OK || p.Delayed < fewProbes || p.delayedFraction() < 0.25 {
+	if !s.Load.OK || p.Delayed < minProbes || p.delayedFraction() < 0.25 {
 		return false
 	}
 
 	// A descheduled process also measures long commits. If the disk were the cause, either WAL fsyncs would
 	// be slow too, or the time spent in commits would account for the delayed reads.
-	return !mostlySlow(s.load.Fsyncs) && (s.load.Fsyncs.Count >= fewProbes || p.delayedFraction() > 2*s.load.CommitBusy.Or(1))
+	return !mostlySlow(s.load.Fsyncs) && (s.load.Fsyncs.Count >= minProbes || p.delayedFraction() > 2*s.load.CommitBusy.Or(1))
 }
 
 // othersAreDelayedToo reports whether no other member responded much faster. In that case, the delay may be
 // in etcd-monitor or its network.
 func othersAreDelayedToo(s suspect) bool {
 	own := s.Serializable
-	return !s.alone() && !slices.ContainsFunc(s.others(), func(other Member) bool {
+	return !s.isOnlyMember() && !slices.ContainsFunc(s.others(), func(other Member) bool {
 		p := other.Serializable
-		return p.Count >= fewProbes && 3*p.delayedFraction() < own.delayedFraction() && 3*(p.P90-p.Min) < own.P90-own.Min
+		return p.Count >= minProbes && 3*p.delayedFraction() < own.delayedFraction() && 3*(p.P90-p.Min) < own.P90-own.Min
 	})
 }
 
@@ -72,12 +72,14 @@ func othersAreDelayedToo(s suspect) bool {
 func measuredNoDelay(s suspect) bool {
 	l := s.load
 	prompt := l.Fsyncs.Above(slowSync)+l.Commits.Above(slowSync) == 0 && l.SlowRequests == cluster.Known(0.0)
-	return prompt && l.Fsyncs.Count+l.Commits.Count >= manySyncs && !works(s)
+	return prompt && l.Fsyncs.Count+l.Commits.Count >= manySyncs && !isUsingCPU(s)
 }
 
-// aloneUnderLoad reports whether the only member of a cluster is so busy that its reads may have waited for a
+// isBusySingleMember reports whether the only member of a cluster is so busy that its reads may have waited for a
 // lock held by writes or watches. In a larger cluster, the other members would show the same delay.
-func aloneUnderLoad(s suspect) bool { return s.alone() && (manyProposals(s) || sendsManyEvents(s)) }
+func isBusySingleMember(s suspect) bool {
+	return s.isOnlyMember() && (manyProposals(s) || sendsManyEvents(s))
+}
 
 // queuesForCPU reports whether a busy process delays its reads for about as long as its syncs take. A sync's
 // measured duration includes the wait for its goroutine to be scheduled again, so a fast disk then appears
@@ -86,8 +88,8 @@ func queuesForCPU(s suspect) bool {
 	delay := s.Serializable.typicalDelay()
 
 	// On a shared host, a busy process gets far less than its cores. Its reads then wait for longer than any commit.
-	busy := s.load.CPU.Or(0) >= 2*workingCPU*s.load.Cores.Or(1) || (works(s) && delay > 2*s.load.Commits.Longest())
-	return busy && delay >= max(noticeable/2, mean(s.load.Fsyncs)/4)
+	busy := s.load.CPU.Or(0) >= 2*workingCPU*s.load.Cores.Or(1) || (isUsingCPU(s) && delay > 2*s.load.Commits.Longest())
+	return busy && delay >= max(noticeableDelay/2, mean(s.load.Fsyncs)/4)
 }
 
-func works(s suspect) bool { return s.load.CPU.Or(0) >= workingCPU }
+func isUsingCPU(s suspect) bool { return s.load.CPU.Or(0) >= workingCPU }

@@ -13,32 +13,32 @@ const (
 	slowSync = 0.016
 	// longSync is the duration, in seconds, from which clients notice a single sync.
 	longSync = 0.5
-	// spike is the threshold for a very slow sync, in seconds, and is also a bucket boundary. A few syncs
+	// syncSpikeThreshold is the threshold for a very slow sync, in seconds, and is also a bucket boundary. A few syncs
 	// above it make requests slow, however fast the rest are.
-	spike = 0.256
+	syncSpikeThreshold = 0.256
 	// busyDisk is the fraction of time spent in WAL fsyncs above which they limit the throughput.
 	busyDisk = 0.6
-	// soundThroughput is the number of bytes that a healthy disk writes per second of sync time.
-	soundThroughput = 30 << 20
+	// healthyDiskThroughput is the number of bytes that a healthy disk writes per second of sync time.
+	healthyDiskThroughput = 30 << 20
 )
 
 // slowDisk matches a member whose WAL fsyncs are mostly slow.
-var slowDisk = sign{
-	kind:   Disk,
-	seen:   func(s suspect) bool { return mostlySlow(s.load.Fsyncs) },
-	unless: []condition{slowedByMaintenance, slowedByVolume, queuesForCPU},
+var slowDisk = pattern{
+	kind:     Disk,
+	requires: func(s suspect) bool { return mostlySlow(s.load.Fsyncs) },
+	unless:   []condition{slowedByMaintenance, slowedByVolume, queuesForCPU},
 	describe: func(s suspect) Finding {
-		return s.finding(s.comparedSyncs(), "The disk of member %s is slow: a WAL fsync takes %s on average.", s.Label, display.Seconds(mean(s.load.Fsyncs)))
+		return s.finding(s.syncComparison(), "The disk of member %s is slow: a WAL fsync takes %s on average.", s.Label, display.Seconds(mean(s.load.Fsyncs)))
 	},
 }
 
-// stoppedDisk matches a member with at least one very long sync.
-var stoppedDisk = sign{
-	kind:   Disk,
-	seen:   func(s suspect) bool { return s.load.longestSync() >= longSync },
-	unless: []condition{maintained, mayHaveBeenPaused, queuesForCPU},
+// stalledDisk matches a member with at least one very long sync.
+var stalledDisk = pattern{
+	kind:     Disk,
+	requires: func(s suspect) bool { return s.load.longestSync() >= longSync },
+	unless:   []condition{underMaintenance, mayHaveBeenPaused, queuesForCPU},
 	describe: func(s suspect) Finding {
-		f := s.finding(s.comparedSyncs(),
+		f := s.finding(s.syncComparison(),
 			"The disk of member %s stalled: one sync took about %s.", s.Label, display.Seconds(s.load.longestSync()))
 		f.Stall = true
 		return f
@@ -46,47 +46,47 @@ var stoppedDisk = sign{
 }
 
 // hangingDisk matches a member that serves its metrics but completes nothing that needs its database.
-var hangingDisk = sign{
+var hangingDisk = pattern{
 	kind: Disk,
-	seen: func(s suspect) bool {
+	requires: func(s suspect) bool {
 		return s.Load.OK && s.Serializable.Count == 0 && s.Serializable.TimedOut > 0 && s.load.Fsyncs.Count+s.load.Commits.Count == 0
 	},
-	unless: []condition{maintained, sentSnapshot, works, servesClients},
+	unless: []condition{underMaintenance, sentSnapshot, isUsingCPU, servesClients},
 	describe: func(s suspect) Finding {
 		timedOut := s.figure("%s timed out, although its metrics were readable", display.Count(s.Serializable.TimedOut, "serializable read"))
-		return s.finding(append([]string{timedOut}, s.comparedSyncs()...),
+		return s.finding(append([]string{timedOut}, s.syncComparison()...),
 			"The disk of member %s seems to be hung: the process is responding but is not completing any syncs or reads.", s.Label)
 	},
 }
 
 // slowSyncPercentile matches a member whose 99th percentile of WAL fsync latency is above the limit.
-var slowSyncPercentile = sign{
-	kind:   Disk,
-	seen:   func(s suspect) bool { return s.load.fsyncP99Above(s.cluster.Limits.FsyncP99) },
-	unless: []condition{slowsSomeSyncs},
+var slowSyncPercentile = pattern{
+	kind:     Disk,
+	requires: func(s suspect) bool { return s.load.fsyncP99Above(s.cluster.Limits.FsyncP99) },
+	unless:   []condition{mayInflateSyncTimes},
 	describe: func(s suspect) Finding {
-		least := display.Seconds(s.load.fsyncP99AtLeast())
+		least := display.Seconds(s.load.fsyncP99LowerBound())
 		return s.finding([]string{s.figure("WAL fsync p99 is above %s", least)},
 			"The disk of member %s is slow at times: 1 in 100 WAL fsyncs takes %s or longer.", s.Label, least)
 	},
 }
 
 // syncSpikes matches a member with several very slow syncs, even if there are too few syncs for a percentile.
-var syncSpikes = sign{
-	kind:   Disk,
-	seen:   func(s suspect) bool { return s.load.spikes() >= 3 },
-	unless: []condition{slowsSomeSyncs},
+var syncSpikes = pattern{
+	kind:     Disk,
+	requires: func(s suspect) bool { return s.load.spikes() >= 3 },
+	unless:   []condition{mayInflateSyncTimes},
 	describe: func(s suspect) Finding {
 		return s.finding(syncFigures(s.Member), "The disk of member %s is slow at times: %d of %d syncs took more than %s.",
-			s.Label, s.load.spikes(), s.load.Fsyncs.Count+s.load.Commits.Count, display.Seconds(spike))
+			s.Label, s.load.spikes(), s.load.Fsyncs.Count+s.load.Commits.Count, display.Seconds(syncSpikeThreshold))
 	},
 }
 
 // saturatedDisk matches a member that spends most of its time in WAL fsyncs.
-var saturatedDisk = sign{
-	kind:   Disk,
-	seen:   func(s suspect) bool { return s.load.FsyncBusy.Or(0) > busyDisk },
-	unless: []condition{slowsSomeSyncs, stoppedDisk.seen, waitsForMoreThanSyncs},
+var saturatedDisk = pattern{
+	kind:     Disk,
+	requires: func(s suspect) bool { return s.load.FsyncBusy.Or(0) > busyDisk },
+	unless:   []condition{mayInflateSyncTimes, stalledDisk.requires, waitsForMoreThanSyncs},
 	describe: func(s suspect) Finding {
 		return s.finding(syncFigures(s.Member), "The disk of member %s is limiting its writes: it spends %.0f %% of the time on WAL fsyncs.",
 			s.Label, 100*s.load.FsyncBusy.Or(0))
@@ -94,10 +94,10 @@ var saturatedDisk = sign{
 }
 
 var (
-	// diskHoldsUp reports whether the disk is delaying everything that the member does.
-	diskHoldsUp = anyOf(slowDisk.holds, stoppedDisk.holds, hangingDisk.holds)
-	// slowsSomeSyncs reports whether something could make the process measure slow syncs on a healthy disk.
-	slowsSomeSyncs = anyOf(maintained, manyProposals, servesLargeReads, suspect.starved, saturatedCPU.seen, queuesForCPU, waitedLongerThanSyncs)
+	// isDelayedByDisk reports whether the disk is delaying everything that the member does.
+	isDelayedByDisk = anyOf(slowDisk.matches, stalledDisk.matches, hangingDisk.matches)
+	// mayInflateSyncTimes reports whether something could make the process measure slow syncs on a healthy disk.
+	mayInflateSyncTimes = anyOf(underMaintenance, manyProposals, servesLargeReads, suspect.starved, saturatedCPU.requires, queuesForCPU, waitedLongerThanSyncs)
 )
 
 // mostlySlow reports whether most syncs were slow. A process that is short of CPU time measures some
@@ -110,7 +110,7 @@ func mostlySlow(syncs cluster.DigestIncrease) bool {
 // slowedByMaintenance reports whether maintenance ran and the syncs are no slower than is normal during a
 // defragmentation.
 func slowedByMaintenance(s suspect) bool {
-	return maintained(s) && !s.alone() && mean(s.load.Fsyncs) <= 4*slowSync
+	return underMaintenance(s) && !s.isOnlyMember() && mean(s.load.Fsyncs) <= 4*slowSync
 }
 
 // slowedByVolume reports whether the write volume is high enough to make any disk this slow.
@@ -119,8 +119,8 @@ func slowedByVolume(s suspect) bool {
 	if !manyProposals(s) || written < manyWrittenBytes/5 {
 		return false
 	}
-	if s.alone() {
-		return written >= soundThroughput*s.load.FsyncBusy.Or(1)
+	if s.isOnlyMember() {
+		return written >= healthyDiskThroughput*s.load.FsyncBusy.Or(1)
 	}
 
 	compared := false
@@ -161,11 +161,11 @@ func servesClients(s suspect) bool { return s.load.RangeBusy.Or(0) > 0 }
 // fsyncP99Above reports whether the 99th percentile of WAL fsyncs has certainly reached limit. It is false if
 // limit is 0.
 func (l Load) fsyncP99Above(limit float64) bool {
-	return limit > 0 && l.fsyncP99AtLeast() >= limit
+	return limit > 0 && l.fsyncP99LowerBound() >= limit
 }
 
-// fsyncP99AtLeast returns a lower bound for the 99th percentile of WAL fsyncs, or 0 if there are too few syncs.
-func (l Load) fsyncP99AtLeast() float64 {
+// fsyncP99LowerBound returns a lower bound for the 99th percentile of WAL fsyncs, or 0 if there are too few syncs.
+func (l Load) fsyncP99LowerBound() float64 {
 	p99, known := l.FsyncP99.Get()
 	if !known {
 		return 0
@@ -175,10 +175,12 @@ func (l Load) fsyncP99AtLeast() float64 {
 
 func (l Load) longestSync() float64 { return max(l.Fsyncs.Longest(), l.Commits.Longest()) }
 
-func (l Load) spikes() int { return l.Fsyncs.Above(spike) + l.Commits.Above(spike) }
+func (l Load) spikes() int {
+	return l.Fsyncs.Above(syncSpikeThreshold) + l.Commits.Above(syncSpikeThreshold)
+}
 
-// comparedSyncs describes the suspect's syncs, followed by those of the other members for comparison.
-func (s suspect) comparedSyncs() []string {
+// syncComparison describes the suspect's syncs, followed by those of the other members for comparison.
+func (s suspect) syncComparison() []string {
 	figures := syncFigures(s.Member)
 	for _, other := range s.others() {
 		figures = append(figures, syncFigures(other)...)

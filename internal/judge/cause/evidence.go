@@ -70,8 +70,8 @@ type Load struct {
 	Defragmenting, SendingSnapshot                 bool // in progress at the end of the period
 }
 
-// counted lists the metrics that LoadBetween reads from a digest.
-var counted = []string{
+// loadMetrics lists the metrics that LoadBetween reads from a digest.
+var loadMetrics = []string{
 	cluster.DigestWALFsync, cluster.DigestBackendCommit, cluster.DigestCPU, cluster.DigestGOMAXPROCS,
 	cluster.DigestProposalsCommitted, cluster.DigestProposalsPending, cluster.DigestPuts, cluster.DigestPutBytes,
 	cluster.DigestRanges, cluster.DigestRangeSeconds, cluster.DigestClientSentBytes, cluster.DigestWatchEvents, cluster.DigestSlowApplies,
@@ -84,12 +84,12 @@ var counted = []string{
 func Counters(d cluster.Digest) cluster.Digest {
 	kept := cluster.Digest{At: d.At, Truncated: d.Truncated, OnlyHistogramsLost: d.OnlyHistogramsLost}
 	for _, v := range d.Values {
-		if slices.Contains(counted, v.Name) {
+		if slices.Contains(loadMetrics, v.Name) {
 			kept.Values = append(kept.Values, v)
 		}
 	}
 	for _, h := range d.Histograms {
-		if slices.Contains(counted, h.Name) {
+		if slices.Contains(loadMetrics, h.Name) {
 			kept.Histograms = append(kept.Histograms, h)
 		}
 	}
@@ -156,9 +156,9 @@ type Probes struct {
 	Delayed int
 }
 
-// noticeable is a delay, in seconds, that neither scheduling nor garbage collection causes on a host with
+// noticeableDelay is a delay, in seconds, that neither scheduling nor garbage collection causes on a host with
 // spare CPU time.
-const noticeable = 0.020
+const noticeableDelay = 0.020
 
 // ProbesOf summarises the latencies of the reads that got a response. It sorts latencies in place.
 func ProbesOf(latencies []time.Duration, timedOut int) Probes {
@@ -171,19 +171,19 @@ func ProbesOf(latencies []time.Duration, timedOut int) Probes {
 	p.Min, p.Max = latencies[0].Seconds(), latencies[p.Count-1].Seconds()
 	p.Median, p.P90 = latencies[(p.Count-1)/2].Seconds(), latencies[(p.Count-1)*9/10].Seconds()
 	for _, l := range latencies {
-		if l.Seconds()-p.Min >= noticeable {
+		if l.Seconds()-p.Min >= noticeableDelay {
 			p.Delayed++
 		}
 	}
 	return p
 }
 
-// fewProbes is the number of reads needed for a meaningful minimum or median.
-const fewProbes = 5
+// minProbes is the number of reads needed for a meaningful minimum or median.
+const minProbes = 5
 
 // typicalDelay returns how much longer the median read took than the fastest one, or 0 if there were too few reads.
 func (p Probes) typicalDelay() float64 {
-	if p.Count < fewProbes {
+	if p.Count < minProbes {
 		return 0
 	}
 	return p.Median - p.Min
@@ -191,7 +191,7 @@ func (p Probes) typicalDelay() float64 {
 
 // within reports whether there were enough reads, none timed out, and the 90th percentile is at most limit.
 func (p Probes) within(limit float64) bool {
-	return p.Count >= fewProbes && p.TimedOut == 0 && p.P90 <= limit
+	return p.Count >= minProbes && p.TimedOut == 0 && p.P90 <= limit
 }
 
 // delayedFraction returns the fraction of reads that were delayed, or 0 if there were no reads.
@@ -218,5 +218,5 @@ func (s suspect) others() []Member {
 	return slices.DeleteFunc(slices.Clone(s.cluster.Members), func(other Member) bool { return other.Label == s.Label })
 }
 
-// alone reports whether the cluster has no other member to compare with.
-func (s suspect) alone() bool { return len(s.cluster.Members) == 1 }
+// isOnlyMember reports whether the cluster has no other member to compare with.
+func (s suspect) isOnlyMember() bool { return len(s.cluster.Members) == 1 }

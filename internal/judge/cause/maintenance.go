@@ -9,9 +9,9 @@ import (
 const minMaintenance = 0.25
 
 // defragmenting matches a defragmentation that is still running.
-var defragmenting = sign{
-	kind: Maintenance,
-	seen: func(s suspect) bool { return s.load.Defragmenting },
+var defragmenting = pattern{
+	kind:     Maintenance,
+	requires: func(s suspect) bool { return s.load.Defragmenting },
 	describe: func(s suspect) Finding {
 		return s.finding([]string{s.figure("a defragmentation is running")},
 			"Member %s is being defragmented and cannot serve requests until it finishes.", s.Label)
@@ -20,9 +20,9 @@ var defragmenting = sign{
 
 // longMaintenance matches a member that spent a long time defragmenting, hashing or compacting its database.
 // Each of these operations holds the database lock, whichever program requested it.
-var longMaintenance = sign{
+var longMaintenance = pattern{
 	kind: Maintenance,
-	seen: func(s suspect) bool {
+	requires: func(s suspect) bool {
 		_, took := s.load.longestOperation()
 		return took >= minMaintenance
 	},
@@ -30,7 +30,7 @@ var longMaintenance = sign{
 	describe: func(s suspect) Finding {
 		operation, took := s.load.longestOperation()
 		figures := []string{s.figure("%s for %s", operation, display.Seconds(took))}
-		if slowest := max(s.Serializable.Max, s.Linearizable.Max); slowest >= noticeable {
+		if slowest := max(s.Serializable.Max, s.Linearizable.Max); slowest >= noticeableDelay {
 			figures = append(figures, s.figure("the slowest read took %s", display.Seconds(slowest)))
 		}
 		return s.finding(figures, "Member %s was %s for %s, and its requests had to wait.", s.Label, operation, display.Seconds(took))
@@ -39,18 +39,18 @@ var longMaintenance = sign{
 
 // backup matches a member that is sending a snapshot fast enough to load its disk, CPU and network. Sending a
 // snapshot holds no lock.
-var backup = sign{
-	kind:   Maintenance,
-	seen:   func(s suspect) bool { return sentSnapshot(s) && s.load.SentBytes.Or(0) >= manyReadBytes },
-	unless: []condition{nothingWaited},
+var backup = pattern{
+	kind:     Maintenance,
+	requires: func(s suspect) bool { return sentSnapshot(s) && s.load.SentBytes.Or(0) >= manyReadBytes },
+	unless:   []condition{nothingWaited},
 	describe: func(s suspect) Finding {
 		return s.finding([]string{s.figure("sends %s per second to clients", display.Bytes(s.load.SentBytes.Or(0)))},
 			"Member %s was sending a snapshot of its database, as it does for a backup.", s.Label)
 	},
 }
 
-// maintained reports whether maintenance held the member's database lock.
-var maintained = anyOf(defragmenting.holds, longMaintenance.holds)
+// underMaintenance reports whether maintenance held the member's database lock.
+var underMaintenance = anyOf(defragmenting.matches, longMaintenance.matches)
 
 // longestOperation returns the maintenance operation that took the most time in the period, and its duration
 // in seconds.
@@ -71,7 +71,7 @@ func (l Load) longestOperation() (operation string, took float64) {
 // nothingWaited reports whether the member served both our probes and its clients quickly throughout the period.
 func nothingWaited(s suspect) bool {
 	quick := func(p Probes) bool { return p.within(slowRequest) && p.Max <= slowRequest }
-	return quick(s.Serializable) && quick(s.Linearizable) && s.load.SlowRequests == cluster.Known(0.0) && s.load.longestSync() < spike
+	return quick(s.Serializable) && quick(s.Linearizable) && s.load.SlowRequests == cluster.Known(0.0) && s.load.longestSync() < syncSpikeThreshold
 }
 
 // outlastsMaintenance reports whether the slowness lasted far longer than the maintenance operation, either
@@ -83,7 +83,7 @@ func outlastsMaintenance(s suspect) bool {
 		longestWait = max(longestWait, cluster.MinStallWait.Seconds())
 	}
 
-	alwaysSlow := s.Linearizable.Count >= fewProbes && s.Linearizable.Median > slowRequest
+	alwaysSlow := s.Linearizable.Count >= minProbes && s.Linearizable.Median > slowRequest
 	return took < longestWait/4 || (alwaysSlow && took < s.load.Period/10)
 }
 

@@ -12,12 +12,12 @@ import (
 // of a region are a few milliseconds apart.
 const slowRoundTrip = 0.030
 
-// cutOff matches a member that is responding but has lost contact with the leader.
-var cutOff = sign{
-	kind:    Network,
-	seen:    func(s suspect) bool { return s.Isolated },
-	unless:  []condition{mayBeImpaired, noLeaderAnywhere},
-	ofRound: true,
+// partitionedMember matches a member that is responding but has lost contact with the leader.
+var partitionedMember = pattern{
+	kind:          Network,
+	requires:      func(s suspect) bool { return s.Isolated },
+	unless:        []condition{mayBeImpaired, noLeaderAnywhere},
+	fromLastRound: true,
 	describe: func(s suspect) Finding {
 		labels := s.cluster.isolated()
 		var f Finding
@@ -34,10 +34,10 @@ var cutOff = sign{
 }
 
 // distantQuorum matches a leader with high network latency to most of its peers.
-var distantQuorum = sign{
-	kind:   Network,
-	seen:   func(s suspect) bool { return s.Leader && waitsForPeers(s) },
-	unless: []condition{impaired, raftMayBeBusy, waitsUnevenly},
+var distantQuorum = pattern{
+	kind:     Network,
+	requires: func(s suspect) bool { return s.Leader && waitsForPeers(s) },
+	unless:   []condition{impaired, raftMayBeBusy, readLatencyVaries},
 	describe: func(s suspect) Finding {
 		distant := slices.DeleteFunc(slices.Clone(s.cluster.Members), func(m Member) bool { return m.peerDelay() < slowRoundTrip })
 		return Finding{
@@ -48,10 +48,10 @@ var distantQuorum = sign{
 }
 
 // distantFollower matches a follower with high network latency to the leader.
-var distantFollower = sign{
-	kind:   Network,
-	seen:   func(s suspect) bool { return !s.Leader && waitsForPeers(s) },
-	unless: []condition{impaired, diskUnmeasured, raftMayBeBusy, waitsUnevenly, leaderWaitsToo},
+var distantFollower = pattern{
+	kind:     Network,
+	requires: func(s suspect) bool { return !s.Leader && waitsForPeers(s) },
+	unless:   []condition{impaired, diskUnmeasured, raftMayBeBusy, readLatencyVaries, leaderWaitsToo},
 	describe: func(s suspect) Finding {
 		return s.finding(readFigures(s.Member), "The network between member %s and the leader is slow: a round trip takes at least %s.",
 			s.Label, display.Seconds(s.peerDelay()))
@@ -60,11 +60,11 @@ var distantFollower = sign{
 
 // distantFromMonitor matches high network latency between etcd-monitor and a member: all reads are slow by
 // about the same amount. On a busy machine, the delays would vary widely.
-var distantFromMonitor = sign{
+var distantFromMonitor = pattern{
 	kind: Network,
-	seen: func(s suspect) bool {
+	requires: func(s suspect) bool {
 		fastest := s.fastestRead()
-		steady := s.Serializable.Count >= fewProbes && s.Serializable.Median < 1.5*fastest
+		steady := s.Serializable.Count >= minProbes && s.Serializable.Median < 1.5*fastest
 		return steady && fastest >= max(slowRoundTrip, s.cluster.Limits.Read/2) && s.cluster.readsAreSlow()
 	},
 	unless: []condition{impaired},
@@ -77,7 +77,7 @@ var distantFromMonitor = sign{
 }
 
 // impaired reports whether a member has a local problem that causes the same delays as a slow network.
-var impaired = anyOf(suspect.stopped, maintained, diskHoldsUp, servesLargeReads, starvedProcess.holds, saturatedCPU.seen, queuesForCPU)
+var impaired = anyOf(suspect.stopped, underMaintenance, isDelayedByDisk, servesLargeReads, starvedProcess.matches, saturatedCPU.requires, queuesForCPU)
 
 // mayBeImpaired is like impaired, but is also true if the measurements cannot rule out a disk or CPU problem.
 var mayBeImpaired = anyOf(impaired, diskUnmeasured, suspect.starved, suspect.paused)
@@ -89,9 +89,9 @@ func diskUnmeasured(s suspect) bool { return !s.load.FsyncBusy.OK }
 // some reads while network latency delays all of them.
 func waitsForPeers(s suspect) bool { return s.peerDelay() >= slowRoundTrip && s.cluster.readsAreSlow() }
 
-// waitsUnevenly reports whether read latencies vary enough to indicate a queue. Network latency costs a read
+// readLatencyVaries reports whether read latencies vary enough to indicate a queue. Network latency costs a read
 // at most two round trips: the previous read's and its own.
-func waitsUnevenly(s suspect) bool { return s.Linearizable.Median > 3*s.Linearizable.Min }
+func readLatencyVaries(s suspect) bool { return s.Linearizable.Median > 3*s.Linearizable.Min }
 
 // leaderWaitsToo reports whether the leader is slow to reach a quorum. That delays linearizable reads on
 // every member, because they all go through the leader.
@@ -109,13 +109,13 @@ func raftMayBeBusy(s suspect) bool {
 			leader = leader || m.Leader
 		}
 	}
-	return !leader || idle < cluster.QuorumSize(s.cluster.voters()) || manyProposals(s) || writesQueue(s)
+	return !leader || idle < cluster.QuorumSize(s.cluster.voters()) || manyProposals(s) || writesAreQueuing(s)
 }
 
-// writesQueue reports whether raft messages may be queuing behind writes, even if the writes are too few to
+// writesAreQueuing reports whether raft messages may be queuing behind writes, even if the writes are too few to
 // count as a flood. Network latency alone delays a write by at most three round trips.
-func writesQueue(s suspect) bool {
-	return s.cluster.writeSource().load().WrittenBytes.Or(0) >= manyWrittenBytes/5 || s.cluster.queueOutlasts(4)
+func writesAreQueuing(s suspect) bool {
+	return s.cluster.writeSource().load().WrittenBytes.Or(0) >= manyWrittenBytes/5 || s.cluster.queueWaitExceeds(4)
 }
 
 // noLeaderAnywhere reports whether the cluster has no leader. Votes must be synced to disk, so stalled disks
@@ -153,7 +153,7 @@ func (e Evidence) readsAreSlow() bool {
 // peerDelay returns how much longer the fastest linearizable read took than the fastest serializable one, or
 // 0 if there were too few reads.
 func (m Member) peerDelay() float64 {
-	if m.Serializable.Count < fewProbes || m.Linearizable.Count < fewProbes-2 {
+	if m.Serializable.Count < minProbes || m.Linearizable.Count < minProbes-2 {
 		return 0
 	}
 	return m.Linearizable.Min - m.Serializable.Min

@@ -17,20 +17,20 @@ const (
 	manyKeys = 1000
 	// slowRequest is the time, in seconds, from which etcd counts a request as slow.
 	slowRequest = 0.100
-	// someReads is the minimum number of reads that is not just noise. A few of our own probes are in flight
+	// minClientReads is the minimum number of reads that is not just noise. A few of our own probes are in flight
 	// whenever the counter is scraped.
-	someReads = 3
+	minClientReads = 3
 )
 
 // Slow requests alone are not evidence of large reads, because any fault slows down small reads too. The
 // patterns below require evidence of actual work, measured in bytes or in time.
 
 // largeResponses matches a member that returns many bytes per read.
-var largeResponses = sign{
+var largeResponses = pattern{
 	kind: LargeReads,
-	seen: func(s suspect) bool {
+	requires: func(s suspect) bool {
 		bytes, reads := s.load.readBytes(), s.load.Ranges.Or(0)
-		return (reads > 0 || s.load.calls("KV/Txn") > 0) && bytes >= manyReadBytes && bytes >= largeResponse*reads
+		return (reads > 0 || s.load.callRate("KV/Txn") > 0) && bytes >= manyReadBytes && bytes >= largeResponse*reads
 	},
 	unless: []condition{sentSnapshot, replaysHistory, listsLeases},
 	describe: func(s suspect) Finding {
@@ -40,12 +40,12 @@ var largeResponses = sign{
 }
 
 // longReads matches a member that spends much of its time serving reads. The metric for that exists since etcd 3.6.
-var longReads = sign{
+var longReads = pattern{
 	kind: LargeReads,
-	seen: func(s suspect) bool {
-		return hasReaders(s) && works(s) && s.load.RangeBusy.Or(0) >= workingCPU && s.load.meanRead() >= longRead
+	requires: func(s suspect) bool {
+		return hasReaders(s) && isUsingCPU(s) && s.load.RangeBusy.Or(0) >= workingCPU && s.load.meanRead() >= longRead
 	},
-	unless: []condition{holdsFewKeys, hasOtherWork, diskHoldsUp, smallReadsTakeAsLong},
+	unless: []condition{holdsFewKeys, hasOtherWork, isDelayedByDisk, smallReadsTakeAsLong},
 	describe: func(s suspect) Finding {
 		return s.finding(s.readerFigures(),
 			"Clients are making large reads on member %s: each takes %s on average.", s.Label, display.Seconds(s.load.meanRead()))
@@ -54,15 +54,15 @@ var longReads = sign{
 
 // costlyReads replaces longReads before etcd 3.6. The member is busy and is mostly serving reads,
 // and its clients' requests are slow while our single-key reads are not.
-var costlyReads = sign{
+var costlyReads = pattern{
 	kind: LargeReads,
-	seen: func(s suspect) bool {
+	requires: func(s suspect) bool {
 		l := s.load
 		mostlyReads := hasReaders(s) && len(l.Calls) > 0 && l.Calls[0].Name == rangeMethod
 		slowForOthers := l.SlowRequests.Or(0) >= manySlowRequests && s.Serializable.within(slowRequest) && s.Linearizable.within(slowRequest)
-		return !l.RangeBusy.OK && mostlyReads && slowForOthers && worksAlone(s) && l.CPU.Or(0) >= longRead*l.Ranges.Or(0)
+		return !l.RangeBusy.OK && mostlyReads && slowForOthers && usesMoreCPUThanPeers(s) && l.CPU.Or(0) >= longRead*l.Ranges.Or(0)
 	},
-	unless: []condition{holdsFewKeys, hasOtherWork, diskHoldsUp},
+	unless: []condition{holdsFewKeys, hasOtherWork, isDelayedByDisk},
 	describe: func(s suspect) Finding {
 		return s.finding(s.readerFigures(), "Clients are making large reads on member %s: it uses %s of CPU time per read.",
 			s.Label, display.Seconds(s.load.CPU.Or(0)/s.load.Ranges.Or(0)))
@@ -70,26 +70,26 @@ var costlyReads = sign{
 }
 
 var (
-	servesLargeReads = anyOf(largeResponses.holds, longReads.holds, costlyReads.holds)
+	servesLargeReads = anyOf(largeResponses.matches, longReads.matches, costlyReads.matches)
 	// hasOtherWork reports whether the member is spending CPU time on other work, which makes small reads wait.
-	hasOtherWork = anyOf(maintained, sentSnapshot, manyProposals, sendsManyEvents, checksPasswords, listsLeases)
+	hasOtherWork = anyOf(underMaintenance, sentSnapshot, manyProposals, sendsManyEvents, hasFrequentLogins, listsLeases)
 )
 
-func hasReaders(s suspect) bool { return s.load.Ranges.Or(0)*s.load.Period >= someReads }
+func hasReaders(s suspect) bool { return s.load.Ranges.Or(0)*s.load.Period >= minClientReads }
 
 func holdsFewKeys(s suspect) bool { return s.load.Keys.Or(manyKeys) < manyKeys }
 
 func smallReadsTakeAsLong(s suspect) bool { return s.Serializable.typicalDelay() >= s.load.meanRead() }
 
-// worksAlone reports whether a member uses far more CPU time than another member. Writes cost all members
+// usesMoreCPUThanPeers reports whether a member uses far more CPU time than another member. Writes cost all members
 // about the same, while a read costs only the member that serves it. A single-member cluster allows no
 // comparison, so a fixed threshold is used.
-func worksAlone(s suspect) bool {
+func usesMoreCPUThanPeers(s suspect) bool {
 	cpu := s.load.CPU.Or(0)
-	if s.alone() {
+	if s.isOnlyMember() {
 		return cpu >= 2*workingCPU
 	}
-	return works(s) && slices.ContainsFunc(s.others(), func(other Member) bool {
+	return isUsingCPU(s) && slices.ContainsFunc(s.others(), func(other Member) bool {
 		theirs, known := other.load().CPU.Get()
 		return known && 4*theirs <= cpu
 	})

@@ -35,8 +35,8 @@ func Explain(e Evidence, symptom string, at time.Time) Verdict {
 	return Verdict{At: at, Symptom: symptom, Findings: found}
 }
 
-// OfStall explains a stall that happened too long ago for any other evidence to be available.
-func OfStall(member string, s cluster.Stall, symptom string) Verdict {
+// ExplainStall explains a stall that happened too long ago for any other evidence to be available.
+func ExplainStall(member string, s cluster.Stall, symptom string) Verdict {
 	f := Finding{
 		Kind: Unknown, Member: member, Figures: []string{member + ": " + cluster.StallEffects(s) + "."},
 		Text: fmt.Sprintf("The cause is unknown: %s last stalled minutes ago, and only its log shows what happened then.", member),
@@ -73,7 +73,7 @@ func (e Evidence) slowness() string {
 		case m.Down && !m.Load.OK, m.Restarted: // A member that is down or has restarted does not count as slow.
 		case p.TimedOut+m.Serializable.TimedOut > 0:
 			return fmt.Sprintf("Reads through member %s timed out.", m.Label)
-		case e.Limits.Read > 0 && p.Count >= fewProbes && p.P90 > e.Limits.Read:
+		case e.Limits.Read > 0 && p.Count >= minProbes && p.P90 > e.Limits.Read:
 			return fmt.Sprintf("1 in 10 linearizable reads through member %s took %s or longer.", m.Label, display.Seconds(p.P90))
 		case max(p.Max, m.Serializable.Max) >= max(1, 10*e.Limits.Read):
 			return fmt.Sprintf("A read through member %s took %s.", m.Label, display.Seconds(max(p.Max, m.Serializable.Max)))
@@ -104,10 +104,10 @@ func unknownCause(e Evidence) Finding {
 	}
 	stopped, unstarted := labels(Member.stopped), labels(func(m Member) bool { return m.Unstarted })
 	unmeasured := labels(func(m Member) bool { return !m.Load.OK })
-	unprobed := labels(func(m Member) bool { return !m.Learner && m.Serializable.Count+m.Serializable.TimedOut < fewProbes })
+	unprobed := labels(func(m Member) bool { return !m.Learner && m.Serializable.Count+m.Serializable.TimedOut < minProbes })
 	paused := labels(Member.paused)
 	leaderless := labels(func(m Member) bool { return m.Isolated })
-	fewSlowSyncs := labels(func(m Member) bool { return m.load().Fsyncs.Count < fewProbes && mean(m.load().Fsyncs) > 4*slowSync })
+	fewSlowSyncs := labels(func(m Member) bool { return m.load().Fsyncs.Count < minProbes && mean(m.load().Fsyncs) > 4*slowSync })
 
 	var why string
 	switch {

@@ -19,13 +19,13 @@ const (
 
 // writeFlood matches a cluster that is overloaded with writes. Every member applies all writes, so no single
 // member is blamed.
-var writeFlood = sign{
-	kind:   Writes,
-	seen:   manyProposals,
-	unless: []condition{mostProposalsWriteNoKey, someMemberKeepsUp, writesWaitForASlowStep},
+var writeFlood = pattern{
+	kind:     Writes,
+	requires: manyProposals,
+	unless:   []condition{mostlyNonKeyProposals, someMemberKeepsUp, slowStepLimitsWrites},
 	describe: func(s suspect) Finding {
 		source := s.cluster.writeSource()
-		rate := fmt.Sprintf("%.0f writes", source.load().writes())
+		rate := fmt.Sprintf("%.0f writes", source.load().writeRate())
 		if written, known := source.load().WrittenBytes.Get(); known {
 			rate += " totalling " + display.Bytes(written)
 		}
@@ -43,22 +43,22 @@ var writeFlood = sign{
 	},
 }
 
-var flooded = writeFlood.holds
+var flooded = writeFlood.matches
 
 // manyProposals reports whether the raft traffic is very high, or is building up a long queue, as it can on a
 // small machine.
 func manyProposals(s suspect) bool {
 	l := s.cluster.writeSource().load()
-	return l.writes() >= manyWrites || l.WrittenBytes.Or(0) >= manyWrittenBytes || s.cluster.longQueue()
+	return l.writeRate() >= manyWrites || l.WrittenBytes.Or(0) >= manyWrittenBytes || s.cluster.hasLongQueue()
 }
 
-// longQueue reports whether writes are waiting for other writes. Writes also queue behind a slow disk or
+// hasLongQueue reports whether writes are waiting for other writes. Writes also queue behind a slow disk or
 // network, but each then waits for only a few syncs or round trips.
-func (e Evidence) longQueue() bool { return e.queueOutlasts(10) }
+func (e Evidence) hasLongQueue() bool { return e.queueWaitExceeds(10) }
 
-// queueOutlasts reports whether many writes are pending and wait for at least the given multiple of
+// queueWaitExceeds reports whether many writes are pending and wait for at least the given multiple of
 // slowestStep. The waiting time is the queue length divided by the commit rate.
-func (e Evidence) queueOutlasts(steps float64) bool {
+func (e Evidence) queueWaitExceeds(steps float64) bool {
 	pending, rate := 0.0, e.writeSource().load().Proposals.Or(0)
 	for _, m := range e.Members {
 		pending += m.load().Pending.Or(0)
@@ -75,13 +75,13 @@ func (e Evidence) slowestStep() float64 {
 	return slowest
 }
 
-// mostProposalsWriteNoKey reports whether most proposals are something other than key writes, such as leases
+// mostlyNonKeyProposals reports whether most proposals are something other than key writes, such as leases
 // or logins.
-func mostProposalsWriteNoKey(s suspect) bool {
+func mostlyNonKeyProposals(s suspect) bool {
 	source := s.cluster.writeSource().load()
 	others := 0.0
 	for _, m := range s.cluster.Members {
-		others += m.load().calls("KV/DeleteRange") + m.load().calls("KV/Txn")
+		others += m.load().callRate("KV/DeleteRange") + m.load().callRate("KV/Txn")
 	}
 
 	small := source.WrittenBytes.Or(0) < manyWrittenBytes
@@ -90,16 +90,16 @@ func mostProposalsWriteNoKey(s suspect) bool {
 
 // someMemberKeepsUp reports whether any member is applying all the writes without delaying its requests.
 func someMemberKeepsUp(s suspect) bool {
-	return !s.cluster.longQueue() && slices.ContainsFunc(s.cluster.Members, func(m Member) bool {
-		return m.Linearizable.within(m.Serializable.Min+noticeable) && m.load().SlowRequests == cluster.Known(0.0)
+	return !s.cluster.hasLongQueue() && slices.ContainsFunc(s.cluster.Members, func(m Member) bool {
+		return m.Linearizable.within(m.Serializable.Min+noticeableDelay) && m.load().SlowRequests == cluster.Known(0.0)
 	})
 }
 
-// writesWaitForASlowStep reports whether fsyncs or round trips are so slow that small writes would be slow at
+// slowStepLimitsWrites reports whether fsyncs or round trips are so slow that small writes would be slow at
 // any rate.
-func writesWaitForASlowStep(s suspect) bool {
+func slowStepLimitsWrites(s suspect) bool {
 	small := s.cluster.writeSource().load().WrittenBytes.Or(0) < manyWrittenBytes
-	return small && s.cluster.slowestStep() >= slowRoundTrip && !s.cluster.longQueue()
+	return small && s.cluster.slowestStep() >= slowRoundTrip && !s.cluster.hasLongQueue()
 }
 
 // writeSource returns the member whose metrics best reflect the write rate. It prefers the leader, because a
@@ -113,6 +113,6 @@ func (e Evidence) writeSource() (source Member) {
 	return source
 }
 
-// writes returns the writes per second. It counts each put in a transaction, although the transaction is a
+// writeRate returns the writes per second. It counts each put in a transaction, although the transaction is a
 // single proposal.
-func (l Load) writes() float64 { return max(l.Proposals.Or(0), l.Puts.Or(0)) }
+func (l Load) writeRate() float64 { return max(l.Proposals.Or(0), l.Puts.Or(0)) }

@@ -162,7 +162,7 @@ func (in *inspection) checkAdvertised() {
 			does = breaksPeers
 		}
 		in.add(AdvertisedNotServed, does, in.serveOrCorrect(s, unserved),
-			"%v contains %s, but %v is %s", advertised, display.List(host.Texts(unserved)), listen, listen.Quoted())
+			"%v contains %s, but %v is %s", advertised, display.List(host.URLStrings(unserved)), listen, listen.Quoted())
 	}
 }
 
@@ -336,7 +336,7 @@ func (in *inspection) checkInitialCluster() {
 	switch {
 	case len(its) == 0:
 		wrong("%v is %s, which is not in %v", name, name.Quoted(), list)
-	case !slices.Equal(ports(its), ports(advertised)), !named && !slices.Equal(host.Texts(its), host.Texts(advertised)):
-		wrong("%v lists %s for this member, but %v is %s", list, strings.Join(host.Texts(its), ","), own, own.Quoted())
+	case !slices.Equal(ports(its), ports(advertised)), !named && !slices.Equal(host.URLStrings(its), host.URLStrings(advertised)):
+		wrong("%v lists %s for this member, but %v is %s", list, strings.Join(host.URLStrings(its), ","), own, own.Quoted())
 	}
 }

@@ -234,14 +234,14 @@ func (in *inspection) checkCertificate(s side, chain []*x509.Certificate) {
 		unusable("expired on %s", leaf.NotAfter.UTC().Format(time.DateTime))
 	case in.now.Before(leaf.NotBefore):
 		unusable("is not valid before %s UTC; this host's clock may be wrong", leaf.NotBefore.UTC().Format(time.DateTime))
-	case !host.Allows(leaf, x509.ExtKeyUsageServerAuth):
+	case !host.AllowsUsage(leaf, x509.ExtKeyUsageServerAuth):
 		unusable("is not a server certificate: it lacks the serverAuth usage")
-	case peers && len(authority.Certificates) > 0 && alsoForClient && !host.Allows(leaf, x509.ExtKeyUsageClientAuth):
+	case peers && len(authority.Certificates) > 0 && alsoForClient && !host.AllowsUsage(leaf, x509.ExtKeyUsageClientAuth):
 		unusable("lacks the clientAuth usage, without which the other members reject it")
-	case peers && len(authority.Certificates) > 0 && !host.Signed(chain, authority.Certificates):
+	case peers && len(authority.Certificates) > 0 && !host.IsSignedBy(chain, authority.Certificates):
 		mend = eitherFile
 		unusable("is not signed by %s, its %v", authority.OnHost, in.Settings.Get("peer-trusted-ca-file"))
-	case !peers && len(authority.Certificates) > 0 && authority.Name == in.Settings.Value("peer-trusted-ca-file") && !host.Signed(chain, authority.Certificates):
+	case !peers && len(authority.Certificates) > 0 && authority.Name == in.Settings.Value("peer-trusted-ca-file") && !host.IsSignedBy(chain, authority.Certificates):
 		in.add(CertificateUnusable, noOutage, eitherFile,
 			"%s is not signed by %s, the CA for its clients and peers. Clients that trust only that CA will reject the certificate",
 			file.OnHost, authority.OnHost)

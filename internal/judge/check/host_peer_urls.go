@@ -36,7 +36,7 @@ func (in *inspection) memberListEntry() cluster.ListedMember {
 func (in *inspection) hasMoved() bool {
 	own, set := in.Settings.Lookup(advertisedToPeers)
 	listed := slices.Sorted(slices.Values(in.memberListEntry().PeerURLs))
-	return in.Data.HasLog && set && !own.Value.Unknown() && len(listed) > 0 && !slices.Equal(listed, host.Texts(in.Settings.URLs(own.Name)))
+	return in.Data.HasLog && set && !own.Value.Unknown() && len(listed) > 0 && !slices.Equal(listed, host.URLStrings(in.Settings.URLs(own.Name)))
 }
 
 // checkStoredPeerURLs compares the configured peer URLs with the member list, which is all that peers use to connect.
@@ -50,7 +50,7 @@ func (in *inspection) checkStoredPeerURLs() {
 
 	urls, advertised := cluster.SafeEndpoint(strings.Join(listed.PeerURLs, ",")), "URL"
 	if moved {
-		advertised = strings.Join(host.Texts(in.Settings.URLs(own.Name)), ",")
+		advertised = strings.Join(host.URLStrings(in.Settings.URLs(own.Name)), ",")
 	}
 	update := in.updateCommand(advertised)
 	reached := func(s host.Settings) bool {

@@ -64,7 +64,7 @@ func (s *Situation) memberListEntry(label string) cluster.ListedMember {
 	}
 
 	// Skip listed members that are responding: this member's settings may have been copied from one of them.
-	for _, url := range host.Texts(m.Settings.URLs(advertisedToPeers)) {
+	for _, url := range host.URLStrings(m.Settings.URLs(advertisedToPeers)) {
 		for _, listed := range s.Verdict.List {
 			if slices.Contains(listed.PeerURLs, url) && !isUp(s.Verdict.Member(listed.ID)) {
 				return listed

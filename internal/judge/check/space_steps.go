@@ -70,7 +70,7 @@ func shrinkBeforeAlarm(s *Situation, survey space.Survey, voters []cluster.ID) [
 		switch {
 		case d.Ample() && !bySize:
 			toDefragment = slices.DeleteFunc(toDefragment, func(id cluster.ID) bool { return id == d.ID })
-		case d.Quota > 0 && d.Quota < survey.Largest().Quota && !d.Ample():
+		case d.Quota > 0 && d.Quota < survey.WithLargestQuota().Quota && !d.Ample():
 			own = append(own, survey.RaiseQuota(d, s.useSite(), s.style("")))
 		case d.Learner:
 			own = append(own, space.ShrinkLearner(d, s.useSite()))
@@ -85,14 +85,14 @@ func shrinkBeforeAlarm(s *Situation, survey space.Survey, voters []cluster.ID) [
 	if onlyFreePages {
 		return steps
 	}
-	if known && !bySize && data <= survey.Largest().Quota/2 {
+	if known && !bySize && data <= survey.WithLargestQuota().Quota/2 {
 		return steps // Only a member with a smaller quota is short of space.
 	}
 	return slices.Concat(steps, []display.Step{inspectLargestPrefixes(s)}, preventRefill(s))
 }
 
-func (s *Situation) compactors() space.Compactors {
-	return space.Compactors{Now: s.Now, Kubernetes: s.Kubernetes, Digests: s.Digests, Local: s.localMember("")}
+func (s *Situation) compactors() space.CompactionEvidence {
+	return space.CompactionEvidence{Now: s.Now, Kubernetes: s.Kubernetes, Digests: s.Digests, Local: s.localMember("")}
 }
 
 // configure returns a step that changes etcd's settings, including where they are defined.
@@ -100,7 +100,9 @@ func (s *Situation) configure(text string) []display.Step {
 	return do(strings.TrimSpace(text + " " + s.style("").Where()))
 }
 
-func preventRefill(s *Situation) []display.Step { return s.configure(s.compactors().Prevention()) }
+func preventRefill(s *Situation) []display.Step {
+	return s.configure(s.compactors().PreventionAdvice())
+}
 
 // startCompacting suggests enabling auto-compaction or, if the member already has it, checking the other members.
 func startCompacting(s *Situation, _ Finding) []display.Step {
@@ -109,7 +111,7 @@ func startCompacting(s *Situation, _ Finding) []display.Step {
 		return do(fmt.Sprintf("%v is already %s. Check that the other members have it too, because only the leader compacts, "+
 			"and that the quota can hold that much history.", retention, retention.Quoted()))
 	}
-	return s.configure("To limit the history, " + compactors.TurnOn() + " The first compaction runs an hour later.")
+	return s.configure("To limit the history, " + compactors.EnableAdvice() + " The first compaction runs an hour later.")
 }
 
 // servingVoters returns the voting members that have answered and serve reads, the leader last.

@@ -62,7 +62,7 @@ func ShrinkLearner(d Database, site platform.Site) display.Step {
 // RaiseQuota returns the step that raises a member's quota to the largest in the cluster. The text uses the
 // flag name, for [host.Style.Rewrite] to convert.
 func (s Survey) RaiseQuota(d Database, site platform.Site, style host.Style) display.Step {
-	other := s.Largest()
+	other := s.WithLargestQuota()
 	flag, has := fmt.Sprintf("%.0f", other.Quota), display.Bytes(other.Quota)
 	if math.IsInf(other.Quota, 1) {
 		flag, has = "-1", "no limit"
@@ -73,9 +73,9 @@ func (s Survey) RaiseQuota(d Database, site platform.Site, style host.Style) dis
 	return site.Do(strings.TrimSpace(text)+" Restart the member while the others are healthy:", platform.Site.Restart)
 }
 
-// Returning returns a warning that a member which is down while the alarm is disarmed may raise it again when
+// DownMemberWarning returns a warning that a member which is down while the alarm is disarmed may raise it again when
 // it comes back.
-func Returning(m *cluster.Member) string {
+func DownMemberWarning(m *cluster.Member) string {
 	return m.Label + " is down, so its database will not shrink. If that database is full, " +
 		"the member will raise the alarm again when it comes back."
 }

@@ -11,17 +11,17 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
-// Compactors holds the evidence about what, if anything, compacts a cluster regularly. Its advice uses flag
+// CompactionEvidence holds the evidence about what, if anything, compacts a cluster regularly. Its advice uses flag
 // names, for [host.Style.Rewrite] to convert.
-type Compactors struct {
+type CompactionEvidence struct {
 	Now        time.Time
 	Kubernetes cluster.Opt[bool]
 	Digests    map[cluster.ID]cluster.Digest
 	Local      *host.Member // nil unless a member was found on this host
 }
 
-// Prevention returns advice on how to keep the database from filling up again.
-func (c Compactors) Prevention() string {
+// PreventionAdvice returns advice on how to keep the database from filling up again.
+func (c CompactionEvidence) PreventionAdvice() string {
 	const (
 		goal  = "To keep the database from filling up again, "
 		raise = "raise --quota-backend-bytes on every member"
@@ -40,12 +40,12 @@ func (c Compactors) Prevention() string {
 	case withoutRequests && !configured.OK:
 		return goal + "keep less history (--auto-compaction-retention), store less or " + raise + ". etcd appears to compact itself already."
 	}
-	return goal + c.TurnOn() + " The quota must hold the keys and up to two hours of history."
+	return goal + c.EnableAdvice() + " The quota must hold the keys and up to two hours of history."
 }
 
-// TurnOn returns a clause that explains how to enable automatic compaction. It includes the mode, because
+// EnableAdvice returns a clause that explains how to enable automatic compaction. It includes the mode, because
 // etcd 3.5 has no default mode when it reads a configuration file.
-func (c Compactors) TurnOn() string {
+func (c CompactionEvidence) EnableAdvice() string {
 	unless := "a client compacts or needs the whole history"
 	if !c.Kubernetes.OK {
 		unless = "Kubernetes or another client compacts or needs the whole history"
@@ -60,7 +60,7 @@ func (c Compactors) TurnOn() string {
 
 // Retention returns the local member's effective auto-compaction-retention setting, and whether it enables
 // compaction.
-func (c Compactors) Retention() (_ host.Setting, compacts cluster.Opt[bool]) {
+func (c CompactionEvidence) Retention() (_ host.Setting, compacts cluster.Opt[bool]) {
 	if !c.Local.SettingsKnown() {
 		return host.Setting{}, compacts
 	}

@@ -12,11 +12,11 @@ import (
 const (
 	// Full is the fraction of its quota above which a database would soon raise NOSPACE again.
 	Full = 0.95
-	// ample is the fraction of the quota up to which shrinking a database is not worth an outage or the loss
+	// ampleFraction is the fraction of the quota up to which shrinking a database is not worth an outage or the loss
 	// of history.
-	ample = 0.5
-	// tiny is the size in bytes up to which a database is assumed to be below its quota if the quota is unknown.
-	tiny = 1 << 20
+	ampleFraction = 0.5
+	// assumedSafeSize is the size in bytes up to which a database is assumed to be below its quota if the quota is unknown.
+	assumedSafeSize = 1 << 20
 )
 
 // Database is the database of a member that reports its size. Sizes are in bytes.
@@ -31,7 +31,7 @@ type Database struct {
 func (d Database) Full() bool { return d.Quota > 0 && d.Size > Full*d.Quota }
 
 // Ample reports whether the file is known to be far below the quota.
-func (d Database) Ample() bool { return d.Quota > 0 && d.Size <= ample*d.Quota }
+func (d Database) Ample() bool { return d.Quota > 0 && d.Size <= ampleFraction*d.Quota }
 
 // Survey groups the started members of a cluster by what is known about their database size.
 type Survey struct {
@@ -68,10 +68,10 @@ func (s Survey) Ample() bool {
 	return len(s.Databases) > 0 && len(s.Unknown) == 0 && !tight
 }
 
-// Tight reports whether a small write could raise the NOSPACE alarm, because a database is or may be near its
+// MayBeNearQuota reports whether a small write could raise the NOSPACE alarm, because a database is or may be near its
 // quota. etcd checks the quota only before a write, so a database can exceed it without an alarm.
-func (s Survey) Tight() bool {
-	tight := func(d Database) bool { return d.Full() || d.Quota == 0 && d.Size > tiny }
+func (s Survey) MayBeNearQuota() bool {
+	tight := func(d Database) bool { return d.Full() || d.Quota == 0 && d.Size > assumedSafeSize }
 	return len(s.Unknown) > 0 || slices.ContainsFunc(s.Databases, tight)
 }
 
@@ -91,8 +91,8 @@ func (s Survey) Data() cluster.Opt[float64] {
 	return cluster.Known(least)
 }
 
-// Largest returns the database with the largest quota. s.Databases must not be empty.
-func (s Survey) Largest() Database {
+// WithLargestQuota returns the database with the largest quota. s.Databases must not be empty.
+func (s Survey) WithLargestQuota() Database {
 	largest := s.Databases[0]
 	for _, d := range s.Databases {
 		if d.Quota > largest.Quota {
@@ -117,7 +117,7 @@ func (s Survey) Cause(d Database) Cause {
 	switch data := s.Data().Or(d.Size); {
 	case data <= Full*d.Quota:
 		return FreePages
-	case data <= Full*s.Largest().Quota:
+	case data <= Full*s.WithLargestQuota().Quota:
 		return SmallQuota
 	}
 	return Data

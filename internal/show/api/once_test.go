@@ -149,7 +149,7 @@ var restatedFaults = []struct {
 func causeOfStall(v *fleet.View) {
 	symptom := check.Assess(v.Evidence(Now)).Reasons()[0].Text
 	stall := cluster.Stall{Cause: cluster.StallDisk, Length: 6 * time.Second, Ended: Now.Add(-2 * time.Minute)}
-	v.Cause = new(cause.OfStall("m2", stall, symptom))
+	v.Cause = new(cause.ExplainStall("m2", stall, symptom))
 }
 
 // causeUnknown adds a search for the cause of the worst reason that has found nothing.

@@ -149,7 +149,7 @@ func certificatesOf(v *fleet.View) []Certificate {
 	all := []Certificate{}
 	for _, c := range v.Certificates {
 		where := cmp.Or(c.File, cluster.SafeEndpoint(c.Endpoint))
-		if strings.HasPrefix(where, host.Pinned) {
+		if strings.HasPrefix(where, host.OwnFDPrefix) {
 			where = "a file used by the etcd process"
 		}
 		all = append(all, Certificate{Where: where, Kind: c.Kind, Subject: cluster.SafeEndpoint(c.Subject), NotAfter: c.NotAfter.UTC()})
