@@ -13,7 +13,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// TestStepScriptsPassShellcheck has the steps that replace a member, replay its log, and shrink a learner.
+// TestStepScriptsPassShellcheck covers the steps that replace a member, replay its WAL and shrink a learner.
 func TestStepScriptsPassShellcheck(t *testing.T) {
 	suite.Rules(t)
 	replays := stored(func(d *host.Stored) {

@@ -171,7 +171,7 @@ func TestCertificateExpiryAndMismatchFindings(t *testing.T) {
 	})
 }
 
-// Nobody is told to grant the role root for a comparison that failed for another reason.
+// Granting the root role must not be suggested if the comparison failed for another reason.
 func TestHashDeniedOnlyForAuthErrors(t *testing.T) {
 	failed := func(why cluster.Reason) Cluster {
 		return Three().With(func(v *View) { v.BlindSpots = []cluster.BlindSpot{{Subject: cluster.SubjectHash, Reason: why}} })

@@ -87,7 +87,6 @@ type Finding struct {
 // because a log describes the past.
 func (f Finding) decidesHealth() bool { return f.ID.Has(DecidesHealth) && f.Source != Log }
 
-// hasEnded reports whether the finding has ended.
 func (f Finding) hasEnded() bool { return !f.Ended.IsZero() }
 
 // showsWhyItStopped reports whether the finding comes from a log or the host and explains why its member is

@@ -348,9 +348,9 @@ func (in *inspection) stoppedFinding(e *Evidence) Finding {
 	return f
 }
 
-// mergeDuplicates merges log findings into the matching host findings, whose text is kept because it names the
-// file and line. The flaw that actually stopped etcd comes first. If a host flaw stops the member, other
-// fatal log findings are dropped as consequences or as outdated.
+// mergeDuplicates merges log findings into the matching host findings, whose text is kept because it names
+// the file and line. The flaw that actually stopped etcd comes first. If a host flaw stops the member, other
+// fatal log findings are dropped, because they are either consequences of that flaw or outdated.
 func mergeDuplicates(certain, logged []Finding) (_, rest []Finding) {
 	for _, l := range logged {
 		if len(certain) == 0 || l.Member != certain[0].Member || !l.showsWhyItStopped() {

@@ -130,7 +130,7 @@ func TestHealthOnHost(t *testing.T) {
 	}
 }
 
-// Each cause is reported once, and that at which etcd has stopped comes first.
+// Each cause is reported once, and the cause that stopped etcd comes first.
 func TestOnHostMergesHostAndLogFindings(t *testing.T) {
 	for _, c := range []struct {
 		name  string

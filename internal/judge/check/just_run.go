@@ -51,8 +51,8 @@ func (s *Situation) allOnThisHost() bool {
 	})
 }
 
-// diagnoseOnMemberHost returns a step that runs diagnose on a member's host. If all members are on this host, it
-// returns a step with the text instead.
+// diagnoseOnMemberHost returns a step that runs diagnose on a member's host. If all members are on this host,
+// the step contains only the alternative text.
 func (s *Situation) diagnoseOnMemberHost(text, instead string) display.Step {
 	if s.allOnThisHost() {
 		return display.Do(instead)

@@ -200,8 +200,8 @@ func openPeerPort(s *Situation, f Finding) []display.Step {
 		"ss -ltnp")
 }
 
-// updatePeerURL returns the steps that change a member's peer URL. They begin with the condition when,
-// because the current URL may work and a wrong URL would cut the member off.
+// updatePeerURL returns the steps that change a member's peer URL. Their text begins with the given
+// condition, because the current URL may work and a wrong URL would cut the member off.
 func updatePeerURL(when string) func(*Situation, Finding) []display.Step {
 	return func(s *Situation, f Finding) []display.Step {
 		return do(when+", make this member listen on an address that the others can reach: "+

@@ -131,7 +131,7 @@ func TestPlanListsStepsOnceAndInOrder(t *testing.T) {
 	}
 }
 
-// A line of a log has several causes, and the step for one of them must not do harm under another.
+// A log line can have several causes, and the step for one cause must not be harmful if another cause applies.
 func TestLogFindingStepsAreSafeForAnyCause(t *testing.T) {
 	for _, c := range []struct {
 		id          check.ID
