@@ -38,7 +38,7 @@ func addBackupFlags(cmd *kingpin.CmdClause, t *target, workHelp string) *backupF
 
 // options returns the options for taking a new snapshot of c.
 func (b *backupFlags) options(c config.Cluster, skipTest bool, stderr io.Writer) snapshot.Options {
-	return snapshot.Options{Cluster: c, Work: b.workDir, MinFree: b.minFree, Unproven: skipTest, Notice: func(text string) { fmt.Fprintln(stderr, "etcd-monitor: "+text) }}
+	return snapshot.Options{Cluster: c, Work: b.workDir, MinFree: b.minFree, SkipTestRestore: skipTest, Notice: func(text string) { fmt.Fprintln(stderr, "etcd-monitor: "+text) }}
 }
 
 // localFile returns the path of a backup on local disk. A backup in an object store is downloaded to a

@@ -89,7 +89,7 @@ func restoreSteps(site platform.Site, r snapshot.Restore) ([]display.Step, error
 		return nil, err
 	}
 
-	if own := r.OwnSteps(site, file); own != nil {
+	if own := r.PlatformSteps(site, file); own != nil {
 		return own, nil
 	}
 

@@ -33,7 +33,7 @@ func stepsOn(t *testing.T, site platform.Site) []display.Step {
 		File: "b.db", SHA256: "cd", Unpack: "gzip -dc b.gz > b.db", CopyTo: "copies", DataDir: dataDir,
 		Members: wanted.Members, Guard: wanted.Guard, Token: "t", PlanID: "1", Bump: true,
 	}
-	if own := restore.OwnSteps(site, "/b.db"); own != nil {
+	if own := restore.PlatformSteps(site, "/b.db"); own != nil {
 		return append(steps, own...)
 	}
 

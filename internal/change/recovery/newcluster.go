@@ -52,10 +52,10 @@ func (p *planner) restoreNewCluster(self backup.Member, check platform.ManualSte
 	note, place := p.placeDirectory()
 	text := "On " + s.Member + ", restore the member's own database. " +
 		"It then forms a single-member cluster with new IDs, and the old data stays beside the data directory. " +
-		"Do not use --force-new-cluster: " + why + ". " + snapshot.WhereEtcdutlIs + note
+		"Do not use --force-new-cluster: " + why + ". " + snapshot.EtcdutlHint + note
 
 	const does = "moves the data aside, starts a new cluster from its database"
-	p.Steps = append(p.Steps, p.survivorStep(does, text, append(place, restore.Replacing(self)...), platform.Site.StartAndWait), check)
+	p.Steps = append(p.Steps, p.survivorStep(does, text, append(place, restore.ReplaceCommands(self)...), platform.Site.StartAndWait), check)
 }
 
 // stopOthersStep returns the step that stops every member except the chosen one and moves its data aside, so that

@@ -91,7 +91,7 @@ func read(file string, w io.Writer) (Contents, error) {
 	switch {
 	case d.size < database.Size:
 		return c, fmt.Errorf("the file was truncated: it contains only %d of the database's %d bytes", d.size, database.Size)
-	case errors.Is(err, ErrNoHash) && d.size%sector != 0: // a copied database would consist of whole pages
+	case errors.Is(err, ErrNoHash) && d.size%sectorSize != 0: // a copied database would consist of whole pages
 		whole := database.Size + backup.HashSize
 		if d.size < whole {
 			return c, fmt.Errorf("the file was truncated: the last %d bytes of its hash are missing", whole-d.size)

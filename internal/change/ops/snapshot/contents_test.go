@@ -13,7 +13,7 @@ import (
 
 // A snapshot with extra bytes or a truncated hash must not be mistaken for a copied database, which has no
 // hash to verify.
-func TestWrongEnd(t *testing.T) {
+func TestReadRejectsExtraBytesOrTruncatedHash(t *testing.T) {
 	db := make([]byte, 4*4096)
 	copy(db[16:], "\xed\xda\x0c\xed\x02\x00\x00\x00\x00\x10") // magic, version, page size
 	db[56] = 4                                                // pages

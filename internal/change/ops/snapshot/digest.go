@@ -10,12 +10,12 @@ import (
 )
 
 const (
-	// sector is the unit, in bytes, of which every database size is a multiple. A snapshot is such a database
+	// sectorSize is the unit, in bytes, of which every database size is a multiple. A snapshot is such a database
 	// followed by its hash.
-	sector = 512
-	// leastSize is the size of the smallest possible snapshot, in bytes: an empty database of two pages, plus
+	sectorSize = 512
+	// minSnapshotSize is the size of the smallest possible snapshot, in bytes: an empty database of two pages, plus
 	// the hash.
-	leastSize = 2*4096 + sha256.Size
+	minSnapshotSize = 2*4096 + sha256.Size
 )
 
 // ErrNoHash means that the file does not end with a hash, for example because the
@@ -49,9 +49,9 @@ func (d *digest) check() (string, error) {
 	d.hash.Write(d.last)
 	whole := hex.EncodeToString(d.hash.Sum(nil))
 	switch {
-	case d.size < leastSize:
+	case d.size < minSnapshotSize:
 		return whole, fmt.Errorf("the file is too small to be a database (%d bytes)", d.size)
-	case d.size%sector != sha256.Size:
+	case d.size%sectorSize != sha256.Size:
 		return whole, ErrNoHash
 	case !bytes.Equal(want, d.last):
 		return whole, errors.New("the snapshot's hash does not match: the file is damaged")

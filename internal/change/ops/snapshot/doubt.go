@@ -21,15 +21,15 @@ const (
 	matchesMajority           // CORRUPT is active, but a majority of voters has the same data
 	undecided                 // CORRUPT is active, and there is no evidence either way
 	namedByAlarm              // CORRUPT names the member, and no majority confirms its data
-	different                 // the member's data is known to differ from its peers' data
+	dataDiffers               // the member's data is known to differ from its peers' data
 )
 
 // hashTimeout bounds the hashing of a member's data, which reads the whole database.
 const hashTimeout = 2 * time.Minute
 
-// assess sets the doubt and suspicion fields of each source. It sends requests only if the CORRUPT alarm is
+// assessSources sets the doubt and suspicion fields of each source. It sends requests only if the CORRUPT alarm is
 // active or the members reported different revisions, which a write between their reads can also cause.
-func assess(ctx context.Context, found []source) {
+func assessSources(ctx context.Context, found []source) {
 	var named []cluster.ID
 	for _, s := range found {
 		for _, a := range s.status.Alarms {
@@ -49,7 +49,7 @@ func assess(ctx context.Context, found []source) {
 	for i := range found {
 		s := &found[i]
 		if revision, behind := s.staysBelow(ctx, newest); behind {
-			s.suspicion = different
+			s.suspicion = dataDiffers
 			s.doubt = fmt.Sprintf("it is at revision %d, although another member had confirmed revision %d before", revision, newest)
 		}
 	}
@@ -85,7 +85,7 @@ func assessHashes(ctx context.Context, found []source, named []cluster.ID) {
 		case exists && hashes[i] == common:
 			s.suspicion, finding = matchesMajority, "a majority of the members has the same data as this one"
 		case exists:
-			s.suspicion, finding = different, "a majority of the members has different data from this one"
+			s.suspicion, finding = dataDiffers, "a majority of the members has different data from this one"
 		}
 
 		s.doubt = "the alarm CORRUPT is active; " + finding

@@ -14,9 +14,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// TestDataInDoubt corrupts a member of a real cluster. The backup avoids that member if possible, and records
+// TestSaveAvoidsOrFlagsCorruptMember corrupts a member of a real cluster. The backup avoids that member if possible, and records
 // any reason to distrust the member that it was taken from.
-func TestDataInDoubt(t *testing.T) {
+func TestSaveAvoidsOrFlagsCorruptMember(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	ctx, c, dir := t.Context(), etcdtest.New(t, etcdtest.Options{}), t.TempDir()

@@ -58,7 +58,7 @@ func Keep(ctx context.Context, backend backup.Backend, latest backup.Record, cou
 
 		r, err := backup.ReadRecord(ctx, backend, f)
 		switch {
-		case unreachable(ctx, err):
+		case isUnreachable(ctx, err):
 			return nil, fmt.Errorf("no old backup was removed: %w", err)
 		case err != nil && !errors.Is(err, fs.ErrNotExist):
 			notice(f.Name + " was neither counted nor removed, because its record cannot be read: " + err.Error())
@@ -79,16 +79,16 @@ func Keep(ctx context.Context, backend backup.Backend, latest backup.Record, cou
 	slices.SortFunc(ours, func(a, b backup.Found) int { // newest first; names have milliseconds
 		return cmp.Or(backup.Compare(b.Record, a.Record), strings.Compare(b.Name, a.Name))
 	})
-	if doubt := twoHistories(ours); doubt != "" {
+	if doubt := historyConflict(ours); doubt != "" {
 		notice("no backup was removed: " + doubt)
 		return nil, nil
 	}
-	return remove(ctx, backend, ours, count, notice)
+	return removeOldBackups(ctx, backend, ours, count, notice)
 }
 
-// twoHistories returns an explanation if a newer backup has a lower revision than an older one, which means
+// historyConflict returns an explanation if a newer backup has a lower revision than an older one, which means
 // that they cannot share one history. Otherwise, it returns "". ours must be sorted newest first.
-func twoHistories(ours []backup.Found) string {
+func historyConflict(ours []backup.Found) string {
 	var next backup.Found // the next newer backup with a known revision
 	for _, f := range ours {
 		if f.Record.Revision == 0 {
@@ -105,9 +105,9 @@ func twoHistories(ours []backup.Found) string {
 	return ""
 }
 
-// remove deletes the backups in ours, except for the newest count, the newest that passed a test restore, and
+// removeOldBackups deletes the backups in ours, except for the newest count, the newest that passed a test restore, and
 // any whose revision is unknown. ours must be sorted newest first.
-func remove(ctx context.Context, backend backup.Backend, ours []backup.Found, count int, notice func(string)) ([]string, error) {
+func removeOldBackups(ctx context.Context, backend backup.Backend, ours []backup.Found, count int, notice func(string)) ([]string, error) {
 	proven := slices.IndexFunc(ours, func(f backup.Found) bool { return !f.Record.ProvenAt.IsZero() })
 	var removed []string
 	var errs []error
@@ -124,7 +124,7 @@ func remove(ctx context.Context, backend backup.Backend, ours []backup.Found, co
 				continue
 			}
 			errs = append(errs, fmt.Errorf("remove an old backup: %w", err))
-			if unreachable(ctx, err) {
+			if isUnreachable(ctx, err) {
 				return removed, errors.Join(errs...)
 			}
 		}
@@ -132,9 +132,9 @@ func remove(ctx context.Context, backend backup.Backend, ours []backup.Found, co
 	return removed, errors.Join(errs...)
 }
 
-// unreachable reports whether err is a network error or occurred after ctx ended. Such an error would recur
+// isUnreachable reports whether err is a network error or occurred after ctx ended. Such an error would recur
 // for every remaining backup, possibly after a long wait each time.
-func unreachable(ctx context.Context, err error) bool {
+func isUnreachable(ctx context.Context, err error) bool {
 	_, network := errors.AsType[net.Error](err)
 	_, local := errors.AsType[*fs.PathError](err) // the wrapped Errno also implements net.Error
 	return network && !local || err != nil && ctx.Err() != nil

@@ -10,7 +10,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 )
 
-func TestKeep(t *testing.T) {
+func TestPruneDeletesOnlyOldBackupsOfSameCluster(t *testing.T) {
 	first := time.Date(2026, 5, 1, 3, 0, 0, 0, time.UTC)
 	const one, other = "000000000000000a", "000000000000000b"
 	// of returns the record of the backup of a day; revisions are a hundred a day.
@@ -94,7 +94,7 @@ func TestKeep(t *testing.T) {
 	}
 }
 
-func TestName(t *testing.T) {
+func TestBackupNameHasTimestampAndNoSlashes(t *testing.T) {
 	taken := time.Date(2026, 5, 1, 3, 0, 0, 0, time.UTC)
 	if Name("east", taken) != "east-20260501T030000.000Z.db" {
 		t.Errorf("a backup is named %s", Name("east", taken))

@@ -54,8 +54,8 @@ type Restore struct {
 	StoppedByHand bool
 }
 
-// WhereEtcdutlIs tells the user where to get etcdutl. It is appended to the first step that needs the tool.
-const WhereEtcdutlIs = "etcdutl is in the release archives of etcd, version 3.5.10 or later."
+// EtcdutlHint tells the user where to get etcdutl. It is appended to the first step that needs the tool.
+const EtcdutlHint = "etcdutl is in the release archives of etcd, version 3.5.10 or later."
 
 // Steps returns the manual steps that the operator runs on the members' machines to restore the cluster.
 func (r Restore) Steps() ([]platform.ManualStep, error) {
@@ -65,24 +65,24 @@ func (r Restore) Steps() ([]platform.ManualStep, error) {
 
 	var steps []platform.ManualStep
 	if r.Unpack != "" {
-		steps = append(steps, r.unpacking())
+		steps = append(steps, r.unpackStep())
 	}
 
 	if r.CopyTo != "" {
 		outside := filepath.Join(r.CopyTo, "restore-"+url.PathEscape(r.Token)+Extension)
-		steps = append(steps, r.copying(outside))
+		steps = append(steps, r.copyStep(outside))
 		r.File, r.CopyTo = outside, ""
 	}
 
 	for i := range r.Members {
-		steps = append(steps, r.prepare(i))
+		steps = append(steps, r.prepareStep(i))
 	}
-	return append(steps, r.switchOver()...), nil
+	return append(steps, r.switchOverSteps()...), nil
 }
 
-// OwnSteps returns the restore steps for a platform that has its own restore mechanism, or nil for any other
+// PlatformSteps returns the restore steps for a platform that has its own restore mechanism, or nil for any other
 // platform. file must be an absolute path.
-func (r Restore) OwnSteps(site platform.Site, file string) []display.Step {
+func (r Restore) PlatformSteps(site platform.Site, file string) []display.Step {
 	own, ok := platform.OwnRestore(site, r.backupAt(file), r.guard(site))
 	if !ok {
 		return nil
@@ -90,7 +90,7 @@ func (r Restore) OwnSteps(site platform.Site, file string) []display.Step {
 
 	var steps []display.Step
 	if r.Unpack != "" {
-		unpack := r.unpacking().At(site)
+		unpack := r.unpackStep().At(site)
 		unpack.Text = "Unpack the backup."
 		steps = append(steps, unpack)
 	}
@@ -110,29 +110,29 @@ func (r Restore) backupAt(file string) platform.Backup {
 
 func (r Restore) requireBackup(site platform.Site) []string { return r.backupAt(r.File).Require(site) }
 
-func (r Restore) copying(outside string) platform.ManualStep {
+func (r Restore) copyStep(outside string) platform.ManualStep {
 	const text = "Copy the database out of the data directory, which a later step moves away."
 
 	// Check that the source exists, so that a second run does not delete the copy after the original has been
 	// moved away.
 	isThere := display.Require(platform.Call("test -e", r.File), "The database to copy is not on this machine.")
 	return platform.Manual("this machine: copies the database to "+r.CopyTo, text, func(site platform.Site) []string {
-		return slices.Concat([]string{isThere}, r.requireBackup(site), r.writing(outside, platform.Call("cp", r.File, outside)))
+		return slices.Concat([]string{isThere}, r.requireBackup(site), r.guardedWrite(outside, platform.Call("cp", r.File, outside)))
 	})
 }
 
-func (r Restore) unpacking() platform.ManualStep {
+func (r Restore) unpackStep() platform.ManualStep {
 	return platform.ManualStep{
 		Outline:  "this machine: writes an unpacked copy of the backup",
 		Text:     "Unpack the backup, which etcdutl cannot do.",
-		Commands: platform.Script(r.writing(r.File, r.Unpack)...),
+		Commands: platform.Script(r.guardedWrite(r.File, r.Unpack)...),
 	}
 }
 
-// prepare returns the step that restores member i next to its old data, which remains usable if the restore
+// prepareStep returns the step that restores member i next to its old data, which remains usable if the restore
 // fails. If there is not enough disk space for both, the step only verifies the backup and leaves the restore
-// to [Restore.switchOver].
-func (r Restore) prepare(i int) platform.ManualStep {
+// to [Restore.switchOverSteps].
+func (r Restore) prepareStep(i int) platform.ManualStep {
 	m := r.Members[i]
 	outline := m.Name + ": restores the backup next to the old data"
 	if r.StoppedByHand {
@@ -143,7 +143,7 @@ func (r Restore) prepare(i int) platform.ManualStep {
 		"All members need the same file. The old data stays in place.",
 		m.Name, strings.Join(m.PeerURLs, " "), r.File)
 	if i == 0 {
-		text += " " + WhereEtcdutlIs
+		text += " " + EtcdutlHint
 	}
 
 	return platform.Manual(outline, text, func(site platform.Site) []string {
@@ -155,24 +155,24 @@ func (r Restore) prepare(i int) platform.ManualStep {
 		// Fail if the steps of two members are run on one machine, because it is then unclear which member
 		// the machine hosts.
 		if len(r.Members) > 1 {
-			isForOther := platform.Call("grep -sF", r.PlanID+":") + " " + r.prepared() + " | grep -qvx " + r.ticket(i)
-			commands = append(commands, display.If(isForOther, r.discard(), "fail 'This machine got the steps of two members. Run only its own.'")...)
+			isForOther := platform.Call("grep -sF", r.PlanID+":") + " " + r.ticketFile() + " | grep -qvx " + r.ticket(i)
+			commands = append(commands, display.If(isForOther, r.cleanupCommand(), "fail 'This machine got the steps of two members. Run only its own.'")...)
 		}
 
-		now := append(r.staging(identity(m)), "touch "+r.ready())
-		later := append(r.tryEtcdutl(), platform.Call("echo", littleRoom))
+		now := append(r.stagingCommands(quotedNameAndPeers(m)), "touch "+r.readyFile())
+		later := append(r.tryEtcdutl(), platform.Call("echo", lowSpaceMessage))
 		create := platform.Call("test -d", r.DataDir) + " || " + platform.Call("install -d -m 700", r.DataDir)
 		return slices.Concat(
 			commands,
-			[]string{r.measure(), r.discard(), create, r.requireRoom()},
+			[]string{r.measureBackup(), r.cleanupCommand(), create, r.requireRoom()},
 			display.IfElse(r.fitsBesideMember(), now, later),
-			[]string{"echo " + r.ticket(i) + " > " + r.prepared()},
+			[]string{"echo " + r.ticket(i) + " > " + r.ticketFile()},
 		)
 	})
 }
 
-// switchOver returns the steps that stop all members and restart them with the data from [Restore.prepare].
-func (r Restore) switchOver() []platform.ManualStep {
+// switchOverSteps returns the steps that stop all members and restart them with the data from [Restore.prepare].
+func (r Restore) switchOverSteps() []platform.ManualStep {
 	stop := "On the machine of every member above, stop etcd, move any old data away, and put the restored data in its place."
 	start := "On every machine with restored data, start etcd once all have done the steps before. "
 	programs := "etcd"
@@ -190,40 +190,40 @@ func (r Restore) switchOver() []platform.ManualStep {
 
 	return []platform.ManualStep{
 		platform.Manual("all members: stops "+programs+", moves the data aside, puts the restored data in place", stop,
-			func(site platform.Site) []string { return r.swap(site, pods) }),
-		r.retire(),
+			func(site platform.Site) []string { return r.swapDataCommands(site, pods) }),
+		r.retireStep(),
 		platform.Manual("all members: starts "+programs, start,
 			func(site platform.Site) []string { return append([]string{r.mark().Present()}, site.Start(pods...)...) }),
 		platform.ReadBack(r.Ctl),
 	}
 }
 
-// swap returns the commands that stop a member, move its old data aside and put the restored data in place.
-func (r Restore) swap(site platform.Site, pods []string) []string {
-	identify := []string{"case $(grep -s . " + r.prepared() + ") in"}
+// swapDataCommands returns the commands that stop a member, move its old data aside and put the restored data in place.
+func (r Restore) swapDataCommands(site platform.Site, pods []string) []string {
+	identify := []string{"case $(grep -s . " + r.ticketFile() + ") in"}
 	for i, m := range r.Members {
-		name, peers := identity(m)
+		name, peers := quotedNameAndPeers(m)
 		identify = append(identify, fmt.Sprintf("  %s) name=%s peers=%s ;;", r.ticket(i), name, peers))
 	}
 	identify = append(identify, "  *) fail 'No restored data is waiting on this machine.' ;;", "esac")
 
-	postponed := "[ ! -e " + r.ready() + " ]"
+	postponed := "[ ! -e " + r.readyFile() + " ]"
 	return slices.Concat(
 		identify,
 		display.IfElse(postponed,
-			append(r.requireIntact(site), "rm -rf "+r.stage(""), r.measure(), r.requireRoom()),
+			append(r.requireIntact(site), "rm -rf "+r.stagePath(""), r.measureBackup(), r.requireRoom()),
 			[]string{r.requireRoomFor("0")}),
 		r.guard(site),
 		site.Stop(pods...),
-		platform.MoveAside(r.DataDir, r.releaseSpare()),
-		display.If(postponed, r.staging(`"$name"`, `"$peers"`)...),
-		[]string{r.putInPlace(), r.discard(), r.mark().Set()},
+		platform.MoveAside(r.DataDir, r.removeSpareWAL()),
+		display.If(postponed, r.stagingCommands(`"$name"`, `"$peers"`)...),
+		[]string{r.putInPlace(), r.cleanupCommand(), r.mark().Set()},
 	)
 }
 
-// retire returns the step that stops old members that are not being restored. If they formed a majority of
+// retireStep returns the step that stops old members that are not being restored. If they formed a majority of
 // the old cluster, they would otherwise keep accepting writes.
-func (r Restore) retire() platform.ManualStep {
+func (r Restore) retireStep() platform.ManualStep {
 	const outline = "former members and learners, if any: stops etcd for good"
 	const text = "On any other machine of the old cluster, such as that of a learner, stop etcd. It must never start again with its old data."
 	return platform.Manual(outline, text, func(site platform.Site) []string {
@@ -234,11 +234,11 @@ func (r Restore) retire() platform.ManualStep {
 	})
 }
 
-// Replacing returns the commands that restore one member while its old data is still in place. The old data
+// ReplaceCommands returns the commands that restore one member while its old data is still in place. The old data
 // is moved aside only after the restore has succeeded.
-func (r Restore) Replacing(m backup.Member) []string {
-	return slices.Concat([]string{r.discard()}, r.staging(identity(m)),
-		platform.MoveAside(r.DataDir), []string{r.putInPlace(), r.discard()})
+func (r Restore) ReplaceCommands(m backup.Member) []string {
+	return slices.Concat([]string{r.cleanupCommand()}, r.stagingCommands(quotedNameAndPeers(m)),
+		platform.MoveAside(r.DataDir), []string{r.putInPlace(), r.cleanupCommand()})
 }
 
 // stageDir is the staging directory for a restore, under the member's data directory. It is needed because
@@ -246,39 +246,41 @@ func (r Restore) Replacing(m backup.Member) []string {
 // lost+found or the backup itself.
 const stageDir = "/member.restoring"
 
-// stage returns a path in stageDir, quoted for a shell.
-func (r Restore) stage(name string) string { return display.ShellQuote(r.DataDir + stageDir + name) }
+// stagePath returns a path in stageDir, quoted for a shell.
+func (r Restore) stagePath(name string) string {
+	return display.ShellQuote(r.DataDir + stageDir + name)
+}
 
-// ready returns the shell-quoted path of the marker file that is created once the member is fully restored.
-func (r Restore) ready() string { return r.stage("/ready." + r.PlanID) }
+// readyFile returns the shell-quoted path of the marker file that is created once the member is fully restored.
+func (r Restore) readyFile() string { return r.stagePath("/ready." + r.PlanID) }
 
 func (r Restore) mark() platform.Mark { return platform.MarkOf(r.DataDir, r.PlanID) }
 
-// prepared returns the shell-quoted path of the file that stores a machine's ticket (see [Restore.ticket]).
+// ticketFile returns the shell-quoted path of the file that stores a machine's ticket (see [Restore.ticket]).
 // The file is next to the data directory rather than inside it, because that directory's disk may be full.
-func (r Restore) prepared() string { return display.ShellQuote(r.DataDir + ".prepared") }
+func (r Restore) ticketFile() string { return display.ShellQuote(r.DataDir + ".prepared") }
 
 // ticket returns a shell-quoted token that identifies the plan and the member that a machine was prepared for.
 func (r Restore) ticket(i int) string { return display.ShellQuote(fmt.Sprintf("%s:%d", r.PlanID, i+1)) }
 
-func (r Restore) discard() string { return "rm -rf " + r.prepared() + " " + r.stage("") }
+func (r Restore) cleanupCommand() string { return "rm -rf " + r.ticketFile() + " " + r.stagePath("") }
 
-// staging returns the shell lines that restore a member into stageDir. name and peers must already be shell-quoted.
-func (r Restore) staging(name, peers string) []string {
-	return platform.Writing(r.stage(""),
+// stagingCommands returns the shell lines that restore a member into stageDir. name and peers must already be shell-quoted.
+func (r Restore) stagingCommands(name, peers string) []string {
+	return platform.Writing(r.stagePath(""),
 		platform.Call("etcdutl", "snapshot", "restore", r.File)+" --name "+name+" --initial-advertise-peer-urls "+peers+` \`,
 		platform.Call("  --initial-cluster", r.initialCluster())+` \`,
-		platform.Call("  --initial-cluster-token", r.Token)+" --data-dir "+r.stage("")+r.options(),
-		"chown -R --reference="+display.ShellQuote(r.DataDir)+" "+r.stage(""))
+		platform.Call("  --initial-cluster-token", r.Token)+" --data-dir "+r.stagePath("")+r.optionalFlags(),
+		"chown -R --reference="+display.ShellQuote(r.DataDir)+" "+r.stagePath(""))
 }
 
-// identity returns the name and the peer URLs of a member, quoted for a shell.
-func identity(m backup.Member) (name, peers string) {
+// quotedNameAndPeers returns the name and the peer URLs of a member, quoted for a shell.
+func quotedNameAndPeers(m backup.Member) (name, peers string) {
 	return display.ShellQuote(m.Name), display.ShellQuote(strings.Join(m.PeerURLs, ","))
 }
 
 func (r Restore) putInPlace() string {
-	return "mv " + r.stage("/member") + " " + display.ShellQuote(r.DataDir)
+	return "mv " + r.stagePath("/member") + " " + display.ShellQuote(r.DataDir)
 }
 
 // Commands returns the etcdutl command that creates each member's data directory, in the order of Members.
@@ -310,7 +312,7 @@ func (r Restore) checkMembers() error {
 // command returns the etcdutl command that restores one member to its data directory.
 func (r Restore) command(m backup.Member) string {
 	return platform.Call("etcdutl", "snapshot", "restore", r.File, "--name", m.Name, "--initial-cluster", r.initialCluster(),
-		"--initial-cluster-token", r.Token, "--initial-advertise-peer-urls", strings.Join(m.PeerURLs, ","), "--data-dir", r.DataDir) + r.options()
+		"--initial-cluster-token", r.Token, "--initial-advertise-peer-urls", strings.Join(m.PeerURLs, ","), "--data-dir", r.DataDir) + r.optionalFlags()
 }
 
 func (r Restore) initialCluster() string {
@@ -323,8 +325,8 @@ func (r Restore) initialCluster() string {
 	return strings.Join(initial, ",")
 }
 
-// options returns the optional etcdutl flags, each preceded by a space.
-func (r Restore) options() (flags string) {
+// optionalFlags returns the optional etcdutl flags, each preceded by a space.
+func (r Restore) optionalFlags() (flags string) {
 	if r.Copied {
 		flags += " --skip-hash-check"
 	}

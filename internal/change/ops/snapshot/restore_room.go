@@ -13,12 +13,14 @@ import (
 // briefly.
 const memberReserve = 3 * 64_000_000
 
-// littleRoom is the message printed when a restore is postponed for lack of disk space. It asks for 64 MB of
+// lowSpaceMessage is the message printed when a restore is postponed for lack of disk space. It asks for 64 MB of
 // free space, because etcd can start without room for its next WAL file but exits once it needs that file.
-const littleRoom = "There is little room, so the restore waits until etcd has stopped. Make sure that 64 MB are free afterwards."
+const lowSpaceMessage = "There is little room, so the restore waits until etcd has stopped. Make sure that 64 MB are free afterwards."
 
-// measure returns the shell line that sets $size to the size of the backup file, in bytes.
-func (r Restore) measure() string { return "size=$(" + platform.Call("stat -Lc %s", r.File) + ")" }
+// measureBackup returns the shell line that sets $size to the size of the backup file, in bytes.
+func (r Restore) measureBackup() string {
+	return "size=$(" + platform.Call("stat -Lc %s", r.File) + ")"
+}
 
 // requireRoom returns the shell line that aborts a step unless the restore will fit once the old data has
 // been moved aside. The line must run after [Restore.measure].
@@ -30,9 +32,9 @@ func (r Restore) requireRoomFor(bytes string) string {
 	return platform.Call("require_room_to_replace", r.DataDir) + " " + bytes
 }
 
-// releaseSpare returns the shell line that deletes the preallocated WAL file that etcd leaves behind if it is
+// removeSpareWAL returns the shell line that deletes the preallocated WAL file that etcd leaves behind if it is
 // killed. [Restore.requireRoom] assumes that this space becomes free.
-func (r Restore) releaseSpare() string {
+func (r Restore) removeSpareWAL() string {
 	return platform.Call("rm -f", r.DataDir+"/member/wal/") + "[01].tmp # An empty spare file, which etcd leaves only if it is killed."
 }
 
@@ -46,16 +48,18 @@ func (r Restore) fitsBesideMember() string {
 // postponed restore.
 func (r Restore) requireIntact(site platform.Site) []string {
 	if r.SHA256 == "" {
-		return []string{r.status()}
+		return []string{r.statusCommand()}
 	}
 	return r.requireBackup(site)
 }
 
-func (r Restore) status() string { return platform.Call("etcdutl", "snapshot", "status", r.File) }
+func (r Restore) statusCommand() string {
+	return platform.Call("etcdutl", "snapshot", "status", r.File)
+}
 
 // tryEtcdutl returns read-only shell lines that check whether this machine's etcdutl can perform the restore.
 func (r Restore) tryEtcdutl() []string {
-	lines := []string{r.status()}
+	lines := []string{r.statusCommand()}
 	if r.Bump {
 		help := platform.Call("etcdutl", "help", "snapshot", "restore")
 		lines = append(lines, display.Require(help+" 2>&1 | grep -q mark-compacted", "This version of etcdutl is too old."))
@@ -63,10 +67,10 @@ func (r Restore) tryEtcdutl() []string {
 	return lines
 }
 
-// writing wraps a command that writes the database to file in a free-space check and cleanup on failure. If a
+// guardedWrite wraps a command that writes the database to file in a free-space check and cleanup on failure. If a
 // running member uses the same disk, the check also reserves space for that member, but never more than the
 // restore will need anyway.
-func (r Restore) writing(file, command string) []string {
+func (r Restore) guardedWrite(file, command string) []string {
 	dir := path.Dir(file)
 	require := func(bytes int64) []string { return []string{platform.Call("require_room", dir, fmt.Sprint(bytes))} }
 

@@ -7,7 +7,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 )
 
-func TestCommands(t *testing.T) {
+func TestRestoreCommands(t *testing.T) {
 	r := Restore{
 		File: "/backup/a b.db", Token: "t1", DataDir: "/var/lib/etcd",
 		Members: []backup.Member{{Name: "m1", PeerURLs: []string{"https://a:2380", "https://[::1]:2380"}}, {Name: "it's; rm", PeerURLs: []string{"https://b:2380"}}},

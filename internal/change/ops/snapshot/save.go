@@ -31,8 +31,8 @@ type Options struct {
 	// MinFree is the number of bytes that must stay free on each disk. 0 means 5% of the disk, but at least
 	// 192 MiB and at most 1 GiB. A negative value disables the check.
 	MinFree int64
-	// Unproven skips the test restore.
-	Unproven bool
+	// SkipTestRestore skips the test restore.
+	SkipTestRestore bool
 	// Saved, if not nil, is called with the backup's path after a successful save. With [Upload], the file is
 	// temporary and is deleted afterwards.
 	Saved func(file string)
@@ -80,7 +80,7 @@ func Save(ctx context.Context, o Options, file string) (backup.Record, error) {
 			return r, err
 		}
 
-		if !o.Unproven {
+		if !o.SkipTestRestore {
 			err := testRestore(&r, part.Name(), o.Work, o.MinFree)
 			switch {
 			case disk.Full(err): // an untested backup is better than none
@@ -125,7 +125,7 @@ func (o Options) trySources(ctx context.Context, try func(source) (backup.Record
 	}
 	defer dialer.Close()
 
-	found, err := sources(ctx, dialer, o.Cluster.Endpoints)
+	found, err := findSources(ctx, dialer, o.Cluster.Endpoints)
 	if err != nil {
 		return backup.Record{}, err
 	}
@@ -190,7 +190,7 @@ func (s source) warnIfChanged(ctx context.Context, notice func(string)) {
 func (s source) save(ctx context.Context, cluster string, w io.Writer) (backup.Record, error) {
 	r := backup.Record{
 		Cluster: cluster, ClusterID: s.status.ClusterID.String(), Endpoint: s.conn.URL, Version: s.status.Version,
-		Doubt: s.doubt, TakenAt: now(), By: whoAmI(), Members: s.members(ctx), Revision: max(s.revision, s.status.Revision.Or(s.revision)),
+		Doubt: s.doubt, TakenAt: now(), By: userAtHost(), Members: s.members(ctx), Revision: max(s.revision, s.status.Revision.Or(s.revision)),
 	}
 	d := newDigest()
 	err := s.download(ctx, io.MultiWriter(w, d))
@@ -202,9 +202,9 @@ func (s source) save(ctx context.Context, cluster string, w io.Writer) (backup.R
 	return r, err
 }
 
-// whoAmI returns "user@host" for this process. On Kubernetes, the host name is the pod name, which identifies
+// userAtHost returns "user@host" for this process. On Kubernetes, the host name is the pod name, which identifies
 // the job.
-func whoAmI() string {
+func userAtHost() string {
 	name := strconv.Itoa(os.Getuid())
 	if u, err := user.Current(); err == nil && u.Username != "" {
 		name = u.Username

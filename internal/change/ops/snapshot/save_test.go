@@ -50,9 +50,9 @@ const written, valueSize = 200, 10_000
 
 func value(i int) string { return fmt.Sprint(i, strings.Repeat("x", valueSize)) }
 
-// TestBackups takes, damages and checks backups of one real cluster, and finally
+// TestSaveCheckAndRestoreOnRealCluster takes, damages and checks backups of one real cluster, and finally
 // restores it.
-func TestBackups(t *testing.T) {
+func TestSaveCheckAndRestoreOnRealCluster(t *testing.T) {
 	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{})
 	client := c.Client(t)

@@ -18,9 +18,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 )
 
-// stallLimit is how long a download may receive no data before it is aborted. etcd starts sending
+// stallTimeout is how long a download may receive no data before it is aborted. etcd starts sending
 // immediately, from a copy-on-write view of its database.
-const stallLimit = 30 * time.Second
+const stallTimeout = 30 * time.Second
 
 // source is a member from which a backup can be taken.
 type source struct {
@@ -35,9 +35,9 @@ type source struct {
 	suspicion suspicion
 }
 
-// sources queries all endpoints concurrently and returns the members that answer,
+// findSources queries all endpoints concurrently and returns the members that answer,
 // best first; see compareSources.
-func sources(ctx context.Context, dialer *etcd.Dialer, endpoints []string) ([]source, error) {
+func findSources(ctx context.Context, dialer *etcd.Dialer, endpoints []string) ([]source, error) {
 	found := make([]source, len(endpoints))
 	errs := make([]error, len(endpoints))
 	var all sync.WaitGroup
@@ -51,7 +51,7 @@ func sources(ctx context.Context, dialer *etcd.Dialer, endpoints []string) ([]so
 		return nil, NoSourceError{errors.Join(errs...)}
 	}
 
-	assess(ctx, found)
+	assessSources(ctx, found)
 	slices.SortStableFunc(found, compareSources)
 	return found, nil
 }
@@ -96,12 +96,12 @@ func compareSources(a, b source) int {
 	return cmp.Or(
 		cmp.Compare(a.suspicion, b.suspicion),
 		falseFirst(!a.confirmed, !b.confirmed),
-		falseFirst(a.leads(), b.leads()),
+		falseFirst(a.isLeader(), b.isLeader()),
 		cmp.Compare(b.status.Applied.Or(0), a.status.Applied.Or(0)), // An unknown index comes last.
 	)
 }
 
-func (s source) leads() bool { return s.status.Leader == s.status.MemberID }
+func (s source) isLeader() bool { return s.status.Leader == s.status.MemberID }
 
 // members returns the voting members of the cluster, according to this member.
 func (s source) members(ctx context.Context) []backup.Member {
@@ -128,7 +128,7 @@ func Voters(list []cluster.ListedMember) []backup.Member {
 func (s source) download(ctx context.Context, w io.Writer) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	stalled := time.AfterFunc(stallLimit, func() { cancel(fmt.Errorf("the member has sent no data for %s", stallLimit)) })
+	stalled := time.AfterFunc(stallTimeout, func() { cancel(fmt.Errorf("the member has sent no data for %s", stallTimeout)) })
 	defer stalled.Stop()
 
 	err := s.conn.Call(ctx, func(ctx context.Context) error {
@@ -146,7 +146,7 @@ func (s source) download(ctx context.Context, w io.Writer) error {
 				return err
 			}
 
-			stalled.Reset(stallLimit)
+			stalled.Reset(stallTimeout)
 			if _, err := w.Write(part.GetBlob()); err != nil {
 				return writeError{err}
 			}

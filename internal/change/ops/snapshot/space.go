@@ -10,8 +10,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 )
 
-// walFile is the size of a new WAL file, in bytes. A test restore creates one in addition to the database.
-const walFile = 64 << 20
+// walFileSize is the size of a new WAL file, in bytes. A test restore creates one in addition to the database.
+const walFileSize = 64 << 20
 
 // checkFreeSpace returns an error if writing n more bytes to dir would leave less than minFree bytes free;
 // see [Options]. etcd's data may be on the same disk, and a member crashes if it runs out of space.

@@ -26,7 +26,7 @@ func testRestore(r *backup.Record, file, work string, minFree int64) (err error)
 	if err != nil {
 		return err
 	}
-	if err := checkFreeSpace(work, info.Size()+walFile, minFree); err != nil {
+	if err := checkFreeSpace(work, info.Size()+walFileSize, minFree); err != nil {
 		return err
 	}
 
