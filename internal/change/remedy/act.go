@@ -25,7 +25,7 @@ type run struct {
 	job      string // the job ID, once started; guarded by Controller.mu
 
 	// The job's goroutine owns the fields below.
-	wanted        bool               // the decision was confirmed under the cluster's lock
+	confirmed     bool               // the decision was confirmed under the cluster's lock
 	before, after map[string]float64 // the figures before and after the remedy; see measure
 }
 
@@ -37,8 +37,8 @@ var (
 	errBusy = errors.New("a remedy is already running on this cluster")
 )
 
-// unwantedError means that a remedy is currently unnecessary or not allowed. Nothing was changed.
-type unwantedError struct{ error }
+// declinedError means that a remedy is currently unnecessary or not allowed. Nothing was changed.
+type declinedError struct{ error }
 
 // retryPause is the delay after an attempt that could not start. Without it, a persistent error would make
 // the Controller take the cluster's lock in every round.
@@ -57,7 +57,7 @@ func (ctrl *Controller) Approve(ctx context.Context, name, policy, by string) (o
 		return ops.Job{}, ErrOnlyPlans
 	}
 
-	logins := ctrl.logins()
+	logins := ctrl.operableClusters()
 	i = slices.IndexFunc(logins, func(c config.Cluster) bool { return c.Name == name })
 	ctrl.mu.Lock()
 	c := ctrl.clusters[name]
@@ -66,7 +66,7 @@ func (ctrl *Controller) Approve(ctx context.Context, name, policy, by string) (o
 		return ops.Job{}, ops.ErrNoOperations
 	}
 
-	if _, err := ctrl.confirm(ctx, &p, ctrl.read(ctx, logins[i], c)); err != nil {
+	if _, err := ctrl.confirm(ctx, &p, ctrl.readRecord(ctx, logins[i], c)); err != nil {
 		return ops.Job{}, fmt.Errorf("the remedy cannot run now: %w", err)
 	}
 
@@ -92,21 +92,21 @@ func (ctrl *Controller) start(ctx context.Context, login config.Cluster, r *run)
 		Operation: r.proposal.operation, Policy: r.proposal.Policy.Name, By: r.by,
 		Wanted: func(ctx context.Context, past []ops.Attempt) error {
 			view, err := ctrl.confirm(ctx, &r.proposal, Record{Record: ops.Record{Attempts: past}, Read: true})
-			r.wanted, r.before = err == nil, measure(&view)
+			r.confirmed, r.before = err == nil, measure(&view)
 			return err
 		},
 		Helped: func(ctx context.Context) (err error) {
-			r.after, err = ctrl.helped(ctx, &r.proposal)
+			r.after, err = ctrl.verifyRemedy(ctx, &r.proposal)
 			return err
 		},
 	}
 
 	job, err := ctrl.Jobs.Plan(ctx, login, r.by, o)
 	if err == nil {
-		job, err = ctrl.Jobs.StartThen(login, job.ID, r.by, func(err error) { ctrl.ended(ctx, login, r, err) })
+		job, err = ctrl.Jobs.StartThen(login, job.ID, r.by, func(err error) { ctrl.finish(ctx, login, r, err) })
 	}
 	if err != nil {
-		ctrl.ended(ctx, login, r, err)
+		ctrl.finish(ctx, login, r, err)
 		return job, err
 	}
 
@@ -128,26 +128,26 @@ func (ctrl *Controller) confirm(ctx context.Context, p *Proposal, record Record)
 	ctrl.mu.Lock()
 	s := ctrl.settings
 	ctrl.mu.Unlock()
-	policy, ok := s.acting(p.Cluster, view.Labels, p.Policy.Name)
+	policy, ok := s.actingPolicy(p.Cluster, view.Labels, p.Policy.Name)
 	if !ok || policy.Action != p.Policy.Action {
-		return view, unwantedError{errors.New("the policy was disabled or changed")}
+		return view, declinedError{errors.New("the policy was disabled or changed")}
 	}
 
 	again, proposed := Decide(Case{View: view, Policy: policy, Since: p.Since, Now: time.Now(), Record: record, Settings: s})
 	_, holds := evaluate(&view, policy)
 	switch {
 	case !holds.OK:
-		return view, unwantedError{errors.New("the policy's conditions cannot be evaluated at the moment")}
+		return view, declinedError{errors.New("the policy's conditions cannot be evaluated at the moment")}
 	case !proposed:
-		return view, unwantedError{errors.New("the problem has already been resolved")}
+		return view, declinedError{errors.New("the problem has already been resolved")}
 	case len(again.Held) > 0:
-		return view, unwantedError{errors.New(strings.Join(again.Held, "; "))}
+		return view, declinedError{errors.New(strings.Join(again.Held, "; "))}
 	}
 	return view, nil
 }
 
-// acting returns the named policy and reports whether it is allowed to change the cluster.
-func (s *Settings) acting(cluster string, labels map[string]string, name string) (config.Policy, bool) {
+// actingPolicy returns the named policy and reports whether it is allowed to change the cluster.
+func (s *Settings) actingPolicy(cluster string, labels map[string]string, name string) (config.Policy, bool) {
 	for _, p := range s.For(cluster, labels) {
 		if p.Name == name {
 			return p, p.Acts()
@@ -156,18 +156,18 @@ func (s *Settings) acting(cluster string, labels map[string]string, name string)
 	return config.Policy{}, false
 }
 
-// helped measures the cluster after a remedy. It returns the figures, and an error unless the problem is
+// verifyRemedy measures the cluster after a remedy. It returns the figures, and an error unless the problem is
 // known to be gone.
-func (ctrl *Controller) helped(ctx context.Context, p *Proposal) (map[string]float64, error) {
+func (ctrl *Controller) verifyRemedy(ctx context.Context, p *Proposal) (map[string]float64, error) {
 	view, err := fleet.AwaitView(context.WithoutCancel(ctx), ctrl.View, p.Cluster)
 	if err != nil {
 		return nil, err
 	}
-	return measure(&view), resolved(&view, p.Policy)
+	return measure(&view), checkResolved(&view, p.Policy)
 }
 
-// resolved returns an error unless the problem that the policy addresses is known to be gone.
-func resolved(view *fleet.View, p config.Policy) error {
+// checkResolved returns an error unless the problem that the policy addresses is known to be gone.
+func checkResolved(view *fleet.View, p config.Policy) error {
 	after, holds := evaluate(view, p)
 	switch {
 	case cluster.IsTrue(holds) || cluster.IsFalse(view.Verdict.HasQuorum):
@@ -180,18 +180,18 @@ func resolved(view *fleet.View, p config.Policy) error {
 	return nil
 }
 
-// ended records and publishes the outcome of a remedy, and allows the next remedy to start.
-func (ctrl *Controller) ended(ctx context.Context, login config.Cluster, r *run, err error) {
-	if r.wanted && r.after == nil {
+// finish records and publishes the outcome of a remedy, and allows the next remedy to start.
+func (ctrl *Controller) finish(ctx context.Context, login config.Cluster, r *run, err error) {
+	if r.confirmed && r.after == nil {
 		if view, err := fleet.AwaitView(ctx, ctrl.View, login.Name); err == nil { // Otherwise, the figures stay unknown.
 			r.after = measure(&view)
 		}
 	}
-	ctrl.read(ctx, login, r.state) // The next decision must take this remedy into account.
+	ctrl.readRecord(ctx, login, r.state) // The next decision must take this remedy into account.
 
 	now := time.Now()
 	ctrl.mu.Lock()
-	report := r.conclude(err, now, ctrl.settings.Interval)
+	report := r.recordResult(err, now, ctrl.settings.Interval)
 	ctrl.mu.Unlock()
 	background.Wake(ctrl.changed)
 
@@ -204,9 +204,9 @@ func (ctrl *Controller) ended(ctx context.Context, login config.Cluster, r *run,
 	ctrl.Events.Add(event)
 }
 
-// conclude updates the tracker and the counters when a remedy ends, and reports whether there is an outcome
+// recordResult updates the tracker and the counters when a remedy ends, and reports whether there is an outcome
 // to publish. The caller must hold Controller.mu.
-func (r *run) conclude(err error, now time.Time, interval time.Duration) (report bool) {
+func (r *run) recordResult(err error, now time.Time, interval time.Duration) (report bool) {
 	c, policy := r.state, r.proposal.Policy.Name
 	c.running = nil
 	if err == nil {
@@ -217,12 +217,12 @@ func (r *run) conclude(err error, now time.Time, interval time.Duration) (report
 	failure := ops.FailureMessage(err)
 	_, locked := errors.AsType[ops.Locked](err)
 	_, refused := errors.AsType[ops.Refused](err)
-	_, unwanted := errors.AsType[unwantedError](err)
+	_, unwanted := errors.AsType[declinedError](err)
 	stopping := errors.Is(err, context.Canceled) || errors.Is(err, ops.ErrStopping)
 
 	switch {
-	case r.wanted: // The cooldown applies, unless the attempt could not be recorded.
-		if !c.record.has(policy, r.claimed) {
+	case r.confirmed: // The cooldown applies, unless the attempt could not be recorded.
+		if !c.record.hasAttemptSince(policy, r.claimed) {
 			c.tracker.Postpone(policy, failure, now.Add(retryPause))
 		}
 	case locked || unwanted || stopping:
@@ -238,17 +238,17 @@ func (r *run) conclude(err error, now time.Time, interval time.Duration) (report
 	}
 
 	c.tracker.Fail(ops.Attempt{Policy: policy, Begun: r.claimed, Ended: now, Failure: failure, By: r.by})
-	if !r.wanted && r.proposal.Failure == failure {
+	if !r.confirmed && r.proposal.Failure == failure {
 		return false // The same failure was already reported, and nothing was changed.
 	}
 	c.counts[Result{policy, Failed}]++
 	return true
 }
 
-// stopForbidden cancels the running remedies whose policies are not allowed to act any more. Each remedy
+// cancelDisallowed cancels the running remedies whose policies are not allowed to act any more. Each remedy
 // finishes its current step first.
-func (ctrl *Controller) stopForbidden(s Settings) {
-	logins := ctrl.logins()
+func (ctrl *Controller) cancelDisallowed(s Settings) {
+	logins := ctrl.operableClusters()
 	ctrl.mu.Lock()
 	defer ctrl.mu.Unlock()
 
@@ -257,7 +257,7 @@ func (ctrl *Controller) stopForbidden(s Settings) {
 			continue
 		}
 		allows := func(login config.Cluster) bool {
-			_, acts := s.acting(name, login.Labels, c.running.proposal.Policy.Name)
+			_, acts := s.actingPolicy(name, login.Labels, c.running.proposal.Policy.Name)
 			return login.Name == name && acts
 		}
 		if !slices.ContainsFunc(logins, allows) {

@@ -138,9 +138,9 @@ func fullOfHistory(t *testing.T, client *clientv3.Client) {
 	}
 }
 
-// TestAct checks, on every etcd release and under load, that a policy repairs a NOSPACE alarm unattended, and
+// TestActRepairsNoSpaceOnceWithTwoExporters checks, on every etcd release and under load, that a policy repairs a NOSPACE alarm unattended, and
 // that two exporters run the remedy only once between them.
-func TestAct(t *testing.T) {
+func TestActRepairsNoSpaceOnceWithTwoExporters(t *testing.T) {
 	suite.Integration(t)
 	for _, release := range releases {
 		t.Run("etcd "+release, func(t *testing.T) {
@@ -196,9 +196,9 @@ func attemptsIn(t *testing.T, client *clientv3.Client) []ops.Attempt {
 	return list
 }
 
-// TestActOnDisks: on clusters of every release, under load, a fragmented database is defragmented,
+// TestActDefragmentsAndMovesSlowLeader: on clusters of every release, under load, a fragmented database is defragmented,
 // and the leadership moves off a slow disk.
-func TestActOnDisks(t *testing.T) {
+func TestActDefragmentsAndMovesSlowLeader(t *testing.T) {
 	suite.Integration(t)
 	for _, release := range releases {
 		t.Run("etcd "+release, func(t *testing.T) {
@@ -248,8 +248,8 @@ func clusterOf(t *testing.T, release string, quota int64) *etcdtest.Cluster {
 	return etcdtest.New(t, o)
 }
 
-// TestSwitch checks that switching to a dry run also stops a running remedy after its current step.
-func TestSwitch(t *testing.T) {
+// TestDryRunStopsRunningRemedy checks that switching to a dry run also stops a running remedy after its current step.
+func TestDryRunStopsRunningRemedy(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	c := etcdtest.New(t, etcdtest.Options{QuotaBytes: 64 << 20, LogLevel: "error"})
@@ -275,8 +275,8 @@ func TestSwitch(t *testing.T) {
 	}
 }
 
-// TestApproval: a policy that needs an approval does nothing without one.
-func TestApproval(t *testing.T) {
+// TestApproveModeActsOnlyAfterApproval: a policy that needs an approval does nothing without one.
+func TestApproveModeActsOnlyAfterApproval(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	c := etcdtest.New(t, etcdtest.Options{QuotaBytes: 64 << 20, LogLevel: "error"})
@@ -326,9 +326,9 @@ func TestApproval(t *testing.T) {
 	}
 }
 
-// TestGiveUp checks that nothing is changed while a remedy is blocked by a stale lock, by three failures in a
+// TestBlockedRemedyChangesNothing checks that nothing is changed while a remedy is blocked by a stale lock, by three failures in a
 // row or by a clock that was set back.
-func TestGiveUp(t *testing.T) {
+func TestBlockedRemedyChangesNothing(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	c := etcdtest.New(t, etcdtest.Options{QuotaBytes: 128 << 20, LogLevel: "error"})

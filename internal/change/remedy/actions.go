@@ -14,9 +14,9 @@ const noMember = cluster.ID(0)
 // allMembers means that a problem affects the whole cluster.
 const allMembers = ^cluster.ID(0)
 
-// problems maps each of config.Triggers to the function that detects its problem. The function returns the
+// detectors maps each of config.Triggers to the function that detects its problem. The function returns the
 // member to act on, noMember or allMembers.
-var problems = map[string]func(*fleet.View, *ops.Facts) cluster.ID{
+var detectors = map[string]func(*fleet.View, *ops.Facts) cluster.ID{
 	"nospace":       func(_ *fleet.View, f *ops.Facts) cluster.ID { return allMembersIf(f.NoSpace()) },
 	"fragmentation": unlessNoSpace,
 	"database":      unlessNoSpace,

@@ -39,7 +39,7 @@ func evaluate(view *fleet.View, p config.Policy) ([]Figure, cluster.Opt[bool]) {
 // triggered reports whether the cluster has the problem that a trigger detects, ignoring the policy's figures.
 func triggered(view *fleet.View, trigger string) cluster.Opt[bool] {
 	f := ops.Facts{Verdict: view.Verdict, Now: view.Verdict.Start} // No trigger needs other facts.
-	found := problems[trigger](view, &f) != noMember
+	found := detectors[trigger](view, &f) != noMember
 
 	// One responding member is enough to see all alarms. The slow_leader and learner triggers compare
 	// members, so they need the status of every member.

@@ -107,7 +107,7 @@ func (ctrl *Controller) Run(ctx context.Context) {
 		if s.Enabled {
 			views = ctrl.Views()
 		}
-		ctrl.stopForbidden(s)
+		ctrl.cancelDisallowed(s)
 		ctrl.decide(views, s, time.Now())
 		ctrl.advance(ctx, s, time.Now())
 
@@ -145,7 +145,7 @@ func (ctrl *Controller) nextDecision(latest time.Time) time.Time {
 func (ctrl *Controller) decide(views []fleet.View, s Settings, now time.Time) {
 	var events []store.Event
 	hasLogin := map[string]bool{}
-	for _, login := range ctrl.logins() {
+	for _, login := range ctrl.operableClusters() {
 		hasLogin[login.Name] = true
 	}
 
@@ -185,7 +185,7 @@ func (ctrl *Controller) decide(views []fleet.View, s Settings, now time.Time) {
 
 // advance starts the remedies that are due and refreshes outdated records.
 func (ctrl *Controller) advance(ctx context.Context, s Settings, now time.Time) {
-	logins := ctrl.logins()
+	logins := ctrl.operableClusters()
 	ctrl.mu.Lock()
 	defer ctrl.mu.Unlock()
 
@@ -199,43 +199,43 @@ func (ctrl *Controller) advance(ctx context.Context, s Settings, now time.Time) 
 			r := c.claim(&p, "policy "+p.Policy.Name)
 			ctrl.work.Go(func() { _, _ = ctrl.start(ctx, login, r) }) // start reports its own errors.
 		}
-		if !c.reading && now.Sub(c.readAt) >= c.recordAge(s.Interval) {
+		if !c.reading && now.Sub(c.readAt) >= c.recordMaxAge(s.Interval) {
 			c.reading = true
 			ctrl.work.Go(func() { ctrl.readInBackground(ctx, login, c) })
 		}
 	}
 }
 
-// logins returns the clusters that have operations credentials.
-func (ctrl *Controller) logins() []config.Cluster {
+// operableClusters returns the clusters that have operations credentials.
+func (ctrl *Controller) operableClusters() []config.Cluster {
 	if ctrl.Clusters == nil {
 		return nil
 	}
 	return slices.DeleteFunc(slices.Clone(ctrl.Clusters()), func(c config.Cluster) bool { return !c.Operations.Enabled })
 }
 
-// idleRecordAge is how often a cluster's record is read while no decision depends on it. Each read costs a
+// idleRecordMaxAge is how often a cluster's record is read while no decision depends on it. Each read costs a
 // login and two Raft entries.
-const idleRecordAge = time.Minute
+const idleRecordMaxAge = time.Minute
 
-// recordAge returns the age at which the cached record must be read again.
-func (c *clusterState) recordAge(interval time.Duration) time.Duration {
-	if c.tracker.active() || len(c.record.Holders) > 0 {
+// recordMaxAge returns the age at which the cached record must be read again.
+func (c *clusterState) recordMaxAge(interval time.Duration) time.Duration {
+	if c.tracker.hasActiveProblem() || len(c.record.Holders) > 0 {
 		return interval / 2 // Half, so that every round reads it despite timing jitter.
 	}
-	return idleRecordAge
+	return idleRecordMaxAge
 }
 
 func (ctrl *Controller) readInBackground(ctx context.Context, login config.Cluster, c *clusterState) {
-	ctrl.read(ctx, login, c)
+	ctrl.readRecord(ctx, login, c)
 	ctrl.mu.Lock()
 	defer ctrl.mu.Unlock()
 	c.reading = false
 }
 
-// read fetches a cluster's record and returns it. It also updates the cached record, unless ctx was cancelled
+// readRecord fetches a cluster's record and returns it. It also updates the cached record, unless ctx was cancelled
 // or a read that started later has already done so.
-func (ctrl *Controller) read(ctx context.Context, login config.Cluster, c *clusterState) Record {
+func (ctrl *Controller) readRecord(ctx context.Context, login config.Cluster, c *clusterState) Record {
 	began := time.Now()
 	found, err := ctrl.Jobs.Record(ctx, login)
 

@@ -15,10 +15,10 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 )
 
-// TestTracker: a problem must last as long as its policy says. One round without figures changes
+// TestTrackerWaitsUntilProblemHasLasted: a problem must last as long as its policy says. One round without figures changes
 // nothing. One that measures no problem begins anew, as do a longer gap and a clock that was set
 // back.
-func TestTracker(t *testing.T) {
+func TestTrackerWaitsUntilProblemHasLasted(t *testing.T) {
 	only := config.Remediation{Enabled: true, Policies: []config.Policy{bundled(t, "fragmentation")}}
 	well, ill, silent := healthy(3), healthy(3, fragmented), healthy(3, down(3))
 	during := func(from, to time.Duration) func(time.Duration) bool {
@@ -61,8 +61,8 @@ func TestTracker(t *testing.T) {
 	}
 }
 
-// TestEvents checks that a proposal is reported once, and once more when it becomes unblocked.
-func TestEvents(t *testing.T) {
+// TestProposalEventRepeatsOnlyWhenUnblocked checks that a proposal is reported once, and once more when it becomes unblocked.
+func TestProposalEventRepeatsOnlyWhenUnblocked(t *testing.T) {
 	events := store.NewEvents(0, noon, nil)
 	view := healthy(3, fragmented, down(3))
 	w := New(Options{Logger: slog.New(slog.DiscardHandler), Views: func() []fleet.View { return []fleet.View{view} }, Events: events})
@@ -87,8 +87,8 @@ func TestEvents(t *testing.T) {
 	}
 }
 
-// TestSummary: every proposal has a reason, also those without a figure.
-func TestSummary(t *testing.T) {
+// TestSummaryGivesReasonWithoutFigures: every proposal has a reason, also those without a figure.
+func TestSummaryGivesReasonWithoutFigures(t *testing.T) {
 	for trigger, want := range map[string]string{
 		"nospace": "Policy nospace would repair nospace, because the NOSPACE alarm is active",
 		"learner": "Policy learner would promote member, because a learner has caught up",
@@ -99,8 +99,8 @@ func TestSummary(t *testing.T) {
 	}
 }
 
-// TestOff: as long as remediation is off, the clusters are not even looked at.
-func TestOff(t *testing.T) {
+// TestDisabledControllerReadsNoViews: as long as remediation is off, the clusters are not even looked at.
+func TestDisabledControllerReadsNoViews(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		looked := 0
 		w := New(Options{Logger: slog.New(slog.DiscardHandler), Views: func() []fleet.View {
@@ -124,7 +124,7 @@ func TestOff(t *testing.T) {
 
 // If a reload removes the operations credentials, the proposal gives that as a blocker instead of appearing
 // ready to run.
-func TestLoginRemoved(t *testing.T) {
+func TestRemovedCredentialsBlockProposal(t *testing.T) {
 	s, views := acting(t), []fleet.View{healthy(3, fragmented)}
 	login := config.Cluster{Name: "east", Operations: config.Operations{Enabled: true}}
 	w := New(Options{Logger: slog.New(slog.DiscardHandler), Clusters: func() []config.Cluster { return []config.Cluster{login} }})
@@ -141,7 +141,7 @@ func TestLoginRemoved(t *testing.T) {
 
 // A postponed remedy is decided again at its own time. In the next round, it would meet the other
 // process at the lock again.
-func TestDecidesWhenObstacleEnds(t *testing.T) {
+func TestControllerDecidesWhenBlockerExpires(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(noon))
 		var looked []time.Duration
@@ -174,7 +174,7 @@ func TestDecidesWhenObstacleEnds(t *testing.T) {
 }
 
 // A problem that cannot be measured under the lock is not reported to be over.
-func TestUnmeasuredIsNotOver(t *testing.T) {
+func TestConfirmReportsUnknownConditions(t *testing.T) {
 	w := New(Options{View: func(context.Context, string) (fleet.View, error) { return healthy(3, down(3)), nil }})
 	w.Follow(acting(t))
 

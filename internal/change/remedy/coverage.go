@@ -40,7 +40,7 @@ type coverageTracker struct {
 func (r *Replay) Coverage() []Coverage {
 	var list []Coverage
 	for _, policy := range r.For(r.Now.Verdict.Cluster, r.Now.Labels) {
-		c := *r.coveredOf(policy)
+		c := *r.coverageFor(policy)
 		c.Untested = slices.Clone(c.Untested)
 		c.endStretch()
 		list = append(list, c.Coverage)
@@ -48,7 +48,7 @@ func (r *Replay) Coverage() []Coverage {
 	return list
 }
 
-func (r *Replay) coveredOf(policy config.Policy) *coverageTracker {
+func (r *Replay) coverageFor(policy config.Policy) *coverageTracker {
 	if r.covered == nil {
 		r.covered = map[string]*coverageTracker{}
 	}
@@ -58,23 +58,23 @@ func (r *Replay) coveredOf(policy config.Policy) *coverageTracker {
 	return r.covered[policy.Trigger]
 }
 
-// cover adds one history point to the coverage of each policy. length is the time that the point represents.
-func (r *Replay) cover(view *fleet.View, report *Report, length time.Duration) {
+// updateCoverage adds one history point to the coverage of each policy. length is the time that the point represents.
+func (r *Replay) updateCoverage(view *fleet.View, report *Report, length time.Duration) {
 	at := view.Verdict.Start
 	for _, policy := range report.Policies {
-		c := r.coveredOf(policy)
+		c := r.coverageFor(policy)
 		proposal := slices.IndexFunc(report.Proposals, func(p Proposal) bool { return p.Policy.Trigger == policy.Trigger })
 		if proposal >= 0 && report.Proposals[proposal].New {
 			c.Proposals++
 		}
 
 		_, holds := evaluate(view, policy)
-		if why := r.untestable(view, policy, holds); why != "" {
+		if why := r.whyUntestable(view, policy, holds); why != "" {
 			c.skip(why, length)
 			continue
 		}
 
-		if at.Sub(c.last) > r.gap() {
+		if at.Sub(c.last) > r.maxPointGap() {
 			c.endStretch()
 			c.first = at
 		}
@@ -108,8 +108,8 @@ func (c *coverageTracker) skip(why string, length time.Duration) {
 	c.Untested = append(c.Untested, Untested{why, length})
 }
 
-// untestable returns why a policy's conditions cannot be evaluated at a history point, or "" if they can.
-func (r *Replay) untestable(view *fleet.View, p config.Policy, holds cluster.Opt[bool]) string {
+// whyUntestable returns why a policy's conditions cannot be evaluated at a history point, or "" if they can.
+func (r *Replay) whyUntestable(view *fleet.View, p config.Policy, holds cluster.Opt[bool]) string {
 	switch {
 	case r.Step > p.When.For:
 		return fmt.Sprintf("the history has one point every %s, which is too coarse for conditions that must hold for %s",
@@ -122,7 +122,7 @@ func (r *Replay) untestable(view *fleet.View, p config.Policy, holds cluster.Opt
 
 	// A View cannot mark alarms, learners or disks as unknown, so missing history would look like the absence
 	// of a problem.
-	if why := r.unrecorded(view, p.Trigger); why != "" {
+	if why := r.whyTriggerUnknown(view, p.Trigger); why != "" {
 		return why
 	}
 	if holds.OK {
@@ -131,22 +131,22 @@ func (r *Replay) untestable(view *fleet.View, p config.Policy, holds cluster.Opt
 
 	figures, _ := evaluate(view, p)
 	for _, f := range figures {
-		if why := r.unmeasured(view, f.Comparison); why != "" {
+		if why := r.whyFigureUnknown(view, f.Comparison); why != "" {
 			return why
 		}
 	}
 	return "a member was not responding at the time, or its metrics are missing from the history"
 }
 
-// unrecorded explains which data the history lacks to detect a trigger's problem, or returns "" if nothing is
+// whyTriggerUnknown explains which data the history lacks to detect a trigger's problem, or returns "" if nothing is
 // missing.
-func (r *Replay) unrecorded(view *fleet.View, trigger string) string {
+func (r *Replay) whyTriggerUnknown(view *fleet.View, trigger string) string {
 	const noEvents = "the history has no events for that period, so "
 
 	switch {
-	case trigger == "nospace" && r.next == 0:
+	case trigger == "nospace" && r.nextEvent == 0:
 		return noEvents + "alarms are unknown"
-	case trigger == "learner" && r.next == 0:
+	case trigger == "learner" && r.nextEvent == 0:
 		return noEvents + "it is unknown which members were learners"
 	case trigger == "learner" && len(r.Now.Verdict.Members) == 0:
 		return "the cluster is not responding now, so it is unknown which members are learners"
@@ -154,7 +154,7 @@ func (r *Replay) unrecorded(view *fleet.View, trigger string) string {
 		return ""
 	}
 
-	if why := r.withoutFsync(view); why != "" {
+	if why := r.whyFsyncUnknown(view); why != "" {
 		return why
 	}
 	if len(view.Disks) == 1 && len(view.Verdict.Members) > 1 {
@@ -163,8 +163,8 @@ func (r *Replay) unrecorded(view *fleet.View, trigger string) string {
 	return ""
 }
 
-// withoutFsync returns why the leader's WAL fsync duration is unknown, or "" if it is known.
-func (r *Replay) withoutFsync(view *fleet.View) string {
+// whyFsyncUnknown returns why the leader's WAL fsync duration is unknown, or "" if it is known.
+func (r *Replay) whyFsyncUnknown(view *fleet.View) string {
 	leader := view.Verdict.Leader.Leader
 	switch {
 	case len(view.Disks) == 0:
@@ -177,11 +177,11 @@ func (r *Replay) withoutFsync(view *fleet.View) string {
 	return ""
 }
 
-// unmeasured returns why the figure in a comparison is unknown even though the members responded, or "" if it
+// whyFigureUnknown returns why the figure in a comparison is unknown even though the members responded, or "" if it
 // finds no reason.
-func (r *Replay) unmeasured(view *fleet.View, c config.Comparison) string {
+func (r *Replay) whyFigureUnknown(view *fleet.View, c config.Comparison) string {
 	if !c.OfQuota() {
-		return r.withoutFsync(view)
+		return r.whyFsyncUnknown(view)
 	}
 
 	for i := range view.Verdict.Members {

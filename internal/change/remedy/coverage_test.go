@@ -25,8 +25,8 @@ func quietPoint(at time.Time) store.Point {
 	return p
 }
 
-// TestCoverage removes one kind of data at a time from two hours of complete history.
-func TestCoverage(t *testing.T) {
+// TestCoverageExplainsUntestedHistory removes one kind of data at a time from two hours of complete history.
+func TestCoverageExplainsUntestedHistory(t *testing.T) {
 	without := func(f store.Metric, from int) func(int, *store.Point) bool {
 		return func(_ int, p *store.Point) bool {
 			for i := from; i < len(p.Members); i++ {
@@ -98,8 +98,8 @@ func TestCoverage(t *testing.T) {
 	}
 }
 
-// TestIrreversibleActions: check config expects backups for the same actions as the guards do.
-func TestIrreversibleActions(t *testing.T) {
+// TestIrreversibleActionsMatchConfig: check config expects backups for the same actions as the guards do.
+func TestIrreversibleActionsMatchConfig(t *testing.T) {
 	for name, a := range actions {
 		if p := (config.Policy{Action: name}); p.Irreversible() != a.irreversible {
 			t.Errorf("%s: the configuration and the guards disagree", name)

@@ -71,7 +71,7 @@ func Decide(c Case) (Proposal, bool) {
 
 	f := factsOf(&c.View, c.Now)
 	action := actions[c.Policy.Action]
-	member := problems[c.Policy.Trigger](&c.View, &f)
+	member := detectors[c.Policy.Trigger](&c.View, &f)
 	operation := action.operation(c.Defragment, member)
 	plan := operation.Plan(f)
 	if len(plan.Steps) == 0 && len(plan.Refusals) == 0 {
@@ -83,14 +83,14 @@ func Decide(c Case) (Proposal, bool) {
 
 	p := Proposal{
 		Cluster: c.View.Verdict.Cluster, Policy: c.Policy, Since: c.Since, Figures: figures, Plan: plan,
-		Command: action.command(&c, member), Unchecked: unchecked(&c), operation: operation,
+		Command: action.command(&c, member), Unchecked: uncheckedGuards(&c), operation: operation,
 	}
-	p.holdBack(slices.Concat(guards(&c, &f, action, plan), limits(&c)), c.Now)
+	p.setBlockers(slices.Concat(guards(&c, &f, action, plan), limits(&c)), c.Now)
 	return p, true
 }
 
-// holdBack sets p.Held and p.Until from the blockers.
-func (p *Proposal) holdBack(blockers []blocker, now time.Time) {
+// setBlockers sets p.Held and p.Until from the blockers.
+func (p *Proposal) setBlockers(blockers []blocker, now time.Time) {
 	var longest time.Duration
 	for _, o := range blockers {
 		p.Held = append(p.Held, o.why)

@@ -167,8 +167,8 @@ func TestDecide(t *testing.T) {
 	}
 }
 
-// TestHours: a policy waits for its hours.
-func TestHours(t *testing.T) {
+// TestProposalIsBlockedOutsidePolicyHours: a policy waits for its hours.
+func TestProposalIsBlockedOutsidePolicyHours(t *testing.T) {
 	p := bundled(t, "slow_leader")
 	p.Hours, _ = config.ParseHours("22:00-05:30")
 	for hour, want := range map[int]string{12: "move_leader m1 | the current time, 12:00, is outside the policy's hours (22:00-05:30)", 23: "move_leader m1"} {
@@ -179,15 +179,15 @@ func TestHours(t *testing.T) {
 	}
 }
 
-// TestVocabulary checks that every trigger, action and figure in package config is implemented here, and vice versa.
-func TestVocabulary(t *testing.T) {
+// TestTriggersActionsAndFiguresMatchConfig checks that every trigger, action and figure in package config is implemented here, and vice versa.
+func TestTriggersActionsAndFiguresMatchConfig(t *testing.T) {
 	var triggers, doing []string
 	for _, p := range config.Triggers {
 		triggers, doing = append(triggers, p.Name), append(doing, p.Actions...)
 	}
 	slices.Sort(doing)
 	for name, same := range map[string]bool{
-		"triggers": equal(triggers, slices.Collect(maps.Keys(problems))),
+		"triggers": equal(triggers, slices.Collect(maps.Keys(detectors))),
 		"actions":  equal(slices.Compact(doing), slices.Collect(maps.Keys(actions))),
 		"figures":  equal(slices.Clone(config.Figures), slices.Collect(maps.Keys(figures))),
 	} {

@@ -59,13 +59,13 @@ func (p *Proposal) event() store.Event {
 	}
 }
 
-// reasons holds the text that Summary uses for triggers that need no figure.
-var reasons = map[string]string{"nospace": "the NOSPACE alarm is active", "learner": "a learner has caught up"}
+// triggerReasons holds the text that Summary uses for triggers that need no figure.
+var triggerReasons = map[string]string{"nospace": "the NOSPACE alarm is active", "learner": "a learner has caught up"}
 
 // Summary describes the proposal in one line.
 func (p *Proposal) Summary() string {
 	var why []string
-	if reason := reasons[p.Policy.Trigger]; reason != "" {
+	if reason := triggerReasons[p.Policy.Trigger]; reason != "" {
 		why = append(why, reason)
 	}
 	for _, f := range p.Figures {

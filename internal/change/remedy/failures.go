@@ -6,31 +6,31 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// minReported is the minimum time for which a failure is reported, even if the problem is gone, so that every
+// minFailureReportTime is the minimum time for which a failure is reported, even if the problem is gone, so that every
 // Prometheus server scrapes it.
-const minReported = 5 * time.Minute
+const minFailureReportTime = 5 * time.Minute
 
-// failures decides how long a policy's last failure is reported. The period starts when this process learns
+// failureTracker decides how long a policy's last failure is reported. The period starts when this process learns
 // of the failure, which can be much later: the outage that makes a remedy fail also makes the record
 // unreadable, and a killed remedy appears to be running until its lock is released.
-type failures struct {
+type failureTracker struct {
 	unrecorded Outcome // a local failure that may be missing from the cluster's record
 
 	last        Outcome   // the last known failure
 	reportUntil time.Time // the failure is always reported until this time
 	resolved    bool      // the problem was seen to be gone after reportUntil
 	unconfirmed bool      // the failure predates this process, and the conditions have been unknown since
-	started     bool      // the record has been read at least once
+	recordRead  bool      // the record has been read at least once
 }
 
 // next returns the policy's last remedy if it failed and should still be reported. A new failure is reported
-// for at least minReported, and then until the problem is gone. If the problem comes back later, the old
+// for at least minFailureReportTime, and then until the problem is gone. If the problem comes back later, the old
 // failure is reported again only if the policy was stopped by repeated failures.
-func (f *failures) next(r *Report, policy string, holds cluster.Opt[bool], now time.Time) (Outcome, bool) {
+func (f *failureTracker) next(r *Report, policy string, holds cluster.Opt[bool], now time.Time) (Outcome, bool) {
 	last := f.lastResult(r, policy)
-	if last.Result == Failed && !f.knows(last) {
-		if f.started || f.unrecorded.Result != "" || now.Sub(lastActivity(last.Attempt)).Abs() < minReported {
-			f.reportUntil, f.resolved, f.unconfirmed = now.Add(minReported), false, false
+	if last.Result == Failed && !f.isLastFailure(last) {
+		if f.recordRead || f.unrecorded.Result != "" || now.Sub(lastActivity(last.Attempt)).Abs() < minFailureReportTime {
+			f.reportUntil, f.resolved, f.unconfirmed = now.Add(minFailureReportTime), false, false
 		} else {
 			f.unconfirmed = true
 		}
@@ -39,28 +39,28 @@ func (f *failures) next(r *Report, policy string, holds cluster.Opt[bool], now t
 		f.last = last
 	}
 
-	f.started = f.started || r.Record.Read
+	f.recordRead = f.recordRead || r.Record.Read
 	f.resolved = f.resolved || cluster.IsFalse(holds) && !now.Before(f.reportUntil)
 	f.unconfirmed = f.unconfirmed && !holds.OK
 	if last.Result != Failed {
 		return Outcome{}, false
 	}
 
-	stopped := cluster.IsTrue(holds) && r.Record.stopped(policy)
+	stopped := cluster.IsTrue(holds) && r.Record.reachedFailureLimit(policy)
 	if now.Before(f.reportUntil) || !f.resolved && !f.unconfirmed || stopped {
 		return last, true
 	}
 	return Outcome{}, false
 }
 
-// knows reports whether o is the last known failure. The start times need not be equal, because the cluster's
+// isLastFailure reports whether o is the last known failure. The start times need not be equal, because the cluster's
 // record has a slightly later one than this process noted.
-func (f *failures) knows(o Outcome) bool {
+func (f *failureTracker) isLastFailure(o Outcome) bool {
 	return f.last.Result != "" && !o.Begun.Before(f.last.Begun) && !o.Begun.After(lastActivity(f.last.Attempt))
 }
 
 // lastResult returns the policy's last finished remedy, or the zero value if there is none.
-func (f *failures) lastResult(r *Report, policy string) Outcome {
+func (f *failureTracker) lastResult(r *Report, policy string) Outcome {
 	last := f.unrecorded
 	for _, o := range r.Outcomes {
 		if o.Policy != policy || o.Result == Running {

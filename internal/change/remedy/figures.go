@@ -54,9 +54,9 @@ type reading struct {
 
 // figures maps each of config.Figures to the function that measures it.
 var figures = map[string]func(*fleet.View) reading{
-	"database": ofQuota(func(st *cluster.Status) (int64, bool) { return st.DBSize.Get() }),
-	"in_use":   ofQuota(func(st *cluster.Status) (int64, bool) { return st.DBInUse.Get() }),
-	"reclaimable": ofQuota(func(st *cluster.Status) (int64, bool) {
+	"database": fractionOfQuota(func(st *cluster.Status) (int64, bool) { return st.DBSize.Get() }),
+	"in_use":   fractionOfQuota(func(st *cluster.Status) (int64, bool) { return st.DBInUse.Get() }),
+	"reclaimable": fractionOfQuota(func(st *cluster.Status) (int64, bool) {
 		size, sizeKnown := st.DBSize.Get()
 		used, usedKnown := st.DBInUse.Get()
 		return size - used, sizeKnown && usedKnown
@@ -70,9 +70,9 @@ var figures = map[string]func(*fleet.View) reading{
 	},
 }
 
-// ofQuota returns a function that measures a size as a fraction of each member's quota and picks the highest
+// fractionOfQuota returns a function that measures a size as a fraction of each member's quota and picks the highest
 // fraction.
-func ofQuota(size func(*cluster.Status) (bytes int64, ok bool)) func(*fleet.View) reading {
+func fractionOfQuota(size func(*cluster.Status) (bytes int64, ok bool)) func(*fleet.View) reading {
 	return func(view *fleet.View) reading {
 		highest := reading{complete: true}
 		for i := range view.Verdict.Members {

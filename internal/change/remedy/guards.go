@@ -45,10 +45,10 @@ func guards(c *Case, f *ops.Facts, a action, plan ops.Plan) []blocker {
 	if t, known := c.View.Verdict.FailureTolerance.Get(); !known || t < 1 {
 		block("the cluster might not survive the loss of a member")
 	}
-	list = append(list, election(c)...)
-	block(upgrading(c.View.Verdict.Members))
-	block(backingUp(f))
-	if why := defragmenting(f); !slices.Contains(plan.Refusals, why) {
+	list = append(list, recentElection(c)...)
+	block(upgradeInProgress(c.View.Verdict.Members))
+	block(backupInProgress(f))
+	if why := defragInProgress(f); !slices.Contains(plan.Refusals, why) {
 		block(why)
 	}
 	if dataDiffer(c, f) {
@@ -56,7 +56,7 @@ func guards(c *Case, f *ops.Facts, a action, plan ops.Plan) []blocker {
 	}
 
 	if a.compacts {
-		list = append(list, wentBack(f)...)
+		list = append(list, revisionRollback(f)...)
 	}
 	if a.defragments {
 		block(defragmentationRisk(c.View.Verdict.Members))
@@ -73,9 +73,9 @@ func dataDiffer(c *Case, f *ops.Facts) bool {
 	return c.View.Hash != nil && cluster.IsTrue(c.View.Hash.Mismatch) || slices.ContainsFunc(f.Findings, ofMember)
 }
 
-// wentBack returns a blocker if the cluster's revision went backwards. The key history may still be needed to
+// revisionRollback returns a blocker if the cluster's revision went backwards. The key history may still be needed to
 // find out what was lost.
-func wentBack(f *ops.Facts) []blocker {
+func revisionRollback(f *ops.Facts) []blocker {
 	for _, finding := range f.Findings {
 		if finding.Member == 0 {
 			return []blocker{{why: "the cluster's revision went backwards, and a compaction cannot be undone", until: finding.Until()}}
@@ -84,9 +84,9 @@ func wentBack(f *ops.Facts) []blocker {
 	return nil
 }
 
-// election returns a blocker if the leader changed recently or may have done so. etcd does not report when
+// recentElection returns a blocker if the leader changed recently or may have done so. etcd does not report when
 // the leader was elected, so a process that has just started must wait.
-func election(c *Case) []blocker {
+func recentElection(c *Case) []blocker {
 	track := c.View.Track
 	if since, changed := track.LeaderSince.Get(); changed && c.Now.Sub(since) < minLeaderAge {
 		return []blocker{{why: "the leader changed less than " + display.Duration(minLeaderAge) + " ago", until: since.Add(minLeaderAge)}}
@@ -101,9 +101,9 @@ func election(c *Case) []blocker {
 	return nil
 }
 
-// unchecked lists the guards that could not be checked. They do not block a remedy, because most clusters
+// uncheckedGuards lists the guards that could not be checked. They do not block a remedy, because most clusters
 // would then never be remediated.
-func unchecked(c *Case) []string {
+func uncheckedGuards(c *Case) []string {
 	var list []string
 	switch hash := c.View.Hash; {
 	case hash == nil:
@@ -119,9 +119,9 @@ func unchecked(c *Case) []string {
 	return list
 }
 
-// backingUp returns a blocking reason if a backup is being taken from a member or that cannot be ruled out,
+// backupInProgress returns a blocking reason if a backup is being taken from a member or that cannot be ruled out,
 // and "" otherwise.
-func backingUp(f *ops.Facts) string {
+func backupInProgress(f *ops.Facts) string {
 	for _, m := range f.Members {
 		d, read := f.Digests[m.ID]
 		active, counted := d.Value(cluster.DigestActiveSnapshots).Get()
@@ -136,8 +136,8 @@ func backingUp(f *ops.Facts) string {
 	return ""
 }
 
-// defragmenting returns a blocking reason if a member is being defragmented, and "" otherwise.
-func defragmenting(f *ops.Facts) string {
+// defragInProgress returns a blocking reason if a member is being defragmented, and "" otherwise.
+func defragInProgress(f *ops.Facts) string {
 	for i := range f.Members {
 		if m := &f.Members[i]; f.Digests[m.ID].Value(cluster.DigestDefragInflight).Or(0) > 0 {
 			return m.Label + " is already being defragmented"
@@ -159,9 +159,9 @@ func defragmentationRisk(members []cluster.Member) string {
 	return ""
 }
 
-// upgrading returns a blocking reason if the members run different versions or a downgrade is enabled, and ""
+// upgradeInProgress returns a blocking reason if the members run different versions or a downgrade is enabled, and ""
 // otherwise.
-func upgrading(members []cluster.Member) string {
+func upgradeInProgress(members []cluster.Member) string {
 	version := ""
 	for i := range members {
 		st := members[i].Status

@@ -23,7 +23,7 @@ func limits(c *Case) []blocker {
 		why := fmt.Sprintf("the current time, %s, is outside the policy's hours (%s)", c.Now.Format("15:04"), hours)
 		list = append(list, blocker{why: why, until: hours.Next(c.Now)})
 	}
-	list = append(list, locked(c)...)
+	list = append(list, lockBlockers(c)...)
 
 	// A policy that only plans needs no credentials and is not rate-limited.
 	if !c.Policy.Acts() {
@@ -39,10 +39,10 @@ func limits(c *Case) []blocker {
 	case c.Now.Before(c.retry.until):
 		list = append(list, c.retry)
 	}
-	return slices.Concat(list, cooldown(c), dailyLimit(c), failedTooOften(c))
+	return slices.Concat(list, cooldown(c), dailyLimit(c), failureLimit(c))
 }
 
-func locked(c *Case) []blocker {
+func lockBlockers(c *Case) []blocker {
 	if c.Record.Busy {
 		return []blocker{{why: "this etcd-monitor instance is already running an operation"}}
 	}
@@ -50,7 +50,7 @@ func locked(c *Case) []blocker {
 	var list []blocker
 	for _, holder := range c.Record.Holders {
 		why := "another operation holds the lock: " + holder.String()
-		if leftBehind(holder, c.Now) {
+		if isStaleLock(holder, c.Now) {
 			why += "; if it has crashed, release the lock with `" + c.unlockCommand(c.View.Verdict.Cluster) + "`"
 		}
 		list = append(list, blocker{why: why})
@@ -106,8 +106,8 @@ func dailyLimit(c *Case) []blocker {
 	return []blocker{{why: why, until: until}}
 }
 
-func failedTooOften(c *Case) []blocker {
-	if !c.Record.stopped(c.Policy.Name) {
+func failureLimit(c *Case) []blocker {
+	if !c.Record.reachedFailureLimit(c.Policy.Name) {
 		return nil
 	}
 	return []blocker{{why: fmt.Sprintf("the policy has failed %d times in a row: repair the cluster, then re-enable the policy with `%s`",

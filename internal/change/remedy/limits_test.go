@@ -29,7 +29,7 @@ func acting(t *testing.T) Settings {
 }
 
 // A proposal says what holds it back and until when.
-func TestLimits(t *testing.T) {
+func TestProposalReportsBlockersAndTheirExpiry(t *testing.T) {
 	const hour = time.Hour
 	lockedSince := func(ago time.Duration) Record {
 		return Record{Record: ops.Record{Holders: []ops.Holder{{ID: "1", Since: noon.Add(-ago)}}}, Read: true}
@@ -88,7 +88,7 @@ func TestLimits(t *testing.T) {
 
 // A failure is reported even without a proposal, whichever process ran the remedy, and only until the
 // original problem is gone.
-func TestFailureIsAFactOfItsOwn(t *testing.T) {
+func TestFailureIsReportedUntilProblemIsGone(t *testing.T) {
 	s, record := acting(t), recordOf(did("x", time.Minute, false))
 	well, ill, silent := healthy(3), healthy(3, fragmented), healthy(3, down(3))
 
@@ -126,7 +126,7 @@ func TestFailureIsAFactOfItsOwn(t *testing.T) {
 
 // A long-running remedy in another process is not a failure, and the lock is not stale while this process is
 // running an operation.
-func TestRunningRemedy(t *testing.T) {
+func TestLongRunningRemedyIsNotAFailure(t *testing.T) {
 	record := recordOf(ops.Attempt{Policy: "x", Begun: noon.Add(-20 * time.Minute)})
 	record.Holders = []ops.Holder{{ID: "1", Since: noon.Add(-20 * time.Minute)}}
 	for _, ours := range []bool{false, true} {
@@ -138,7 +138,7 @@ func TestRunningRemedy(t *testing.T) {
 	}
 }
 
-func TestUncheckedGuardsAreNamed(t *testing.T) {
+func TestProposalListsUncheckedGuards(t *testing.T) {
 	checked := func(v *fleet.View) {
 		v.Hash = &fleet.HashReport{Mismatch: cluster.Known(false)}
 		for i := range v.Verdict.Members {

@@ -12,9 +12,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// TestModel: the decision does what the manual says (model_manual_test.go) in random sequences
+// TestModelAgreesWithDecisions: the decision does what the manual says (model_manual_test.go) in random sequences
 // of events (model_world_test.go). It acts if and only if the manual knows no blocker.
-func TestModel(t *testing.T) {
+func TestModelAgreesWithDecisions(t *testing.T) {
 	suite.Rules(t)
 	compareWithModel(t, 2000)
 }
@@ -31,7 +31,7 @@ func TestModelWithARemedyThatEndsInThePast(t *testing.T) {
 	m.sequence()
 }
 
-func TestModelClock(t *testing.T) {
+func TestModelClockStaysMonotonicWhenSetBack(t *testing.T) {
 	before, after := clockAt(0, 0), clockAt(time.Minute, -time.Hour)
 	if passed, shown := after.Sub(before), after.Round(0).Sub(before); passed != time.Minute || shown != -59*time.Minute {
 		t.Errorf("a minute after the clock was set back by an hour, %s have passed, and it shows %s more", passed, shown)

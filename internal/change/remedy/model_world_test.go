@@ -45,7 +45,7 @@ var (
 
 // clockAt returns what time.Now returns after the clock was set by offset: the wall clock has
 // moved, and the monotonic reading has not. Package time has no way to make such a value, so
-// TestModelClock checks that this one works.
+// TestModelClockStaysMonotonicWhenSetBack checks that this one works.
 func clockAt(elapsed, offset time.Duration) time.Time {
 	type layout struct {
 		_         uint64

@@ -60,13 +60,13 @@ func (r *Record) outcomes() []Outcome {
 	return list
 }
 
-// has reports whether the policy started a remedy at or after since.
-func (r *Record) has(policy string, since time.Time) bool {
+// hasAttemptSince reports whether the policy started a remedy at or after since.
+func (r *Record) hasAttemptSince(policy string, since time.Time) bool {
 	return slices.ContainsFunc(r.Attempts, func(a ops.Attempt) bool { return a.Policy == policy && !a.Begun.Before(since) })
 }
 
-// stopped reports whether the policy's last ops.MaxFailures finished remedies all failed.
-func (r *Record) stopped(policy string) bool {
+// reachedFailureLimit reports whether the policy's last ops.MaxFailures finished remedies all failed.
+func (r *Record) reachedFailureLimit(policy string) bool {
 	failures := 0
 	for _, o := range r.outcomes() {
 		switch {
@@ -83,9 +83,9 @@ func (r *Record) stopped(policy string) bool {
 // maxLockAge is the age at which a lock is reported as stale.
 const maxLockAge = 15 * time.Minute
 
-// leftBehind reports whether a lock is so old that its operation has probably crashed. It uses the absolute
+// isStaleLock reports whether a lock is so old that its operation has probably crashed. It uses the absolute
 // age, so that a timestamp in the future cannot hide a stale lock for long.
-func leftBehind(h ops.Holder, now time.Time) bool { return now.Sub(h.Since).Abs() >= maxLockAge }
+func isStaleLock(h ops.Holder, now time.Time) bool { return now.Sub(h.Since).Abs() >= maxLockAge }
 
 // flags returns the command-line flags that select the cluster.
 func (s *Settings) flags(cluster string) string {

@@ -33,14 +33,14 @@ type Replay struct {
 	Length time.Duration
 	Gaps   int
 
-	tracker Tracker
-	covered map[string]*coverageTracker // by trigger
-	last    time.Time                   // time of the latest point
-	next    int                         // index of the next event to apply
-	roles   []store.Event               // the events that add, promote or remove a member
-	leader  string
-	since   cluster.Opt[time.Time] // when the leader was elected
-	full    map[string]bool        // whether a member has a NOSPACE alarm, by label
+	tracker     Tracker
+	covered     map[string]*coverageTracker // by trigger
+	last        time.Time                   // time of the latest point
+	nextEvent   int                         // index of the next event to apply
+	roleEvents  []store.Event               // the events that add, promote or remove a member
+	leader      string
+	leaderSince cluster.Opt[time.Time] // when the leader was elected
+	noSpace     map[string]bool        // whether a member has a NOSPACE alarm, by label
 }
 
 // Next replays the next history point and returns the proposals that are new at that point.
@@ -48,32 +48,32 @@ func (r *Replay) Next(p store.Point) []Proposal {
 	length := p.At.Sub(r.last)
 	switch {
 	case r.Points == 0:
-		length, r.roles = r.Interval, slices.DeleteFunc(slices.Clone(r.Events), func(e store.Event) bool { return !changesRole(e.Type) })
+		length, r.roleEvents = r.Interval, slices.DeleteFunc(slices.Clone(r.Events), func(e store.Event) bool { return !changesRole(e.Type) })
 	case length <= 0: // Consecutive queries both return the point on their shared boundary.
 		return nil
-	case length > r.gap():
+	case length > r.maxPointGap():
 		length = r.Interval
 		r.Gaps++
 	}
 	r.Points, r.Length, r.last = r.Points+1, r.Length+length, p.At
 
-	for ; r.next < len(r.Events) && r.happened(&r.Events[r.next], p.At); r.next++ {
-		r.applyEvent(&r.Events[r.next])
+	for ; r.nextEvent < len(r.Events) && r.precedesPoint(&r.Events[r.nextEvent], p.At); r.nextEvent++ {
+		r.applyEvent(&r.Events[r.nextEvent])
 	}
 	view := r.view(p)
 	report := r.tracker.Next(&view, Record{Read: true}, r.Settings, p.At)
-	r.cover(&view, &report, length)
+	r.updateCoverage(&view, &report, length)
 	return slices.DeleteFunc(report.Proposals, func(p Proposal) bool { return !p.New })
 }
 
-// gap returns the maximum time between two points for which a condition still counts as uninterrupted.
-func (r *Replay) gap() time.Duration { return max(maxGap, 2*r.Interval) }
+// maxPointGap returns the maximum time between two points for which a condition still counts as uninterrupted.
+func (r *Replay) maxPointGap() time.Duration { return max(maxGap, 2*r.Interval) }
 
-// happened reports whether an event must be applied before the point with timestamp at. A point is stamped
+// precedesPoint reports whether an event must be applied before the point with timestamp at. A point is stamped
 // with the start of its period, so the very first point appears older than the ClusterConnected event that
 // preceded its measurements.
-func (r *Replay) happened(e *store.Event, at time.Time) bool {
-	if r.next == 0 && e.Type == store.ClusterConnected {
+func (r *Replay) precedesPoint(e *store.Event, at time.Time) bool {
+	if r.nextEvent == 0 && e.Type == store.ClusterConnected {
 		at = at.Add(r.Step)
 	}
 	return !e.Time.After(at)
@@ -88,8 +88,8 @@ func changesRole(t store.EventType) bool {
 // of its label.
 func (r *Replay) wasLearner(m *cluster.Member, today cluster.Opt[bool], at time.Time) bool {
 	added := false
-	for i := range r.roles {
-		e := &r.roles[i]
+	for i := range r.roleEvents {
+		e := &r.roleEvents[i]
 		switch {
 		case e.Member != m.Label && e.Member != m.ID.String():
 		case !e.Time.After(at):
@@ -108,17 +108,17 @@ func (r *Replay) applyEvent(e *store.Event) {
 	switch e.Type {
 	case store.ClusterConnected: // etcd-monitor restarted; events for the active alarms follow.
 		r.leader, _ = e.Data["leader"].(string)
-		r.since, r.full = cluster.Opt[time.Time]{}, nil
+		r.leaderSince, r.noSpace = cluster.Opt[time.Time]{}, nil
 	case store.LeaderChanged:
-		r.leader, r.since = e.Member, cluster.Known(e.Time)
+		r.leader, r.leaderSince = e.Member, cluster.Known(e.Time)
 	case store.AlarmRaised, store.AlarmCleared:
 		if e.Data["alarm"] != "NOSPACE" {
 			return
 		}
-		if r.full == nil {
-			r.full = map[string]bool{}
+		if r.noSpace == nil {
+			r.noSpace = map[string]bool{}
 		}
-		r.full[e.Member] = e.Type == store.AlarmRaised
+		r.noSpace[e.Member] = e.Type == store.AlarmRaised
 	}
 }
 
@@ -126,7 +126,7 @@ func (r *Replay) applyEvent(e *store.Event) {
 func (r *Replay) view(p store.Point) fleet.View {
 	view := fleet.View{
 		Quotas: r.Now.Quotas, Thresholds: r.Now.Thresholds, Labels: r.Now.Labels, Endpoints: r.Now.Endpoints, Disks: map[cluster.ID]cluster.Disk{},
-		Track: cluster.Track{LeaderSince: r.since}, Backups: r.backups(p.At),
+		Track: cluster.Track{LeaderSince: r.leaderSince}, Backups: r.backups(p.At),
 	}
 
 	v, quorum := &view.Verdict, p.Is(store.Confirmed)
@@ -155,7 +155,7 @@ func (r *Replay) view(p store.Point) fleet.View {
 		view.Digests = append(view.Digests, fleet.Digest{Member: member.Label, Digest: quiet})
 	}
 
-	for label, full := range r.full {
+	for label, full := range r.noSpace {
 		listed := slices.ContainsFunc(v.Members, func(m cluster.Member) bool { return m.Label == label })
 		if full && !listed { // Events lack the member ID, but no policy needs it.
 			v.StrayAlarms = []cluster.Alarm{{Member: cluster.NoMember, Type: cluster.NoSpace}}
@@ -191,7 +191,7 @@ func (r *Replay) member(p store.MemberPoint, at time.Time) cluster.Member {
 			DBInUse: p.Values[store.InUse], Revision: cluster.Known[int64](1 << 40),
 		}
 	}
-	m.Alarms = map[string]bool{"NOSPACE": r.full[m.Label]}
+	m.Alarms = map[string]bool{"NOSPACE": r.noSpace[m.Label]}
 	return m
 }
 

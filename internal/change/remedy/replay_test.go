@@ -10,9 +10,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 )
 
-// TestReplay repeats a day on which the alarm NOSPACE was active for a while, a member was down,
+// TestReplayProposesRemediesFromHistory repeats a day on which the alarm NOSPACE was active for a while, a member was down,
 // and a slow disk led.
-func TestReplay(t *testing.T) {
+func TestReplayProposesRemediesFromHistory(t *testing.T) {
 	at := func(minute int) time.Time { return noon.Add(time.Duration(minute) * time.Minute) }
 	event := func(minute int, kind store.EventType, member string, data map[string]any) store.Event {
 		return store.Event{Time: at(minute), Type: kind, Member: member, Data: data}

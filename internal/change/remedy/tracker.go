@@ -30,7 +30,7 @@ type policyState struct {
 	unblocked   bool      // an unblocked proposal has been made for it
 
 	retry    blocker // delays the retry after an attempt that could not start
-	failures failures
+	failures failureTracker
 }
 
 // Report is the state of remediation on one cluster.
@@ -62,7 +62,7 @@ func (r *Report) Due() (Proposal, bool) {
 func (t *Tracker) Next(view *fleet.View, record Record, s Settings, now time.Time) Report {
 	r := Report{Cluster: view.Verdict.Cluster, Policies: s.For(view.Verdict.Cluster, view.Labels), Outcomes: record.outcomes(), Record: record}
 	for _, holder := range record.Holders {
-		if !record.Busy && leftBehind(holder, now) {
+		if !record.Busy && isStaleLock(holder, now) {
 			r.LeftBehind, r.Unlock = append(r.LeftBehind, holder), s.unlockCommand(r.Cluster)
 		}
 	}
@@ -134,8 +134,8 @@ func (t *Tracker) Postpone(policy, why string, until time.Time) {
 	}
 }
 
-// active reports whether the conditions currently hold for any policy that is allowed to act.
-func (t *Tracker) active() bool {
+// hasActiveProblem reports whether the conditions currently hold for any policy that is allowed to act.
+func (t *Tracker) hasActiveProblem() bool {
 	for _, p := range t.policies {
 		if p.policy.Acts() && !p.first.IsZero() {
 			return true

@@ -22,10 +22,10 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// TestLeaderLostAfterCompaction: the leader is killed as soon as the history of the cluster was
+// TestNextRemedyCompletesRepairAfterLeaderCrash: the leader is killed as soon as the history of the cluster was
 // compacted. The remedy is given up, says what is left to do, and defragments nobody. As soon as
 // the member is back, the next remedy mends the rest.
-func TestLeaderLostAfterCompaction(t *testing.T) {
+func TestNextRemedyCompletesRepairAfterLeaderCrash(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	c := etcdtest.New(t, etcdtest.Options{QuotaBytes: 48 << 20, LogLevel: "info"})
@@ -82,9 +82,9 @@ func silentDatabase(t *testing.T) *sql.History {
 	return h
 }
 
-// TestReplacedDuringRemedy checks that the checks before and after a remedy wait for the first observation of
+// TestRemedyChecksAwaitFirstViewAfterReload checks that the checks before and after a remedy wait for the first observation of
 // a cluster that a reload has replaced.
-func TestReplacedDuringRemedy(t *testing.T) {
+func TestRemedyChecksAwaitFirstViewAfterReload(t *testing.T) {
 	for _, c := range []struct {
 		turn           time.Duration
 		view           fleet.View
@@ -109,7 +109,7 @@ func TestReplacedDuringRemedy(t *testing.T) {
 			replaced = time.Now()
 			_, wanted := w.confirm(t.Context(), &p, Record{Read: true})
 			replaced = time.Now()
-			_, helped := w.helped(t.Context(), &p)
+			_, helped := w.verifyRemedy(t.Context(), &p)
 			if !strings.Contains(fmt.Sprint(wanted), c.wanted) || !strings.Contains(fmt.Sprint(helped), c.helped) {
 				t.Errorf("turn after %v: wanted: %v, helped: %v; want %q and %q", c.turn, wanted, helped, c.wanted, c.helped)
 			}

@@ -8,7 +8,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 )
 
-func TestGuardsHoldWhatIsUnknown(t *testing.T) {
+func TestGuardsBlockWhenDataIsMissing(t *testing.T) {
 	for want, hide := range map[string]change{
 		"the maximum backup age is unknown": func(v *fleet.View) { v.Thresholds = nil },
 		"the metrics of m3 cannot be read":  func(v *fleet.View) { v.Digests = v.Digests[:2] },
@@ -21,14 +21,14 @@ func TestGuardsHoldWhatIsUnknown(t *testing.T) {
 	}
 }
 
-func TestUnknownFiguresAreNoSuccess(t *testing.T) {
+func TestUnknownFiguresDoNotCountAsResolved(t *testing.T) {
 	policy := bundled(t, "fragmentation")
-	if err := resolved(new(healthy(3)), policy); err != nil {
+	if err := checkResolved(new(healthy(3)), policy); err != nil {
 		t.Errorf("a healthy cluster: %v", err)
 	}
 
 	view := healthy(3, fragmented, func(v *fleet.View) { v.Quotas = nil })
-	if err := resolved(&view, policy); err == nil || !strings.Contains(err.Error(), "unknown whether the steps helped") {
+	if err := checkResolved(&view, policy); err == nil || !strings.Contains(err.Error(), "unknown whether the steps helped") {
 		t.Errorf("without quotas: %v", err)
 	}
 }
