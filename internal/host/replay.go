@@ -22,7 +22,7 @@ type Replay struct {
 	BackupSHA256    string
 
 	// LastLog is the WAL file in which the log ends, at offset End. SHA256 is the hash of its first
-	// [Replay.HashedBytes] bytes.
+	// [Replay.Hashed] bytes.
 	LastLog, SHA256 string
 	End             int64
 	// Cuts is true if the WAL is damaged after End and must be truncated, which may lose acknowledged writes.

@@ -60,7 +60,7 @@ type pattern struct {
 	kind          Kind
 	requires      condition   // the evidence that the pattern requires
 	unless        []condition // any of these rules the pattern out
-	fromLastRound bool        // see Finding.FromLastRound
+	fromLastRound bool        // see Finding.OfRound
 	// describe builds the finding. The caller sets its kind.
 	describe func(suspect) Finding
 }

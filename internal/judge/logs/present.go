@@ -15,7 +15,7 @@ import (
 type Process struct {
 	Name    string
 	Started time.Time
-	Watched time.Time // when our own requests began
+	Watched time.Time // when our own probes of the member began
 
 	Serves    bool
 	Healthy   bool // its cluster has just been measured as healthy

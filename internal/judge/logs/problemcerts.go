@@ -33,7 +33,7 @@ func (p *problem) preventsJoin(other *problem) bool {
 	return p.peerLines > 0 && other.typ.id == check.JoinPeersUnreachable && p.coincidesWith(other)
 }
 
-// explains reports whether p explains why the certificates in other were rejected.
+// explains reports whether p gives the reason why the certificates in other were rejected.
 func (p *problem) explains(other *problem) bool {
 	return p.peerLines > 0 && !p.typ.vague && other.peerLines > 0 && other.typ.vague && p.coincidesWith(other)
 }
