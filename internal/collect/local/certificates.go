@@ -12,7 +12,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
-// inspectFiles looks at the certificates, keys and logs that the next start opens.
+// inspectFiles checks the certificates, keys, WAL directory and log file that etcd will open at its next start.
 func (m *machine) inspectFiles(c *candidate) {
 	read := func(flag string) []byte {
 		name := c.Settings.Value(flag)
@@ -38,7 +38,7 @@ func (m *machine) inspectFiles(c *candidate) {
 			continue
 		}
 
-		// etcd is stricter than our own reader, which has the better words.
+		// Validate the pair as etcd does. Our own parser is more lenient, but has clearer error messages.
 		if _, err := tls.X509KeyPair(cert, key); err != nil {
 			if _, plain := textfile.KeyPair(cert, key); plain != nil {
 				err = plain

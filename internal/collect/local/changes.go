@@ -10,14 +10,14 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
-// Processes, sockets and locks are read one after the other. A member that starts or exits in between would
-// seem to be stopped while some other program holds its ports and its database.
+// Processes, sockets and locks are not read atomically. Without a second check, a member that starts or exits
+// between the reads would appear to be stopped, with another program holding its ports and its database.
 
 // exitTime is how long a process that is no longer listed may take to release its sockets and locks.
 const exitTime = 200 * time.Millisecond
 
-// recheck reads the host once more, and forgets the sockets and locks that do not fit the processes of the first
-// reading. It reports whether a process of etcd has started or exited since.
+// recheck lists the processes again, and discards sockets and locks that are inconsistent with the first
+// listing. It reports whether an etcd process has started or exited in the meantime.
 func (m *machine) recheck(ctx context.Context) (changed bool) {
 	contested := slices.ContainsFunc(m.Members, m.isContested)
 	if contested {
@@ -46,7 +46,7 @@ func (m *machine) isContested(member *host.Member) bool {
 // forgetPassingHolders drops the sockets and locks that have been released, or whose process has just started or is exiting.
 func (m *machine) forgetPassingHolders(started []*process) {
 	passing := func(pid int) bool {
-		if pid == 0 { // An unknown holder may be any of them.
+		if pid == 0 { // The unknown holder may be one of the new processes.
 			return len(started) > 0
 		}
 		holder := &process{pid: pid}
@@ -73,13 +73,14 @@ func hasPID(processes []*process, pid int) bool {
 	return slices.ContainsFunc(processes, func(p *process) bool { return p.pid == pid })
 }
 
-// Runs reports whether the process of a member is still there.
+// Runs reports whether the member's process is still running.
 func Runs(m *host.Member) bool {
 	return m.Process != nil && (&process{pid: m.Process.PID}).text("cmdline") != ""
 }
 
-// Again returns a member as it is now, if its process has ended since the look. The host gets the sockets of that
-// member anew. Those of other members stay, because they belong with the processes of the first look.
+// Again inspects the host again if m's process has exited, and returns the member's current state. Otherwise
+// it returns m. It also updates that member's listeners in here. The listeners of other members are left
+// unchanged, so that they still match the processes from the first inspection.
 func Again(ctx context.Context, here *host.Host, m *host.Member) *host.Member {
 	if m.Process == nil || m.Definition == "" || Runs(m) {
 		return m

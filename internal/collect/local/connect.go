@@ -18,13 +18,14 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
-// pair is a certificate with its key.
+// pair holds the paths of a certificate and its private key.
 type pair struct {
 	cert, key string
-	inside    bool // the paths are those of the member, not of the host
+	inside    bool // the paths are as the member sees them, not host paths
 }
 
-// connect finds an endpoint of the member, an authority for its certificate, and a certificate that it accepts.
+// connect fills in c.Connection: an endpoint of the member, a CA that verifies its certificate, and a client
+// certificate that it accepts.
 func (m *machine) connect(c *candidate, r reach) {
 	s := c.InUse()
 	certFile := c.at(s.Value("cert-file"))
@@ -32,7 +33,7 @@ func (m *machine) connect(c *candidate, r reach) {
 		certFile = c.at(filepath.Join(s.Value("data-dir"), "fixtures/client/cert.pem"))
 	}
 
-	// What root has started has opened these files already, whoever has written its arguments.
+	// A process running as root has already opened these files, so it does not matter who wrote its arguments.
 	authors := c.authors
 	if _, fromFile := s.ConfigFile(); c.process != nil && c.process.user.ID == 0 && !fromFile {
 		authors = nil
@@ -46,7 +47,7 @@ func (m *machine) connect(c *candidate, r reach) {
 	}
 	c.Connection.Endpoint, c.Connection.ServerName = endpoint.String(), serverName
 
-	// With URLs of its own for HTTP, the client port has no metrics.
+	// If --listen-client-http-urls is set, the client port does not serve metrics.
 	if !c.Foreign && len(s.URLs("listen-client-http-urls")) > 0 {
 		if urls := m.reachable(c, r, slices.Concat(s.URLs("listen-metrics-urls"), s.URLs("listen-client-http-urls"))); len(urls) > 0 && !urls[0].Unix() {
 			c.Connection.MetricsURL = urls[0].String()
@@ -57,7 +58,7 @@ func (m *machine) connect(c *candidate, r reach) {
 		return
 	}
 
-	// Without an authority, its certificate vouches for itself, which is enough for this one member.
+	// If no CA is found, trust the server certificate directly. That is enough to verify this one member.
 	authority := c.authority(certFile, chain)
 	if authority == "" && len(chain) > 0 {
 		authority = certFile
@@ -69,8 +70,8 @@ func (m *machine) connect(c *candidate, r reach) {
 	}
 }
 
-// connectToPeers finds the files for TLS of a member that we reach without it, because the other members may
-// serve only with it. If it has no certificate for clients, that for its peers is the best guess.
+// connectToPeers finds TLS files for a member that is reached over plain HTTP, because the other members may
+// require TLS. If the member has no certificate for serving clients, its peer certificate is the best guess.
 func (c *candidate) connectToPeers(certFile string, chain []*x509.Certificate) {
 	if len(chain) == 0 {
 		certFile = c.at(c.InUse().Value("peer-cert-file"))
@@ -85,7 +86,8 @@ func (c *candidate) connectToPeers(certFile string, chain []*x509.Certificate) {
 	c.Connection.CA, c.Connection.Denied = c.pin(authority), "" // The member itself needs none of these files.
 }
 
-// at returns where we find a path of the member; "" if we do not.
+// at translates a path in the member's settings into a path that this process can open. It returns "" if
+// there is none.
 func (c *candidate) at(name string) string {
 	if name == "" {
 		return ""
@@ -94,7 +96,7 @@ func (c *candidate) at(name string) string {
 	return path
 }
 
-// read returns a file for the connection; nil if it cannot be read.
+// read returns the contents of a certificate or key file, or nil if the file cannot or must not be read.
 func (c *candidate) read(path string) []byte {
 	if !c.lends(path) {
 		return nil
@@ -111,11 +113,12 @@ func (c *candidate) certificates(path string) []*x509.Certificate {
 	return certificatesIn(c.read(path))
 }
 
-// endpoint prefers an address that the certificate has, and of those the loopback, which needs no network.
+// endpoint chooses the URL at which to connect to the member. It prefers addresses that the certificate
+// covers, and among those loopback, which does not depend on the network.
 func (m *machine) endpoint(c *candidate, r reach, chain []*x509.Certificate) (_ host.URL, serverName string, ok bool) {
 	s := c.InUse()
 	listen := m.reachable(c, r, s.URLs("listen-client-urls"))
-	if len(listen) == 0 { // The settings are unknown, or no longer those of the process.
+	if len(listen) == 0 { // The settings are unknown or differ from those of the process.
 		listen = m.reachable(c, r, guessed(s, r, len(chain) > 0))
 	}
 	if len(listen) == 0 {
@@ -132,7 +135,9 @@ func (m *machine) endpoint(c *candidate, r reach, chain []*x509.Certificate) (_ 
 		}
 	}
 
-	// Clients know it by a name. To connect to that name lets the other members keep theirs, but a stranger chooses where it leads.
+	// The certificate may cover only an advertised name. Connecting to that name avoids a server name
+	// override, which would also apply to the other members. But if an untrusted user chose the name, it
+	// could point anywhere, so it is then used only for verification.
 	for _, u := range s.URLs("advertise-client-urls") {
 		if _, isAddress := u.Socket(); u.TLS() && covered(u) && (!isAddress || c.OwnNetwork) {
 			if c.confined() || c.Author != "" {
@@ -144,7 +149,8 @@ func (m *machine) endpoint(c *candidate, r reach, chain []*x509.Certificate) (_ 
 	return listen[0], "", true
 }
 
-// guessed returns the sockets of a process that its settings give no other purpose.
+// guessed returns URLs for the process's listening sockets, except those that are for peers, metrics or plain
+// HTTP requests.
 func guessed(s host.Settings, r reach, encrypted bool) (urls []host.URL) {
 	taken := slices.Concat(s.URLs("listen-peer-urls"), s.URLs("listen-metrics-urls"), s.URLs("listen-client-http-urls"))
 	for _, socket := range r.sockets {
@@ -159,7 +165,8 @@ func guessed(s host.Settings, r reach, encrypted bool) (urls []host.URL) {
 	return urls
 }
 
-// reachable turns addresses to listen at into those to connect to. They never lead to another host.
+// reachable converts listen URLs into URLs to connect to, with loopback addresses first. None of them points
+// to another host.
 func (m *machine) reachable(c *candidate, r reach, listen []host.URL) (urls []host.URL) {
 	var sockets []host.URL
 	for _, u := range listen {
@@ -197,7 +204,7 @@ func (m *machine) reachable(c *candidate, r reach, listen []host.URL) (urls []ho
 	return append(urls, sockets...)
 }
 
-// authority returns a file with the authority of the member's certificate; "" if the host has none.
+// authority returns the file of the CA that signed the member's certificate, or "" if none is found on this host.
 func (c *candidate) authority(certFile string, chain []*x509.Certificate) string {
 	s := c.InUse()
 	named := []string{c.at(s.Value("trusted-ca-file")), c.at(s.Value("peer-trusted-ca-file"))}
@@ -210,12 +217,13 @@ func (c *candidate) authority(certFile string, chain []*x509.Certificate) string
 	return ""
 }
 
-// maxBeside bounds the files that are tried. kubespray has three certificates for each host in one directory.
+// maxBeside limits how many certificate files are tried. kubespray keeps three certificates per host in a
+// single directory.
 const maxBeside = 200
 
-// beside returns the certificates in the directory of a file.
+// beside returns the paths of the certificate files that are in the same directory as file.
 func beside(file string) (all []string) {
-	entries, _ := os.ReadDir(filepath.Dir(file)) // What cannot be listed is not tried.
+	entries, _ := os.ReadDir(filepath.Dir(file)) // An unreadable directory has no candidates.
 	for _, entry := range entries {
 		name := entry.Name()
 		if file != "" && len(all) < maxBeside && !strings.Contains(name, "key") && (filepath.Ext(name) == ".crt" || filepath.Ext(name) == ".pem") {
@@ -225,8 +233,9 @@ func beside(file string) (all []string) {
 	return all
 }
 
-// clientPair returns the first certificate that the member accepts: one that is meant for clients, or else its
-// own. If none is accepted, it returns one that can be loaded, because the process may trust an older authority.
+// clientPair returns the first key pair that the member would accept, trying client certificates before the
+// member's own. If none would be accepted, it returns the first pair that loads, because the running process
+// may still trust an older CA.
 func (c *candidate) clientPair(certFile string, trusted []*x509.Certificate) (fallback pair, accepted bool) {
 	s := c.InUse()
 	var forClients, others []pair
@@ -250,7 +259,7 @@ func (c *candidate) clientPair(certFile string, trusted []*x509.Certificate) (fa
 			p.cert, p.key = c.at(p.cert), c.at(p.key)
 		}
 		loaded, err := tls.X509KeyPair(c.read(p.cert), c.read(p.key))
-		if err != nil || loaded.Leaf.IsCA && p.cert != certFile { // The key of an authority is not for everyday use.
+		if err != nil || loaded.Leaf.IsCA && p.cert != certFile { // A CA's key must not be used for routine connections.
 			continue
 		}
 
@@ -262,14 +271,15 @@ func (c *candidate) clientPair(certFile string, trusted []*x509.Certificate) (fa
 	return fallback, false
 }
 
-// pinned keeps the files open that pin has returned, for as long as the program runs.
+// pinned holds the files that were opened by pin, so that they stay open until the program exits.
 var pinned struct {
 	sync.Mutex
 	files []*os.File
 }
 
-// pin returns the path by which we use a file. For a confined member, that is a descriptor: its paths are not
-// ours, and its user could let them lead to a key of root after we have looked.
+// pin returns a safe path for opening a file later. For a sandboxed member, it opens the file and returns the
+// descriptor's path: the member's paths may not be valid on the host, and its user could later redirect them
+// to one of root's keys.
 func (c *candidate) pin(path string) string {
 	if !c.confined() || path == "" {
 		return path

@@ -18,22 +18,24 @@ import (
 )
 
 const (
-	// justEnded is twice the longest time that the kubelet waits before it starts a container again.
+	// justEnded is how long a container's exit counts as recent. It is twice the kubelet's maximum restart back-off.
 	justEnded = 10 * time.Minute
-	// maxContainers bounds the logs that are read.
+	// maxContainers limits the number of exited containers that are reported and whose logs are read.
 	maxContainers = 8
 
 	podmanContainers = "/var/lib/containers/storage/overlay-containers"
 )
 
-// addContainer takes a container that may be a member. runsEtcd says that its command proves that.
+// addContainer is a callback for a container that may be a member. runsEtcd is true if the container's
+// command proves that it is one.
 type addContainer func(id string, runsEtcd bool, c host.Container)
 
-// findEndedContainers reads what the runtimes keep on disk, which only root can write. It asks none of them.
+// findEndedContainers finds etcd containers that have exited recently. It reads the runtimes' state files,
+// which only root can write, and does not call their APIs.
 func (m *machine) findEndedContainers() {
 	var groups strings.Builder
 	for _, p := range m.processes {
-		groups.WriteString(strings.ReplaceAll(p.text("cgroup"), "_", "-")) // systemd's names have the UID of a pod with underscores.
+		groups.WriteString(strings.ReplaceAll(p.text("cgroup"), "_", "-")) // systemd writes a pod's UID with underscores.
 	}
 
 	add := func(id string, runsEtcd bool, c host.Container) {
@@ -54,15 +56,16 @@ func (m *machine) findEndedContainers() {
 	endedInPods(add)
 }
 
-// serverLine matches what a member logs, and etcdctl, etcdutl and the proxies do not.
+// serverLine matches log lines that an etcd server writes, but etcdctl, etcdutl and the proxies do not.
 var serverLine = regexp.MustCompile(strings.Join([]string{
 	`(etcdmain/(etcd|config)|(embed|etcdserver|rafthttp)/\w+)\.go:\d`,
 	`\| (etcdmain|embed|etcdserver|rafthttp): `, // etcd 3.4
-	`etcd \[flags\]`,      // after a wrong flag
+	`etcd \[flags\]`,      // usage text after an invalid flag
 	`Starting etcd setup`, // Bitnami's script, before it starts a member
 }, "|"))
 
-// isLogOfServer tells a member from the other programs that people run from the image of etcd, or under its name.
+// isLogOfServer reports whether an etcd server wrote the log, rather than another program that was run from
+// the etcd image or under the name etcd.
 func (m *machine) isLogOfServer(file string) bool {
 	const enough = 256 << 10
 	text, err := tail(file, enough)
@@ -82,7 +85,7 @@ func startsMember(program string, args []string) bool {
 	return ok
 }
 
-// dockerContainers returns the directory in which Docker has one for each container.
+// dockerContainers returns the directory in which Docker keeps one subdirectory per container.
 func dockerContainers() string {
 	var daemon struct {
 		Root string `json:"data-root"`
@@ -91,7 +94,7 @@ func dockerContainers() string {
 	return cmp.Or(daemon.Root, "/var/lib/docker") + "/containers"
 }
 
-// dockerContainer is what we need of Docker's config.v2.json.
+// dockerContainer holds the relevant fields of Docker's config.v2.json.
 type dockerContainer struct {
 	Name, Path   string
 	Args         []string
@@ -104,13 +107,14 @@ type dockerContainer struct {
 	}
 }
 
-// Docker reports the end by a signal as an exit code, as shells do.
+// Like a shell, Docker reports termination by a signal as exit code 128 plus the signal number.
 const (
 	signalBase = 128
 	lastSignal = 64
 )
 
-// failed leaves out the signals with which people stop a container: HUP, INT, QUIT, KILL and TERM.
+// failed reports whether the container crashed, ran out of memory or exited with an error. The signals that
+// are used to stop a container deliberately (HUP, INT, QUIT, KILL and TERM) do not count as failures.
 func (c *dockerContainer) failed() bool {
 	stopped := slices.Contains([]int{1, 2, 3, 9, 15}, c.signal())
 	crashed := c.signal() != 0 && !stopped
@@ -118,7 +122,7 @@ func (c *dockerContainer) failed() bool {
 	return c.State.OOMKilled || crashed || exited
 }
 
-// signal returns the one that has ended the container; 0 if none has.
+// signal returns the signal that killed the container, or 0 if there was none.
 func (c *dockerContainer) signal() int {
 	if signal := c.State.ExitCode - signalBase; signal > 0 && signal <= lastSignal {
 		return signal
@@ -126,7 +130,7 @@ func (c *dockerContainer) signal() int {
 	return 0
 }
 
-// lastEnd follows the name of the container in a sentence.
+// lastEnd describes how the container last exited, as a phrase to follow its name.
 func (c *dockerContainer) lastEnd() string {
 	text := fmt.Sprintf("has stopped in Docker with exit code %d", c.State.ExitCode)
 	if c.State.Restarting {
@@ -162,7 +166,8 @@ func endedInDocker(add addContainer) {
 	}
 }
 
-// endedInPodman goes by the log, because Podman keeps the state in a database. It finds none that logs to the journal.
+// endedInPodman finds exited Podman containers by their log files, because Podman keeps container state in a
+// database. It misses containers that log to the journal.
 func endedInPodman(add addContainer) {
 	var all []struct {
 		ID, Metadata string
@@ -184,7 +189,7 @@ func endedInPodman(add addContainer) {
 	}
 }
 
-// endedInPods goes by the logs of the kubelet.
+// endedInPods finds exited etcd containers from the kubelet's pod log files.
 func endedInPods(add addContainer) {
 	for _, dir := range glob("/var/log/pods/*_*_*/etcd") {
 		pod := strings.Split(filepath.Base(filepath.Dir(dir)), "_") // namespace, name and UID
@@ -198,7 +203,7 @@ func endedInPods(add addContainer) {
 	}
 }
 
-// podRestarts reads the names of the logs of a container, which the kubelet numbers by its restarts.
+// podRestarts returns a container's restart count, which the kubelet uses as the name of each log file in dir.
 func podRestarts(dir string) (restarts int) {
 	for _, file := range glob(dir + "/*.log") {
 		restarts = max(restarts, number(strings.TrimSuffix(filepath.Base(file), ".log")))
@@ -206,7 +211,7 @@ func podRestarts(dir string) (restarts int) {
 	return restarts
 }
 
-// restartedBy returns the state of a member whose container was restarted; "" if it never was.
+// restartedBy describes how often a member's container was restarted. It returns "" if there were no restarts.
 func restartedBy(runtime string, restarts int) string {
 	if restarts == 0 {
 		return ""

@@ -16,10 +16,11 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
-// scanLimit is enough for the largest database that etcd recommends, 8 GiB, at 300 MB a second.
+// scanLimit is long enough to scan the largest database that etcd recommends (8 GiB) at 300 MB/s.
 const scanLimit = 30 * time.Second
 
-// inspectData looks at the data directory from outside, and reads who its member is if that does not run.
+// inspectData checks the data directory's permissions, disk and lock. If the member is not running, it also
+// reads the member's identity from the data.
 func (m *machine) inspectData(ctx context.Context, c *candidate) {
 	name := cmp.Or(c.Settings.Value("data-dir"), c.InUse().Value("data-dir"))
 	if name == "" {
@@ -58,7 +59,7 @@ func (m *machine) inspectData(ctx context.Context, c *candidate) {
 		d.Elsewhere = dataElsewhere(ctx, &c.Member, func(dir string) bool { return m.mayLend(c, dir+"/member", toChange|toEnter) })
 	}
 
-	// Without its log, intact data would look damaged.
+	// Intact data would look damaged if the WAL cannot be located.
 	if !d.HasLog && (walDir == "" || c.InUse().Get("wal-dir").Value.Unknown()) {
 		d.Unchecked = "the path of its write-ahead log is only known when etcd starts"
 	} else if c.Process == nil && d.LockedBy == 0 && !d.Missing && d.Mode.IsDir() {
@@ -68,7 +69,7 @@ func (m *machine) inspectData(ctx context.Context, c *candidate) {
 	}
 }
 
-// neededIn returns what etcd opens in its data directory. Of the log, it writes only the last file.
+// neededIn returns the permissions that etcd needs in its data directory. etcd writes only to the last WAL file.
 func neededIn(dir, walDir string, logs []string) (all []need) {
 	for _, below := range []string{dir, dir + "/member", dir + "/member/snap", walDir} {
 		if info, err := os.Stat(below); err == nil && info.IsDir() {
@@ -86,7 +87,7 @@ func neededIn(dir, walDir string, logs []string) (all []need) {
 }
 
 func filesIn(dir, suffix string) (files []string) {
-	entries, _ := os.ReadDir(dir) // If it cannot be read, the look at its database says so.
+	entries, _ := os.ReadDir(dir) // Reading the database reports the error later.
 	for _, entry := range entries {
 		if strings.HasSuffix(entry.Name(), suffix) {
 			files = append(files, filepath.Join(dir, entry.Name()))
@@ -95,7 +96,8 @@ func filesIn(dir, suffix string) (files []string) {
 	return files
 }
 
-// inspect reads what is stored. A member that starts meanwhile makes intact files look damaged, so that voids the result.
+// inspect reads the data directory into d.Stored. It fails if the files change during the read, because a
+// member that starts at that moment makes intact files look damaged.
 func inspect(ctx context.Context, d *host.Data, depth datadir.Depth) error {
 	lastWritten := func() (times []int64) {
 		for _, file := range append(filesIn(d.WALDir, ".wal"), filepath.Join(d.OnHost, "member/snap/db")) {
@@ -117,8 +119,8 @@ func inspect(ctx context.Context, d *host.Data, depth datadir.Depth) error {
 	return err
 }
 
-// withoutEarlyList drops a member list from before the member was added. A member that joins replays the history of
-// its cluster, so it would seem to belong to a smaller one.
+// withoutEarlyList drops a stored member list that predates the member itself. A joining member replays the
+// cluster's history, so it would otherwise appear to belong to a smaller cluster.
 func withoutEarlyList(stored host.Stored) host.Stored {
 	if stored.ID != 0 && !stored.Removed && cluster.FindMember(stored.Members, stored.ID).ID == 0 {
 		stored.Members = nil
@@ -126,8 +128,8 @@ func withoutEarlyList(stored host.Stored) host.Stored {
 	return stored
 }
 
-// Scan reads all of the data of a member that does not run. That takes seconds for gigabytes, so it is for when
-// nothing else shows why. An error leaves the member as it was.
+// Scan checks all the data of a stopped member for damage. This takes seconds for gigabytes of data, so use
+// it only if nothing else explains why the member is down. On error, m is unchanged.
 func Scan(ctx context.Context, m *host.Member) error {
 	if !m.Data.Stored.OK {
 		return nil
@@ -144,25 +146,27 @@ func Scan(ctx context.Context, m *host.Member) error {
 	return nil
 }
 
-// ReadMemberList takes the member list from the data of a member that runs and does not answer. Without a quorum it
-// writes next to nothing. If it does write meanwhile, or anything else fails, the list stays unknown.
+// ReadMemberList reads the member list from the data directory of a member that is running but not
+// responding. Without a quorum, such a member writes almost nothing. If it does write during the read, or
+// anything else fails, the list stays unknown.
 func ReadMemberList(ctx context.Context, m *host.Member) {
 	sameData := m.Process != nil && m.Settings.Value("data-dir") == m.Process.Settings.Value("data-dir")
-	if !sameData || !m.Data.HasLog || !m.Data.Disk.OK { // The disk is only known of data that may be looked at.
+	if !sameData || !m.Data.HasLog || !m.Data.Disk.OK { // Disk is set only if we are allowed to read the data.
 		return
 	}
 
 	copied := m.Data
 	read, err := within(ctx, lookLimit, func() (*host.Data, error) { return &copied, inspect(ctx, &copied, datadir.Identity) })
 	if err != nil {
-		return // The list stays unknown, and the report has the other reasons for that.
+		return // The list stays unknown. The report already explains why.
 	}
 	if s, known := read.Stored.Get(); known {
 		m.Data.Stored = cluster.Known(host.Stored{ID: s.ID, ClusterID: s.ClusterID, Members: s.Members})
 	}
 }
 
-// lockedBy returns the process that has locked a file; 0 if none has. Trying the lock would take it.
+// lockedBy returns the PID of the process that has locked a file, or 0 if there is none. It reads
+// /proc/locks, because testing the lock would acquire it.
 func lockedBy(file string) int {
 	info, err := os.Stat(file)
 	if err != nil {
@@ -178,7 +182,8 @@ func lockedBy(file string) int {
 	return 0
 }
 
-// mountOf returns the mount that has a path without links. Of several at one place, the last is on top.
+// mountOf returns the mount that contains path, which must be free of symlinks. If several mounts share a
+// mount point, the last one wins.
 func mountOf(path string) (point, device, kind string) {
 	for _, fields := range table("/proc/self/mounts", strings.Fields) {
 		if len(fields) > 2 && below(path, unescaped(fields[1])) && len(fields[1]) >= len(point) {
@@ -188,7 +193,8 @@ func mountOf(path string) (point, device, kind string) {
 	return point, device, kind
 }
 
-// notMounted returns a mount point of fstab that is nearer to the data than the one in use.
+// notMounted returns a mount point from /etc/fstab that should contain path but is not mounted, or "" if
+// there is none. inUse is the mount point that currently contains path.
 func notMounted(path, resolved, inUse string) string {
 	for _, fields := range table("/etc/fstab", strings.Fields) {
 		if len(fields) < 4 || !filepath.IsAbs(fields[1]) || slices.Contains(strings.Split(fields[3], ","), "noauto") {

@@ -16,7 +16,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
-// findDistributions finds the members that a distribution of Kubernetes starts by itself.
+// findDistributions finds the members that are managed by k3s, RKE2, k0s or MicroK8s.
 func (m *machine) findDistributions() {
 	m.findRancher(platform.K3s)
 	m.findRancher(platform.RKE2)
@@ -24,7 +24,8 @@ func (m *machine) findDistributions() {
 	m.findMicroK8s()
 }
 
-// platformOfUnit names a package or an installer only by what sets it apart. Guides and other installers copy their paths.
+// platformOfUnit identifies the package or installer that created a unit. It relies on distinctive features,
+// because tutorials and other installers copy the same paths.
 func (m *machine) platformOfUnit(u *unit, s service) platform.Name {
 	reads := func(files ...string) bool {
 		return slices.ContainsFunc(u.service["EnvironmentFile"], func(w host.Word) bool {
@@ -32,7 +33,7 @@ func (m *machine) platformOfUnit(u *unit, s service) platform.Name {
 		})
 	}
 
-	// KubeKey has the files of kubespray, and a unit of its own for backups.
+	// KubeKey uses the same files as kubespray, but adds a backup unit.
 	kubeKey := slices.ContainsFunc(m.units, func(other *unit) bool { return other.name == "backup-etcd" })
 	packaged := below(u.files[0], "/lib") || below(u.files[0], "/usr/lib") || strings.Contains(u.last("ExecStart").Text, "$DAEMON_ARGS")
 	switch {
@@ -45,7 +46,8 @@ func (m *machine) platformOfUnit(u *unit, s service) platform.Name {
 	return platform.Systemd
 }
 
-// platformOfManifest looks for the annotation that kubeadm writes since 1.18, even in a manifest that cannot be parsed.
+// platformOfManifest detects kubeadm by the annotation that it has written since 1.18. This works even if the
+// manifest cannot be parsed.
 func platformOfManifest(content []byte) platform.Name {
 	if bytes.Contains(content, []byte("kubeadm.kubernetes.io/")) {
 		return platform.Kubeadm
@@ -53,7 +55,8 @@ func platformOfManifest(content []byte) platform.Name {
 	return platform.StaticPod
 }
 
-// unitOf returns the unit that runs a program with one of these commands, and its arguments; nil if there is none.
+// unitOf returns the trusted unit that runs program with one of the given subcommands, and its resolved
+// service. The unit is nil if there is none.
 func (m *machine) unitOf(program string, commands ...string) (*unit, service) {
 	for _, u := range m.units {
 		if !u.runs(func(name string) bool { return name == program }) {
@@ -67,7 +70,7 @@ func (m *machine) unitOf(program string, commands ...string) (*unit, service) {
 	return nil, service{}
 }
 
-// option returns the value of a flag of a distribution; "true" for a switch, and "" if it is not given.
+// option returns the value of a command-line flag: "true" if the flag has no value, and "" if it is absent.
 func (s service) option(names ...string) (value string) {
 	for i, w := range s.command {
 		name, its, hasValue := strings.Cut(w.Text, "=")
@@ -84,7 +87,7 @@ func (s service) option(names ...string) (value string) {
 	return value
 }
 
-// rancher is a server of k3s or RKE2, which share their code for etcd.
+// rancher is the configuration of a k3s or RKE2 server. The two distributions share their etcd code.
 type rancher struct {
 	unit        *unit // nil if there is none
 	config      string
@@ -93,8 +96,8 @@ type rancher struct {
 	environment variables
 
 	etcdArgs map[string]host.Origin
-	once     map[string]host.Setting // the last setting of each name, for leftovers
-	changed  time.Time               // when one of its files last did
+	once     map[string]host.Setting // the last value of each option, to detect recovery leftovers
+	changed  time.Time               // the latest modification time of its configuration files
 }
 
 // rancherOf reads the configuration as pkg/configfilearg of k3s does: the file, its drop-ins, and then the flags.
@@ -145,7 +148,8 @@ func (r *rancher) read(file string, top *yaml.Node) {
 	}
 }
 
-// manage marks a member as one whose configuration file and certificates the server writes at each start.
+// manage marks a member as managed by the server, which writes the member's configuration file and
+// certificates at each start.
 func (r *rancher) manage(c *candidate) {
 	c.clientPairs = []pair{{cert: r.dataDir + "/server/tls/etcd/client.crt", key: r.dataDir + "/server/tls/etcd/client.key"}}
 	c.Generated, c.Prepared, c.written = true, true, r.etcdArgs
@@ -156,8 +160,9 @@ func (r *rancher) manage(c *candidate) {
 	}
 }
 
-// findRancher adds the member of k3s, which runs within its server, or that of RKE2 if its static pod is gone.
-// Both write etcd's configuration file at each start, with the entries of etcd-arg in it.
+// findRancher adds the member that is embedded in the k3s server, or the RKE2 member if its static pod
+// manifest is missing. Both distributions regenerate etcd's configuration file at each start and include the
+// etcd-arg entries in it.
 func (m *machine) findRancher(name platform.Name) {
 	r, site := m.rancherOf(name), platform.Site{Name: name}
 	db := r.dataDir + "/server/db"
@@ -194,7 +199,7 @@ func (m *machine) findRancher(name platform.Name) {
 
 	tls := r.dataDir + "/server/tls/etcd/"
 	c.Settings = fixed(site, "--config-file="+config)
-	if !exists(config) { // The server has not come as far as that.
+	if !exists(config) { // The server has not generated the file yet.
 		c.Definition = db + "/etcd"
 		c.Settings = fixed(site, "--data-dir="+db+"/etcd", "--listen-client-urls=https://127.0.0.1:2379", "--advertise-client-urls=https://127.0.0.1:2379",
 			"--trusted-ca-file="+tls+"server-ca.crt", "--cert-file="+tls+"server-client.crt", "--key-file="+tls+"server-client.key")
@@ -207,7 +212,7 @@ func (m *machine) findRancher(name platform.Name) {
 	m.found = append(m.found, c)
 }
 
-// fixed returns flags that are in the code of a platform.
+// fixed returns the settings for flags that a platform hard-codes.
 func fixed(site platform.Site, flags ...string) host.Settings {
 	var args []host.Word
 	for _, flag := range flags {
@@ -216,8 +221,8 @@ func fixed(site platform.Site, flags ...string) host.Settings {
 	return host.NewSettings(args, nil)
 }
 
-// findK0s adds the member of a controller. k0s gives etcd only flags (pkg/component/controller/etcd.go), so
-// a stopped one has no more than the paths that never change.
+// findK0s adds the member of a k0s controller. k0s configures etcd only through flags
+// (pkg/component/controller/etcd.go), so for a stopped member only the fixed paths are known.
 func (m *machine) findK0s() {
 	u, s := m.unitOf("k0s", "controller")
 	dir := cmp.Or(s.option("--data-dir"), "/var/lib/k0s")
@@ -246,7 +251,7 @@ func (m *machine) findK0s() {
 	user.Group = 0
 	c.User = cluster.Known(user)
 
-	name, _ := os.Hostname() // Without it, the member has no name.
+	name, _ := os.Hostname() // On error, the member name is empty.
 	c.Settings = fixed(c.Site, "--name="+name, "--data-dir="+dir+"/etcd", "--trusted-ca-file="+dir+"/pki/etcd/ca.crt",
 		"--listen-client-urls=https://127.0.0.1:2379", "--advertise-client-urls=https://127.0.0.1:2379",
 		"--cert-file="+dir+"/pki/etcd/server.crt", "--key-file="+dir+"/pki/etcd/server.key")
@@ -269,14 +274,14 @@ func (m *machine) findMicroK8s() {
 		return
 	}
 
-	// The snap lets the group microk8s write its arguments, and so run anything as root.
+	// The snap lets the microk8s group edit the arguments, so that group can already run anything as root.
 	if why := m.accounts.influenceOn(file, host.User{Group: m.accounts.groups["microk8s"]}).doubt; why != "" {
 		m.note("%s is not trusted because %s.", file, why)
 		return
 	}
 
 	var args []host.Word
-	revision, _ := filepath.EvalSymlinks(data) // The file below it was read.
+	revision, _ := filepath.EvalSymlinks(data) // A file under this path has just been read.
 	snap := newEnvironment(variables{{Text: "SNAP_DATA=" + revision}, {Text: "SNAP_COMMON=" + common}, {Text: "SNAP=/snap/microk8s/current"}}...)
 	for lines := newScript(host.Word{Text: text, Origin: host.Origin{File: file, Line: 1}}, snap); lines.rest != ""; {
 		line, _ := lines.command()

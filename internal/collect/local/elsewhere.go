@@ -14,17 +14,17 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
-// setAside matches the directories in which our own steps leave old data.
+// setAside matches the directories to which etcd-monitor's recovery steps move old data.
 var setAside = regexp.MustCompile(`\.(old|before-[a-z]+)\.\w{4}$`)
 
-// dataElsewhere returns the unused data directories near that of a member which have its name or its peer URL.
-// One of them may be where it ran before a setting was changed.
+// dataElsewhere returns unused data directories near the member's own that belong to a member with the same
+// name or peer URL. The member may have used one of them before a setting was changed.
 func dataElsewhere(ctx context.Context, m *host.Member, mayUse func(dir string) bool) (found []string) {
 	own := filepath.Clean(m.Data.OnHost)
 	above := filepath.Dir(own)
 	near := slices.Concat([]string{above, platform.UsualDataDir}, filesIn(own, ""), filesIn(platform.UsualDataDir, ""))
 	for _, dir := range filesIn(above, "") {
-		if strings.Contains(dir, "etcd") { // Any other may be a mount that hangs.
+		if strings.Contains(dir, "etcd") { // Any other directory could be a hung mount.
 			near = append(near, dir)
 		}
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
-// variables are assignments. A later one replaces an earlier one.
+// variables is a list of NAME=value assignments. Later assignments override earlier ones.
 type variables []host.Word
 
 func (v variables) lookup(name string) (value host.Word, ok bool) {
@@ -21,22 +21,23 @@ func (v variables) lookup(name string) (value host.Word, ok bool) {
 	return host.Word{}, false
 }
 
-// value returns "" for a variable that is not set, or not known.
+// value returns a variable's value, or "" if it is unset or unknown.
 func (v variables) value(name string) string {
 	w, _ := v.lookup(name)
 	text, _ := w.Value(w.Text).Text()
 	return text
 }
 
-// environment is what we know of the variables of a command.
+// environment holds the known environment variables of a command.
 type environment struct {
-	// open says that there may be more variables. presumed says that those we have may be replaced, too.
+	// incomplete is true if there may be more variables. presumed is true if the known variables may be
+	// overridden too.
 	open, presumed bool
 
 	assigned variables
-	index    map[string]int  // of the assignment that counts
-	used     map[string]bool // by the command
-	expanded int             // bytes
+	index    map[string]int  // position in assigned of each variable's effective value
+	used     map[string]bool // variables that the command refers to
+	expanded int             // total bytes substituted so far
 }
 
 func newEnvironment(assignments ...host.Word) *environment {
@@ -52,21 +53,22 @@ func (e *environment) set(assignments ...host.Word) {
 	}
 }
 
-// presumeUnless makes all settings unknown after something that was not understood.
+// presumeUnless marks all settings as uncertain if understood is false, which callers pass for syntax that
+// they cannot interpret.
 func (e *environment) presumeUnless(understood bool) {
 	if !understood {
 		e.presumed = true
 	}
 }
 
-// setUnknown notes variables that may have any value, or none.
+// setUnknown records variables that may be unset or have any value.
 func (e *environment) setUnknown(origin host.Origin, names ...string) {
 	for _, name := range names {
 		e.set(host.Word{Text: name + "=" + unresolved, Origin: origin, Unresolved: true})
 	}
 }
 
-// all returns the assignments that count.
+// all returns the effective assignment of each variable.
 func (e *environment) all() (all variables) {
 	for i, w := range e.assigned {
 		name, _, _ := strings.Cut(w.Text, "=")
@@ -77,8 +79,9 @@ func (e *environment) all() (all variables) {
 	return all
 }
 
-// reference returns what stands for a variable in a command. With certain, one that we do not have is empty.
-// References can multiply the size of a file, so they have a budget.
+// reference returns the text to substitute for a variable. If certain is true and the environment is
+// complete, an unset variable expands to nothing. The total expansion is capped, because references can
+// multiply the size of a file.
 func (e *environment) reference(name string, certain bool) host.Word {
 	i, ok := e.index[name]
 	if !ok && certain && !e.open {
@@ -104,8 +107,9 @@ var (
 	inPod  = regexp.MustCompile(`\$\$|\$\(\w+\)`)
 )
 
-// expand replaces the references in a word. systemd takes a variable that is not set as empty; in a pod, something
-// that we do not see may set it. A word whose value is one variable gets the origin of that.
+// expand substitutes the variable references in a word. In a unit, an unset variable is empty. In a pod, it
+// is unresolved, because it may be set somewhere that we cannot see. If the word's value is a single
+// variable, the word takes on that variable's origin.
 func (e *environment) expand(w host.Word, references *regexp.Regexp) host.Word {
 	w.Text = references.ReplaceAllStringFunc(w.Text, func(reference string) string {
 		if reference == "$$" {
@@ -124,14 +128,14 @@ func (e *environment) expand(w host.Word, references *regexp.Regexp) host.Word {
 	return w
 }
 
-// settings returns those of an etcd with these arguments.
+// settings returns the settings that etcd would have with these arguments in this environment.
 func (e *environment) settings(args []host.Word) host.Settings {
 	s := host.NewSettings(args, e.all())
 	s.Partial, s.Presumed = s.Partial || e.open || e.presumed, s.Presumed || e.presumed
 
 	// A variable such as ETCD_HOME that the command uses is not a misspelt setting.
 	s.All = slices.DeleteFunc(s.All, func(given host.Setting) bool { return e.used[given.Written] && host.KindOf(given.Name) == "" })
-	if e.open { // NO_PROXY may be among the others.
+	if e.open { // NO_PROXY may be one of the unknown variables.
 		s.Proxies = nil
 	}
 	return s
@@ -156,7 +160,7 @@ func managerEnvironment(ctx context.Context) *environment {
 	out, err := system(ctx, maxFile, "systemctl", "show-environment")
 	e.open = err != nil
 	for line := range strings.SplitSeq(string(out), "\n") {
-		// It prints a value with special characters in the quotes of a shell.
+		// systemctl shell-quotes values that contain special characters.
 		if w := (host.Word{Text: line, Origin: ofTheManager, Unresolved: strings.ContainsAny(line, `'"\`)}); isAssignment(w) {
 			e.set(w)
 		}
@@ -164,11 +168,11 @@ func managerEnvironment(ctx context.Context) *environment {
 	return e
 }
 
-// parseEnvironment reads a file of variables as systemd does (systemd.exec(5), EnvironmentFile=). A comment
-// after a value is a part of it.
+// parseEnvironment parses an environment file as systemd does (systemd.exec(5), EnvironmentFile=). A # after
+// a value is part of the value and does not start a comment.
 func parseEnvironment(file, text string) (all variables, flaws []host.Flaw) {
 	text = strings.ReplaceAll(text, "\r\n", "\n")
-	continuedComment := false // Only versions of systemd before 254 continue one.
+	continuedComment := false // Only systemd before 254 continues a comment after a backslash.
 	for origin := (host.Origin{File: file, Line: 1}); text != ""; origin.Line++ {
 		line, rest, _ := strings.Cut(text, "\n")
 		written, _, assigns := strings.Cut(line, "=")
@@ -193,8 +197,8 @@ func parseEnvironment(file, text string) (all variables, flaws []host.Flaw) {
 	return all, flaws
 }
 
-// environmentValue returns the value at the beginning of a text, and the lines after it. Quotes count only at its
-// beginning, and after other quotes.
+// environmentValue parses the value at the start of text, and returns it with the remaining lines. A quote is
+// special only at the start of the value or after another quoted part.
 func environmentValue(text string) (_, rest string) {
 	var value strings.Builder
 	var quote byte

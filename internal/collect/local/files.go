@@ -15,13 +15,14 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
-// maxFile is far above the size of any unit, manifest or chain of certificates.
+// maxFile is the largest file that is read, in bytes. It is far more than any unit, manifest or certificate
+// chain needs.
 const maxFile = 1 << 20
 
 var errNotRegular = errors.New("not a regular file")
 
-// open opens a regular file for reading. It looks first, because to open a device can change it, and it
-// starts no goroutine, which would not have the identity of the caller.
+// open opens a regular file for reading. It checks the file type first, because opening a device can have
+// side effects. It starts no goroutine, because that would not run as the calling thread's user.
 func open(path string) (*os.File, fs.FileInfo, error) {
 	if info, err := os.Stat(path); err != nil {
 		return nil, nil, err
@@ -56,15 +57,16 @@ func readAtMost(path string, limit int64) ([]byte, error) {
 	return text, err
 }
 
-// readDefinition reads a file that may describe a member. ok is false if it cannot be read; unless it is
-// missing, the host then says why.
+// readDefinition reads a file that may define a member. ok is false if the file cannot be read, in which case
+// the reason is recorded unless the file is simply missing.
 func (m *machine) readDefinition(path string) (text string, ok bool) {
 	content, err := m.readUnlessLinked(path)
 	m.unread(path, err)
 	return string(content), err == nil
 }
 
-// readUnlessLinked does not follow the link of a user to a file that this user may not read.
+// readUnlessLinked reads a file, but refuses to follow a user's symlink to a file which that user is not
+// allowed to read.
 func (m *machine) readUnlessLinked(path string) ([]byte, error) {
 	if why := m.withheld(nil, need{path, toRead}); why != "" {
 		return nil, errors.New(why)
@@ -83,12 +85,12 @@ func (m *machine) unread(path string, err error) {
 	}
 }
 
-// accounts are the users and groups in the files of the host. Package os/user may load libraries, which a
-// thread in a stranger's root directory must not do.
+// accounts holds the users and groups from /etc/passwd and /etc/group. Package os/user is avoided because it
+// may load shared libraries, which is unsafe for a thread inside an untrusted root directory.
 type accounts struct {
 	users  []host.User
 	groups map[string]int
-	// complete says that no directory service knows further users.
+	// complete is true if no directory service provides additional users.
 	complete bool
 }
 
@@ -119,7 +121,7 @@ func readAccounts() accounts {
 	return a
 }
 
-// user returns the account with a name or an ID.
+// user looks up an account by name or numeric ID.
 func (a accounts) user(name string) (_ host.User, ok bool) {
 	id, err := strconv.Atoi(name)
 	for _, u := range a.users {
@@ -131,15 +133,16 @@ func (a accounts) user(name string) (_ host.User, ok bool) {
 }
 
 func (a accounts) withID(id int) host.User {
-	u, _ := a.user(strconv.Itoa(id)) // A number always gives one.
+	u, _ := a.user(strconv.Itoa(id)) // A numeric ID always resolves.
 	return u
 }
 
 func (a accounts) name(id int) string { return a.withID(id).Name }
 
-// table returns the fields of the lines of a file of the system, without comments. One that cannot be read is empty.
+// table splits each line of a system file into fields, skipping comments and blank lines. It returns nil if
+// the file cannot be read.
 func table(path string, split func(string) []string) (rows [][]string) {
-	const limit = 64 << 20 // The sockets of a busy host take megabytes.
+	const limit = 64 << 20 // The socket table of a busy host is megabytes long.
 	text, _ := readAtMost(path, limit)
 	for line := range strings.Lines(string(text)) {
 		if line = strings.TrimSpace(line); line != "" && line[0] != '#' {
@@ -149,7 +152,7 @@ func table(path string, split func(string) []string) (rows [][]string) {
 	return rows
 }
 
-// number returns -1, which is no user and no process, for anything else than a number.
+// number parses an integer. For invalid input it returns -1, which is never a valid UID or PID.
 func number(text string) int {
 	n, err := strconv.Atoi(text)
 	if err != nil {

@@ -13,17 +13,18 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
-// asUser runs a function with the rights of a user, so that the kernel decides what it may see. With a root,
-// its paths are those of the process that has that root and that working directory.
+// asUser runs do with a user's credentials, so that the kernel enforces that user's permissions. If root is
+// not empty, do runs chrooted to root, with dir as its working directory.
 //
-// Linux keeps both for each thread. The function gets one of its own, which ends with it. So it must not
-// start goroutines, or call what does.
+// Linux tracks credentials and the root directory per thread. do runs on a dedicated thread that exits
+// afterwards, so it must not start goroutines, directly or indirectly.
 func asUser(user host.User, root, dir string, do func()) error {
 	done := make(chan error)
 	go func() {
-		runtime.LockOSThread() // Without an unlock, no other goroutine ever gets this thread.
+		runtime.LockOSThread() // Never unlocked, so no other goroutine can reuse this thread.
 		if unix.Gettid() == os.Getpid() {
-			// The first thread never ends, and /proc/self shows what it is. While we hold it, the next try gets another.
+			// The main thread never exits and /proc/self reflects its state, so it must not be changed.
+			// Holding it forces the retry onto another thread.
 			defer runtime.UnlockOSThread()
 			done <- asUser(user, root, dir, do)
 			return
@@ -38,7 +39,7 @@ func asUser(user host.User, root, dir string, do func()) error {
 	return <-done
 }
 
-// errNotRoot is why one user cannot look through the eyes of another.
+// errNotRoot is returned if an unprivileged process tries to act as another user or to change its root directory.
 var errNotRoot = fmt.Errorf("only root can check file access as another user: %w", fs.ErrPermission)
 
 func become(user host.User, root, dir string) error {
@@ -58,7 +59,8 @@ func become(user host.User, root, dir string) error {
 		return nil
 	}
 
-	// The functions of package syscall would change all threads. The saved ID stays, as a mark of root's process.
+	// The wrappers in package syscall would change every thread. The saved ID is kept, so that the process
+	// still counts as root's.
 	const keep = ^uintptr(0)
 	err := unix.Setgroups(user.Groups)
 	_, _, groupErr := unix.RawSyscall(unix.SYS_SETRESGID, uintptr(user.Group), uintptr(user.Group), keep)
@@ -73,29 +75,31 @@ func enter(root, dir string) error {
 	if err := unix.Unshare(unix.CLONE_FS); err != nil {
 		return err
 	}
-	if err := unix.Chdir(dir); err != nil { // The link is in our /proc.
+	if err := unix.Chdir(dir); err != nil { // dir is in the host's /proc, so resolve it before the chroot.
 		return err
 	}
 	return unix.Chroot(root)
 }
 
-// The permissions that mayUse asks for.
+// The access modes that can be passed to mayUse.
 const (
 	toRead   = unix.R_OK
 	toChange = unix.R_OK | unix.W_OK
 	toEnter  = unix.X_OK
 )
 
-// mayUse returns an error unless the user of this thread has these permissions. It does not open the file.
+// mayUse returns an error unless the current thread's user has the given permissions on path. It does not
+// open the file.
 func mayUse(path string, permissions uint32) error { return unix.Access(path, permissions) }
 
-// anchor returns a path that leads to a file or directory without passing those above it, as a mount does.
+// anchor returns a /proc/self/fd path that reaches a file or directory without traversing its parent
+// directories, as a bind mount would.
 func anchor(path string) (_ string, release func(), _ error) {
 	fd, err := unix.Open(path, unix.O_PATH|unix.O_CLOEXEC, 0)
 	return fmt.Sprintf("/proc/self/fd/%d", fd), func() { _ = unix.Close(fd) }, err
 }
 
-// ownerOf returns the user and the group of a file, and its name in /proc/locks.
+// ownerOf returns a file's UID and GID, and the major:minor:inode string that identifies it in /proc/locks.
 func ownerOf(info fs.FileInfo) (uid, gid int, inLocks string) {
 	s, ok := info.Sys().(*syscall.Stat_t)
 	if !ok {
@@ -105,7 +109,8 @@ func ownerOf(info fs.FileInfo) (uid, gid int, inLocks string) {
 	return int(s.Uid), int(s.Gid), fmt.Sprintf("%02x:%02x:%d", unix.Major(device), unix.Minor(device), s.Ino)
 }
 
-// spaceAt returns what is left on a file system. Some of it is reserved for root.
+// spaceAt returns the free space on the file system that contains path. If forRoot is true, it includes the
+// blocks reserved for root.
 func spaceAt(path string, forRoot bool) (d host.Disk, readOnly bool, _ error) {
 	var s unix.Statfs_t
 	if err := unix.Statfs(path, &s); err != nil {

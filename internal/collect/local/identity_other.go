@@ -9,7 +9,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
-// Look ends before it needs any of these.
+// These stubs are never called, because Look returns early on systems other than Linux.
 
 const (
 	toRead = 1 << iota

@@ -13,11 +13,12 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
-// findForced works out whether the next start has --force-new-cluster. That the process has it proves nothing:
-// so it is after every recovery. defined has the settings of its definition, and inSystemd what no file shows.
+// findForced determines whether the member's next start will use --force-new-cluster. The flag on the running
+// process proves nothing, because that is normal after a recovery. defined holds the settings from the
+// member's definition, and inSystemd those that exist only in systemd's memory.
 func (c *candidate) findForced(defined host.Settings, inSystemd remembered) {
 	if c.Site.Name == platform.K3s || c.Site.Name == platform.RKE2 {
-		return // A reset leaves the key in etcd's file, which the server writes anew before it starts etcd.
+		return // A reset leaves the key in etcd's file, but the server regenerates that file before each start.
 	}
 
 	_, fromFile := c.Settings.ConfigFile()
@@ -43,13 +44,15 @@ func (c *candidate) findForced(defined host.Settings, inSystemd remembered) {
 	}
 }
 
-// remembered is what systemd has of --force-new-cluster in its memory.
+// remembered holds the --force-new-cluster settings that systemd has in memory, in its global environment and
+// in the loaded unit.
 type remembered struct {
 	global, loaded host.Setting
 	unknown        bool
 }
 
-// askSystemd looks at the variables for all units, and at the unit as it was loaded if its files are newer.
+// askSystemd looks for --force-new-cluster in systemd's global environment and, if the unit files have
+// changed since they were loaded, in the loaded unit.
 func (m *machine) askSystemd(ctx context.Context, unit string, outdated bool) (r remembered) {
 	if unit == "" || !exists("/run/systemd/system") {
 		return r
@@ -76,7 +79,7 @@ func (m *machine) askSystemd(ctx context.Context, unit string, outdated bool) (r
 	return r
 }
 
-// keep notes an option of the server. A later one replaces an earlier one.
+// keep records a server option. Later values override earlier ones.
 func (r *rancher) keep(s host.Setting) {
 	switch s.Name {
 	case "etcd-arg":
@@ -84,12 +87,13 @@ func (r *rancher) keep(s host.Setting) {
 		name, value, _ := strings.Cut(strings.TrimLeft(arg, "-"), "=")
 		s.Name, s.Written, s.Value = name, name, host.Known(cmp.Or(value, "true"))
 	case host.ForceNewCluster:
-		return // The server has no such option of its own.
+		return // This is valid only inside etcd-arg, not as a server option.
 	}
 	r.once[s.Name] = s
 }
 
-// keepKey notes a key in a configuration file of the server. Without a plus, a list replaces that of an earlier file.
+// keepKey records a key from one of the server's configuration files. Unless the key ends in "+", its list
+// replaces the list from earlier files.
 func (r *rancher) keepKey(file string, key, value *yaml.Node) {
 	if key.Value == "etcd-arg" {
 		delete(r.once, host.ForceNewCluster)
@@ -101,7 +105,7 @@ func (r *rancher) keepKey(file string, key, value *yaml.Node) {
 	}
 }
 
-// keepFlags notes the options in the command of the server.
+// keepFlags records the options on the server's command line.
 func (r *rancher) keepFlags(s service) {
 	for i, w := range s.command {
 		written, _, _ := strings.Cut(w.Text, "=")
@@ -115,7 +119,7 @@ func (r *rancher) keepFlags(s service) {
 	}
 }
 
-// leftovers gives a member what the configuration of its server still has of a recovery.
+// leftovers adds to c the recovery options that are still in the server's configuration.
 func (r *rancher) leftovers(c *candidate) {
 	if s := r.once[host.ForceNewCluster]; s.On() {
 		c.Forced = &host.Leftover{Setting: s}
@@ -128,7 +132,7 @@ func (r *rancher) leftovers(c *candidate) {
 	}
 }
 
-// findParkedPods finds the static pods that were stopped for a restore, and not started again.
+// findParkedPods finds control plane manifests that were moved aside for a restore and have not been moved back.
 func (c *candidate) findParkedPods() {
 	if c.Site.Manifest == "" {
 		return

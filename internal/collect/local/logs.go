@@ -16,22 +16,23 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
-// Amount is how much of the end of a log is read.
+// Amount limits how many lines and bytes are read from the end of a log.
 type Amount struct {
 	lines, bytes int64
 }
 
-// The amounts of a log.
+// The limits that can be passed to ReadLog.
 var (
-	// LastStart has several failed starts, with their stack traces, and is read in a tenth of a second.
+	// LastStart covers several failed starts with their stack traces, and takes about 0.1 s to read.
 	LastStart = Amount{lines: 1000, bytes: 1 << 20}
-	// LastMinutes is for a member that runs. Peers that fail can fill it in a minute, and it is read in a second.
+	// LastMinutes suits a running member and takes about a second to read. Errors about failing peers can
+	// fill it within a minute.
 	LastMinutes = Amount{lines: 10_000, bytes: 4 << 20}
-	// Recent has hours of a member in trouble.
+	// Recent covers several hours of an unhealthy member's log.
 	Recent = Amount{lines: 100_000, bytes: 64 << 20}
 )
 
-// findLog adds the files to which etcd itself logs, or to which its process has been redirected.
+// findLog adds the log files that etcd is configured to write, or the file to which its standard error is redirected.
 func (c *candidate) findLog(mayRead func(file string) bool) {
 	for _, name := range logFilesOf(c.InUse()) {
 		if file := c.at(name); exists(file) && mayRead(file) {
@@ -48,7 +49,8 @@ func (c *candidate) findLog(mayRead func(file string) bool) {
 
 var dockerID = regexp.MustCompile(`docker[-/]([0-9a-f]{64})`)
 
-// findInDocker finds the log and the restarts that Docker keeps. Users can name their control groups, so only root's count.
+// findInDocker finds the member's Docker log files and restart count. It ignores other users' processes,
+// because users can choose the names of their cgroups.
 func (c *candidate) findInDocker() {
 	id := dockerID.FindStringSubmatch(c.process.text("cgroup"))
 	if id == nil || c.Foreign {
@@ -70,7 +72,8 @@ type Excerpt struct {
 	Text []byte
 }
 
-// ReadLog returns what there is of the log of a member. The error is about the rest.
+// ReadLog returns the end of a member's log files, or of its journal. If some sources cannot be read, it
+// returns the others along with an error.
 func ReadLog(ctx context.Context, m *host.Member, amount Amount) (excerpts []Excerpt, err error) {
 	for _, file := range m.Log.Files {
 		text, failure := within(ctx, lookLimit, func() ([]byte, error) { return tail(file, amount.bytes) })
@@ -81,7 +84,7 @@ func ReadLog(ctx context.Context, m *host.Member, amount Amount) (excerpts []Exc
 		}
 	}
 
-	// If etcd has a file, the journal would repeat it, and only adds what etcd printed before it opened that.
+	// If etcd logs to a file, the journal would only repeat it, apart from what etcd printed before opening the file.
 	if m.Log.Unit == "" || len(excerpts) > 0 {
 		return excerpts, err
 	}
@@ -95,7 +98,7 @@ func ReadLog(ctx context.Context, m *host.Member, amount Amount) (excerpts []Exc
 
 var k0sLine = regexp.MustCompile(`(?m)k0s(\[\d+\]: )time="[^"]*" level=\w+ msg="(.*)" (?:chunk=\d+ )?component=etcd\b.*$`)
 
-// withoutK0s takes etcd's lines out of those in which k0s quotes them.
+// withoutK0s extracts etcd's log lines from the k0s log lines that wrap them.
 func withoutK0s(text []byte) []byte {
 	unquote := strings.NewReplacer(`\\`, `\`, `\"`, `"`)
 	return k0sLine.ReplaceAllFunc(text, func(line []byte) []byte {
@@ -120,8 +123,8 @@ func tail(file string, limit int64) ([]byte, error) {
 	return text, err
 }
 
-// system runs a program of systemd from the directories of the system, whatever PATH says, and returns the end
-// of its output. Without the program, there is none.
+// system runs a systemd tool from a standard system directory, ignoring PATH, and returns the end of its
+// output. If the tool is not installed, it returns no output and no error.
 func system(ctx context.Context, limit int64, program string, args ...string) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, lookLimit)
 	defer cancel()
@@ -142,7 +145,7 @@ func system(ctx context.Context, limit int64, program string, args ...string) ([
 	return nil, nil
 }
 
-// lastBytes keeps the last lines that were written, which take at most twice the limit.
+// lastBytes is a writer that keeps only the most recent lines, at most 2*limit bytes.
 type lastBytes struct {
 	limit int
 	text  []byte
@@ -157,12 +160,12 @@ func (l *lastBytes) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// state is what systemd says about a unit.
+// state is the status of a unit as reported by systemd.
 type state struct {
 	text     string
-	tried    bool // somebody wants it to run
+	tried    bool // the unit was asked to start: it is not inactive
 	active   bool
-	outdated bool // its files have changed since systemd has read them
+	outdated bool // the unit files have changed since systemd loaded them
 }
 
 func unitState(ctx context.Context, name string) state {
@@ -190,7 +193,7 @@ func unitState(ctx context.Context, name string) state {
 	return s
 }
 
-// lastEnd says how the process of a unit has last ended, and how often systemd has restarted it.
+// lastEnd describes how a unit's process last exited and how often systemd has restarted it.
 func lastEnd(properties variables) (text string) {
 	status := properties.value("ExecMainStatus")
 	switch result := properties.value("Result"); result {

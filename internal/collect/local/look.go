@@ -1,10 +1,12 @@
-// Package local looks at this machine for members of etcd: at processes, units, static pods and the files
-// of distributions. It changes nothing, and runs only journalctl, and systemctl show and show-environment.
+// Package local finds the etcd members on this host by inspecting processes, systemd units, static pods and
+// the files of Kubernetes distributions. It changes nothing. The only commands it runs are journalctl,
+// systemctl show and systemctl show-environment.
 //
-// It usually runs as root, so it is careful whom it believes. A definition counts only if nobody but root,
-// system users and its own user can write it, and leads only to files that these users may use themselves
-// (trust.go). A process counts only if it is root's or matches a definition (processes.go). Any other is
-// looked at with the rights of its user, from within its own root directory (identity_linux.go).
+// It usually runs as root, so it limits what it trusts. A member's definition is used only if nobody but
+// root, system users and the member's own user can write it, and the files that it names are used only if
+// those users can access them too (trust.go). A process is trusted only if it runs as root or matches a
+// definition (processes.go). Any other process is inspected with its own user's permissions, inside its own
+// root directory (identity_linux.go).
 package local
 
 import (
@@ -23,53 +25,57 @@ import (
 )
 
 const (
-	// lookLimit bounds each stage of a look. It is meant for a file system that does not answer. A stage computes
-	// for only some hundredths of a second, but on an overloaded host it waits many seconds for a processor.
+	// lookLimit is the timeout for each stage of an inspection, in case a file system hangs. A stage needs
+	// only tens of milliseconds of CPU time, but on an overloaded host it can wait many seconds to be
+	// scheduled.
 	lookLimit = 20 * time.Second
-	// systemdLimit bounds each question to systemd. It is shorter, because the look goes on without the answer.
+	// systemdLimit is the timeout for each systemd query. It is short, because the inspection can continue
+	// without the answer.
 	systemdLimit = 3 * time.Second
-	// maxStrangers bounds the work that other users can cause by starting processes.
+	// maxStrangers limits how many processes of other users or in containers are inspected, so that users
+	// cannot cause unlimited work.
 	maxStrangers = 8
-	// clockSlack covers the ticks in which the kernel counts the start of a process.
+	// clockSlack allows for the kernel recording process start times in whole clock ticks.
 	clockSlack = 100 * time.Millisecond
 )
 
-// machine is one look at the host.
+// machine holds the state of one inspection of the host.
 type machine struct {
 	host.Host
 
 	accounts  accounts
-	manager   *environment // of systemd, for all units
+	manager   *environment // the environment that systemd passes to all units
 	units     []*unit
 	processes []*process
 	found     []*candidate
 	sockets   map[string]*host.Listener
 }
 
-// candidate is a member, with what is needed to look at its files.
+// candidate is a discovered member, together with the details needed to inspect its files.
 type candidate struct {
 	host.Member
 
-	program string   // the binary of its next start, if that is on the host
-	image   string   // of its pod
+	program string   // the binary that the next start runs, if it is on the host
+	image   string   // the container image, for a static pod
 	dir     string   // its working directory
-	volumes []volume // nil if it has the files of the host
-	// provided are the directories in which something may create files or change their owners before each start.
+	volumes []volume // nil if the member uses the host's file system directly
+	// provided lists the directories in which files may be created or chowned before each start.
 	provided []string
-	// apart says that it may have other files or permissions than we see, also while it runs.
+	// apart is true if the member may see different files or have different permissions than we observe, even
+	// while it is running.
 	apart bool
-	// authors are the users, besides root and us, who can write its settings.
+	// authors are the users, other than root and the current user, who can modify the member's settings.
 	authors []host.User
-	// lends reports whether we may read a file to connect to it.
+	// lends reports whether a file may be read in order to connect to the member.
 	lends func(path string) bool
-	// clientPairs are the client certificates that its platform has for this purpose.
+	// clientPairs are the client certificates that the platform provides for connecting to the member.
 	clientPairs []pair
 	process     *process
-	// written has the places from which its platform takes the keys of a file that it generates.
+	// written maps each key of a generated configuration file to the place where the user set it.
 	written map[string]host.Origin
 }
 
-// Look returns what this machine has of etcd.
+// Look inspects this host and returns the etcd members that it finds.
 func Look(ctx context.Context) *host.Host {
 	if runtime.GOOS != "linux" {
 		return &host.Host{Notes: []string{"This host was not inspected: host inspection works only on Linux."}}
@@ -77,12 +83,12 @@ func Look(ctx context.Context) *host.Host {
 
 	here, changed := lookOnce(ctx)
 	if changed {
-		here, _ = lookOnce(ctx) // A member in a crash loop may never hold still, so this one has to do.
+		here, _ = lookOnce(ctx) // A crash-looping member may never settle, so retry only once.
 	}
 	return here
 }
 
-// lookOnce also reports whether a process of etcd has started or exited meanwhile.
+// lookOnce inspects the host once. changed is true if an etcd process started or exited during the inspection.
 func lookOnce(ctx context.Context) (_ *host.Host, changed bool) {
 	manager := managerEnvironment(ctx)
 	m, err := within(ctx, lookLimit, func() (*machine, error) { return survey(manager), nil })
@@ -128,7 +134,7 @@ func survey(manager *environment) *machine {
 	m.findParkedManifest()
 	m.findEndedContainers()
 
-	// The first keeps the configured name of the cluster, so it should be the one at the usual port.
+	// The first member gets the configured cluster name, so sort the member on the default port first.
 	rank := func(c *candidate) string {
 		if c.AtUsualPort() {
 			return ""
@@ -145,8 +151,8 @@ func (m *machine) note(format string, args ...any) {
 	}
 }
 
-// inspect returns the member with its files, its data and the way to it. It works on a copy, because an
-// access that blocks is left behind.
+// inspect returns the member with its file, data and connection details filled in. It works on a copy of c,
+// because a goroutine that blocks on a file system is abandoned and may still write to it.
 func (m *machine) inspect(ctx context.Context, c candidate) (*host.Member, error) {
 	plain := c.Member
 	state := unitState(ctx, c.Site.Unit)
@@ -187,8 +193,8 @@ func (m *machine) inspect(ctx context.Context, c candidate) (*host.Member, error
 	return member, nil
 }
 
-// within returns the result of a function that only reads, unless that takes too long. Nothing can end an
-// access to a file system that does not answer, so the function then stays behind.
+// within runs read, which must not modify any files, and returns its result or an error after the timeout. A
+// call that is blocked on a hung file system cannot be interrupted, so its goroutine is abandoned.
 func within[T any](ctx context.Context, limit time.Duration, read func() (T, error)) (none T, _ error) {
 	type result struct {
 		value T

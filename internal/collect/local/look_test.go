@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// A host that is overloaded is where the look is needed most.
+// The timeout must be generous, because an inspection is needed most on an overloaded host.
 func TestASlowLookIsAwaited(t *testing.T) {
 	for takes, awaited := range map[time.Duration]bool{15 * time.Second: true, time.Minute: false} {
 		synctest.Test(t, func(t *testing.T) {

@@ -15,7 +15,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
-// readNetwork reads the addresses of the host, and the sockets that listen there.
+// readNetwork reads the host's IP addresses and listening sockets.
 func (m *machine) readNetwork() {
 	addresses, err := net.InterfaceAddrs()
 	if err != nil {
@@ -34,7 +34,8 @@ func (m *machine) readNetwork() {
 	m.sockets = listening("/proc/self")
 }
 
-// listening returns the TCP sockets that listen in the network of a process, by the name of their descriptors.
+// listening returns the listening TCP sockets in a process's network namespace, keyed by "socket:[inode]".
+// process is a /proc directory.
 func listening(process string) map[string]*host.Listener {
 	const stateListen = "0A" // See Documentation/networking/proc_net_tcp.rst of Linux.
 	sockets := map[string]*host.Listener{}
@@ -48,10 +49,11 @@ func listening(process string) map[string]*host.Listener {
 	return sockets
 }
 
-// parseSocket parses 0100007F:094B, whose address has words in the byte order of the processor.
+// parseSocket parses an address from /proc/net/tcp, such as 0100007F:094B. The IP address consists of 32-bit
+// words in host byte order.
 func parseSocket(text string) netip.AddrPort {
 	words, hexPort, _ := strings.Cut(text, ":")
-	raw, _ := hex.DecodeString(words) // What is malformed gives an invalid address, which matches none.
+	raw, _ := hex.DecodeString(words) // Malformed input yields an invalid address, which matches nothing.
 	for i := 0; i+4 <= len(raw); i += 4 {
 		binary.NativeEndian.PutUint32(raw[i:], binary.BigEndian.Uint32(raw[i:]))
 	}
@@ -61,9 +63,9 @@ func parseSocket(text string) netip.AddrPort {
 	return netip.AddrPortFrom(address.Unmap(), uint16(port))
 }
 
-// held returns those of the sockets that the process has open.
+// held returns the subset of sockets that the process has open.
 func (p *process) held(sockets map[string]*host.Listener) (its []*host.Listener) {
-	descriptors, _ := os.ReadDir(p.path("fd")) // Those of other users are only root's to see.
+	descriptors, _ := os.ReadDir(p.path("fd")) // Only root can list another user's descriptors.
 	for _, d := range descriptors {
 		if name, _ := os.Readlink(p.path("fd/" + d.Name())); sockets[name] != nil {
 			its = append(its, sockets[name])
@@ -78,8 +80,9 @@ func (m *machine) own(p *process) {
 	}
 }
 
-// nameHolders finds the programs that listen where a member wants to. Only the descriptors of a process show
-// that it holds a socket, and a node has a million of those. So members come first, and others only if needed.
+// nameHolders identifies the processes that listen on the members' addresses. This requires scanning file
+// descriptors, and a node can have a million of them, so it scans the members first and other processes only
+// if necessary.
 func (m *machine) nameHolders() {
 	for _, c := range m.found {
 		if c.process != nil {
@@ -112,17 +115,19 @@ func (m *machine) listSockets() {
 	slices.SortFunc(m.Listeners, func(a, b host.Listener) int { return a.Address.Compare(b.Address) })
 }
 
-// containerBridge matches the interfaces behind which Docker, Podman and CNI plugins have the containers of this host.
+// containerBridge matches the names of the bridge interfaces that Docker, Podman and CNI plugins create for
+// local containers.
 var containerBridge = regexp.MustCompile(`^(docker\d|br-[0-9a-f]{12}$|(cni-)?podman\d|cni\d)`)
 
-// reach says at which addresses we may connect to a process, and where it listens.
+// reach holds the sockets on which a process listens and the addresses at which it can be reached.
 type reach struct {
 	sockets   []netip.AddrPort // empty if they are unknown
-	addresses []netip.Addr     // of its own network, if it has one
+	addresses []netip.Addr     // set only if the process has its own network namespace
 }
 
-// reachOf looks at the network of a process. With a network of its own, a stranger can give itself any address, so
-// only those count that lead to a container of this host.
+// reachOf returns the sockets and addresses of a member's process. An untrusted user can assign any address
+// in their own network namespace, so for such a process only addresses on a local container bridge are
+// accepted.
 func (m *machine) reachOf(c *candidate) (r reach) {
 	if c.process == nil {
 		return r
@@ -152,7 +157,7 @@ func (m *machine) reachOf(c *candidate) (r reach) {
 }
 
 func behindBridge(address netip.Addr) bool {
-	interfaces, _ := net.Interfaces() // Without them, no address is.
+	interfaces, _ := net.Interfaces() // On error, no address matches.
 	for _, i := range interfaces {
 		subnets, _ := i.Addrs()
 		for _, subnet := range subnets {

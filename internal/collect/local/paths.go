@@ -15,21 +15,23 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
-// confined reports whether we look at the member from within its root directory, as its user.
+// confined reports whether the member must be inspected as its own user and inside its own root directory.
 func (c *candidate) confined() bool { return c.Foreign || c.InContainer }
 
-// unchecked notes what could not be looked at, once.
+// unchecked adds a note that something could not be checked, unless the member already has that note.
 func (c *candidate) unchecked(what string, err error) {
 	if note := fmt.Sprintf("%s could not be checked: %v.", what, err); !slices.Contains(c.Notes, note) {
 		c.Notes = append(c.Notes, note)
 	}
 }
 
-// userOrRoot takes a user who is not known for root: nobody else is then believed, and no space is taken to be reserved.
+// userOrRoot returns the member's user, or root if the user is unknown. Assuming root means that no
+// additional user is trusted and that reserved disk space counts as available.
 func (c *candidate) userOrRoot() host.User { return c.User.Or(host.User{}) }
 
-// locate returns where we find a path of the member's settings, and the volume that has it. The path is "" if
-// none has. Outside of a pod, the volume is the root directory.
+// locate translates a path in the member's settings into a path that this process can open, and returns the
+// volume that contains it. The path is "" if no host volume contains it. For a member without mounts, the
+// volume is the root directory.
 func (c *candidate) locate(name string) (string, volume) {
 	if !filepath.IsAbs(name) && c.dir == unresolved {
 		return "", volume{inside: unresolved}
@@ -58,8 +60,9 @@ type need struct {
 	permissions uint32
 }
 
-// pathOf looks at a path of the settings. needs returns what etcd needs there, if it exists. If it does
-// not, and etcd would create it, the directory above must allow that.
+// pathOf checks a path from the member's settings. If the path exists, needs returns the permissions that
+// etcd requires there. If it is missing and created is true, etcd must be able to create it in the nearest
+// existing parent directory.
 func (m *machine) pathOf(c *candidate, name string, created bool, needs func(path string) []need) host.Path {
 	at, v := c.locate(name)
 	p := host.Path{Name: name, OnHost: at, ReadOnly: v.readOnly}
@@ -100,7 +103,7 @@ func (m *machine) pathOf(c *candidate, name string, created bool, needs func(pat
 		return p
 	}
 
-	// Without its place on the host, nothing reads it, and no step names it.
+	// Omit OnHost, so that nothing reads the path and no suggested step mentions it.
 	if why := m.withheld(c.authors, needed...); why != "" {
 		return host.Path{Name: name, Unchecked: why, Refused: p.Refused}
 	}
@@ -114,8 +117,8 @@ func existingAbove(path string) string {
 	return path
 }
 
-// refusal asks the kernel, as the user, so that access lists count, too. It returns the first file or directory
-// that lacks a permission; nil if none does.
+// refusal returns the first file or directory for which user lacks a needed permission, or nil if there is
+// none. It asks the kernel as that user, so ACLs are taken into account.
 func (m *machine) refusal(user host.User, base string, needed []need) (*host.Refusal, error) {
 	start, release, err := anchor(base)
 	if err != nil {
@@ -152,7 +155,8 @@ func (m *machine) refusal(user host.User, base string, needed []need) (*host.Ref
 	return &host.Refusal{User: user, Path: refused, Owner: m.accounts.name(owner), Mode: info.Mode(), Above: above}, nil
 }
 
-// readConfigFiles adds the keys of the configuration file to the settings of the next start and of the process.
+// readConfigFiles merges etcd's configuration file into the settings for the next start and into those of the
+// running process.
 func (m *machine) readConfigFiles(c *candidate) {
 	c.Files = map[string]host.File{}
 	if file, text, ok := m.addKeys(c, &c.Settings); ok {
@@ -179,7 +183,7 @@ func (m *machine) addKeys(c *candidate, s *host.Settings) (_ host.File, content 
 		return host.File{}, nil, false
 	}
 
-	// Its keys are all that counts, so it no longer matters what else we could not see.
+	// The configuration file overrides all flags and variables, so it does not matter if some of those are unknown.
 	file, text := m.fileOf(c, name)
 	if text != nil && !c.confined() {
 		file.Unchecked = m.addAuthors(c, file.OnHost)
@@ -201,7 +205,7 @@ func (m *machine) addKeys(c *candidate, s *host.Settings) (_ host.File, content 
 	return file, text, true
 }
 
-// fileOf looks at a file that etcd reads, and returns its content; nil if we cannot read it.
+// fileOf checks a file that etcd reads and returns its contents, or nil if it cannot be read.
 func (m *machine) fileOf(c *candidate, name string) (host.File, []byte) {
 	file := host.File{Path: m.pathOf(c, name, false, func(path string) []need { return []need{{path, toRead}} })}
 	if file.OnHost == "" || file.Missing || file.Unchecked != "" {

@@ -23,9 +23,9 @@ const (
 	kubeletConfig  = "/var/lib/kubelet/config.yaml"
 )
 
-// volume is a mount of a static pod, or of a unit.
+// volume is a mount in a static pod or a systemd unit.
 type volume struct {
-	inside, onHost string // onHost is "" unless it is a hostPath
+	inside, onHost string // onHost is "" unless a host path backs the volume
 	readOnly       bool
 }
 
@@ -44,7 +44,7 @@ func (m *machine) findStaticPods() {
 		entries, err := os.ReadDir(dir)
 		m.unread(dir, err)
 
-		// The usual name comes first, and with it the manifest that people take for the only one.
+		// Read the conventional file name first, because users assume that it is the only manifest.
 		slices.SortStableFunc(entries, func(a, b fs.DirEntry) int { return cmp.Compare(unusual(a.Name()), unusual(b.Name())) })
 		byPod := map[string]*candidate{}
 		for _, entry := range entries {
@@ -56,8 +56,8 @@ func (m *machine) findStaticPods() {
 			case c == nil:
 			case byPod[pod] != nil:
 				byPod[pod].Twins = append(byPod[pod].Twins, c.Definition)
-			case pod == "" && len(byPod) > 0: // A broken copy, which the kubelet passes over.
-			case byPod[""] != nil: // The broken one was the copy, or the kubelet runs this one in its place.
+			case pod == "" && len(byPod) > 0: // An invalid copy, which the kubelet ignores.
+			case byPod[""] != nil: // The kubelet runs this manifest instead of the invalid one.
 				c.Flaws = append(c.Flaws, host.Flaw{Text: byPod[""].Flaws[0].Text, Mend: "Correct that file, or move it out of the kubelet's directory."})
 				m.found = slices.DeleteFunc(m.found, func(broken *candidate) bool { return broken == byPod[""] })
 				delete(byPod, "")
@@ -81,7 +81,8 @@ func unusual(manifest string) int {
 
 var mentionsEtcd = regexp.MustCompile(`(?m)^\s*-?\s*"?(/\S*/)?etcd"?\s*$|name"?:\s*"?etcd\b`)
 
-// readManifest returns the member in a manifest, and the name of its pod; nil if it has none.
+// readManifest returns the member that a manifest defines and its pod's namespace/name, or nil if the
+// manifest defines no member.
 func (m *machine) readManifest(file string) (_ *candidate, pod string) {
 	content, err := m.readUnlessLinked(file)
 	if strings.Contains(filepath.Base(file), "etcd") {
@@ -124,7 +125,7 @@ func (m *machine) readManifest(file string) (_ *candidate, pod string) {
 	return c, namespace + "/" + name
 }
 
-// placePod tells the platforms apart that run etcd as a static pod.
+// placePod detects whether a static pod belongs to RKE2 or OpenShift.
 func (m *machine) placePod(c *candidate, namespace string) {
 	switch rke2 := m.rancherOf(platform.RKE2); {
 	case strings.HasPrefix(c.Definition, rke2.dataDir+"/"):
@@ -135,7 +136,7 @@ func (m *machine) placePod(c *candidate, namespace string) {
 	}
 }
 
-// readContainer takes the settings from a container if it runs etcd.
+// readContainer reports whether a container runs etcd and, if so, copies its settings to c.
 func (c *candidate) readContainer(container *yaml.Node) bool {
 	var flaws []host.Flaw
 	word := func(n *yaml.Node, prefix string) host.Word {
@@ -170,7 +171,7 @@ func (c *candidate) readContainer(container *yaml.Node) bool {
 		return false
 	}
 	c.Settings, c.Flaws, c.Prepared, c.dir = l.settings, flaws, l.scripted, host.At(container, "workingDir").Value
-	if _, fromFile := c.Settings.ConfigFile(); l.scripted { // It may write files, also outside of the volumes.
+	if _, fromFile := c.Settings.ConfigFile(); l.scripted { // The script may write files, even outside the volumes.
 		c.Settings.Presumed, c.dir, c.volumes = c.Settings.Presumed || fromFile, unresolved, []volume{{inside: "/"}}
 	}
 	if all := env.all(); all.value("ETCDCTL_CERT") != "" {
@@ -196,7 +197,7 @@ func (c *candidate) readVolumes(spec, container *yaml.Node) {
 			continue
 		}
 
-		const maxPath = 4096 // as in Linux
+		const maxPath = 4096 // Linux's PATH_MAX
 		v := volume{inside: filepath.Clean(host.At(mount, "mountPath").Value), readOnly: host.IsTrue(host.At(mount, "readOnly"))}
 		if path, kind := hostPath[0], hostPath[1].Value; path.Value != "" && len(path.Value) < maxPath && host.At(mount, "subPathExpr").Value == "" {
 			v.onHost = filepath.Join(path.Value, host.At(mount, "subPath").Value)
@@ -212,7 +213,8 @@ func (c *candidate) readVolumes(spec, container *yaml.Node) {
 	deepestFirst(c.volumes)
 }
 
-// deepestFirst sorts mounts so that the first with a path hides the others.
+// deepestFirst sorts volumes by descending mount path length, so that the first volume that contains a path
+// is the effective one.
 func deepestFirst(volumes []volume) {
 	slices.SortStableFunc(volumes, func(a, b volume) int { return cmp.Compare(len(b.inside), len(a.inside)) })
 }
@@ -233,10 +235,10 @@ func (m *machine) readPodUser(c *candidate, spec, container *yaml.Node) {
 	c.User = cluster.Known(user)
 }
 
-// findPodLog finds the log of the container that wrote last, as the CRI keeps it, and the number of restarts.
-// A pod has a directory for each version of its manifest, and a file for each restart.
+// findPodLog finds the container's most recently written CRI log file and its restart count. A pod has one
+// log directory per version of its manifest, and one file per restart.
 func (c *candidate) findPodLog(namespace, pod, container string) {
-	if strings.Contains(namespace+pod+container, "/") { // The kubelet rejects such a name, which could lead to any file.
+	if strings.Contains(namespace+pod+container, "/") { // The kubelet rejects such names, and they could point to any file.
 		return
 	}
 
@@ -247,7 +249,7 @@ func (c *candidate) findPodLog(namespace, pod, container string) {
 			continue
 		}
 
-		// A container that a signal ends at once leaves an empty log, which still counts as a restart.
+		// A container that is killed immediately leaves an empty log, which still counts as a restart.
 		if !info.ModTime().Before(started) {
 			started = info.ModTime()
 			c.State = restartedBy("the kubelet", podRestarts(filepath.Dir(file)))
@@ -259,10 +261,10 @@ func (c *candidate) findPodLog(namespace, pod, container string) {
 	}
 }
 
-// findParkedManifest finds the member of kubeadm that somebody has stopped by moving its manifest away.
+// findParkedManifest finds a kubeadm member that was stopped by moving its manifest out of the kubelet's directory.
 func (m *machine) findParkedManifest() {
 	const manifest = usualManifests + "/etcd.yaml"
-	defined := func(c *candidate) bool { // A member with another port and other data has not taken its place.
+	defined := func(c *candidate) bool { // A member with a different port and data directory is not a replacement.
 		return !c.confined() && (c.AtUsualPort() || c.Settings.Partial || c.Settings.Value("data-dir") == platform.UsualDataDir)
 	}
 	if slices.ContainsFunc(m.found, defined) || len(m.Denied) > 0 || exists(manifest) || !exists("/etc/kubernetes/pki/etcd/server.crt") {

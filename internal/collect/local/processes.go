@@ -17,28 +17,29 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
-// etcdProgram matches the names that people give to the binary of etcd.
+// etcdProgram matches common names of the etcd binary, such as etcd and etcd-v3.5.9.
 var etcdProgram = regexp.MustCompile(`^etcd(-?v?[\d.]+)?$`)
 
-// process is one that is, or runs, a member.
+// process is an etcd process, or a k3s server that embeds etcd.
 type process struct {
 	pid, parent int
-	name        string // as the kernel knows it
+	name        string // from /proc/PID/comm
 	args        []string
 	user        host.User
-	taken       bool // by a member
+	taken       bool // already matched to a member
 }
 
 func (p *process) path(name string) string { return "/proc/" + strconv.Itoa(p.pid) + "/" + name }
 
-// text returns a file of the process; "" if it has ended, or is not ours to read.
+// text returns the contents of a file in the process's /proc directory, or "" if the process has exited or
+// the file is unreadable.
 func (p *process) text(name string) string {
 	text, _ := readFile(p.path(name))
 	return string(text)
 }
 
 func allProcesses() (all []*process) {
-	entries, _ := os.ReadDir("/proc") // Without it, there are only definitions.
+	entries, _ := os.ReadDir("/proc") // Without /proc, members are found only by their definitions.
 	for _, entry := range entries {
 		if pid := number(entry.Name()); pid > 0 {
 			all = append(all, &process{pid: pid})
@@ -63,7 +64,8 @@ func readProcesses(a accounts) (found []*process) {
 	return found
 }
 
-// readStatus takes the real IDs, which a program with the setuid bit does not get.
+// readStatus reads the parent PID and the real user and group IDs. Unlike the effective IDs, the real ones
+// are not changed by a setuid binary.
 func (p *process) readStatus(a accounts) (ok bool) {
 	for _, fields := range table(p.path("status"), strings.Fields) {
 		switch values := fields[1:]; {
@@ -83,26 +85,29 @@ func (p *process) readStatus(a accounts) (ok bool) {
 	return ok
 }
 
-// genuine rules out programs such as sudo, which run as root under a name and with arguments that their caller chooses.
+// genuine reports whether the executable is neither setuid nor setgid. This excludes programs such as sudo,
+// which run as root with a name and arguments chosen by their caller.
 func (p *process) genuine() bool {
 	info, err := os.Stat(p.path("exe"))
 	if err != nil {
-		return os.Geteuid() != 0 // Other users may not look, and have no rights that could be abused.
+		return os.Geteuid() != 0 // Unprivileged callers cannot check, but have no privileges to abuse.
 	}
 	return info.Mode()&(fs.ModeSetuid|fs.ModeSetgid) == 0
 }
 
-// shares reports whether the process has our namespace of that kind. If we may not look, it is taken to.
+// shares reports whether the process is in the same namespace of the given type as we are. It assumes so if
+// the namespace cannot be read.
 func (p *process) shares(namespace string) bool {
 	ours, _ := os.Readlink("/proc/self/ns/" + namespace)
 	its, err := os.Readlink(p.path("ns/" + namespace))
 	return err != nil || its == ours
 }
 
-// systemUnit matches the control group of a service of the system. Users can make one of any name below their own.
+// systemUnit matches the cgroup of a system service. It is anchored at the root, because users can create
+// cgroups of any name under their own.
 var systemUnit = regexp.MustCompile(`(?m)^\d+:[^:\n]*:/system\.slice/(?:system-[^/\n]+\.slice/)?([^/\n]+)\.service$`)
 
-// unit returns the service in which the process runs; "" if there is none.
+// unit returns the name of the systemd service in which the process runs, or "" if there is none.
 func (p *process) unit() string {
 	if match := systemUnit.FindStringSubmatch(p.text("cgroup")); match != nil {
 		return match[1]
@@ -110,7 +115,8 @@ func (p *process) unit() string {
 	return ""
 }
 
-// started follows proc(5): the 22nd field of stat has the ticks since the boot, of which a second has 100.
+// started returns the process's start time, or the zero time if it is unknown. Field 22 of stat gives it in
+// 10 ms ticks since boot; see proc(5).
 func (p *process) started() time.Time {
 	stat := p.text("stat")
 	fields := strings.Fields(stat[strings.LastIndexByte(stat, ')')+1:])
@@ -137,18 +143,18 @@ func (p *process) settings() host.Settings {
 	return s
 }
 
-// run makes a process that of a member.
+// run assigns process p to the member.
 func (c *candidate) run(p *process, settings host.Settings) {
 	p.taken, c.process, c.Process = true, p, &host.Process{PID: p.pid, Started: p.started(), Settings: settings}
 }
 
-// followProcess takes from the process what the files of a member leave unknown. It shares nothing with the
-// candidate that it was copied from.
+// followProcess uses the running process to fill in what the member's files leave unknown. It first copies
+// c.Process, which would otherwise be shared with the candidate that c was copied from.
 func (c *candidate) followProcess() {
 	copied := *c.Process
 	c.Process = &copied
 
-	if c.Generated || c.Settings.Presumed { // We do not see what would differ.
+	if c.Generated || c.Settings.Presumed { // Differences at the next start cannot be detected.
 		c.Settings = c.Process.Settings
 	}
 	if dir, err := os.Readlink(c.process.path("cwd")); err == nil && c.dir == unresolved && c.volumes == nil {
@@ -156,7 +162,8 @@ func (c *candidate) followProcess() {
 	}
 }
 
-// noteUnknown says which settings are not checked, because only the start of etcd would show them.
+// noteUnknown adds a note about the settings that cannot be checked because their values are only known when
+// etcd starts.
 func (c *candidate) noteUnknown() {
 	var names []string
 	for _, s := range c.Settings.Unknown() {
@@ -170,7 +177,8 @@ func (c *candidate) noteUnknown() {
 	}
 }
 
-// findProcesses gives the definitions their processes, and makes a member of each that is left.
+// findProcesses matches processes to the members that are already defined, and adds a member for each
+// remaining process.
 func (m *machine) findProcesses() {
 	var members []*process
 	for _, p := range m.processes {
@@ -191,7 +199,7 @@ func (m *machine) findProcesses() {
 
 	m.findBehindScripts(members)
 
-	// Ours and root's come first, so that strangers cannot crowd them out.
+	// Sort root's processes first, so that other users cannot crowd them out.
 	slices.SortStableFunc(members, func(a, b *process) int { return cmp.Compare(min(a.user.ID, 1), min(b.user.ID, 1)) })
 	strangers := 0
 	for _, p := range slices.DeleteFunc(members, func(p *process) bool { return p.taken }) {
@@ -211,7 +219,7 @@ func (m *machine) findProcesses() {
 	}
 }
 
-// How sure it is that a process belongs to a definition.
+// How well a process matches a member's definition, from worst to best.
 const (
 	notItsProcess = iota
 	onlyTheUser
@@ -238,7 +246,7 @@ func (c *candidate) likeness(p *process) int {
 	itsFile, _ := its.ConfigFile()
 	elsewhere := c.servesElsewhere(its)
 	switch {
-	case elsewhere && !same("name") && !p.shares("mnt"): // Containers often have the same path for different data.
+	case elsewhere && !same("name") && !p.shares("mnt"): // Containers often use the same path for different data.
 		return notItsProcess
 	case hasFile && file.Value.Present() && file.Value == itsFile.Value, same("data-dir"):
 		return sameData
@@ -251,11 +259,12 @@ func (c *candidate) likeness(p *process) int {
 	return notItsProcess
 }
 
-// servesElsewhere reports whether a process is known to have none of the client ports of the definition.
+// servesElsewhere reports whether a process's settings are known to share no client port with the member's
+// definition.
 func (c *candidate) servesElsewhere(its host.Settings) bool {
 	given, set := its.Lookup("listen-client-urls")
 	ours := c.Settings.URLs("listen-client-urls")
-	if len(c.Settings.All) == 0 && c.Definition == usualManifests+"/etcd.yaml" { // It cannot be parsed.
+	if len(c.Settings.All) == 0 && c.Definition == usualManifests+"/etcd.yaml" { // The manifest cannot be parsed.
 		ours = host.Settings{}.URLs("listen-client-urls")
 	}
 
@@ -264,7 +273,7 @@ func (c *candidate) servesElsewhere(its host.Settings) bool {
 	})
 }
 
-// bareProcess returns the member of a process that no definition describes.
+// bareProcess creates a member for a process that matches no definition.
 func bareProcess(p *process) *candidate {
 	c := &candidate{program: p.path("exe")}
 	c.run(p, p.settings())
@@ -277,12 +286,12 @@ func bareProcess(p *process) *candidate {
 		c.Site.Name = platform.RKE1
 	}
 	if !c.confined() {
-		c.dir, _ = os.Readlink(p.path("cwd")) // Without it, relative paths count from the root.
+		c.dir, _ = os.Readlink(p.path("cwd")) // On error, relative paths are resolved against "/".
 	}
 	return c
 }
 
-// k3sServer returns the process within which k3s runs etcd; nil if there is none.
+// k3sServer returns the k3s server process, which embeds etcd, or nil if there is none.
 func (m *machine) k3sServer() *process {
 	for _, p := range m.processes {
 		serves := slices.Contains(strings.Fields(strings.Join(p.args, " ")), "server") // k3s writes its command as one argument.

@@ -12,13 +12,13 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
-// service is what a unit runs.
+// service is the resolved command line and environment of a unit.
 type service struct {
 	command     []host.Word
-	prefixes    string // of the command
+	prefixes    string // the special prefixes of ExecStart=, such as "-" or "+"
 	environment variables
 	known       *environment
-	files       []string // all that say so
+	files       []string // the unit, drop-in and environment files that were read
 	flaws       []host.Flaw
 }
 
@@ -27,7 +27,8 @@ type service struct {
 var setBySystemd = strings.Fields(`PATH LANG USER LOGNAME HOME SHELL TERM TMPDIR INVOCATION_ID XDG_RUNTIME_DIR NOTIFY_SOCKET
 	RUNTIME_DIRECTORY STATE_DIRECTORY CACHE_DIRECTORY LOGS_DIRECTORY CONFIGURATION_DIRECTORY CREDENTIALS_DIRECTORY`)
 
-// serviceOf reads the variables of a unit, and puts them into its command (systemd.service(5), "Command lines").
+// serviceOf resolves a unit's environment and substitutes it into the command line (systemd.service(5),
+// "Command lines").
 func (m *machine) serviceOf(u *unit) service {
 	s := service{files: slices.Clone(u.files), known: newEnvironment()}
 	env := s.known
@@ -35,7 +36,7 @@ func (m *machine) serviceOf(u *unit) service {
 	env.open = m.manager.open || u.runsScripts() || u.last("PAMName").Text != ""
 
 	for _, w := range m.manager.all() {
-		w.Unresolved = w.Unresolved || u.runsScripts() // They may call systemctl set-environment.
+		w.Unresolved = w.Unresolved || u.runsScripts() // The scripts may call systemctl set-environment.
 		env.set(w)
 	}
 	env.setUnknown(host.Origin{}, setBySystemd...)
@@ -119,7 +120,7 @@ func (s *service) readCommand(written []host.Word) {
 	if strings.Contains(s.prefixes, "@") { // The first argument is the name of the process.
 		args = args[min(len(args), 1):]
 	}
-	s.known.presumed = s.known.presumed || strings.Contains(s.prefixes, "|") // The shell of its user runs it.
+	s.known.presumed = s.known.presumed || strings.Contains(s.prefixes, "|") // With "|", the user's shell runs the command.
 
 	for _, w := range args {
 		switch name, whole := strings.CutPrefix(w.Text, "$"); {
@@ -133,7 +134,8 @@ func (s *service) readCommand(written []host.Word) {
 	}
 }
 
-// volatile reports whether a file is gone after a boot. If it is missing, something may write it before each start.
+// volatile reports whether a path is in a directory that is cleared at boot. A file that is missing there may
+// be created before each start.
 func volatile(path string) bool {
 	return below(path, "/run") || below(path, "/var/run") || below(path, "/dev/shm")
 }
@@ -141,7 +143,7 @@ func volatile(path string) bool {
 // plainPrograms change nothing but the paths in their arguments.
 var plainPrograms = []string{"mkdir", "chown", "chgrp", "chmod", "rm", "sleep", "true", "test", "echo"}
 
-// runsScripts reports whether a command before etcd may do anything.
+// runsScripts reports whether a command that runs before etcd could have arbitrary side effects.
 func (u *unit) runsScripts() bool {
 	runs, known := u.scripts.Get()
 	if !known {
@@ -154,23 +156,25 @@ func (u *unit) runsScripts() bool {
 	return runs
 }
 
-// before returns the commands that run before that of the service.
+// before returns the unit's ExecCondition and ExecStartPre commands.
 func (u *unit) before() []host.Word {
 	return slices.Concat(u.service["ExecCondition"], u.service["ExecStartPre"])
 }
 
-// mayWrite reports whether a command before etcd probably writes a file anew.
+// mayWrite reports whether a command that runs before etcd is likely to regenerate file.
 func (u *unit) mayWrite(file string) bool {
 	names := func(command host.Word) bool { return strings.Contains(command.Text, filepath.Base(file)) }
 	return u.runsScripts() && (volatile(file) || slices.ContainsFunc(u.before(), names))
 }
 
-// managedDirs are the settings with which systemd creates directories, and gives them to the user of a unit.
+// managedDirs lists the unit settings that make systemd create a directory owned by the unit's user, each
+// with its parent directory.
 var managedDirs = [][2]string{
 	{"RuntimeDirectory", "/run"}, {"StateDirectory", "/var/lib"}, {"CacheDirectory", "/var/cache"}, {"LogsDirectory", "/var/log"},
 }
 
-// readSurroundings takes from a unit how the files and the network of etcd differ from what we see before its start.
+// readSurroundings records the unit settings that make etcd's view of the files and the network differ from
+// what we see before it starts.
 func (c *candidate) readSurroundings(u *unit) {
 	has := func(keys ...string) bool {
 		return slices.ContainsFunc(keys, func(key string) bool { return len(u.service[key]) > 0 })
@@ -180,7 +184,7 @@ func (c *candidate) readSurroundings(u *unit) {
 	var mounts []volume
 	for _, managed := range managedDirs {
 		for _, w := range u.words(managed[0]) {
-			for name := range strings.SplitSeq(w.Text, ":") { // The second is a link to the first.
+			for name := range strings.SplitSeq(w.Text, ":") { // In "a:b", b is a symlink to a.
 				dir := filepath.Join(managed[1], name)
 				c.provided, mounts = append(c.provided, dir), append(mounts, volume{inside: dir, onHost: dir})
 			}
@@ -221,8 +225,9 @@ func (c *candidate) readMounts(u *unit, managed []volume) {
 	deepestFirst(c.volumes)
 }
 
-// mayProvide reports whether etcd may find a path, or have access to it, although we see otherwise. Once it runs,
-// the files that it only reads must be in place.
+// mayProvide reports whether a path that looks missing or inaccessible to us may still be available to etcd.
+// created is true if etcd creates the path itself. Once etcd is running, the files that it only reads must
+// already exist.
 func (c *candidate) mayProvide(path string, created bool) bool {
 	if c.apart || (c.Site.Unit != "" && !created && volatile(path)) {
 		return true

@@ -8,31 +8,32 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
-// This file is no shell. It follows the little syntax that it lists, and anything else before etcd makes all settings
-// unknown. It then reads on, because the likely settings still lead to the member.
+// This is not a full shell parser. It supports only the small subset of syntax listed below, and any other
+// syntax before the etcd command marks all settings as uncertain. Parsing continues even then, because the
+// likely settings still help to find the member.
 
 var (
-	// keywords may stand before a command. Loops can change a variable after its use, so they are not understood.
+	// keywords can precede a command. Loops are unsupported, because they can change a variable after it is used.
 	keywords = []string{"if", "then", "elif", "else", "fi", "{", "}", "!"}
 	loops    = []string{"while", "until", "do"}
-	// separators end a command that runs in the shell itself, and not in a copy of it.
+	// separators end a command that runs in the current shell rather than in a subshell.
 	separators = []string{"", "\n", ";", "&&", "||"}
 	// inertCommands change no variable. Any other name may be a builtin that does.
 	inertCommands = slices.Concat(plainPrograms, strings.Fields(": [ cat cd cp etcdctl etcdutl exit false install ln mv touch ulimit umask"))
 
-	// plainOption matches the options of a shell that change neither words nor variables.
+	// plainOption matches the shell options that affect neither word expansion nor variables.
 	plainOption  = regexp.MustCompile(`^([-+][ceuvx]*o?|errexit|nounset|pipefail|xtrace)$`)
 	scriptOption = regexp.MustCompile(`^-\w*c\w*$`)
-	// shellVariable matches those to which the shell itself gives a meaning or a value.
+	// shellVariable matches the variables that the shell itself sets or interprets.
 	shellVariable = regexp.MustCompile(`^(_|IFS|PS4|(OLD)?PWD|S?RANDOM|SECONDS|LINENO|E?UID|PPID|BASH\w*)$`)
 
-	// These match the substitutions that assign nothing, and whose end is certain.
+	// These match substitutions that assign no variable and whose end can be found reliably.
 	plainParameter = regexp.MustCompile(`^\w+((:?[-+?]|[#%])[\w.,:/*#%-]*)?$`)
 	plainCommand   = regexp.MustCompile(`^\(([^()'"\\#]|'[^'()]*'|"[^"()\\]*")*\)$`)
 )
 
-// etcdInScript finds the command that runs etcd. If there are several, as in the branches of an if, the last is
-// presumed.
+// etcdInScript finds the command that runs etcd in a shell script. If there are several, as in the branches
+// of an if, it returns the last one and marks its settings as uncertain.
 func etcdInScript(text host.Word, env *environment) (found launch, ok bool) {
 	const maxLaunches = 8
 	s, launches, scripted := newScript(text, env), 0, false
@@ -48,7 +49,7 @@ func etcdInScript(text host.Word, env *environment) (found launch, ok bool) {
 			its.scripted = scripted
 			found, ok = its, true
 			launches++
-			env.presumed = true // for any further one
+			env.presumed = true // applies to any later etcd command
 			continue
 		}
 
@@ -60,7 +61,7 @@ func etcdInScript(text host.Word, env *environment) (found launch, ok bool) {
 	return found, ok
 }
 
-// separate notes what the operator after a command means for the later ones.
+// separate records how the operator after a command affects the commands that follow.
 func (s *script) separate(command []host.Word, operator string) {
 	s.env.presumeUnless(slices.Contains(separators, operator))
 
@@ -70,8 +71,8 @@ func (s *script) separate(command []host.Word, operator string) {
 	}
 }
 
-// follow notes what a command does to variables, and returns false if it does more. After such a command, we no
-// longer know which of the others are run.
+// follow applies a command's effect on variables. It returns false if the command does anything else, in
+// which case it is unknown which of the later commands run.
 func (s *script) follow(command []host.Word, conditional bool) bool {
 	first := slices.IndexFunc(command, func(w host.Word) bool { return !isAssignment(w) })
 	switch name := command[0].Text; {
@@ -84,7 +85,7 @@ func (s *script) follow(command []host.Word, conditional bool) bool {
 			s.env.presumeUnless(plainOption.MatchString(option.Text))
 		}
 	default:
-		// A program has its own variables, but an assignment before a builtin may last.
+		// An external program cannot change the shell's variables, but an assignment before a builtin may persist.
 		isProgram := strings.HasPrefix(command[first].Text, "/")
 		s.env.presumeUnless(isProgram || slices.Contains(inertCommands, name))
 		return false
@@ -108,13 +109,13 @@ func (s *script) assign(assignments []host.Word, exported, conditional bool) {
 	}
 }
 
-// script is the part of a text for a shell that is still to be read.
+// script is a tokenizer for a shell script. Its rest field holds the unread text.
 type script struct {
 	wordBuilder
 
 	rest        string
 	env         *environment
-	assigned    map[string]bool // by earlier words of the command
+	assigned    map[string]bool // variables assigned earlier in the current command
 	quoted      bool            // within double quotes
 	redirected  bool            // the next word is a file, not an argument
 	conditional bool            // later commands may be skipped
@@ -124,14 +125,14 @@ func newScript(text host.Word, env *environment) *script {
 	return &script{wordBuilder: wordBuilder{at: text.Origin}, rest: text.Text, env: env}
 }
 
-// take returns the next bytes.
+// take consumes and returns up to n bytes.
 func (s *script) take(n int) string {
 	taken := s.rest[:min(n, len(s.rest))]
 	s.rest, s.at.Line = s.rest[len(taken):], s.at.Line+strings.Count(taken, "\n")
 	return taken
 }
 
-// takeUntil returns the text before the next end, and passes over both.
+// takeUntil consumes the text up to and including the delimiter end, and returns it without the delimiter.
 func (s *script) takeUntil(end string) string {
 	before, _, found := strings.Cut(s.rest, end)
 	s.env.presumeUnless(found || end == "\n")
@@ -139,7 +140,7 @@ func (s *script) takeUntil(end string) string {
 	return before
 }
 
-// takeWhile returns the next bytes that are among these.
+// takeWhile consumes and returns the leading bytes that occur in among.
 func (s *script) takeWhile(among string) string {
 	return s.take(len(s.rest) - len(strings.TrimLeft(s.rest, among)))
 }
@@ -182,7 +183,7 @@ func (s *script) command() (_ []host.Word, operator string) {
 	return s.words, ""
 }
 
-// addUnquoted adds a character that may begin a pattern, or a list in braces.
+// addUnquoted adds an unquoted character, which may start a glob pattern or a brace expansion.
 func (s *script) addUnquoted(c string) {
 	spaceFollows := s.rest != "" && strings.Contains(" \t\n", s.rest[:1])
 	wholeWord := !s.begun && spaceFollows
@@ -192,7 +193,7 @@ func (s *script) addUnquoted(c string) {
 	case c == "{":
 		s.env.presumed = true
 		s.add(unresolved)
-	case c == "[" && strings.HasSuffix(s.text.String(), "://"): // No file matches an IPv6 URL.
+	case c == "[" && strings.HasSuffix(s.text.String(), "://"): // An IPv6 URL never matches a file as a glob.
 		s.add(c)
 	case strings.Contains("*?[~", c):
 		s.add(unresolved)
@@ -225,17 +226,18 @@ func (s *script) escape() {
 const digits = "0123456789"
 
 func (s *script) redirect(first string) {
-	if strings.Trim(s.text.String(), digits) == "" && !s.redirected { // It is the number of a descriptor.
+	if strings.Trim(s.text.String(), digits) == "" && !s.redirected { // The digits are a file descriptor number.
 		s.drop()
 	}
 	s.endWord()
 
-	// The lines of a here-document would pass for commands.
+	// The lines of a here-document would be mistaken for commands.
 	operator := first + s.takeWhile("<>&|")
 	s.redirected, s.env.presumed = true, s.env.presumed || strings.HasPrefix(operator, "<<")
 }
 
-// parameter reads what follows a dollar sign, and returns the name of the variable if it is no more than that.
+// parameter consumes the expression after a dollar sign. For a simple variable reference, it returns the
+// variable's name.
 func (s *script) parameter() string {
 	name := s.takeWhile("ABCDEFGHIJKLMNOPQRSTUVWXYZ_abcdefghijklmnopqrstuvwxyz" + digits)
 	switch {
@@ -258,7 +260,8 @@ func (s *script) parameter() string {
 	return name
 }
 
-// substitute adds what a dollar sign stands for. Only the value of a variable that we have is known.
+// substitute expands the expression after a dollar sign. Anything but a variable with a known value becomes
+// unresolved.
 func (s *script) substitute() {
 	alone := !s.begun
 	s.add("")
@@ -270,11 +273,11 @@ func (s *script) substitute() {
 
 	isPattern := strings.ContainsAny(strings.ReplaceAll(value.Text, "://[", ""), "*?[")
 	switch {
-	case s.assigned[name]: // Whether the new value counts already depends on the command and on the shell.
+	case s.assigned[name]: // Whether the new value already applies depends on the command and the shell.
 		s.add(unresolved)
 	case s.quoted:
 		s.add(value.Text)
-	case !alone && strings.ContainsAny(value.Text, " \t\n"): // It is split, except in some assignments.
+	case !alone && strings.ContainsAny(value.Text, " \t\n"): // The shell splits the value, except in some assignments.
 		s.env.presumed = true
 		s.add(unresolved)
 	case isPattern:
@@ -287,7 +290,7 @@ func (s *script) substitute() {
 	}
 }
 
-// addFields adds the words of a variable without quotes, the last of which may go on.
+// addFields splits the value of an unquoted variable into words. The text that follows may continue the last word.
 func (s *script) addFields(value host.Word) {
 	isBlank := func(r rune) bool { return strings.ContainsRune(" \t\n", r) }
 	s.drop()

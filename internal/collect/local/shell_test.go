@@ -40,7 +40,7 @@ var unusualLaunches = []string{
 	`A=(--name a); etcd "${A[@]}"`, `RANDOM=a; etcd --name $RANDOM`,
 }
 
-// TestScriptsAgainstBash requires that whatever we claim to know is what bash gives to etcd.
+// TestScriptsAgainstBash checks that every setting the parser reports as known matches what bash passes to etcd.
 func TestScriptsAgainstBash(t *testing.T) {
 	suite.Integration(t)
 	dir := t.TempDir()

@@ -13,28 +13,32 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
-// firstPerson is the lowest ID that distributions give to a person or a person's group (UID_MIN in login.defs(5)).
+// firstPerson is the lowest UID or GID that distributions assign to regular, non-system accounts (UID_MIN in
+// login.defs(5)).
 const firstPerson = 1000
 
-// influence says who, besides root and us, decides what is at a path.
+// influence lists who, other than root and the current user, controls the contents of a path.
 type influence struct {
-	// doubt says which stranger can replace the file; "" if only system users and the member's own user can.
+	// doubt explains how an untrusted user could replace the file. It is "" if only system users and the
+	// member's own user can.
 	doubt string
-	// linkers own the links on the way, and authors can write the file itself. The owner of a directory is
-	// neither: a file that it puts there belongs to it, and one of root still has root's words.
+	// linkers own the symlinks along the path, and authors can write the file itself. The owner of a parent
+	// directory is in neither list: a file that this user puts there belongs to the user, and a file owned by
+	// root still has root's contents.
 	linkers, authors []host.User
 }
 
-// influenceOn follows a path as the kernel does. own is the user of the member.
+// influenceOn resolves a path one component at a time, as the kernel does, and returns who controls it. own
+// is the member's user.
 func (a accounts) influenceOn(path string, own host.User) (in influence) {
-	const maxLinks = 40 // as in Linux
+	const maxLinks = 40 // Linux's symlink limit
 	at, rest, links, public := "/", strings.Split(path, "/"), 0, false
 	for len(rest) > 0 && links < maxLinks {
 		at, rest = filepath.Join(at, rest[0]), rest[1:]
 		info, err := os.Lstat(at)
 		if err != nil {
-			if !errors.Is(err, fs.ErrPermission) { // Otherwise, it has not been read either.
-				in.doubt = cmp.Or(in.doubt, at+" no longer exists") // and with it, who had written it
+			if !errors.Is(err, fs.ErrPermission) { // With a permission error, the file was not read either.
+				in.doubt = cmp.Or(in.doubt, at+" no longer exists") // so its author is unknown
 			}
 			return in
 		}
@@ -57,8 +61,9 @@ func (a accounts) influenceOn(path string, own host.User) (in influence) {
 	return in
 }
 
-// writersOf returns who, besides root and us, can change a file, directory or link, and names a stranger among them.
-// Below a public directory such as /tmp, a system user is a stranger too, because no installer has given it anything there.
+// writersOf returns the users, other than root and the current user, who can modify a file, directory or
+// symlink. doubt is set if one of them is untrusted. Under a world-writable directory such as /tmp, system
+// users are untrusted too, because no installer puts their files there.
 func (a accounts) writersOf(path string, info fs.FileInfo, own host.User, public bool) (writers []host.User, doubt string) {
 	stranger := func(u host.User) bool { return u.ID != own.ID && (u.ID >= firstPerson || public) }
 	other := func(u host.User) bool { return u.ID != 0 && u.ID != os.Geteuid() }
@@ -88,8 +93,8 @@ func (a accounts) writersOf(path string, info fs.FileInfo, own host.User, public
 	return writers, doubt
 }
 
-// admits reports whether files may describe a member, and adds those who can write them to its authors. If a
-// stranger can, the host says so.
+// admits reports whether the files can be trusted to define a member, and adds the users who can write them
+// to c.authors. If an untrusted user can write one, it adds a note and returns false.
 func (m *machine) admits(c *candidate, files ...string) bool {
 	for _, file := range files {
 		if why := m.addAuthors(c, file); why != "" {
@@ -100,7 +105,8 @@ func (m *machine) admits(c *candidate, files ...string) bool {
 	return true
 }
 
-// addAuthors is admits for one file. It returns why that is not believed; "" if it is.
+// addAuthors adds the users who can write file to c.authors. It returns the reason why the file is untrusted,
+// or "" if it is trusted.
 func (m *machine) addAuthors(c *candidate, file string) (doubt string) {
 	in := m.accounts.influenceOn(file, c.userOrRoot())
 	if in.doubt != "" {
@@ -118,7 +124,8 @@ func (m *machine) addAuthors(c *candidate, file string) (doubt string) {
 	return ""
 }
 
-// trusts is admits for the files that say where we look for members. Only root and we may be their authors.
+// trusts reports whether only root and the current user can write the files. This stricter check is for files
+// that determine where to look for members.
 func (m *machine) trusts(files ...string) bool {
 	for _, file := range files {
 		var c candidate
@@ -133,7 +140,8 @@ func (m *machine) trusts(files ...string) bool {
 	return true
 }
 
-// overreaches reports whether a unit names a file of variables that one of its authors may not read. The host then says so.
+// overreaches reports whether a unit names an environment file that one of the unit's authors is not allowed
+// to read. If so, it adds a note.
 func (m *machine) overreaches(u *unit) bool {
 	for _, named := range u.service["EnvironmentFile"] {
 		for _, file := range glob(strings.TrimPrefix(named.Text, "-")) {
@@ -146,14 +154,14 @@ func (m *machine) overreaches(u *unit) bool {
 	return false
 }
 
-// withheldFrom is withheld for reading a file that a line of a unit names.
+// withheldFrom returns why root must not read a file that is named on a line of a unit, or "" if root may read it.
 func (m *machine) withheldFrom(line host.Word, file string) (why string) {
 	in := m.accounts.influenceOn(line.Origin.File, host.User{})
 	return m.withheld(slices.Concat(in.linkers, in.authors), need{file, toRead})
 }
 
-// withheld says why root must not use these files: one of the users who can choose their paths lacks a permission, and
-// would borrow it from us. It returns "" if none does.
+// withheld returns why root must not access these paths, or "" if it may. Access is denied if a user who
+// controls a path lacks the needed permission, because that user would gain it through this process.
 func (m *machine) withheld(authors []host.User, needed ...need) (why string) {
 	if os.Geteuid() != 0 {
 		return ""
@@ -167,7 +175,7 @@ func (m *machine) withheld(authors []host.User, needed ...need) (why string) {
 
 		owner, _, _ := ownerOf(info)
 		for _, user := range slices.Concat(authors, m.accounts.influenceOn(n.path, host.User{}).linkers) {
-			if user.ID == owner { // A pod gets such a file through a mount, whatever the directories above it allow.
+			if user.ID == owner { // A pod reaches such a file through a mount, regardless of its parent directories.
 				continue
 			}
 			if refused, err := m.refusal(user, "/", []need{n}); refused != nil || err != nil {
@@ -178,8 +186,8 @@ func (m *machine) withheld(authors []host.User, needed ...need) (why string) {
 	return ""
 }
 
-// mayLend reports whether we may use a file for the member, with these permissions. A confined member is looked at
-// with its own rights anyway.
+// mayLend reports whether we may access a path with these permissions on the member's behalf. That is always
+// safe for a sandboxed member, which is inspected as its own user.
 func (m *machine) mayLend(c *candidate, path string, permissions uint32) bool {
 	return c.confined() || m.withheld(c.authors, need{path, permissions}) == ""
 }

@@ -13,7 +13,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
-// unitPath is where systemd looks for units, the first winning (systemd.unit(5), "Unit File Load Path").
+// unitPath lists the directories in which systemd looks for units, highest priority first (systemd.unit(5),
+// "Unit File Load Path").
 var unitPath = []string{
 	"/etc/systemd/system.control", "/run/systemd/system.control", "/run/systemd/transient", "/etc/systemd/system", "/run/systemd/system",
 	"/run/systemd/generator", "/usr/local/lib/systemd/system", "/lib/systemd/system", "/usr/lib/systemd/system",
@@ -22,15 +23,15 @@ var unitPath = []string{
 // ofInterest matches the name or the command of a unit that may run a member.
 var ofInterest = regexp.MustCompile(`(?m)(^|[/=\s"'])(etcd|k3s|rke2|k0s)([^a-z]|$)`)
 
-// unit is a service of systemd, with its drop-ins.
+// unit is a systemd service unit, merged with its drop-ins.
 type unit struct {
 	name    string   // without .service
-	files   []string // the unit first
+	files   []string // the unit file, then its drop-ins
 	enabled bool
-	unread  bool // one of its files
-	// service has the assignments of each key in [Service], since the last one that emptied it.
+	unread  bool // one of its files could not be read
+	// service maps each key in [Service] to its assignments. An empty assignment resets the list.
 	service map[string][]host.Word
-	scripts cluster.Opt[bool] // see runsScripts
+	scripts cluster.Opt[bool] // cached result of runsScripts
 }
 
 func (u *unit) last(key string) host.Word {
@@ -50,12 +51,12 @@ func (u *unit) words(keys ...string) (all []host.Word) {
 	return all
 }
 
-// on reports whether a boolean is true.
+// on reports whether the boolean setting key is true.
 func (u *unit) on(key string) bool {
 	return slices.Contains([]string{"1", "yes", "y", "true", "t", "on"}, strings.ToLower(u.last(key).Text))
 }
 
-// readUnits reads the services that may have to do with etcd.
+// readUnits reads the service units that may be related to etcd.
 func (m *machine) readUnits() (units []*unit) {
 	files, enabled := map[string]string{}, map[string]bool{}
 	for _, dir := range slices.Backward(unitPath) {
@@ -73,7 +74,7 @@ func (m *machine) readUnits() (units []*unit) {
 	}
 
 	for _, name := range slices.Sorted(maps.Keys(files)) {
-		target, _ := os.Readlink(files[name]) // Most are no links.
+		target, _ := os.Readlink(files[name]) // Most units are not symlinks.
 		alias := filepath.Base(target) != name && files[filepath.Base(target)] != "" && !strings.Contains(name, "@")
 		if target == os.DevNull && etcdProgram.MatchString(strings.TrimSuffix(name, ".service")) {
 			m.note("The unit %s is masked, so systemd does not start it.", name)
@@ -90,7 +91,7 @@ func (m *machine) readUnits() (units []*unit) {
 }
 
 func (m *machine) readUnit(name, file string, enabled bool) *unit {
-	// etcd-.service has the drop-ins for all units whose names begin so.
+	// Drop-ins for a prefix such as etcd-.service apply to every unit whose name starts with it.
 	owners := []string{"service"}
 	for i, c := range name {
 		if c == '-' {
@@ -126,7 +127,8 @@ func glob(pattern string) []string {
 	return matches
 }
 
-// parse follows systemd.syntax(7). A continued line keeps its line breaks, so that each word knows its line.
+// parse reads a unit file as described in systemd.syntax(7). Continuation lines keep their line breaks, so
+// that each word's line number can be determined.
 func (u *unit) parse(file, text string) {
 	section := ""
 	lines := strings.Split(strings.ReplaceAll(strings.TrimPrefix(text, "\ufeff"), "\r\n", "\n"), "\n")
@@ -153,7 +155,7 @@ func (u *unit) parse(file, text string) {
 		case strings.HasPrefix(key, "["):
 			section = key
 		case section != "[Service]":
-		case strings.HasPrefix(key, "--"): // The line before lacks its backslash, or has a space after it.
+		case strings.HasPrefix(key, "--"): // The previous line lacks its backslash, or has a space after it.
 			u.service[strayFlags] = append(u.service[strayFlags], host.Word{Text: strings.Fields(key)[0], Origin: origin})
 		case assigns && strings.TrimSpace(value) == "":
 			delete(u.service, key)
@@ -166,20 +168,20 @@ func (u *unit) parse(file, text string) {
 // continues reports whether a line ends with a backslash that is not escaped itself.
 func continues(line string) bool { return (len(line)-len(strings.TrimRight(line, `\`)))%2 == 1 }
 
-// strayFlags is the key for lines that were meant to continue a command.
+// strayFlags is the key in unit.service for flag lines that were meant to continue a command but do not.
 const strayFlags = "--"
 
 func isComment(line string) bool { return strings.HasPrefix(line, "#") || strings.HasPrefix(line, ";") }
 
 var specifier = regexp.MustCompile(`%[%a-zA-Z]`)
 
-// specified replaces the specifiers of systemd.unit(5).
+// specified expands specifiers such as %i; see systemd.unit(5). Unsupported specifiers become unresolved.
 func (u *unit) specified(w host.Word) host.Word {
 	if !strings.Contains(w.Text, "%") {
 		return w
 	}
 
-	name, _ := os.Hostname() // Without it, the name is unresolved.
+	name, _ := os.Hostname() // On error, the host name specifiers are unresolved.
 	short, _, _ := strings.Cut(name, ".")
 	prefix, instance, _ := strings.Cut(u.name, "@")
 	known := map[string]string{

@@ -15,7 +15,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
-// runs reports whether the command of a unit has one of these programs, before its variables are read.
+// runs reports whether the unit's ExecStart= line, before variable expansion, contains a program name that
+// satisfies is.
 func (u *unit) runs(is func(name string) bool) bool {
 	return slices.ContainsFunc(strings.FieldsFunc(u.last("ExecStart").Text, func(r rune) bool { return strings.ContainsRune(" \t\n\"'", r) }),
 		func(word string) bool { return is(filepath.Base(word)) })
@@ -32,11 +33,12 @@ func (m *machine) findInUnit(u *unit) {
 	}
 }
 
-// memberUnit matches the names of units that run a member, and not a backup of one.
+// memberUnit matches the names of units that run a member, as opposed to units such as backup jobs.
 var memberUnit = regexp.MustCompile(`^etcd(\d?|-member|-server|-events)(@.*)?$`)
 
-// findBehindScripts adds the members of units that start etcd through a script, which we do not read. Such a unit
-// may also start a container, so without a process of its own it counts only if no etcd here can be its member.
+// findBehindScripts adds the members of units that start etcd through a wrapper script. The script is not
+// read and may start a container, so a unit without its own etcd process is added only if no other etcd on
+// this host could be its member.
 func (m *machine) findBehindScripts(running []*process) {
 	for _, u := range m.units {
 		i := slices.IndexFunc(running, func(p *process) bool { return !p.taken && p.unit() == u.name && p.shares("mnt") })
@@ -55,7 +57,7 @@ func (m *machine) findBehindScripts(running []*process) {
 	}
 }
 
-// addUnit returns the member that it has added; nil if the unit is not believed.
+// addUnit adds and returns the member that a unit defines. It returns nil if the unit is not trusted.
 func (m *machine) addUnit(u *unit, s service, l launch) *candidate {
 	c := &candidate{program: l.program, dir: strings.TrimPrefix(u.last("WorkingDirectory").Text, "-")}
 	c.Definition, c.Wanted, c.Settings, c.Flaws = u.files[0], u.enabled, l.settings, s.flaws
@@ -65,14 +67,14 @@ func (m *machine) addUnit(u *unit, s service, l launch) *candidate {
 		return nil
 	}
 
-	if strings.ContainsAny(s.prefixes, "+!") { // systemd then leaves it to the program to change its user.
+	if strings.ContainsAny(s.prefixes, "+!") { // With these prefixes, the program must drop privileges itself.
 		c.User = cluster.Known(host.User{Name: "root"})
 	}
 	c.readSurroundings(u)
 	c.limitToWhatIsKnown(u, l)
 
 	c.Log.Unit = u.name
-	for _, key := range []string{"StandardOutput", "StandardError"} { // The second is inherited from the first.
+	for _, key := range []string{"StandardOutput", "StandardError"} { // StandardError defaults to StandardOutput.
 		how, file, _ := strings.Cut(u.last(key).Text, ":")
 		if (how == "file" || how == "append" || how == "truncate") && m.withheldFrom(u.last(key), file) == "" {
 			c.Log.Files = []string{file}
@@ -87,10 +89,10 @@ func (m *machine) addUnit(u *unit, s service, l launch) *candidate {
 	return c
 }
 
-// limitToWhatIsKnown notes what stands between the files of a unit and etcd.
+// limitToWhatIsKnown marks settings and paths as uncertain if a script runs between systemd and etcd.
 func (c *candidate) limitToWhatIsKnown(u *unit, l launch) {
 	wrapped := l.program == "" || isScript(c.programPath())
-	if wrapped { // It may also start a container, with other files than ours.
+	if wrapped { // The wrapper may start a container, which sees different files.
 		c.Generated, c.apart = true, true
 	}
 	if wrapped || l.scripted {
@@ -103,12 +105,13 @@ func (c *candidate) limitToWhatIsKnown(u *unit, l launch) {
 	if file, named := c.Settings.ConfigFile(); wrapped || (named && (l.scripted || u.mayWrite(file.Value.String()))) {
 		c.Settings.Partial, c.Settings.Presumed = true, true
 	}
-	if c.Settings.Presumed { // A script may read the lines that systemd passes over.
+	if c.Settings.Presumed { // A script may read the lines that systemd ignores.
 		c.Flaws = slices.DeleteFunc(c.Flaws, func(f host.Flaw) bool { return !f.Fatal })
 	}
 }
 
-// findUser sets the user of a unit, unless systemd makes one up or a directory service may have it.
+// findUser sets c.User from the unit. The user stays unknown with DynamicUser=, or if it may come from a
+// directory service.
 func (m *machine) findUser(c *candidate, u *unit) {
 	named := u.last("User")
 	if named.Text == "" {
@@ -137,7 +140,7 @@ func (m *machine) findUser(c *candidate, u *unit) {
 		}
 
 		switch {
-		case group < 0: // Its permissions are unknown.
+		case group < 0: // The group's permissions are unknown.
 			c.apart = true
 		case name.Origin == u.last("Group").Origin:
 			user.Group = group
@@ -148,7 +151,7 @@ func (m *machine) findUser(c *candidate, u *unit) {
 	c.User = cluster.Known(user)
 }
 
-// checkUnit adds what keeps systemd from starting the command as it was meant.
+// checkUnit adds a flaw for each mistake that prevents systemd from starting the command as intended.
 func (c *candidate) checkUnit(u *unit) {
 	fatal := func(at host.Word, text, mend string) {
 		c.Flaws = append(c.Flaws, host.Flaw{Origin: at.Origin, Text: text, Fatal: true, Mend: mend})

@@ -10,7 +10,8 @@ import (
 
 var releaseInTag = regexp.MustCompile(`:v?(3\.\d+\.\d+)[^/:]*(@.*)?$`)
 
-// findVersion reads the version from the image or the binary, which it never runs.
+// findVersion determines the etcd version from the image tag or the binary's build information. It never runs
+// the binary.
 func (c *candidate) findVersion() {
 	if match := releaseInTag.FindStringSubmatch(c.image); match != nil {
 		c.Version = match[1]
@@ -26,13 +27,13 @@ func (c *candidate) findVersion() {
 	}
 }
 
-// programPath returns where we find the binary of the next start; "" if we do not.
+// programPath returns the path of the binary that the next start will run, or "" if it cannot be located.
 func (c *candidate) programPath() string {
 	if strings.Contains(c.program, "/") {
 		return c.at(c.program)
 	}
 
-	for _, dir := range []string{"/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin"} { // as systemd searches
+	for _, dir := range []string{"/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin"} { // systemd's search path
 		if path := c.at(filepath.Join(dir, c.program)); c.program != "" && exists(path) {
 			return path
 		}
@@ -40,7 +41,8 @@ func (c *candidate) programPath() string {
 	return ""
 }
 
-// isScript reports whether a program is run by an interpreter. Installers call their scripts for a container etcd.
+// isScript reports whether a program starts with a shebang. Some installers name their container wrapper
+// script "etcd".
 func isScript(program string) bool {
 	f, _, err := open(program)
 	if err != nil {
@@ -53,8 +55,9 @@ func isScript(program string) bool {
 	return err == nil && string(head) == "#!"
 }
 
-// versionOf knows that etcd's releases are built within its repository, where only the modules beside the
-// main one have a version. Until 3.4, there was only one module.
+// versionOf returns the etcd version from a binary's build information, or "" if it is unknown. Releases are
+// built inside etcd's repository, so the main module has no version and that of the API module is used. Up to
+// 3.4, etcd was a single module.
 func versionOf(info *buildinfo.BuildInfo) string {
 	for _, module := range info.Deps {
 		if module.Path == "go.etcd.io/etcd/api/v3" && strings.HasPrefix(module.Version, "v3.") {

@@ -8,12 +8,12 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
-// unresolved stands for a part of a word that we do not know.
+// unresolved is the placeholder for a part of a word whose value is unknown.
 const unresolved = "\x00"
 
-// wordBuilder collects words, each with the line in which it begins.
+// wordBuilder collects words and records the line on which each one begins.
 type wordBuilder struct {
-	at    host.Origin // of the next character
+	at    host.Origin // position of the next character
 	words []host.Word
 
 	text   strings.Builder
@@ -40,7 +40,8 @@ func (b *wordBuilder) drop() {
 	b.begun = false
 }
 
-// words splits a value as systemd does: at spaces outside of quotes. Of its escapes, we know only the plain ones.
+// words splits a value at unquoted whitespace, as systemd does. Only escaped quotes and backslashes are
+// decoded; other escapes become unresolved.
 func words(value host.Word) []host.Word {
 	b, text := wordBuilder{at: value.Origin}, value.Text
 	var quote byte
@@ -73,11 +74,11 @@ func words(value host.Word) []host.Word {
 	return b.words
 }
 
-// launch is how a command starts etcd.
+// launch describes how a command starts etcd.
 type launch struct {
 	program  string
 	settings host.Settings
-	// scripted says that other commands of a shell come first, which may create files and change the directory.
+	// scripted is true if other shell commands run first. They may create files or change the working directory.
 	scripted bool
 }
 
@@ -102,7 +103,7 @@ func etcdIn(command []host.Word, env *environment) (_ launch, ok bool) {
 // launchers are programs that only run the command in their arguments.
 var launchers = []string{"exec", "env", "nice", "ionice", "taskset", "chrt", "numactl", "nohup", "stdbuf"}
 
-// etcdInCommand is etcdIn without a shell.
+// etcdInCommand is like etcdIn, for a command that does not involve a shell.
 func etcdInCommand(command []host.Word, env *environment) (_ launch, ok bool) {
 	at := slices.IndexFunc(command, func(w host.Word) bool { return !isAssignment(w) && etcdProgram.MatchString(path.Base(w.Text)) })
 	if at < 0 {
@@ -121,7 +122,7 @@ func etcdInCommand(command []host.Word, env *environment) (_ launch, ok bool) {
 		if isAssignment(w) {
 			env.set(w)
 		} else if w.Unresolved || (strings.HasPrefix(w.Text, "-") && followsEnv) {
-			env.presumed = true // The options of env and exec remove variables, or change the directory.
+			env.presumed = true // Options of env and exec can unset variables or change the directory.
 		}
 	}
 	return launch{program: command[at].Text, settings: env.settings(args)}, true
