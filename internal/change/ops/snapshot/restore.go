@@ -171,7 +171,7 @@ func (r Restore) prepareStep(i int) platform.ManualStep {
 	})
 }
 
-// switchOverSteps returns the steps that stop all members and restart them with the data from [Restore.prepare].
+// switchOverSteps returns the steps that stop all members and restart them with the data from [Restore.prepareStep].
 func (r Restore) switchOverSteps() []platform.ManualStep {
 	stop := "On the machine of every member above, stop etcd, move any old data away, and put the restored data in its place."
 	start := "On every machine with restored data, start etcd once all have done the steps before. "

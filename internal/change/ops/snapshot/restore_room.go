@@ -23,7 +23,7 @@ func (r Restore) measureBackup() string {
 }
 
 // requireRoom returns the shell line that aborts a step unless the restore will fit once the old data has
-// been moved aside. The line must run after [Restore.measure].
+// been moved aside. The line must run after [Restore.measureBackup].
 func (r Restore) requireRoom() string {
 	return r.requireRoomFor(fmt.Sprintf("$((size + %d))", platform.RestoreOverhead))
 }
@@ -39,7 +39,7 @@ func (r Restore) removeSpareWAL() string {
 }
 
 // fitsBesideMember returns a shell condition that is true if there is enough disk space to restore while the
-// member keeps running. It must be evaluated after [Restore.measure].
+// member keeps running. It must be evaluated after [Restore.measureBackup].
 func (r Restore) fitsBesideMember() string {
 	return fmt.Sprintf(`[ "$(%s)" -ge $((size + %d)) ]`, platform.Call("free_bytes", r.DataDir), platform.RestoreOverhead+memberReserve)
 }

@@ -30,7 +30,7 @@ type source struct {
 	// backup, so its database has everything that was acknowledged by then.
 	confirmed bool
 	revision  int64 // the revision of the linearizable read; 0 if unknown
-	// doubt explains why the member's data may be wrong, and suspicion ranks how likely that is; see assess.
+	// doubt explains why the member's data may be wrong, and suspicion ranks how likely that is; see assessSources.
 	doubt     string
 	suspicion suspicion
 }
