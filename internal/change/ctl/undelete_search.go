@@ -45,7 +45,7 @@ func (u *undeleteCommand) findBackup(ctx context.Context, lacking undelete.Prepa
 
 		// If the backup contains several candidate deletions, do not pick one, so that the suggested command
 		// offers the choice.
-		deletion, found := p.Span, p.Beyond(lacking)
+		deletion, found := p.Span, p.CountUnavailableIn(lacking)
 		if len(p.Options) > 1 || (len(p.Options) == 1 && found == 0) {
 			deletion = r.Deletion
 		}

@@ -7,9 +7,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 )
 
-// account lists, by reason, the missing keys for which the chooser returned no entry. A key of a chosen
+// accountForKeys lists, by reason, the missing keys for which the chooser returned no entry. A key of a chosen
 // deletion that matches no other reason is listed as unavailable, so that no key is dropped silently.
-func (p *Prepared) account(r Request, c *Choice) []ops.KeyList {
+func (p *Prepared) accountForKeys(r Request, c *Choice) []ops.KeyList {
 	handled := map[string]bool{}
 	for _, stage := range c.Stages {
 		for _, e := range stage.Entries {
@@ -21,10 +21,10 @@ func (p *Prepared) account(r Request, c *Choice) []ops.KeyList {
 	}
 
 	var earlier, later, newer []string
-	p.reachable = map[string]bool{}
+	p.restorable = map[string]bool{}
 	for _, d := range c.deletions {
 		for _, key := range d.missing {
-			p.reachable[key.name] = p.reachable[key.name] || !d.compacted
+			p.restorable[key.name] = p.restorable[key.name] || !d.compacted
 			if handled[key.name] || d.First > c.Span.Last {
 				continue
 			}
@@ -46,7 +46,7 @@ func (p *Prepared) account(r Request, c *Choice) []ops.KeyList {
 	}
 
 	for _, key := range p.Unavailable {
-		p.reachable[key], p.NeedsBackup = false, true
+		p.restorable[key], p.NeedsBackup = false, true
 	}
 	return []ops.KeyList{
 		keyList("left_out", "Left out, for the reasons below", c.LeftOut),
@@ -65,11 +65,11 @@ func keyList(name, title string, keys []string) ops.KeyList {
 	return list
 }
 
-// Beyond returns how many of the keys that p creates cannot be restored from the source that other uses.
-func (p Prepared) Beyond(other Prepared) (n int) {
+// CountUnavailableIn returns how many of the keys that p creates cannot be restored from the source that other uses.
+func (p Prepared) CountUnavailableIn(other Prepared) (n int) {
 	for _, stage := range p.Stages {
 		for _, k := range stage.Keys {
-			if !other.reachable[k.Key] {
+			if !other.restorable[k.Key] {
 				n++
 			}
 		}
@@ -77,10 +77,10 @@ func (p Prepared) Beyond(other Prepared) (n int) {
 	return n
 }
 
-// blindSpots returns advice about the parts of the chosen deletions that compaction may have hidden.
-func (c *Choice) blindSpots(r Request) (advice []string) {
+// compactionAdvice returns advice about the parts of the chosen deletions that compaction may have hidden.
+func (c *Choice) compactionAdvice(r Request) (advice []string) {
 	chosen := c.chosen()
-	if slices.ContainsFunc(chosen, func(d deletion) bool { return d.undated && d.open > 0 }) {
+	if slices.ContainsFunc(chosen, func(d deletion) bool { return d.undated && d.pending > 0 }) {
 		advice = append(advice, "The history does not show when this deletion began. "+
 			"Keys in the backup that were deleted on purpose earlier will be restored too, and values from the backup lack later changes.")
 	}

@@ -95,8 +95,8 @@ type Entry struct {
 	Key     string
 	Version Version
 
-	unsaved  bool // The backup lacks the key, so the value is from the history of the cluster.
-	outdated bool // The value is from the backup and differs from the key's value at deletion.
+	notInBackup bool // The backup lacks the key, so the value is from the history of the cluster.
+	outdated    bool // The value is from the backup and differs from the key's value at deletion.
 }
 
 // entry builds the Entry for a key. deleted is the last known version before the deletion. If inBackup is
@@ -104,7 +104,7 @@ type Entry struct {
 // backup may have been replaced.
 func (r Request) entry(key string, deleted, saved Version, inBackup bool) Entry {
 	if !inBackup {
-		return Entry{Key: key, Version: deleted, unsaved: r.Backup != nil}
+		return Entry{Key: key, Version: deleted, notInBackup: r.Backup != nil}
 	}
 	saved.Lease = deleted.Lease
 	return Entry{Key: key, Version: saved, outdated: !saved.Resembles(deleted.StoredValue)}
@@ -121,7 +121,7 @@ type Prepared struct {
 	// Unavailable lists the missing keys of the chosen deletions whose values are not in the source.
 	Unavailable []string
 
-	reachable map[string]bool // true for each missing key whose value is in the source
+	restorable map[string]bool // true for each missing key whose value is in the source
 }
 
 // Count returns the number of keys that the operation creates.
@@ -137,7 +137,7 @@ func (p Prepared) Count() (n int) {
 func Prepare(ctx context.Context, chooser Chooser, r Request) (Prepared, error) {
 	if r.Backup != nil && r.Origin.Foreign == "" {
 		var err error
-		if r.Origin.Foreign, err = contradiction(ctx, r.Live, r.Backup); err != nil {
+		if r.Origin.Foreign, err = findDivergence(ctx, r.Live, r.Backup); err != nil {
 			return Prepared{}, err
 		}
 	}
@@ -148,8 +148,8 @@ func Prepare(ctx context.Context, chooser Chooser, r Request) (Prepared, error) 
 	}
 
 	p := Prepared{Scope: choice.Scope}
-	p.WithoutLease, p.Refusals, p.Advice = r.WithoutLease, choice.Refusals, append(choice.Advice, choice.blindSpots(r)...)
-	p.Keys = ops.KeyPlan{Source: r.describe(), Groups: choice.groups()}
+	p.WithoutLease, p.Refusals, p.Advice = r.WithoutLease, choice.Refusals, append(choice.Advice, choice.compactionAdvice(r)...)
+	p.Keys = ops.KeyPlan{Source: r.describeSource(), Groups: choice.groups()}
 	if r.Backup != nil {
 		r.Origin.report(&p.Undelete, r.Force)
 	}
@@ -158,7 +158,7 @@ func Prepare(ctx context.Context, chooser Chooser, r Request) (Prepared, error) 
 	if err != nil {
 		return Prepared{}, err
 	}
-	lists = slices.Concat(lists, choice.Lists, p.account(r, &choice))
+	lists = slices.Concat(lists, choice.Lists, p.accountForKeys(r, &choice))
 	p.Keys.Lists = slices.DeleteFunc(lists, func(l ops.KeyList) bool { return len(l.Keys) == 0 })
 	return p, nil
 }
@@ -177,8 +177,8 @@ func choose(ctx context.Context, chooser Chooser, r Request) (Choice, error) {
 	return chooser.Choose(ctx, r)
 }
 
-// describe returns a description of the source of the values, for the plan.
-func (r Request) describe() string {
+// describeSource returns a description of the source of the values, for the plan.
+func (r Request) describeSource() string {
 	if r.Backup != nil {
 		return fmt.Sprintf("%s, which ends at revision %d", r.Backup.name, r.Backup.Revision)
 	}
@@ -215,7 +215,7 @@ func (p *Prepared) addStages(ctx context.Context, r Request, stages []Stage) ([]
 
 			keys, created = append(keys, key), append(created, name)
 			switch {
-			case e.unsaved:
+			case e.notInBackup:
 				unsaved = append(unsaved, name)
 			case e.outdated:
 				outdated = append(outdated, name)

@@ -107,7 +107,7 @@ func optionsOf(p Prepared) string {
 
 func deletions(first, last int64) Request { return Request{Deletion: Span{First: first, Last: last}} }
 
-func TestWhichKeys(t *testing.T) {
+func TestPrepareSelectsDeletedKeys(t *testing.T) {
 	expect(t, []choiceCase{
 		{name: "the last values", history: "a,b a -a,b", creates: "a=3 b=2"},
 		{name: "one key", history: "a,ab,b -a,ab,b", chooser: ByKey{Key: "a"}, creates: "a=2"},
@@ -130,7 +130,7 @@ func TestWhichKeys(t *testing.T) {
 	})
 }
 
-func TestWhichDeletion(t *testing.T) {
+func TestPrepareUndoesLatestOrRequestedDeletion(t *testing.T) {
 	expect(t, []choiceCase{
 		{name: "the latest", history: "a,b,c,d -b -a,c,d", creates: "a=2 c=2 d=2", advice: "--rev=2"},
 		{
@@ -158,7 +158,7 @@ func TestWhichDeletion(t *testing.T) {
 
 // These cases cover histories that the model test does not generate. An empty want means that the selection
 // must be reported as ambiguous.
-func TestChurnStaysDeleted(t *testing.T) {
+func TestPrepareDoesNotRestoreRoutineChurn(t *testing.T) {
 	const tick = " /etcd-monitor/tick"
 	for _, c := range []struct {
 		name, history, want string
@@ -179,7 +179,7 @@ func TestChurnStaysDeleted(t *testing.T) {
 		{name: "leases end", history: "x@2 -x a@3,b@3 -a,b", request: Request{WithoutLease: true}, want: "a b"},
 		{name: "they end after the mistake", history: "a,x@2,y@2 -a -x,y", request: Request{WithoutLease: true}},
 		{name: "only writes are compacted", history: "a b a" + tick + " compact -b", want: "b"},
-		{name: "long after a compaction", history: "a,x -x a compact" + strings.Repeat(tick, loopStride) + " -a", want: "a"},
+		{name: "long after a compaction", history: "a,x -x a compact" + strings.Repeat(tick, maxLoopLookback) + " -a", want: "a"},
 		{name: "a cleanup before the backup", history: "a,b,x,y,z -x,y,z backup -a,b compact", want: "a b"},
 		{name: "a new key goes after the mistake", history: "a,b backup x -a,b -x", want: "a b"},
 		{name: "churn spans the compaction", history: "a,b backup -a,b x compact y -x", want: "a b"},
@@ -202,7 +202,7 @@ func TestChurnStaysDeleted(t *testing.T) {
 	}
 }
 
-func TestWhichRevision(t *testing.T) {
+func TestPrepareRestoresStateAtRevision(t *testing.T) {
 	expect(t, []choiceCase{
 		{name: "the values of that time", history: "a,b a -a -b", request: Request{Revision: 2}, creates: "a=2 b=2"},
 		{name: "not what was deleted by then", history: "a,b -a -b", request: Request{Revision: 3}, creates: "b=2"},
@@ -227,7 +227,7 @@ func TestWhichRevision(t *testing.T) {
 
 // In each ambiguous case, undoing only the latest deletion could leave a mistake in place or undo an
 // intentional deletion.
-func TestDoubts(t *testing.T) {
+func TestPrepareReportsAmbiguousDeletions(t *testing.T) {
 	expect(t, []choiceCase{
 		{name: "a loop over keys", history: "a,b,c -a -b -c", creates: "c=2", doubt: "loop", options: "3-5 4 5"},
 		{
@@ -271,7 +271,7 @@ func TestDoubts(t *testing.T) {
 	})
 }
 
-func TestWhichSource(t *testing.T) {
+func TestPrepareCombinesBackupAndHistory(t *testing.T) {
 	expect(t, []choiceCase{
 		{
 			name: "the value of the backup", history: "a backup a -a", creates: "a=2", lists: "outdated:a",
@@ -327,7 +327,7 @@ var (
 	objectA = ByObject{Selector: cascade.Selector{Namespace: "shop", Resource: "configmaps", Name: "a"}}
 )
 
-func TestWhichObjects(t *testing.T) {
+func TestPrepareSelectsKubernetesObjects(t *testing.T) {
 	expect(t, []choiceCase{
 		{
 			name: "the namespace comes last, as it was before", history: "shop a b shop! -a -b -shop", chooser: inShop,

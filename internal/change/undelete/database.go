@@ -34,7 +34,7 @@ type Database struct {
 
 	name   string // identifies the database in messages
 	reader *census.Reader
-	// lastWrites marks which of the last loopStride compacted revisions are known to have written a key.
+	// lastWrites marks which of the last maxLoopLookback compacted revisions are known to have written a key.
 	lastWrites map[int64]bool
 }
 
@@ -51,7 +51,7 @@ func Open(ctx context.Context, file, name string) (*Database, error) {
 		err = reader.Revisions(func(r census.Revision) error {
 			d.Revision = max(d.Revision, r.Revision)
 			for _, written := range []int64{r.Created, r.Revision} {
-				if !r.Deleted && written <= d.Compacted && written > d.Compacted-loopStride {
+				if !r.Deleted && written <= d.Compacted && written > d.Compacted-maxLoopLookback {
 					d.lastWrites[written] = true
 				}
 			}
@@ -181,15 +181,15 @@ func (d *Database) scan(ctx context.Context, selects func(key []byte) bool) (Key
 	}
 
 	for i := range keys {
-		keys[i].Versions = inOrder(keys[i].Versions)
+		keys[i].Versions = sortAndDedupe(keys[i].Versions)
 	}
 	slices.SortFunc(keys, func(a, b Key) int { return strings.Compare(a.Name, b.Name) })
 	return keys, nil
 }
 
-// inOrder sorts versions by revision and keeps only the last version within each revision, because clients
+// sortAndDedupe sorts versions by revision and keeps only the last version within each revision, because clients
 // never see the earlier ones.
-func inOrder(versions []Version) []Version {
+func sortAndDedupe(versions []Version) []Version {
 	slices.SortFunc(versions, func(a, b Version) int {
 		return cmp.Or(cmp.Compare(a.Revision, b.Revision), cmp.Compare(b.position, a.position))
 	})

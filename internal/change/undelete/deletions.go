@@ -17,32 +17,32 @@ type deletion struct {
 	firstKey string
 	keys     int
 	missing  []deletedKey
-	// open counts the keys left to restore: those that are missing, were last deleted by this deletion, and
+	// pending counts the keys left to restore: those that are missing, were last deleted by this deletion, and
 	// are not known to be skipped.
-	open int
+	pending int
 	// undoneAt is the last revision at which undelete restored one of the deletion's keys, or 0 if it restored none.
 	undoneAt int64
 	// lastCreation is the last revision before the deletion that is known to have created a selected key, or
 	// 0 if there is none.
 	lastCreation int64
-	// births lists the revisions that created the deleted keys, and born is the earliest of them. An unknown
+	// createRevs lists the revisions that created the deleted keys, and born is the earliest of them. An unknown
 	// revision is 0.
-	births []int64
-	born   int64
+	createRevs     []int64
+	firstCreateRev int64
 
-	undated    bool // It covers all keys that vanished between the backup and the cluster's compaction.
-	compacted  bool // Neither database contains the values from before the deletion.
-	oneObject  bool // The request deleted one Kubernetes object other than a namespace or CRD.
-	oneOfMany  bool // The request deleted one key or object, but the selection can match others.
-	follows    bool // No selected key was created, nor the backup taken, since the previous deletion.
-	shortLived bool // No other selected key was created or deleted while the deleted keys existed.
-	total      bool // The request deleted all selected keys and was not aimed at a single key.
-	saved      bool // At least one of the deleted keys is in the backup.
-	// routine explains why the deletion is probably not a mistake, as a phrase that completes a sentence. It
+	undated         bool // It covers all keys that vanished between the backup and the cluster's compaction.
+	compacted       bool // Neither database contains the values from before the deletion.
+	oneObject       bool // The request deleted one Kubernetes object other than a namespace or CRD.
+	oneOfMany       bool // The request deleted one key or object, but the selection can match others.
+	continuesSeries bool // No selected key was created, nor the backup taken, since the previous deletion.
+	shortLived      bool // No other selected key was created or deleted while the deleted keys existed.
+	deletedAll      bool // The request deleted all selected keys and was not aimed at a single key.
+	inBackup        bool // At least one of the deleted keys is in the backup.
+	// routineReason explains why the deletion is probably not a mistake, as a phrase that completes a sentence. It
 	// is empty if the deletion may be a mistake.
-	routine string
-	// suspect explains why the deletion must not be chosen by default. It is empty if there is no such reason.
-	suspect string
+	routineReason string
+	// ambiguity explains why the deletion must not be chosen by default. It is empty if there is no such reason.
+	ambiguity string
 }
 
 // single reports whether the request deleted only one key or object.
@@ -54,34 +54,34 @@ type deletedKey struct {
 	lastDeletion int64 // the revision at which the key's most recent deletion began
 }
 
-// present is the current state of the cluster, which shows what has happened to keys since their deletion.
-type present struct {
+// liveState is the current state of the cluster, which shows what has happened to keys since their deletion.
+type liveState struct {
 	keys         Keys
 	leases       map[int64]bool
 	runs         []Span // the revision ranges during which undelete held the lock
 	withoutLease bool
 }
 
-// presentOf reads the cluster's leases and finds earlier undelete runs by their lock keys. A run always
+// readLiveState reads the cluster's leases and finds earlier undelete runs by their lock keys. A run always
 // follows the deletion that it undoes, so its lock stays in the history at least as long as that deletion.
 // Near the quota, the lock is not stored as a key, so the run leaves no trace.
-func presentOf(ctx context.Context, r Request, live Keys) (present, error) {
+func readLiveState(ctx context.Context, r Request, live Keys) (liveState, error) {
 	leases, err := r.Live.reader.Leases()
 	if err != nil {
-		return present{}, fmt.Errorf("%s: %w", r.Live.name, err)
+		return liveState{}, fmt.Errorf("%s: %w", r.Live.name, err)
 	}
 	locks, err := r.Live.scan(ctx, ops.IsLockKey)
 	if err != nil {
-		return present{}, err
+		return liveState{}, err
 	}
 
-	p := present{keys: live, leases: leases, withoutLease: r.WithoutLease}
+	p := liveState{keys: live, leases: leases, withoutLease: r.WithoutLease}
 	for _, lock := range locks {
 		end := r.Live.Revision
 		for _, v := range slices.Backward(lock.Versions) {
 			text, err := v.Value()
 			if err != nil {
-				return present{}, fmt.Errorf("%s: %w", r.Live.name, err)
+				return liveState{}, fmt.Errorf("%s: %w", r.Live.name, err)
 			}
 			if ops.IsUndeleteLock(text) {
 				p.runs = append(p.runs, Span{First: v.Revision, Last: end})
@@ -92,22 +92,22 @@ func presentOf(ctx context.Context, r Request, live Keys) (present, error) {
 	return p, nil
 }
 
-func (p present) leaseGone(v Version) bool { return v.Lease != 0 && !p.leases[v.Lease] }
+func (p liveState) leaseGone(v Version) bool { return v.Lease != 0 && !p.leases[v.Lease] }
 
 // canCreate reports whether a version can be restored: it has no lease, its lease still exists, or
 // --without-lease is set.
-func (p present) canCreate(v Version) bool { return p.withoutLease || !p.leaseGone(v) }
+func (p liveState) canCreate(v Version) bool { return p.withoutLease || !p.leaseGone(v) }
 
 // add adds a key to the deletion d. before is the key's version before the deletion. wanted is false if the
 // key is already known to be skipped.
-func (p present) add(d *deletion, key deletedKey, before Version, wanted bool) {
+func (p liveState) add(d *deletion, key deletedKey, before Version, wanted bool) {
 	now := p.keys.Find(key.name)
 	d.keys++
-	d.births = append(d.births, before.Created)
+	d.createRevs = append(d.createRevs, before.Created)
 	if !now.Exists() {
 		d.missing = append(d.missing, key)
 		if wanted && key.lastDeletion == d.First {
-			d.open++
+			d.pending++
 		}
 	}
 
@@ -117,16 +117,16 @@ func (p present) add(d *deletion, key deletedKey, before Version, wanted bool) {
 	}
 }
 
-// relate sets the fields of each deletion that depend on its position relative to the other deletions and to
+// relateDeletions sets the fields of each deletion that depend on its position relative to the other deletions and to
 // the creations of the selected keys.
-func relate(r Request, deletions []deletion, creations []int64) {
+func relateDeletions(r Request, deletions []deletion, creations []int64) {
 	slices.Sort(creations)
 	for i := range deletions {
 		d := &deletions[i]
-		slices.Sort(d.births)
-		d.born = d.births[0]
+		slices.Sort(d.createRevs)
+		d.firstCreateRev = d.createRevs[0]
 
-		first, _ := slices.BinarySearch(creations, min(d.born, d.First))
+		first, _ := slices.BinarySearch(creations, min(d.firstCreateRev, d.First))
 		next, _ := slices.BinarySearch(creations, d.First)
 		if next > 0 {
 			d.lastCreation = creations[next-1]
@@ -135,26 +135,26 @@ func relate(r Request, deletions []deletion, creations []int64) {
 		previous := r.timelineStart()
 		if i+1 < len(deletions) {
 			previous = deletions[i+1].Last
-			d.follows = d.lastCreation <= previous && !r.savedBetween(previous, d.First)
+			d.continuesSeries = d.lastCreation <= previous && !r.backupTakenBetween(previous, d.First)
 		}
 
-		lasted := d.undated || d.born <= previous || r.savedBetween(d.born, d.First)
-		d.shortLived = !lasted && d.undoneAt == 0 && d.hasAll(creations[first:next])
+		lasted := d.undated || d.firstCreateRev <= previous || r.backupTakenBetween(d.firstCreateRev, d.First)
+		d.shortLived = !lasted && d.undoneAt == 0 && d.ownsCreations(creations[first:next])
 	}
 }
 
-// hasAll reports whether all of the given creation revisions belong to keys that d deleted.
-func (d *deletion) hasAll(creations []int64) bool {
+// ownsCreations reports whether all of the given creation revisions belong to keys that d deleted.
+func (d *deletion) ownsCreations(creations []int64) bool {
 	return len(creations) <= d.keys && !slices.ContainsFunc(creations, func(revision int64) bool {
-		_, own := slices.BinarySearch(d.births, revision)
+		_, own := slices.BinarySearch(d.createRevs, revision)
 		return !own
 	})
 }
 
-// pick selects the deletions to undo and returns a Choice without any keys yet. It selects the deletions
+// pickDeletions selects the deletions to undo and returns a Choice without any keys yet. It selects the deletions
 // given by --deletion, otherwise those after --rev, and otherwise the latest deletion. first is the first
 // revision after the state that --rev requests.
-func pick(r Request, deletions []deletion, first int64) Choice {
+func pickDeletions(r Request, deletions []deletion, first int64) Choice {
 	c := Choice{Scope: Scope{Span: r.Deletion}, deletions: deletions}
 	switch {
 	case !r.Deletion.IsZero():
@@ -164,10 +164,10 @@ func pick(r Request, deletions []deletion, first int64) Choice {
 	case r.Revision != 0:
 		c.Span = Span{First: first, Last: max(first, deletions[0].Last)}
 	default:
-		c.chooseLatest(r, withoutTemporary(r, deletions))
+		c.chooseLatest(r, withoutTrailingChurn(r, deletions))
 	}
 
-	c.adviseOfOthers(r)
+	c.addScopeAdvice(r)
 	return c
 }
 
@@ -194,21 +194,21 @@ func (c *Choice) checkRequested(r Request) {
 	c.NeedsBackup = cut
 
 	for _, d := range chosen {
-		if whole := c.Span.with(d.Span); whole != c.Span {
+		if whole := c.Span.union(d.Span); whole != c.Span {
 			c.Span = whole
-			if d.open > 0 {
+			if d.pending > 0 {
 				c.Doubt = fmt.Sprintf("%s are compacted, so the deletion at %s cannot be separated from other deletions in that range",
 					d.describe(), r.Deletion.describe())
-				c.offer(whole)
+				c.addOption(whole)
 			}
 		}
 	}
 }
 
-// adviseOfOthers adds advice if the chosen deletion was already undone, or if keys from other deletions will
+// addScopeAdvice adds advice if the chosen deletion was already undone, or if keys from other deletions will
 // remain missing.
-func (c *Choice) adviseOfOthers(r Request) {
-	if chosen := c.chosen(); len(chosen) == 1 && chosen[0].undoneAt > 0 && chosen[0].open == 0 {
+func (c *Choice) addScopeAdvice(r Request) {
+	if chosen := c.chosen(); len(chosen) == 1 && chosen[0].undoneAt > 0 && chosen[0].pending == 0 {
 		c.Advice = append(c.Advice, fmt.Sprintf("The deletion at %s was already undone at revision %d.",
 			chosen[0].describe(), chosen[0].undoneAt))
 	}
@@ -216,8 +216,8 @@ func (c *Choice) adviseOfOthers(r Request) {
 	var open int
 	var oldest int64
 	for _, d := range c.deletions {
-		if !d.overlaps(c.Span) && d.open > 0 {
-			open, oldest = open+d.open, max(d.First, r.timelineStart()+1)
+		if !d.overlaps(c.Span) && d.pending > 0 {
+			open, oldest = open+d.pending, max(d.First, r.timelineStart()+1)
 		}
 	}
 	if open == 0 {

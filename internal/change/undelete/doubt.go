@@ -15,14 +15,14 @@ type Option struct {
 	Text string
 }
 
-// partlyRestoredDoubt is the Scope.Doubt message for a deletion that was partly undone before a compaction.
-const partlyRestoredDoubt = "some of the deleted keys are already back, " +
+// partlyRestoredMessage is the Scope.Doubt message for a deletion that was partly undone before a compaction.
+const partlyRestoredMessage = "some of the deleted keys are already back, " +
 	"and the compacted history no longer shows when the others were deleted. An earlier run may have skipped them on purpose; " +
 	"use --force to restore them too"
 
-// loopStride is how many revisions before a deletion are searched for a compacted iteration of the same
+// maxLoopLookback is how many revisions before a deletion are searched for a compacted iteration of the same
 // deletion loop. Without this limit, every single-key deletion would be ambiguous in a cluster that compacts.
-const loopStride = 10
+const maxLoopLookback = 10
 
 // chooseLatest selects deletions[0], and sets Doubt and Options if the user may have meant another deletion.
 // etcd records neither the time nor the client of a deletion, so the only evidence is the order and size of
@@ -34,14 +34,14 @@ func (c *Choice) chooseLatest(r Request, deletions []deletion) {
 	candidates := earlierCandidates(deletions)
 	latestSeries := c.series(latest)
 	plausible := withoutChurn(candidates, deletions, latestSeries)
-	otherDoubt := cmp.Or(skippedDeletionDoubt(deletions), candidateDoubt(latest, plausible, latestSeries))
-	c.Doubt = cmp.Or(latest.suspect, otherDoubt)
+	otherDoubt := cmp.Or(skippedDeletionAmbiguity(deletions), candidateAmbiguity(latest, plausible, latestSeries))
+	c.Doubt = cmp.Or(latest.ambiguity, otherDoubt)
 	if compacted := r.Live.Compacted; r.Backup == nil && compacted > 0 && onlyExpired(c.deletions) {
 		c.Doubt = fmt.Sprintf("the latest deletion %s, and the mistake may be in the history up to revision %d, which is compacted",
-			latest.routine, compacted)
+			latest.routineReason, compacted)
 		c.NeedsBackup, c.Search = true, Span{First: compacted, Last: compacted}
 	}
-	if hidden := r.hiddenBefore(latest.First); c.Doubt == "" && latest.mayContinue(r, hidden) {
+	if hidden := r.hiddenBefore(latest.First); c.Doubt == "" && latest.mayEndCompactedLoop(r, hidden) {
 		c.Doubt = fmt.Sprintf("the latest deletion, at %s, may be the end of a loop or a cascade whose beginning is compacted, "+
 			"at revision %d or earlier", latest.describe(), hidden.Last)
 		c.NeedsBackup, c.Search = true, Span{First: hidden.Last, Last: latest.Last}
@@ -50,40 +50,40 @@ func (c *Choice) chooseLatest(r Request, deletions []deletion) {
 		return
 	}
 
-	c.offer(latest.Span)
+	c.addOption(latest.Span)
 	if otherDoubt == "" || len(candidates) == 0 {
 		return
 	}
 
-	largest := slices.MaxFunc(candidates, func(a, b deletion) int { return cmp.Compare(a.open, b.open) })
+	largest := slices.MaxFunc(candidates, func(a, b deletion) int { return cmp.Compare(a.pending, b.pending) })
 	for i, d := range candidates {
 		if !d.compacted && (i == 0 || d.Span == largest.Span || d.undated || d.undoneAt > 0) {
-			c.offer(d.Span)
+			c.addOption(d.Span)
 		}
 	}
 
-	all, series := latest.with(candidates[len(candidates)-1].Span), c.series(candidates[0])
-	if latest.routine != "" {
+	all, series := latest.union(candidates[len(candidates)-1].Span), c.series(candidates[0])
+	if latest.routineReason != "" {
 		all.Last = candidates[0].Last
 	}
-	c.offer(Span{First: series.First, Last: min(series.Last, all.Last)})
-	c.offer(all)
+	c.addOption(Span{First: series.First, Last: min(series.Last, all.Last)})
+	c.addOption(all)
 
 	if oldest := c.deletions[len(c.deletions)-1]; r.Backup == nil && r.Live.Compacted > 0 && all.overlaps(oldest.Span) {
 		c.NeedsBackup, c.Search = true, Span{First: min(all.First, r.Live.Compacted), Last: all.Last}
 	}
 }
 
-// mayContinue reports whether d may be the last in a series of deletions that began in the compacted
+// mayEndCompactedLoop reports whether d may be the last in a series of deletions that began in the compacted
 // revisions hidden. This requires the last creation of a selected key to lie within hidden. A later creation
 // would have ended the series, and after an earlier one the backup would reveal the keys that vanished in
 // that range.
-func (d *deletion) mayContinue(r Request, hidden Span) bool {
-	if !d.oneOfMany || d.open == 0 || d.undoneAt > 0 || !hidden.contains(max(d.lastCreation, 1)) {
+func (d *deletion) mayEndCompactedLoop(r Request, hidden Span) bool {
+	if !d.oneOfMany || d.pending == 0 || d.undoneAt > 0 || !hidden.contains(max(d.lastCreation, 1)) {
 		return false
 	}
 
-	for revision := max(d.lastCreation+1, d.First-loopStride); revision <= hidden.Last; revision++ {
+	for revision := max(d.lastCreation+1, d.First-maxLoopLookback); revision <= hidden.Last; revision++ {
 		if !r.Live.lastWrites[revision] && !r.Source().lastWrites[revision] {
 			return true
 		}
@@ -91,15 +91,15 @@ func (d *deletion) mayContinue(r Request, hidden Span) bool {
 	return false
 }
 
-// continues reports whether d may be a later iteration of the same deletion loop as earlier. series is the
+// continuesLoop reports whether d may be a later iteration of the same deletion loop as earlier. series is the
 // series that contains d.
-func (d *deletion) continues(earlier deletion, series Span) bool {
+func (d *deletion) continuesLoop(earlier deletion, series Span) bool {
 	return earlier.overlaps(series) && (d.single() || !earlier.single())
 }
 
 // onlyExpired reports whether every deletion is routine, has no keys left to restore and was never undone.
 func onlyExpired(deletions []deletion) bool {
-	return !slices.ContainsFunc(deletions, func(d deletion) bool { return d.routine == "" || d.open > 0 || d.undoneAt > 0 })
+	return !slices.ContainsFunc(deletions, func(d deletion) bool { return d.routineReason == "" || d.pending > 0 || d.undoneAt > 0 })
 }
 
 // earlierCandidates returns the earlier deletions that may be the mistake or part of it. If a deletion was
@@ -108,8 +108,8 @@ func onlyExpired(deletions []deletion) bool {
 func earlierCandidates(deletions []deletion) (candidates []deletion) {
 	latest, settled := deletions[0], false
 	for _, d := range deletions[1:] {
-		plausible := !settled && (d.routine == "" || latest.routine != "")
-		if d.open > 0 && (plausible || d.undoneAt > 0) {
+		plausible := !settled && (d.routineReason == "" || latest.routineReason != "")
+		if d.pending > 0 && (plausible || d.undoneAt > 0) {
 			candidates = append(candidates, d)
 		}
 		settled = settled || (d.undoneAt > 0 && d.undoneAt < latest.First)
@@ -117,21 +117,21 @@ func earlierCandidates(deletions []deletion) (candidates []deletion) {
 	return candidates
 }
 
-// skippedDeletionDoubt returns a Scope.Doubt message if an earlier undelete skipped the latest deletion and
+// skippedDeletionAmbiguity returns a Scope.Doubt message if an earlier undelete skipped the latest deletion and
 // undid an older one, and "" otherwise.
-func skippedDeletionDoubt(deletions []deletion) string {
+func skippedDeletionAmbiguity(deletions []deletion) string {
 	latest := deletions[0]
 	i := slices.IndexFunc(deletions, func(d deletion) bool { return d.undoneAt > latest.Last })
-	if i <= 0 || latest.open == 0 {
+	if i <= 0 || latest.pending == 0 {
 		return ""
 	}
 	return fmt.Sprintf("an earlier run restored the keys deleted at %s but skipped the latest deletion, at %s",
 		deletions[i].describe(), latest.describe())
 }
 
-// candidateDoubt explains why the user may have meant one of the candidates instead of the latest deletion,
+// candidateAmbiguity explains why the user may have meant one of the candidates instead of the latest deletion,
 // or returns "". series is the series that contains the latest deletion.
-func candidateDoubt(latest deletion, candidates []deletion, series Span) string {
+func candidateAmbiguity(latest deletion, candidates []deletion, series Span) string {
 	if len(candidates) == 0 {
 		return ""
 	}
@@ -144,23 +144,23 @@ func candidateDoubt(latest deletion, candidates []deletion, series Span) string 
 			return fmt.Sprintf("the deletion at %s is only partly undone, and it is not the latest", d.describe())
 		case d.undated:
 			return fmt.Sprintf("the history does not show when the cluster lost %s found in the backup; "+
-				"this may be part of the same mistake as the deletion at %s", display.Count(d.open, "key"), latest.describe())
+				"this may be part of the same mistake as the deletion at %s", display.Count(d.pending, "key"), latest.describe())
 		}
-		keys, open = keys+d.keys, open+d.open
-		loop = loop || latest.continues(d, series)
-		deliberate = deliberate || d.routine == ""
+		keys, open = keys+d.keys, open+d.pending
+		loop = loop || latest.continuesLoop(d, series)
+		deliberate = deliberate || d.routineReason == ""
 	}
 
-	loss := largestLoss(candidates)
-	outweighed := loss >= latest.keys || (latest.undoneAt == 0 && loss > latest.open)
-	if backupFavours(candidates, latest) {
-		outweighed = keys >= latest.keys || (latest.undoneAt == 0 && open >= latest.open)
+	loss := maxSimultaneousLoss(candidates)
+	outweighed := loss >= latest.keys || (latest.undoneAt == 0 && loss > latest.pending)
+	if backupFavoursEarlier(candidates, latest) {
+		outweighed = keys >= latest.keys || (latest.undoneAt == 0 && open >= latest.pending)
 	}
 
 	var what string
 	switch {
-	case latest.routine != "" && (deliberate || latest.open == 0):
-		what = latest.routine
+	case latest.routineReason != "" && (deliberate || latest.pending == 0):
+		what = latest.routineReason
 	case len(latest.missing) == 0 && latest.undoneAt == 0:
 		what = "has no missing keys"
 	case loop || outweighed:
@@ -178,7 +178,7 @@ func (c *Choice) series(member deletion) Span {
 	var s Span
 	for _, d := range c.deletions {
 		s = Span{First: d.First, Last: cmp.Or(s.Last, d.Last)}
-		if d.follows {
+		if d.continuesSeries {
 			continue
 		}
 		if s.overlaps(member.Span) {
@@ -189,16 +189,16 @@ func (c *Choice) series(member deletion) Span {
 	return s
 }
 
-// offer adds an Option for the deletions within a span that have keys left to restore, unless the same Option
+// addOption adds an Option for the deletions within a span that have keys left to restore, unless the same Option
 // already exists.
-func (c *Choice) offer(within Span) {
+func (c *Choice) addOption(within Span) {
 	var s Span
 	var open, count int
 	var example string
 	for _, d := range c.deletions {
-		if d.overlaps(within) && d.open > 0 {
+		if d.overlaps(within) && d.pending > 0 {
 			s = Span{First: d.First, Last: cmp.Or(s.Last, d.Last)}
-			open, count, example = open+d.open, count+1, d.firstKey
+			open, count, example = open+d.pending, count+1, d.firstKey
 		}
 	}
 	if count == 0 || slices.ContainsFunc(c.Options, func(o Option) bool { return o.Span == s }) {

@@ -60,7 +60,7 @@ func (b ByKey) choose(ctx context.Context, r Request) (Choice, error) {
 		return Choice{}, err
 	}
 
-	now, err := presentOf(ctx, r, live)
+	now, err := readLiveState(ctx, r, live)
 	if err != nil {
 		return Choice{}, err
 	}
@@ -73,14 +73,14 @@ func (b ByKey) choose(ctx context.Context, r Request) (Choice, error) {
 	}
 
 	c := b.chooseAmong(r, now, saved)
-	if !c.bringsBack(live) {
-		c.adviseOfOverwritten(r, live, saved)
+	if !c.restoresAnyKey(live) {
+		c.addOverwriteAdvice(r, live, saved)
 	}
 	return c, nil
 }
 
 // chooseAmong chooses among the selected keys of the cluster and of the backup.
-func (b ByKey) chooseAmong(r Request, now present, saved Keys) Choice {
+func (b ByKey) chooseAmong(r Request, now liveState, saved Keys) Choice {
 	state := r.Revision
 	switch {
 	case r.Origin.Foreign != "":
@@ -101,10 +101,10 @@ func (b ByKey) chooseAmong(r Request, now present, saved Keys) Choice {
 	keys := r.timeline(saved, now.keys)
 	deletions := b.deletionsOf(r, now, keys, saved)
 	if r.Backup == nil && (len(deletions) == 0 || deletions[0].compacted) {
-		return b.withoutDeletion(r, now.keys)
+		return b.explainNoDeletion(r, now.keys)
 	}
 
-	c := pick(r, deletions, state+1)
+	c := pickDeletions(r, deletions, state+1)
 	var entries []Entry
 	for _, k := range keys {
 		deleted := k.lastDeletionIn(c.Span)
@@ -125,9 +125,9 @@ func (b ByKey) chooseAmong(r Request, now present, saved Keys) Choice {
 	return c
 }
 
-// withoutDeletion returns the Choice for a history that contains no restorable deletion: a refusal, or advice
+// explainNoDeletion returns the Choice for a history that contains no restorable deletion: a refusal, or advice
 // if the key exists.
-func (b ByKey) withoutDeletion(r Request, live Keys) Choice {
+func (b ByKey) explainNoDeletion(r Request, live Keys) Choice {
 	switch {
 	case !b.Prefix && live.Find(b.Key).Exists():
 		return Choice{Advice: []string{"The key exists."}}
@@ -141,7 +141,7 @@ func (b ByKey) withoutDeletion(r Request, live Keys) Choice {
 }
 
 // deletionsOf returns one deletion for each revision at which the timeline keys contains tombstones, latest first.
-func (b ByKey) deletionsOf(r Request, now present, keys, saved Keys) []deletion {
+func (b ByKey) deletionsOf(r Request, now liveState, keys, saved Keys) []deletion {
 	byRevision := map[int64]*deletion{}
 	var creations []int64
 	for _, k := range keys {
@@ -157,14 +157,14 @@ func (b ByKey) deletionsOf(r Request, now present, keys, saved Keys) []deletion 
 			d := byRevision[v.Revision]
 			if d == nil {
 				d = &deletion{Span: Span{First: v.Revision, Last: v.Revision}, firstKey: k.Name}
-				d.routine = "only has keys whose lease is gone"
+				d.routineReason = "only has keys whose lease is gone"
 				byRevision[v.Revision] = d
 			}
 			before, _ := k.At(v.Revision - 1)
 			now.add(d, key, before, now.canCreate(before))
-			d.saved = d.saved || (v.Revision > r.backupEnd() && saved.Find(k.Name).Exists())
+			d.inBackup = d.inBackup || (v.Revision > r.backupEnd() && saved.Find(k.Name).Exists())
 			if !now.leaseGone(before) {
-				d.routine = ""
+				d.routineReason = ""
 			}
 		}
 	}
@@ -176,13 +176,13 @@ func (b ByKey) deletionsOf(r Request, now present, keys, saved Keys) []deletion 
 		deletions = append(deletions, *d)
 	}
 	slices.SortFunc(deletions, func(a, b deletion) int { return cmp.Compare(b.First, a.First) })
-	relate(r, deletions, creations)
-	markTotal(deletions, keys)
+	relateDeletions(r, deletions, creations)
+	markDeletedAll(deletions, keys)
 	return deletions
 }
 
-// markTotal marks the deletions that removed more than one key and left none of the selected keys.
-func markTotal(deletions []deletion, keys Keys) {
+// markDeletedAll marks the deletions that removed more than one key and left none of the selected keys.
+func markDeletedAll(deletions []deletion, keys Keys) {
 	oldest := int64(math.MaxInt64) // earliest creation among the keys that outlived the deletion
 	for _, k := range keys {
 		if v, exists := k.Latest(); exists {
@@ -192,8 +192,8 @@ func markTotal(deletions []deletion, keys Keys) {
 
 	for i := range deletions {
 		d := &deletions[i]
-		d.total = d.keys > 1 && oldest >= d.First
-		oldest = min(oldest, d.born)
+		d.deletedAll = d.keys > 1 && oldest >= d.First
+		oldest = min(oldest, d.firstCreateRev)
 	}
 }
 
@@ -205,19 +205,19 @@ func (d *deletion) placeInTimeline(r Request, keys Keys) {
 		d.compacted = true
 	case d.First == gap.First:
 		d.Span, d.undated = gap, true
-		if !r.Force && repeatsRun(keys, gap) {
-			d.suspect = partlyRestoredDoubt
+		if !r.Force && earlierRunSkippedKeys(keys, gap) {
+			d.ambiguity = partlyRestoredMessage
 		}
-	case d.First < gap.First && d.open > 0:
-		d.suspect = fmt.Sprintf("the latest known deletion, at %s, came before the backup, and the cluster has compacted %s",
+	case d.First < gap.First && d.pending > 0:
+		d.ambiguity = fmt.Sprintf("the latest known deletion, at %s, came before the backup, and the cluster has compacted %s",
 			d.describe(), gap.describe())
 	}
 }
 
-// repeatsRun reports whether an earlier undelete appears to have deliberately skipped keys whose deletion has
+// earlierRunSkippedKeys reports whether an earlier undelete appears to have deliberately skipped keys whose deletion has
 // since been compacted. A run writes keys in sorted order, so an interrupted run leaves only the last keys
 // missing. Missing keys at the end therefore count as skipped only if the compaction came after the run.
-func repeatsRun(keys Keys, gap Span) bool {
+func earlierRunSkippedKeys(keys Keys, gap Span) bool {
 	var undated, skipped int
 	var lastCreated int64
 	for _, k := range keys {

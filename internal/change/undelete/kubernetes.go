@@ -56,11 +56,11 @@ func (b ByObject) Choose(ctx context.Context, r Request) (Choice, error) {
 		Selector: b.Selector, Plane: plane, Foreign: r.Origin.Foreign != "", Revision: r.Revision, Force: r.Force, Ctl: r.Ctl,
 	}
 	var live Keys
-	o := objects{request: r, named: b.Name != ""}
+	o := objectSource{request: r, named: b.Name != ""}
 	if request.Cluster, live, err = historyOf(ctx, r.Live, plane); err != nil {
 		return Choice{}, err
 	}
-	if o.now, err = presentOf(ctx, r, live); err != nil {
+	if o.now, err = readLiveState(ctx, r, live); err != nil {
 		return Choice{}, err
 	}
 	if r.Backup != nil {
@@ -72,7 +72,7 @@ func (b ByObject) Choose(ctx context.Context, r Request) (Choice, error) {
 	if o.found, err = cascade.Find(request); err != nil {
 		return Choice{Refusals: []string{textfile.Visible(err.Error())}}, nil
 	}
-	if why := b.notFound(r, o.found); why != "" {
+	if why := b.whyNotFound(r, o.found); why != "" {
 		scope := Scope{NeedsBackup: r.Backup == nil && r.Live.Compacted > 0}
 		return Choice{Scope: scope, Refusals: []string{textfile.Visible(why)}}, nil
 	}
@@ -101,8 +101,8 @@ func (b ByObject) plane(planes []kubernetes.ControlPlane) (plane kubernetes.Cont
 	return planes[0], ""
 }
 
-// notFound explains why the source has no state from which the objects can be restored, or returns "" if it has one.
-func (b ByObject) notFound(r Request, found *cascade.Found) string {
+// whyNotFound explains why the source has no state from which the objects can be restored, or returns "" if it has one.
+func (b ByObject) whyNotFound(r Request, found *cascade.Found) string {
 	source, group := r.Source(), found.State
 	if r.Revision == 0 && len(found.Groups) > 0 {
 		group = &found.Groups[0]
@@ -125,17 +125,17 @@ func (b ByObject) notFound(r Request, found *cascade.Found) string {
 	return "the history has no deletion of an object matching " + b.Arguments()
 }
 
-// objects combines the cascades that were found with the stored values of their objects.
-type objects struct {
+// objectSource combines the cascades that were found with the stored values of their objects.
+type objectSource struct {
 	request Request
 	found   *cascade.Found
-	now     present
+	now     liveState
 	saved   Keys
 	named   bool // The object was selected with --name.
 }
 
 // version returns the version of a key that was written at a revision, and whether it is from the backup.
-func (o objects) version(key string, revision int64) (v Version, inBackup bool) {
+func (o objectSource) version(key string, revision int64) (v Version, inBackup bool) {
 	if backup := o.request.Backup; backup != nil && revision <= backup.Revision {
 		return o.saved.Find(key).At(revision)
 	}
@@ -144,7 +144,7 @@ func (o objects) version(key string, revision int64) (v Version, inBackup bool) 
 }
 
 // deletions returns a deletion for each cascade.
-func (o objects) deletions() (deletions []deletion) {
+func (o objectSource) deletions() (deletions []deletion) {
 	now := o.now
 	if o.request.Origin.Foreign != "" {
 		now.runs = nil // The runs' revisions are not comparable with those of a foreign backup.
@@ -160,29 +160,29 @@ func (o objects) deletions() (deletions []deletion) {
 			key := deletedKey{name: object.Key, lastDeletion: o.found.LastDeletion[object.Key]}
 			now.add(&d, key, v, now.canCreate(v) && !o.found.Replaced(object))
 			_, saved := o.saved.Find(object.Key).At(g.Before)
-			d.saved = d.saved || saved
+			d.inBackup = d.inBackup || saved
 		}
 
 		d.oneOfMany = d.oneObject && !o.named
-		d.total = g.Total
+		d.deletedAll = g.Total
 		if g.Pruned {
-			d.routine = "may be the work of the object's controller"
+			d.routineReason = "may be the work of the object's controller"
 		}
-		if d.undated && d.open > 0 && !o.request.Force && o.found.RestoredBeforeCompaction(g) {
-			d.suspect = partlyRestoredDoubt
+		if d.undated && d.pending > 0 && !o.request.Force && o.found.RestoredBeforeCompaction(g) {
+			d.ambiguity = partlyRestoredMessage
 		}
 		deletions = append(deletions, d)
 	}
-	relate(o.request, deletions, o.found.Creations)
+	relateDeletions(o.request, deletions, o.found.Creations)
 	return deletions
 }
 
-func (o objects) choice() Choice {
+func (o objectSource) choice() Choice {
 	var first int64
 	if o.found.State != nil {
 		first = o.found.State.Before + 1
 	}
-	c := pick(o.request, o.deletions(), first)
+	c := pickDeletions(o.request, o.deletions(), first)
 	chosen := o.found.Choose(c.Span.First, c.Span.Last)
 
 	entries := func(objects []cascade.Object) (list []Entry) {
@@ -202,13 +202,13 @@ func (o objects) choice() Choice {
 		c.LeftOut = append(c.LeftOut, object.Key)
 	}
 	c.Lists = []ops.KeyList{sensitiveList(chosen.Sensitive)}
-	c.addTexts(chosen.Advice, chosen.Refusals)
+	c.addMessages(chosen.Advice, chosen.Refusals)
 	return c
 }
 
-// addTexts adds advice and refusals from package cascade. It makes unprintable characters visible, because
+// addMessages adds advice and refusals from package cascade. It makes unprintable characters visible, because
 // the messages contain names from the database.
-func (c *Choice) addTexts(advice, refusals []string) {
+func (c *Choice) addMessages(advice, refusals []string) {
 	for _, text := range advice {
 		c.Advice = append(c.Advice, textfile.Visible(text)+".")
 	}
@@ -218,10 +218,10 @@ func (c *Choice) addTexts(advice, refusals []string) {
 }
 
 func sensitiveList(objects []cascade.Object) ops.KeyList {
-	return ops.KeyList{Name: "access", Title: "Secrets, ServiceAccounts and RBAC objects, which can revive access that was revoked", Keys: shown(objects)}
+	return ops.KeyList{Name: "access", Title: "Secrets, ServiceAccounts and RBAC objects, which can revive access that was revoked", Keys: displayKeys(objects)}
 }
 
-func shown(objects []cascade.Object) (keys []string) {
+func displayKeys(objects []cascade.Object) (keys []string) {
 	for _, o := range objects {
 		keys = append(keys, ops.FormatKey(o.Key))
 	}

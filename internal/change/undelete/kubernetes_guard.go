@@ -40,7 +40,7 @@ func (c *Choice) guardKubernetes(ctx context.Context, r Request) error {
 				objects = append(objects, cascade.Object{Key: key, Name: nameOf(key, plane), Version: written.Keys[key][0]})
 			}
 		}
-		c.addTexts(cascade.CheckEncryption(history, plane, objects, r.Force))
+		c.addMessages(cascade.CheckEncryption(history, plane, objects, r.Force))
 		missing, keys = append(missing, objects...), slices.DeleteFunc(keys, plane.Contains)
 	}
 	if len(missing) == 0 {
@@ -48,13 +48,13 @@ func (c *Choice) guardKubernetes(ctx context.Context, r Request) error {
 	}
 
 	c.Lists = append(c.Lists, sensitiveList(cascade.Sensitive(missing)))
-	c.addTexts([]string{cascade.DirectWriteWarning}, nil)
+	c.addMessages([]string{cascade.DirectWriteWarning}, nil)
 	c.Advice = append(c.Advice, "These keys are Kubernetes objects. Deleting a namespace, a CRD or an owner takes many revisions. "+
 		"Select with --namespace, or with --resource and --name, "+
 		"to restore all affected objects in an order that keeps Kubernetes from deleting them again.")
 	if terminating := slices.DeleteFunc(missing, func(o cascade.Object) bool { return !o.Terminating }); len(terminating) > 0 {
 		c.Advice = append(c.Advice, fmt.Sprintf("Kubernetes will delete objects again if they have a deletionTimestamp: %s, such as %s.",
-			display.Count(len(terminating), "key"), shown(terminating[:1])[0]))
+			display.Count(len(terminating), "key"), displayKeys(terminating[:1])[0]))
 	}
 	return nil
 }

@@ -47,13 +47,13 @@ func OriginOf(r Request, file string, record backup.Record, v *cluster.Verdict) 
 	return Origin{}
 }
 
-// comparedChanges is the maximum number of the cluster's changes that are compared with a backup.
-const comparedChanges = 10000
+// maxComparedChanges is the maximum number of the cluster's changes that are compared with a backup.
+const maxComparedChanges = 10000
 
-// contradiction describes a revision whose content differs between the two databases, or returns "" if it
+// findDivergence describes a revision whose content differs between the two databases, or returns "" if it
 // finds none. This distinguishes clusters that have the same IDs because they were created with the same peer
 // URLs and token.
-func contradiction(ctx context.Context, live, saved *Database) (text string, err error) {
+func findDivergence(ctx context.Context, live, saved *Database) (text string, err error) {
 	type place struct{ revision, position int64 }
 	checksum := func(r census.Revision) uint32 {
 		return crc32.Update(crc32.ChecksumIEEE(r.Key), crc32.IEEETable, r.Value)
@@ -61,7 +61,7 @@ func contradiction(ctx context.Context, live, saved *Database) (text string, err
 
 	sample := map[place]uint32{}
 	err = live.reader.Revisions(func(r census.Revision) error {
-		if r.Revision <= saved.Revision && len(sample) < comparedChanges {
+		if r.Revision <= saved.Revision && len(sample) < maxComparedChanges {
 			sample[place{r.Revision, r.Position}] = checksum(r)
 		}
 		return ctx.Err()

@@ -8,16 +8,16 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 )
 
-// bringsBack reports whether any of the chosen keys is missing from the cluster.
-func (c *Choice) bringsBack(live Keys) bool {
+// restoresAnyKey reports whether any of the chosen keys is missing from the cluster.
+func (c *Choice) restoresAnyKey(live Keys) bool {
 	missing := func(e Entry) bool { return !live.Find(e.Key).Exists() }
 	return slices.ContainsFunc(c.Stages, func(s Stage) bool { return slices.ContainsFunc(s.Entries, missing) })
 }
 
-// adviseOfOverwritten adds advice about keys that still exist but whose value has changed, because to the
+// addOverwriteAdvice adds advice about keys that still exist but whose value has changed, because to the
 // user an overwritten key looks just as lost as a deleted one. saved holds the keys in the backup, if there
 // is one.
-func (c *Choice) adviseOfOverwritten(r Request, live, saved Keys) {
+func (c *Choice) addOverwriteAdvice(r Request, live, saved Keys) {
 	var count int
 	var example string
 	var changed int64
@@ -41,11 +41,11 @@ func (c *Choice) adviseOfOverwritten(r Request, live, saved Keys) {
 	c.Advice = append(c.Advice, fmt.Sprintf("Found %s with an overwritten value, most recently %s at revision %d. "+
 		"undelete never changes an existing key; its documentation shows how to restore the old value.",
 		display.Count(count, "key"), ops.FormatKey(example), changed),
-		whereIs(r, live.Find(example), old))
+		oldValueAdvice(r, live.Find(example), old))
 }
 
-// whereIs returns a sentence that explains where an earlier value of a key can be read.
-func whereIs(r Request, k Key, old Version) string {
+// oldValueAdvice returns a sentence that explains where an earlier value of a key can be read.
+func oldValueAdvice(r Request, k Key, old Version) string {
 	end := r.Live.Revision // the last revision at which v was the current version
 	for _, v := range slices.Backward(k.Versions) {
 		if !v.Deleted && v.Resembles(old.StoredValue) && end >= r.Live.Compacted {

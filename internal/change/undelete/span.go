@@ -48,6 +48,6 @@ func (s Span) contains(revision int64) bool { return s.First <= revision && revi
 
 func (s Span) overlaps(other Span) bool { return s.First <= other.Last && other.First <= s.Last }
 
-func (s Span) with(other Span) Span {
+func (s Span) union(other Span) Span {
 	return Span{First: min(s.First, other.First), Last: max(s.Last, other.Last)}
 }

@@ -14,8 +14,8 @@ func (r Request) backupEnd() int64 {
 	return r.Backup.Revision
 }
 
-// savedBetween reports whether the backup was taken at or after revision first and before revision second.
-func (r Request) savedBetween(first, second int64) bool {
+// backupTakenBetween reports whether the backup was taken at or after revision first and before revision second.
+func (r Request) backupTakenBetween(first, second int64) bool {
 	return first <= r.backupEnd() && r.backupEnd() < second
 }
 
