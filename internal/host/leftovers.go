@@ -14,11 +14,11 @@ type Keeper int
 
 // The ways in which a setting can persist until the next start.
 const (
-	KeptInFile         Keeper = iota
-	KeptByManager             // set with systemctl set-environment
-	KeptUntilReload           // removed from the unit files, but systemd has not reloaded them
-	KeptInContainer           // a container restarts with its original arguments and variables
-	PersistenceUnknown        // the running process has it, but the next start's settings are unknown
+	KeptInFile      Keeper = iota
+	KeptByManager          // set with systemctl set-environment
+	KeptUntilReload        // removed from the unit files, but systemd has not reloaded them
+	KeptInContainer        // a container restarts with its original arguments and variables
+	KeeperUnknown          // the running process has it, but the next start's settings are unknown
 )
 
 // Leftover is a setting that is meant for a single start but would also apply to the next one.

@@ -40,7 +40,7 @@ func (c *candidate) findForced(defined host.Settings, inSystemd remembered) {
 	case c.InContainer:
 		c.Forced = &host.Leftover{Setting: running, Keeper: host.KeptInContainer}
 	case c.Definition == "", next.Value.Unknown(), defined.Presumed, inSystemd.unknown:
-		c.Forced = &host.Leftover{Setting: running, Keeper: host.PersistenceUnknown}
+		c.Forced = &host.Leftover{Setting: running, Keeper: host.KeeperUnknown}
 	}
 }
 

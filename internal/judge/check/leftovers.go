@@ -104,7 +104,7 @@ func (in *inspection) describeForceFlag() (cluster.Severity, string) {
 
 	alone := in.live != nil && len(in.list) == 1 || len(in.Data.Stored.Or(host.Stored{}).Members) == 1
 	switch {
-	case in.Forced.Keeper == host.PersistenceUnknown:
+	case in.Forced.Keeper == host.KeeperUnknown:
 		return cluster.SeverityUnknown, " was started with " + setting + ", which removes all other members. " +
 			"It is unknown whether its next start will use that setting too."
 	case alone:
@@ -122,7 +122,7 @@ func (in *inspection) removeForceFlag() []display.Step {
 	case keeper == host.KeptInContainer:
 		return do("Do not restart the container, because it keeps its arguments and variables. " +
 			"Check that its data is on a volume, then recreate the container without that setting.")
-	case keeper == host.PersistenceUnknown, in.Foreign, !in.Quotable():
+	case keeper == host.KeeperUnknown, in.Foreign, !in.Quotable():
 		return do("Before the member starts again, check that the script, command or file that starts it no longer has that setting.")
 	}
 	return in.remove(in.Forced.Setting)

@@ -18,7 +18,7 @@ var leftoverCases = hostCases{
 		{name: "set after its start", given: all(running, forced(host.KeptInFile)), finds: critical, says: "daemon-reload"},
 		{name: "alone", given: all(forced(host.KeptInFile), running, answers(Well)), finds: warning, says: "is the only member"},
 		{name: "stopped", given: forced(host.KeptByManager), finds: critical, says: "unset-environment ETCD_FORCE_NEW_CLUSTER"},
-		{name: "started by hand", given: all(forced(host.PersistenceUnknown), running), finds: cluster.SeverityUnknown},
+		{name: "started by hand", given: all(forced(host.KeeperUnknown), running), finds: cluster.SeverityUnknown},
 		{
 			name: "the container behind our endpoint", finds: critical, says: "recreate the container",
 			given: all(forced(host.KeptInContainer), running, notChosen, func(s *scene) { s.OwnNetwork = true }),
