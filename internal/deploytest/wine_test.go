@@ -62,7 +62,7 @@ func TestWineLocks(t *testing.T) {
 
 	// The tests that are left out need symbolic links or an fstab.
 	testInWine(t, "./internal/keep/backup", "-test.skip="+suite.Pattern("TestLeftOut", "TestPlaces", "TestMissingMount"))
-	testInWine(t, "./internal/change/ops", "-test.run="+suite.Pattern("TestProcessMayBeRunning"))
+	testInWine(t, "./internal/change/ops", "-test.run="+suite.Pattern("TestProcessRuns"))
 }
 
 func testInWine(t *testing.T, dir string, flags ...string) {

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestProcessMayBeRunning(t *testing.T) {
+func TestProcessRuns(t *testing.T) {
 	if !processRuns(os.Getpid()) {
 		t.Error("this process does not run")
 	}
