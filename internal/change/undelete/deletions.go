@@ -25,8 +25,8 @@ type deletion struct {
 	// lastCreation is the last revision before the deletion that is known to have created a selected key, or
 	// 0 if there is none.
 	lastCreation int64
-	// createRevs lists the revisions that created the deleted keys, and born is the earliest of them. An unknown
-	// revision is 0.
+	// createRevs lists the revisions that created the deleted keys, and firstCreateRev is the earliest of
+	// them. An unknown revision is 0.
 	createRevs     []int64
 	firstCreateRev int64
 

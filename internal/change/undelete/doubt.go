@@ -74,10 +74,10 @@ func (c *Choice) chooseLatest(r Request, deletions []deletion) {
 	}
 }
 
-// mayEndCompactedLoop reports whether d may be the last in a series of deletions that began in the compacted
-// revisions hidden. This requires the last creation of a selected key to lie within hidden. A later creation
-// would have ended the series, and after an earlier one the backup would reveal the keys that vanished in
-// that range.
+// mayEndCompactedLoop reports whether d may be the last in a series of deletions that began in hidden, a
+// range of compacted revisions. This requires the last creation of a selected key to lie within that range. A
+// later creation would have ended the series, and after an earlier one the backup would reveal the keys that
+// vanished in the range.
 func (d *deletion) mayEndCompactedLoop(r Request, hidden Span) bool {
 	if !d.oneOfMany || d.pending == 0 || d.undoneAt > 0 || !hidden.contains(max(d.lastCreation, 1)) {
 		return false
@@ -102,9 +102,9 @@ func onlyExpired(deletions []deletion) bool {
 	return !slices.ContainsFunc(deletions, func(d deletion) bool { return d.routineReason == "" || d.pending > 0 || d.undoneAt > 0 })
 }
 
-// earlierCandidates returns the earlier deletions that may be the mistake or part of it. If a deletion was
-// undone before the latest one happened, older deletions are excluded unless they are partly undone
-// themselves, because the user chose to leave them.
+// earlierCandidates returns the earlier deletions that may be the mistake or part of it. If the user undid a
+// deletion before the latest one happened, they chose to leave the older deletions in place, so those are
+// excluded unless they are partly undone themselves.
 func earlierCandidates(deletions []deletion) (candidates []deletion) {
 	latest, settled := deletions[0], false
 	for _, d := range deletions[1:] {

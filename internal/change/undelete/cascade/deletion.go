@@ -20,7 +20,7 @@ type deletion struct {
 	//   - began: its first version with a deletionTimestamp, or otherwise its tombstone.
 	//   - ended: its tombstone.
 	//   - replaced: the next creation of the same key.
-	//   - returned: the same as replaced, but only if the new object has the same UID.
+	//   - restored: the same as replaced, but only if the new object has the same UID.
 	created, began, ended, replaced, restored int64
 
 	// cause is the deletion that started the cascade, which may be this deletion itself.

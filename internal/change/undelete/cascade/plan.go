@@ -178,9 +178,9 @@ func (p *planner) terminatingMessage(n kubernetes.Name) string {
 	return text
 }
 
-// pendingGCRefusals returns a refusal while dependents of an owner that is to be restored still exist. The
-// garbage collector has cached the owner as absent and does not check again, so it would delete them even
-// after the owner is restored.
+// pendingGCRefusals returns a refusal if an owner is to be restored while its dependents still await garbage
+// collection, unless Force is set. The garbage collector has cached the owner as absent and does not check
+// again, so it would delete the dependents even after the owner is restored.
 func (p *planner) pendingGCRefusals() []string {
 	var doomed []Object
 	for _, o := range p.live.byName {
