@@ -96,8 +96,9 @@ func (c *Cluster) Close() {
 	c.observer.Close()
 }
 
-// Observe queries all members of the cluster. The first call also waits for members
-// that can only be found through the member list.
+// Observe queries all members of the cluster. If the cluster is down or a started member has not been
+// reached, it keeps trying for up to discoveryTimeout, because some members can be found only through the
+// member list.
 func (c *Cluster) Observe(ctx context.Context) (Facts, error) {
 	end := time.Now().Add(discoveryTimeout)
 	for {

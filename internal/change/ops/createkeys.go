@@ -27,7 +27,7 @@ const (
 	// other clients are delayed less. A larger value is written in a dedicated transaction.
 	maxTxnBytes = 512 << 10
 
-	// A round of transactions ends after maxRoundTime, or once its keys take up maxRoundBytes bytes in the
+	// A round of transactions ends after maxRoundTime, or once its keys take up maxRoundBytes in the
 	// database. The lock, the quota and the cluster's health are checked before each round.
 	maxRoundTime  = 500 * time.Millisecond
 	maxRoundBytes = 2 << 20
@@ -191,7 +191,7 @@ func (w *keyWriter) verify(ctx context.Context, batch []keyValue, revision int64
 		stored := found[i].GetKvs()
 		switch {
 		case len(stored) == 0 && found[i].GetHeader().GetRevision() > revision, len(stored) > 0 && stored[0].ModRevision > revision:
-			continue // Another client has changed it since.
+			continue // Another client has since changed or deleted the key.
 		case len(stored) == 0, stored[0].ModRevision != revision, !bytes.Equal(stored[0].Value, kv.value), stored[0].Lease != kv.lease:
 			return fmt.Errorf("%s was written at revision %d, but reading it back returned a different result: compare the members with %s",
 				FormatKey(string(kv.key)), revision, w.compareCommand)

@@ -46,7 +46,7 @@ type Plan struct {
 	// Keys describes the keys to create. It is nil for operations that create no keys.
 	Keys *KeyPlan `json:"keys,omitempty"`
 
-	pause time.Duration // between the defragmentations of two members
+	pause time.Duration // the pause between defragmenting two members
 }
 
 // Step is one action, usually on one member.
@@ -55,10 +55,10 @@ type Step struct {
 	Member string `json:"member,omitempty"` // the member's label
 	ID     string `json:"member_id,omitempty"`
 	Text   string `json:"text"` // a human-readable description
-	// Gain is the minimum by which the member's database file will shrink.
+	// Gain is the minimum number of bytes by which the member's database file will shrink.
 	Gain *int64 `json:"gain_bytes,omitempty"`
-	// Standstill is how long the member will not respond, estimated from earlier
-	// runs or from the size of its data.
+	// Standstill is how long the member will be unresponsive, in seconds. It is estimated from earlier runs
+	// or from the size of the member's data.
 	Standstill *float64 `json:"standstill_seconds,omitempty"`
 	Revision   int64    `json:"revision,omitempty"` // the revision to compact to
 	PeerURLs   []string `json:"peer_urls,omitempty"`

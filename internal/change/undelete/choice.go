@@ -67,7 +67,7 @@ type Scope struct {
 
 // Choice is what a [Chooser] proposes to restore. [Prepare] then skips the keys that exist and, unless
 // Request.WithoutLease is set, the keys whose lease is gone. Keys in messages and in Lists must be formatted
-// with [ops.ShowKey].
+// with [ops.FormatKey].
 type Choice struct {
 	Scope
 
